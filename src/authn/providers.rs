@@ -124,11 +124,12 @@ pub struct Profile {
 }
 
 impl Profile {
-    /// Returns the mail address if the provider has verified it.
-    pub fn verified_mail(&self) -> Option<&str> {
+    /// Returns the mail address if it may identify a user: the provider has verified it, and the realm accepts that.
+    pub fn trusted_mail(&self, app: &AppState, realm: &RealmPath) -> Option<&str> {
         // Some providers write booleans as text.
         let is_verified = self.claims.get("email_verified").is_some_and(|said| *said == true || *said == "true");
-        self.claims.get("email")?.as_str().filter(|mail| is_verified && !mail.is_empty())
+        let is_trusted = is_verified && settings::OfRealm::of(app, realm).accepts_mail;
+        self.claims.get("email")?.as_str().filter(|mail| is_trusted && !mail.is_empty())
     }
 }
 

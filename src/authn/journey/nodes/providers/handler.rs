@@ -23,7 +23,6 @@ use crate::{
         providers::{
             self, Found, Profile,
             accounts::{self, ALIASES},
-            settings::OfRealm,
         },
     },
     identity::caller,
@@ -186,7 +185,7 @@ impl Handler {
             told.extend(tokens.filter_map(|name| Some((name.to_owned(), profile.tokens.get(name)?.clone()))));
         }
         state.put_member(true, "socialOAuthData", &found.name, told);
-        signed_in(visit, account, profile.verified_mail()).await
+        signed_in(visit, account, profile).await
     }
 
     async fn run(&self, visit: &mut Visit<'_, '_>) -> Result<Met, Fault> {
@@ -206,11 +205,7 @@ impl Handler {
 }
 
 /// Notes the account in which the caller has signed in. Returns whether a user here has it, who is signed in then.
-pub(super) async fn signed_in(
-    visit: &mut Visit<'_, '_>,
-    account: String,
-    verified_mail: Option<&str>,
-) -> Result<bool, Fault> {
+pub(super) async fn signed_in(visit: &mut Visit<'_, '_>, account: String, profile: &Profile) -> Result<bool, Fault> {
     let (app, realm) = (visit.scene.app, visit.scene.realm);
     let owner = accounts::owner(app, realm, &account).await?;
     let elsewhere = &mut visit.journey.elsewhere;
@@ -224,7 +219,7 @@ pub(super) async fn signed_in(
         visit.journey.subject = Some((Kind::User, key.id.to_string()));
         return Ok(true);
     }
-    elsewhere.mail = verified_mail.filter(|_| OfRealm::of(app, realm).accepts_mail).map(str::to_owned);
+    elsewhere.mail = profile.trusted_mail(app, realm).map(str::to_owned);
     // Whoever has a session is that user, and can get the account.
     let session = visit.journey.upgrades.as_ref().and_then(|token| caller::session(app, token));
     if let Some(caller) = session.filter(|caller| caller.session.data.subject.kind == Kind::User) {

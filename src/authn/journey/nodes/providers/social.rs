@@ -9,8 +9,8 @@
 //! | `cfgAttributeMappingConfiguration`           | claims, each with the attribute of a new user                               |
 //! | `cfgAccountProviderClass` and other classes  | nothing                                                                     |
 //!
-//! Only an id that the provider has given to somebody, or an address that it has verified, finds a user: people choose the
-//! other claims themselves.
+//! Only an id that the provider has given to somebody finds a user, or a verified address if the realm has switched on
+//! `acceptVerifiedMail`. People choose the other claims themselves.
 
 use super::{
     super::{Prompt, objects::ProvisionDynamicAccount},
@@ -144,7 +144,7 @@ impl Social {
             let Some(attribute) = attribute.as_str().filter(|name| *name != ALIASES) else { continue };
             let value = match claim.as_str() {
                 claim if claim == id || claim == "sub" => Some(profile.subject.as_str()),
-                "email" => profile.verified_mail(),
+                "email" => profile.trusted_mail(app, realm),
                 claim => {
                     let cause = format!("people choose the claim {claim} themselves, so it cannot find a user");
                     return Err(Fault::of(cause));
@@ -196,7 +196,7 @@ impl Social {
             Progress::Known(profile) => profile,
         };
         let account = self.account(name, &profile.subject);
-        let mut exists = signed_in(visit, account, profile.verified_mail()).await?;
+        let mut exists = signed_in(visit, account, &profile).await?;
         if !exists && let Some((key, entry)) = self.user(visit, &profile, &provider.settings.id_claim).await? {
             let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id);
             visit.journey.state.put_shared("username", name);

@@ -298,6 +298,11 @@ async fn older_nodes_bring_their_provider_along() {
     am.user("kim", json!({ "mail": ["kim@example.com"] })).await;
     tree(json!({ "email": "mail" })).await;
     let kim = |verified: bool| json!({ "sub": "8", "email": "kim@example.com", "email_verified": verified });
+    am.user("lee", json!({ "mail": ["lee@example.com"] })).await;
+    let lee = json!({ "sub": "10", "email": "lee@example.com", "email_verified": true });
+    assert_eq!(name(&am, &arrive(lee).await), "lee@example.com", "a new user: the realm trusts no address");
+    let service = "/realm-config/services/SocialIdentityProviders";
+    assert_eq!(am.rig.send("PUT", service, json!({ "acceptVerifiedMail": true })).await.status, 201);
     assert_eq!(name(&am, &arrive(kim(true)).await), "kim");
     assert_eq!(name(&am, &arrive(kim(false)).await), "kim@example.com", "a new user, not kim");
     tree(json!({ "nickname": "uid" })).await;
