@@ -293,8 +293,7 @@ async fn authorize(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> 
     let header = request.headers().get(app.front().cookie_name.as_str()).and_then(|value| value.to_str().ok());
     let presented = header.or_else(|| bearer::from_header(request)).ok_or_else(unknown)?;
     let forbidden = || Failure::new(403, "The user has insufficient privileges");
-    if let Some(caller) = caller::session(app, presented) {
-        caller::touch(app, &caller);
+    if let Some(caller) = caller::of_token(app, presented) {
         let may = caller.may(Endpoint::Policies, Right::Evaluate, realm);
         return may.then_some(()).ok_or_else(forbidden);
     }

@@ -160,12 +160,7 @@ async fn session(app: &AppState, request: &HttpRequest, public: bool) -> Result<
         return Ok(None);
     }
     app.barrier().await?;
-    let caller = caller::presented_token(app, request).and_then(|token| caller::session(app, &token));
-    if let Some(caller) = &caller {
-        context::called_by(&caller.hash, &caller.session.data);
-        caller::touch(app, caller);
-    }
-    Ok(caller)
+    Ok(caller::of_request(app, request))
 }
 
 impl<R: Resource> Served for R {

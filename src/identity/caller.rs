@@ -23,7 +23,7 @@ use crate::{
 use actix_web::HttpRequest;
 use quorate_raft::{Command, DocumentKey, Kind, RealmPath, Session, Span, TokenHash, sessions::TouchSession};
 use serde_json::Value;
-use std::sync::Arc;
+use std::{ops::Deref, sync::Arc};
 
 /// Minimum time between two recorded uses of a session, whatever the realm configures.
 const TOUCH_AT_MOST: Span = Span::from_secs(1);
@@ -54,10 +54,21 @@ pub enum Kept {
     ByClient,
 }
 
-/// Authenticated caller with a valid session. Created only by [`authenticated`], [`session`] and
-/// [`bound_session`].
+/// Proof that a valid session's token was presented. Only [`bound_session`] creates one, and nothing can change it.
 #[derive(Clone, Debug)]
-pub struct Caller {
+pub struct Caller(CallerData);
+
+impl Deref for Caller {
+    type Target = CallerData;
+
+    fn deref(&self) -> &CallerData {
+        &self.0
+    }
+}
+
+/// Session and rights of a [`Caller`].
+#[derive(Clone, Debug)]
+pub struct CallerData {
     /// Key of the session in the replicated state. For a client-based session, the key under which it is revoked.
     pub hash: TokenHash,
     /// Session of the caller.
@@ -211,7 +222,7 @@ pub fn bound_session(app: &AppState, presented: &str) -> Option<Caller> {
         // Their rights do not come from groups: see [`Caller::may`].
         Role::Administrator | Role::Agent => Privileges::NONE,
     };
-    Some(Caller { hash, session, kept, role, privileges })
+    Some(Caller(CallerData { hash, session, kept, role, privileges }))
 }
 
 /// Returns the caller of `request`, if it has a valid session. Includes the read barrier, and records the use of the
@@ -224,12 +235,21 @@ pub async fn authenticated(app: &AppState, request: &HttpRequest) -> Result<Opti
         return Ok(None);
     }
     app.barrier().await?;
-    let caller = presented_token(app, request).and_then(|token| session(app, &token));
-    if let Some(caller) = &caller {
-        context::called_by(&caller.hash, &caller.session.data);
-        touch(app, caller);
-    }
-    Ok(caller)
+    Ok(of_request(app, request))
+}
+
+/// Like [`authenticated`], for handlers that have called [`AppState::barrier`] already.
+pub fn of_request(app: &AppState, request: &HttpRequest) -> Option<Caller> {
+    of_token(app, &presented_token(app, request)?)
+}
+
+/// Authenticates the caller that presents `token`: checks the session, names it in the audit record, and records its use.
+/// Call [`AppState::barrier`] first.
+pub fn of_token(app: &AppState, token: &str) -> Option<Caller> {
+    let caller = session(app, token)?;
+    context::called_by(&caller.hash, &caller.session.data);
+    touch(app, &caller);
+    Some(caller)
 }
 
 /// Records the use of a session, without delaying the request. Not every read causes a write: the realm configures how

@@ -24,7 +24,7 @@ use crate::{
     crest::{self, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version},
     crypto::secrets,
     identity::{
-        caller::{self, Caller, Kept, Role},
+        caller::{self, Caller, Role},
         sessions::{self, properties},
     },
     pages::{
@@ -40,7 +40,7 @@ use actix_web::{HttpMessage, HttpRequest, HttpResponse, http::StatusCode, web};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_raft::TokenHash;
 use serde_json::{Value, json};
-use std::cell::Cell;
+use std::{cell::Cell, sync::Arc};
 
 /// Most sessions that are shown and ended at once.
 const MAX_SESSIONS: usize = 100;
@@ -267,23 +267,21 @@ impl Mine {
         Ok(Vec::new())
     }
 
-    /// Returns the user's sessions, the newest first.
-    async fn sessions(&self) -> Result<Vec<Caller>, Error> {
+    /// Returns the user's sessions: this one, then the others, the newest first.
+    async fn sessions(&self) -> Result<Vec<(TokenHash, Arc<quorate_raft::Session>)>, Error> {
         let whose = Whose::Subject(self.caller.session.data.subject.clone());
-        let listed = self.visit.app.sessions_of(whose, MAX_SESSIONS).await?;
-        let others = listed.into_iter().filter(|(hash, _)| *hash != self.caller.hash);
-        let other = |(hash, session)| Caller { hash, session, kept: Kept::ByCluster, ..self.caller.clone() };
-        let mut all: Vec<Caller> = others.map(other).collect();
-        all.sort_by_key(|caller| std::cmp::Reverse(caller.session.created));
-        all.insert(0, self.caller.clone());
+        let mut all = self.visit.app.sessions_of(whose, MAX_SESSIONS).await?;
+        all.retain(|(hash, _)| *hash != self.caller.hash);
+        all.sort_by_key(|(_, session)| std::cmp::Reverse(session.created));
+        all.insert(0, (self.caller.hash, self.caller.session.clone()));
         Ok(all)
     }
 
     /// Ends the user's other sessions that `is_meant` selects by their names.
     async fn end(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), Error> {
-        for other in self.sessions().await?.iter().skip(1) {
-            if is_meant(&session_id(&other.hash)) {
-                sessions::end(&self.visit.app, other).await?;
+        for (hash, _) in self.sessions().await?.iter().skip(1) {
+            if is_meant(&session_id(hash)) {
+                sessions::end_by_key(&self.visit.app, *hash, None).await?;
             }
         }
         Ok(())
@@ -322,15 +320,12 @@ impl Mine {
             let value = profile.content.get(name).and_then(|values| values.get(0)).and_then(Value::as_str);
             value.unwrap_or_default().to_owned()
         };
-        let session = |caller: &Caller| Session {
-            id: session_id(&caller.hash),
-            started: moment(caller.session.created),
-            used: moment(caller.session.used),
-            from: properties::get(&caller.session, "Host")
-                .filter(|host| !host.is_empty())
-                .unwrap_or("?".into())
-                .into_owned(),
-            is_this: caller.hash == self.caller.hash,
+        let session = |(hash, session): &(TokenHash, Arc<quorate_raft::Session>)| Session {
+            id: session_id(hash),
+            started: moment(session.created),
+            used: moment(session.used),
+            from: properties::get(session, "Host").filter(|host| !host.is_empty()).unwrap_or("?".into()).into_owned(),
+            is_this: *hash == self.caller.hash,
         };
         let locales = Locales::of(self.visit.http.headers(), Some(frame.speech.language().tag));
         let name = |id: &str| {

@@ -36,7 +36,10 @@ use crate::{
 use actix_web::HttpRequest;
 use presented::{Presented, Proof};
 use quorate_raft::{ClientId, DocumentKey, Kind, RealmPath, Seq};
-use std::sync::{Arc, LazyLock};
+use std::{
+    ops::Deref,
+    sync::{Arc, LazyLock},
+};
 
 /// Lets clients with a secret send it in the header or in the body, whichever of the two methods is registered. OpenID
 /// clients must use the registered method. AM also checks the method of OpenID clients only, and published examples post
@@ -46,7 +49,19 @@ const SECRET_METHODS_INTERCHANGE: bool = true;
 /// Client that has authenticated in this request, or a public client that has sent its id. Only [`authenticate`] and the
 /// functions below create values of this type, so holding one is the proof.
 #[derive(Clone, Debug)]
-pub struct AuthenticatedClient {
+pub struct AuthenticatedClient(ClientData);
+
+impl Deref for AuthenticatedClient {
+    type Target = ClientData;
+
+    fn deref(&self) -> &ClientData {
+        &self.0
+    }
+}
+
+/// Id and configuration of an [`AuthenticatedClient`].
+#[derive(Clone, Debug)]
+pub struct ClientData {
     /// Client id.
     pub id: ClientId,
     /// Client configuration.
@@ -59,13 +74,13 @@ impl AuthenticatedClient {
     /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches no
     /// other client; this takes the place of a secret (RFC 6749 §4.2).
     pub fn at_redirection(id: &str, client: Arc<Client>, fence: Seq, _registered: &Target) -> Self {
-        Self { id: id.into(), client, fence }
+        Self(ClientData { id: id.into(), client, fence })
     }
 
     /// Returns the client that gets the tokens of things. The thing has signed in, and its realm has chosen the client.
     pub fn of_things(app: &AppState, realm: &RealmPath, id: &str, _thing: &Caller) -> Option<Self> {
         let (client, fence) = find(app, realm, id)?;
-        Some(Self { id: id.into(), client, fence })
+        Some(Self(ClientData { id: id.into(), client, fence }))
     }
 
     /// Returns the client that calls with a valid token of its own: only the client has got to see it. `None` for the
@@ -73,7 +88,8 @@ impl AuthenticatedClient {
     pub fn by_token(app: &AppState, token: &Active) -> Option<Self> {
         let facts = token.facts();
         let (client, fence) = find(app, &facts.realm.into(), facts.client)?;
-        (!facts.is_user && facts.owner == facts.client).then(|| Self { id: facts.client.into(), client, fence })
+        (!facts.is_user && facts.owner == facts.client)
+            .then(|| Self(ClientData { id: facts.client.into(), client, fence }))
     }
 }
 
@@ -269,7 +285,7 @@ pub async fn authenticate(
     }
     context::client(realm, &key.id);
     let id = ClientId(key.id);
-    Ok(AuthenticatedClient { id, client, fence })
+    Ok(AuthenticatedClient(ClientData { id, client, fence }))
 }
 
 /// Whether the certificate of a request has to prove that it comes from the client.

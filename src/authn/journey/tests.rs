@@ -463,7 +463,7 @@ async fn data_moves_as_configured() {
     let request = request.header("X-OpenAM-Username", "demo").header("X-OpenAM-Password", PASSWORD);
     let reply = request.go().await;
     assert_eq!(reply.json["successUrl"], "/from-the-header");
-    let session = caller::session(&am.rig.app, &token(&reply)).expect("a session").session;
+    let session = caller::session(&am.rig.app, &token(&reply)).expect("a session").session.clone();
     let property = |name: &str| session.data.properties.get(name).map(|value| value.to_string());
     assert_eq!((property("a"), property("b")), (Some("1".to_owned()), None));
     assert_eq!(session.data.max_life, quorate_raft::Span::from_secs(7 * 60));
@@ -513,7 +513,7 @@ async fn ends_are_told_as_configured() {
     .await;
     let reply = am.start("Tells").await;
     assert_eq!(reply.json["greeting"], "hello");
-    let session = caller::session(&am.rig.app, &token(&reply)).expect("the real token").session;
+    let session = caller::session(&am.rig.app, &token(&reply)).expect("the real token").session.clone();
     assert_eq!(session.data.properties.get("c").map(|value| &**value), Some("d"));
     // A tree without session.
     let plan: &[Plan<'_>] = &[("who", "AnonymousUserNode", json!({"anonymousUserName": "demo"}), &success)];

@@ -74,12 +74,13 @@ impl Default for SessionData {
 impl Node for SessionData {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         let caller = visit.journey.upgrades.as_ref().and_then(|token| caller::session(visit.scene.app, token));
-        let value = caller.map(|caller| caller.session).and_then(|session| match self.session_data_key.as_str() {
-            "UserToken" | "UserId" => Some(session.data.name.to_string()),
-            "AuthLevel" => Some(session.data.auth_level.to_string()),
-            "sun.am.UniversalIdentifier" | "Principal" => Some(session.data.universal_id.to_string()),
-            key => session.data.properties.get(key).map(|value| value.to_string()),
-        });
+        let value =
+            caller.as_ref().map(|caller| &caller.session).and_then(|session| match self.session_data_key.as_str() {
+                "UserToken" | "UserId" => Some(session.data.name.to_string()),
+                "AuthLevel" => Some(session.data.auth_level.to_string()),
+                "sun.am.UniversalIdentifier" | "Principal" => Some(session.data.universal_id.to_string()),
+                key => session.data.properties.get(key).map(|value| value.to_string()),
+            });
         if let Some(value) = value {
             visit.journey.state.put_shared(&self.shared_state_key, value);
         }
