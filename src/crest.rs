@@ -57,10 +57,6 @@
 //!         Shape::Collection
 //!     }
 //!
-//!     fn versions(&self) -> &[Version] {
-//!         &[Version(1, 0)]
-//!     }
-//!
 //!     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
 //!         let id = create.id.ok_or_else(|| Error::bad_request("A note needs an id"))?;
 //!         let stored = self.checked(create.content)?;
@@ -292,7 +288,9 @@ pub trait Resource: 'static {
     fn shape(&self) -> Shape;
 
     /// Returns the supported versions; the newest is the default.
-    fn versions(&self) -> &[Version];
+    fn versions(&self) -> &[Version] {
+        &[Version(1, 0)]
+    }
 
     /// Returns the endpoint for which callers need privileges (see [`crate::state::privileges`]).
     fn endpoint(&self) -> Endpoint {

@@ -219,7 +219,7 @@ fn no_keys(error: &crate::crypto::keys::KeyError) -> Unavailable {
 /// on its properties and keeps its authentication level if that is higher.
 fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionData {
     let (key, limits) = (&new.subject, OwnLimits::of(&new.entry));
-    let name = new.entry.json().get("username").and_then(|name| name.as_str()).unwrap_or(&key.id);
+    let name = new.entry.user_name(&key.id);
     let (process, counter) = app.next_audit();
     let former = new.upgraded.as_ref().map(|former| &former.session.data);
     let text = |(name, value): (&str, &str)| (Arc::from(name), Arc::from(value));

@@ -13,6 +13,9 @@ pub const MAX_PROFILE_BYTES: usize = 256 << 10;
 /// Whether an account can be used: `Active` or `Inactive`.
 pub const STATUS: &str = "inetUserStatus";
 
+/// Accounts of a user at other providers and in directories. Users cannot change their own.
+pub const ALIASES: &str = "iplanet-am-user-alias-list";
+
 /// Time of the first write; set by the server.
 pub const CREATED: &str = "createTimestamp";
 
@@ -36,7 +39,7 @@ pub const ATTRIBUTES: &[&str] = &[
     "inetUserHttpURL",
     STATUS,
     "initials",
-    "iplanet-am-user-alias-list",
+    ALIASES,
     "iplanet-am-user-failure-url",
     "iplanet-am-user-success-url",
     "l",

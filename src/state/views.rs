@@ -85,6 +85,11 @@ impl Entry {
         self.json.get_or_init(|| self.parsed())
     }
 
+    /// Returns the name of a user as it is spelled, or the document's `id` if it has none.
+    pub fn user_name<'e>(&'e self, id: &'e str) -> &'e str {
+        self.json().get("username").and_then(Value::as_str).unwrap_or(id)
+    }
+
     /// Returns the same document, with a JSON cache of its own unless the shared one is already filled.
     fn unread(self: &Arc<Self>) -> Arc<Self> {
         if self.json.get().is_some() { self.clone() } else { Arc::new(Self::new(self.document.clone())) }

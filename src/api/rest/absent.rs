@@ -68,7 +68,7 @@ impl Resource for Collection {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read, Operation::Query])
+        Description::of(self.shape()).can([Operation::Read, Operation::Query])
     }
 
     async fn read(&self, _: &Call<'_>, _: &str) -> Result<Item, Error> {
@@ -108,7 +108,7 @@ impl Resource for Bare {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Singleton).can([Operation::Read])
+        Description::of(self.shape()).can([Operation::Read])
     }
 
     fn put_creates(&self) -> bool {
@@ -146,7 +146,7 @@ impl Resource for DefaultProperties {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read, Operation::Query])
+        Description::of(self.shape()).can([Operation::Read, Operation::Query])
     }
 
     fn put_creates(&self) -> bool {

@@ -12,7 +12,7 @@
 
 use crate::{
     audit::{Topic, report::Report},
-    crest::{Call, Create, Description, Error, Item, Operation, Resource, Shape, Verb, Version, describe::Ids},
+    crest::{Call, Create, Description, Error, Item, Operation, Resource, Shape, Verb, describe::Ids},
     identity::caller::Role,
     state::consensus::Unavailable,
 };
@@ -42,13 +42,9 @@ impl Resource for Events {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     /// Events can only be created.
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Create]).ids(Ids::Server)
+        Description::of(self.shape()).can([Operation::Create]).ids(Ids::Server)
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {

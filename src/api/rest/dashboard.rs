@@ -12,7 +12,7 @@ use super::{
     services::{self, instances::InstanceType},
 };
 use crate::{
-    crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape, Verb, Version},
+    crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape, Verb},
     state::views::Entry,
 };
 use serde_json::{Value, json};
@@ -56,12 +56,8 @@ impl Resource for Dashboard {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Dashboard", "Applications by their names: `assigned`, `available` or `defined`")
             .can([Operation::Read])
     }

@@ -71,7 +71,7 @@ impl Resource for NodeTypes {
             "outputs": {"type": "array", "items": {"type": "string"}},
             "tags": {"type": "array", "items": {"type": "string"}},
         }});
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Node types", "Types of nodes with a script of their own")
             .written(schema)
             .ids(Ids::Client)

@@ -23,7 +23,7 @@ use crate::{
     app::{AppState, WriteError, delete, put},
     crest::{
         ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-        Shape, Totals, Verb, Version, describe::Ids, unchanged,
+        Shape, Totals, Verb, describe::Ids, unchanged,
     },
     identity::realms::{self, TOP_LEVEL, from_parameter},
     state::{
@@ -351,12 +351,8 @@ impl Resource for Realms {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Realms", "Their ids are base64url of their paths")
             .written(schema())
             .ids(Ids::Server)

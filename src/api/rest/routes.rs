@@ -429,17 +429,12 @@ impl From<NoRealm> for Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::crest::Version;
 
     struct Things(Shape);
 
     impl Resource for Things {
         fn shape(&self) -> Shape {
             self.0
-        }
-
-        fn versions(&self) -> &[Version] {
-            &[Version(1, 0)]
         }
     }
 

@@ -241,7 +241,7 @@ impl Resource for Scripts {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .action(ActionDescription::new("validate", "Compiles a script and tells its first syntax error"))
             .action(ActionDescription::new("test", TESTS).takes(test_schema(true)))
             .action(ActionDescription::new("test", TESTS).takes(test_schema(false)).on_instance())
@@ -367,13 +367,9 @@ impl Resource for Libraries {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     /// Libraries are written through `scripts`.
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read, Operation::Query])
+        Description::of(self.shape()).can([Operation::Read, Operation::Query])
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {

@@ -60,7 +60,7 @@ impl Resource for ServerInfo {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Server information", "`*` is what clients ask first; `cookieDomains` has only these")
             .can([Operation::Read])
     }
@@ -129,12 +129,8 @@ impl Resource for ServerVersion {
         Shape::Singleton
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Singleton).titled("Server version", "What is spoken, and by whom").can([Operation::Read])
+        Description::of(self.shape()).titled("Server version", "What is spoken, and by whom").can([Operation::Read])
     }
 
     /// Requires a session, so that unauthenticated callers do not learn the version.

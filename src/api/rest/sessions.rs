@@ -222,7 +222,7 @@ impl Resource for Sessions {
 
     fn describe(&self) -> Description {
         let action = |name: &str, text: &str| ActionDescription::new(name, text);
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Sessions", "Whoever holds a token may use it")
             .can([Operation::Query])
             .queryable(["username", "realm"])

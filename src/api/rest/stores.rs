@@ -103,10 +103,6 @@ impl Resource for AllStores {
         Shape::List
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         query.answer([store(call)?], Names::Exact, Totals::Unpaged)
     }
@@ -142,12 +138,8 @@ impl Resource for KeyStores {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read, Operation::Query])
+        Description::of(self.shape()).can([Operation::Read, Operation::Query])
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {

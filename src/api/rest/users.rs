@@ -225,7 +225,7 @@ impl Resource for Users {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Users", "People who sign in")
             .written(actions::schema())
             .and(Operation::Patch)

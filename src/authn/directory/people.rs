@@ -20,7 +20,7 @@ use crate::{
     authn::settings::Settings,
     identity::names::{self, Named},
     state::{
-        attributes::{self, stamped, stored},
+        attributes::{self, ALIASES, stamped, stored},
         principal::{is_administrator, user_key},
         privileges,
         views::{Entry, Views},
@@ -28,9 +28,6 @@ use crate::{
 };
 use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal};
 use serde_json::{Value, json};
-
-/// Attribute of users with further names. Users cannot change their own.
-pub const ALIASES: &str = "iplanet-am-user-alias-list";
 
 /// Member of a user's document with the password hash.
 const VERIFIER: &str = "userpassword";

@@ -16,7 +16,7 @@ use crate::{
     },
     crypto::sealed::reveal,
     state::{
-        attributes::{STATUS, canonical},
+        attributes::{ALIASES, STATUS, canonical},
         principal::is_name,
     },
 };
@@ -218,7 +218,7 @@ impl Source {
     pub fn attributes<'s>(&'s self, person: &'s Person) -> impl Iterator<Item = (String, &'s [String])> {
         self.created.iter().filter_map(|(local, own)| {
             let local = canonical(local)?.into_owned();
-            let is_free = !["uid", STATUS, super::people::ALIASES].contains(&local.as_str());
+            let is_free = !["uid", STATUS, ALIASES].contains(&local.as_str());
             let values = person.values(own);
             (is_free && !values.is_empty()).then_some((local, values))
         })

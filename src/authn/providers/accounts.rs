@@ -13,13 +13,10 @@ use crate::{
     app::AppState,
     crest::scan,
     crypto::secrets::{HandleKind, hash},
-    state::{consensus::Unavailable, views::Entry},
+    state::{attributes::ALIASES, consensus::Unavailable, views::Entry},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath, Span};
 use std::sync::Arc;
-
-/// Attribute of a user with the accounts.
-pub const ALIASES: &str = "iplanet-am-user-alias-list";
 
 /// Time in which only one journey can link an account. No write takes longer.
 const LINKING: Span = Span::from_secs(60);

@@ -11,12 +11,15 @@
 use super::{NoProfile, Provider};
 use crate::{
     app::AppState,
-    crypto::{jose::Signed, keys::Algorithm},
+    crypto::{
+        jose::{
+            Signed,
+            validity::{self, SKEW},
+        },
+        keys::Algorithm,
+    },
 };
 use serde_json::{Map, Value};
-
-/// Time by which the clocks of others may differ, seconds.
-const SKEW: f64 = 60.0;
 
 /// Returns the claims of an ID token. `nonce` is that of the request, if there was one.
 ///
@@ -53,9 +56,8 @@ pub async fn claims(
         }
         _ => false,
     };
-    #[expect(clippy::cast_precision_loss, reason = "seconds have at most 34 bits")]
-    let now = app.views().now().unix_secs() as f64;
-    let time = |name: &str| claims.get(name).and_then(Value::as_f64);
+    let now = app.views().now().unix_secs();
+    let time = |name: &str| validity::time(&claims, name);
     match () {
         () if !text("iss").is_some_and(|iss| provider.settings.is_issuer(issuer, iss)) => {
             Err(wrong("has another issuer than is configured"))
@@ -63,8 +65,8 @@ pub async fn claims(
         () if !is_for_client || claims.get("azp").is_some_and(|party| party != client) => {
             Err(wrong("is for another client"))
         }
-        () if !time("exp").is_some_and(|end| end + SKEW > now) => Err(wrong("has expired")),
-        () if time("iat").is_some_and(|issued| issued > now + SKEW) => Err(wrong("is from the future")),
+        () if !time("exp").flatten().is_some_and(|end| end + SKEW > now) => Err(wrong("has expired")),
+        () if time("iat").is_none_or(|issued| issued > Some(now + SKEW)) => Err(wrong("is from the future")),
         () if nonce.is_some_and(|nonce| text("nonce") != Some(nonce)) => Err(wrong("belongs to another request")),
         () => Ok(claims),
     }

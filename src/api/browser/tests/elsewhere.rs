@@ -1,12 +1,12 @@
 //! People who sign in at another provider, and come back.
 
 use super::{Browser, LOGIN, Page};
-use crate::authn::{
-    journey::testing::{Am, Plan},
-    providers::{
-        accounts::ALIASES,
-        testing::{Elsewhere, am},
+use crate::{
+    authn::{
+        journey::testing::{Am, Plan},
+        providers::testing::{Elsewhere, am},
     },
+    state::attributes::ALIASES,
 };
 use actix_web::test::TestRequest;
 use reqwest::Url;

@@ -58,7 +58,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let user = key.and_then(|key| Some((app.views().entry(&key)?, key)));
     let user = user.filter(|(entry, key)| caller::standing(app.views(), key, entry).active);
     let (entry, key) = user.ok_or_else(|| invalid("Not able to read user information."))?;
-    let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id);
+    let name = entry.user_name(&key.id);
 
     let profile = (client.id.as_str(), &*client.client);
     let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
@@ -82,7 +82,7 @@ pub async fn issue(
 ) -> Result<TokenResponse> {
     let TokenRequest { http: request, client, .. } = asked;
     let app = request.app;
-    let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id);
+    let name = entry.user_name(&key.id);
     let authorization = Arc::new(Authorization {
         realm: request.realm.clone(),
         client: client.id.clone(),

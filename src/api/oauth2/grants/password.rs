@@ -52,7 +52,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let Identified { key, entry, level } = identified
         .map_err(|failure| failed(&failure, provider.password_messages))?
         .ok_or_else(|| Error::new(Code::ServerError, "The journey asks for more than a user name and a password"))?;
-    let name = entry.json().get("username").and_then(|name| name.as_str()).unwrap_or(&key.id);
+    let name = entry.user_name(&key.id);
     let asker = scope_policy::Asker::User(name);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
 

@@ -17,7 +17,6 @@ use crate::{
     },
     identity::caller::Caller,
 };
-use serde_json::Value;
 
 /// Issues a token for the thing that calls.
 ///
@@ -33,7 +32,7 @@ pub async fn grant(request: &Request<'_>, thing: &Caller, client: &str) -> Resul
     let scope = scope::requested(request, profile, &asked.settings, Purpose::AccessToken).await?;
     let key = &thing.session.data.subject;
     let entry = app.views().entry(key).ok_or_else(|| Error::of(Code::InvalidGrant))?;
-    let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id).to_owned();
+    let name = entry.user_name(&key.id).to_owned();
     let asker = scope_policy::Asker::User(&name);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, &asked.settings, scope, asker).await?;
     issue(&asked, (key, entry), scope).await

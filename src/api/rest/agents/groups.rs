@@ -6,8 +6,7 @@ use crate::{
     api::rest::schema::{LeftOut, Read},
     app::{delete, put},
     crest::{
-        Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
-        pointer::Names,
+        Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, pointer::Names,
     },
     state::{
         inheritance,
@@ -95,10 +94,6 @@ impl Resource for Groups {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn endpoint(&self) -> Endpoint {
         Endpoint::Agents
     }
@@ -178,10 +173,6 @@ fn all(call: &Call<'_>) -> Vec<Item> {
 impl Resource for AllGroups {
     fn shape(&self) -> Shape {
         Shape::List
-    }
-
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
     }
 
     fn endpoint(&self) -> Endpoint {

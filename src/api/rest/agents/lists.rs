@@ -4,7 +4,7 @@ use super::{TYPES, members::OfType};
 use crate::{
     crest::{
         ActionDescription, Call, Create, Description, Error, Item, Items, Listing, Match, Object, Query, Resource,
-        Returned, Shape, Totals, Version, pointer::Names, scan::aside,
+        Returned, Shape, Totals, pointer::Names, scan::aside,
     },
     state::{privileges::Endpoint, views::Views},
 };
@@ -35,12 +35,8 @@ impl Resource for AllAgents {
         Shape::List
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::List)
+        Description::of(self.shape())
             .titled("Agents", "Agents of all types")
             .action(ActionDescription::new("getAllTypes", "All types of agents"))
             .action(ActionDescription::new("getCreatableTypes", "Types of which agents can be created"))
@@ -94,10 +90,6 @@ fn disabled() -> Error {
 impl Resource for Things {
     fn shape(&self) -> Shape {
         Shape::Collection
-    }
-
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
     }
 
     fn endpoint(&self) -> Endpoint {

@@ -9,7 +9,7 @@ use crate::{
     app::{WriteError, delete, put},
     crest::{
         Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
-        Version, scan::Rows,
+        scan::Rows,
     },
     identity::agents::{TYPE, marker_key},
     state::{
@@ -323,12 +323,8 @@ impl Resource for Agents {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled(
                 self.0.name,
                 "Values are plain or `{\"inherited\": false, \"value\": …}`, and wrapped when one is read alone",

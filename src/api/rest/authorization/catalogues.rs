@@ -9,7 +9,7 @@
 
 use crate::{
     crest::{
-        Call, Description, Error, Item, Listing, Operation, Query, Resource, Shape, Totals, Version, pointer::Names,
+        Call, Description, Error, Item, Listing, Operation, Query, Resource, Shape, Totals, pointer::Names,
         query::Select,
     },
     policy::catalogue,
@@ -33,12 +33,8 @@ impl Resource for Catalogue {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read, Operation::Query])
+        Description::of(self.shape()).can([Operation::Read, Operation::Query])
     }
 
     fn endpoint(&self) -> Endpoint {

@@ -205,7 +205,7 @@ impl Resource for Policies {
 
     fn describe(&self) -> Description {
         let evaluate = |name: &str, text: &str| ActionDescription::new(name, text);
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Policies", "Who may do what to which resources, under which circumstances")
             .queryable([
                 "name",

@@ -75,7 +75,7 @@ impl Resource for PolicySets {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Policy sets", "Applications: policies that are evaluated together")
             .queryable(["name", "description", "createdBy", "creationDate", "lastModifiedBy", "lastModifiedDate"])
     }

@@ -10,7 +10,7 @@
 use super::{created, filter, insists, modified, object};
 use crate::{
     app::{WriteError, delete, put},
-    crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Version},
+    crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape},
     policy::{self, model::ResourceType},
     state::privileges::Endpoint,
 };
@@ -106,12 +106,8 @@ impl Resource for ResourceTypes {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Resource types", "Patterns and actions that policies may use")
             .queryable(["uuid", "name", "description", "patterns", "actions", "createdBy"])
     }

@@ -102,7 +102,7 @@ impl Resource for Startup {
 
     fn describe(&self) -> Description {
         let restart = ActionDescription::new("restart", "Changes nothing: all changes are in effect");
-        Description::of(Shape::Singleton).can([Operation::Read]).action(restart)
+        Description::of(self.shape()).can([Operation::Read]).action(restart)
     }
 
     async fn read(&self, _: &Call<'_>, _: &str) -> Result<Item, Error> {
@@ -127,7 +127,7 @@ impl Resource for Count {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Singleton).can([Operation::Read])
+        Description::of(self.shape()).can([Operation::Read])
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {

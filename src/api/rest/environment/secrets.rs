@@ -94,7 +94,7 @@ impl Resource for Secrets {
             "valueBase64": {"type": "string"}, "encoding": {"type": "string", "enum": encodings},
             "useInPlaceholders": {"type": "boolean"}, "description": {"type": "string"},
         }});
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Secrets", "Secrets that scripts read with `systemEnv`; a new value is a new version")
             .written(schema)
             .ids(Ids::Client)
@@ -213,7 +213,7 @@ impl Resource for Versions {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Secret versions", "Values of a secret; scripts get the newest one")
             .written(json!({"type": "object", "properties": {"valueBase64": {"type": "string"}}}))
             .ids(Ids::Server)

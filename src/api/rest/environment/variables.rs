@@ -72,7 +72,7 @@ impl Resource for Variables {
             "valueBase64": {"type": "string"}, "expressionType": {"type": "string", "enum": types},
             "description": {"type": "string"},
         }});
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Variables", "Values that scripts read with `systemEnv`")
             .written(schema)
             .ids(Ids::Client)

@@ -15,9 +15,7 @@
 use super::{Realms, child, id_of, parent_of};
 use crate::{
     api::rest::services,
-    crest::{
-        Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Totals, Verb, Version,
-    },
+    crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Totals, Verb},
     state::privileges::{Endpoint, Right},
 };
 use quorate_raft::{Kind, RealmPath};
@@ -111,12 +109,8 @@ impl Resource for LegacyRealms {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Realms, legacy", "By their names below the realm of the request")
             .listing_ids()
     }

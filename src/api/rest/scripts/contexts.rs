@@ -18,7 +18,7 @@ use crate::{
     app::{AppState, put},
     crest::{
         Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
-        Version, unchanged,
+        unchanged,
     },
     scripts::contexts::{
         CLASSES, CLIENT_SIDE, CONTEXTS, Context, EMPTY, ENGINE, FORBIDDEN, JAVASCRIPT, NEXT_CLASSES, find,
@@ -129,10 +129,6 @@ impl Resource for Scripting {
         Shape::Singleton
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn put_creates(&self) -> bool {
         false
     }
@@ -203,10 +199,6 @@ impl Resource for Contexts {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     /// The list of contexts is fixed.
     fn put_creates(&self) -> bool {
         false
@@ -268,10 +260,6 @@ impl Resource for Engine {
         Shape::Singleton
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn put_creates(&self) -> bool {
         false
     }
@@ -320,12 +308,8 @@ impl Resource for Bindings {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read])
+        Description::of(self.shape()).can([Operation::Read])
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {

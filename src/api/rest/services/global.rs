@@ -8,7 +8,7 @@ use crate::{
         schema::{LeftOut, Read},
     },
     app::put,
-    crest::{Call, Description, Error, Item, Match, Object, Resource, Returned, Shape, Version, unchanged},
+    crest::{Call, Description, Error, Item, Match, Object, Resource, Returned, Shape, unchanged},
 };
 use quorate_raft::{Precondition, Seq};
 use serde_json::{Value, json};
@@ -92,12 +92,8 @@ impl Resource for GlobalService {
         Shape::Singleton
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Singleton)
+        Description::of(self.shape())
             .titled(self.0.name, "A service of the cluster, with defaults for realms")
             .written(self.json_schema())
             .configuration()

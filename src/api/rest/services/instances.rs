@@ -24,7 +24,7 @@ use crate::{
     authn::mail::{settings, templates},
     crest::{
         ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
-        Shape, Totals, Version, describe::Ids, unchanged,
+        Shape, Totals, describe::Ids, unchanged,
     },
     state::{
         layers::{cluster_key, realm_key},
@@ -244,12 +244,8 @@ impl Resource for Instances {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled(self.0.name, "What a service has several of")
             .written(self.0.schema.json_schema())
             .ids(Ids::Either)

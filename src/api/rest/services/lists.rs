@@ -3,7 +3,6 @@
 use super::{GlobalService, RealmService, TABLE};
 use crate::crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals,
-    Version,
 };
 use serde_json::{Value, json};
 
@@ -45,12 +44,8 @@ impl Resource for AllServices {
         Shape::List
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::List)
+        Description::of(self.shape())
             .titled("Services of a realm", "By their ids")
             .action(ActionDescription::new("getAllTypes", "All services"))
             .action(ActionDescription::new("getCreatableTypes", "Services that are not there yet"))
@@ -87,12 +82,8 @@ impl Resource for AllGlobalServices {
         Shape::List
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::List)
+        Description::of(self.shape())
             .titled("Services of the cluster", "By their ids")
             .action(ActionDescription::new("getAllTypes", "All services"))
             .action(ActionDescription::new("getCreatableTypes", "Services that are not there yet"))

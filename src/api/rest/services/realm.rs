@@ -74,7 +74,7 @@ impl Resource for RealmService {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Singleton)
+        Description::of(self.shape())
             .titled(self.service.name, "A service of a realm")
             .written(self.schema.json_schema())
             .can([Operation::Create, Operation::Read, Operation::Update, Operation::Delete])

@@ -5,8 +5,7 @@ use crate::{
     api::rest::agents::{fits, tag},
     app::{AppState, WriteError, put},
     crest::{
-        Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
-        pointer::Names,
+        Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, pointer::Names,
     },
     crypto::keys::{
         KeyError, RemapError,
@@ -185,10 +184,6 @@ fn mapped(label: &Label, aliases: &[String], when: &Match) -> Result<(), Error> 
 impl Resource for LabelMappings {
     fn shape(&self) -> Shape {
         Shape::Collection
-    }
-
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {

@@ -36,7 +36,7 @@ impl Resource for Notes {
 
     fn describe(&self) -> Description {
         let schema = json!({"type": "object", "properties": {"tags": {"type": "array", "uniqueItems": true, "items": {"type": "string"}}}});
-        let description = Description::of(Shape::Collection).titled("Notes", "For tests").written(schema);
+        let description = Description::of(self.shape()).titled("Notes", "For tests").written(schema);
         description.and(Operation::Patch).action(ActionDescription::new("nothing", "Answers 204"))
     }
 
@@ -93,10 +93,6 @@ struct Single;
 impl Resource for Single {
     fn shape(&self) -> Shape {
         Shape::Singleton
-    }
-
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
     }
 
     async fn read(&self, _: &Call<'_>, _: &str) -> Result<Item, Error> {

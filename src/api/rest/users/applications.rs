@@ -211,7 +211,7 @@ impl Resource for Applications {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection).can([Operation::Read, Operation::Delete, Operation::Query])
+        Description::of(self.shape()).can([Operation::Read, Operation::Delete, Operation::Query])
     }
 
     fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {

@@ -16,7 +16,7 @@ use crate::{
     authn::profile::{BOUND_DEVICES, DEVICE_PROFILES, OATH_DEVICES, WEBAUTHN_DEVICES, device_id},
     crest::{
         ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
-        Returned, Shape, Totals, Verb, Version, pointer::Names, unchanged,
+        Returned, Shape, Totals, Verb, pointer::Names, unchanged,
     },
     state::{principal::named_user, privileges::Endpoint},
 };
@@ -98,16 +98,12 @@ impl Resource for Devices {
         Shape::Collection
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn endpoint(&self) -> Endpoint {
         Endpoint::Users
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Collection)
+        Description::of(self.shape())
             .titled("Devices of a user", "What a user has registered to sign in with")
             .can([Operation::Read, Operation::Delete, Operation::Query])
             .action(ActionDescription::new("reset", "Takes all of them from the user"))

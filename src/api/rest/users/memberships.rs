@@ -5,7 +5,7 @@ use crate::{
     api::rest::groups,
     crest::{
         ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals,
-        Verb, Version, pointer::Names,
+        Verb, pointer::Names,
     },
     state::{principal::user_id, privileges::Endpoint},
 };
@@ -40,12 +40,8 @@ impl Resource for Memberships {
         Shape::List
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn describe(&self) -> Description {
-        Description::of(Shape::List).action(ActionDescription::new(
+        Description::of(self.shape()).action(ActionDescription::new(
             "updateMemberships",
             "Puts the user into these groups, and out of all others",
         ))

@@ -23,7 +23,7 @@ use crate::{
     },
     crest::{
         ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
-        Returned, Shape, Totals, Verb, Version, unchanged,
+        Returned, Shape, Totals, Verb, unchanged,
     },
     identity::sessions::settings::OF_USER,
     state::privileges::{Endpoint, Right},
@@ -140,16 +140,12 @@ impl Resource for UserServices {
         Shape::List
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn endpoint(&self) -> Endpoint {
         Endpoint::Users
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::List)
+        Description::of(self.shape())
             .titled("Services of a user", "What services say about one user, by their ids")
             .action(ActionDescription::new("getAllTypes", "Services that users can have"))
             .action(ActionDescription::new("getCreatableTypes", "Services that the user does not have yet"))
@@ -226,17 +222,13 @@ impl Resource for UserService {
         Shape::Singleton
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn endpoint(&self) -> Endpoint {
         Endpoint::Users
     }
 
     fn describe(&self) -> Description {
         let schema = self.service.realm.as_ref().map_or_else(|| json!({"type": "object"}), Schema::json_schema);
-        Description::of(Shape::Singleton)
+        Description::of(self.shape())
             .titled(self.service.name, "What a service says about one user")
             .written(schema)
             .can([Operation::Create, Operation::Read, Operation::Update, Operation::Delete])

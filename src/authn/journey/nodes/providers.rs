@@ -14,9 +14,12 @@ pub mod social;
 pub use journey::{NOT_SIGNED_IN, POSTED, posted};
 
 use super::{Fault, Node, Step, Visit};
-use crate::authn::{
-    journey::callback::Callback,
-    providers::{self, Found, accounts::ALIASES},
+use crate::{
+    authn::{
+        journey::callback::Callback,
+        providers::{self, Found},
+    },
+    state::attributes::ALIASES,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};

@@ -16,7 +16,7 @@ use crate::{
     app::AppState,
     authn::things,
     state::{
-        attributes::{STATUS, canonical},
+        attributes::{ALIASES, STATUS, canonical},
         layers::Layers,
     },
 };
@@ -68,7 +68,7 @@ pub fn is_question(entry: &str) -> bool {
 /// Whether journeys may be allowed to write this attribute. The status of an account, the names that other providers
 /// know it by, and the keys of things decide who can log in.
 pub fn is_writable(name: &str) -> bool {
-    const NEVER: [&str; 6] = [STATUS, "iplanet-am-user-alias-list", "uid", things::KIND, things::KEYS, things::CLIENT];
+    const NEVER: [&str; 6] = [STATUS, ALIASES, "uid", things::KIND, things::KEYS, things::CLIENT];
     canonical(name).is_some_and(|known| !NEVER.contains(&&*known))
 }
 

@@ -22,7 +22,7 @@ use crate::{
     authn::{
         journey::{nodes::Fault, scene::Scene},
         profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
-        providers::accounts::{self, ALIASES},
+        providers::accounts,
         questions::{self, MAX_QUESTIONS, QUESTIONS},
     },
     crypto::passwords::{MIN_PASSWORD, is_long_enough, is_secret},
@@ -31,7 +31,7 @@ use crate::{
         names::{self, Named},
     },
     state::{
-        attributes::{self, STATUS, canonical, is_own, stamped},
+        attributes::{self, ALIASES, STATUS, canonical, is_own, stamped},
         principal::{is_administrator, is_name, user_id, user_key},
     },
 };

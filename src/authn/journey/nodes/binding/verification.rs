@@ -146,7 +146,7 @@ impl DeviceSigningVerifier {
         if !signed.is_signed_by(&public) {
             return Err(Refused::Signature);
         }
-        let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id).to_owned();
+        let name = entry.user_name(&key.id).to_owned();
         Ok(Ok((key, name, device)))
     }
 

@@ -20,13 +20,10 @@ use crate::{
             objects::COLLECTED,
             state::Inputs,
         },
-        providers::{
-            self, Found, Profile,
-            accounts::{self, ALIASES},
-        },
+        providers::{self, Found, Profile, accounts},
     },
     identity::caller,
-    state::principal::universal_id,
+    state::{attributes::ALIASES, principal::universal_id},
 };
 use quorate_raft::Kind;
 use serde::Deserialize;
@@ -213,7 +210,7 @@ pub(super) async fn signed_in(visit: &mut Visit<'_, '_>, account: String, profil
         elsewhere.accounts.push(account);
     }
     if let Some((key, entry)) = owner {
-        let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id);
+        let name = entry.user_name(&key.id);
         visit.journey.state.put_shared("username", name);
         visit.journey.state.put_shared("universalId", universal_id(realm, &key));
         visit.journey.subject = Some((Kind::User, key.id.to_string()));

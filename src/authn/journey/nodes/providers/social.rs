@@ -23,12 +23,12 @@ use crate::{
         journey::{nodes::mail::ADDRESS, state::Inputs},
         providers::{
             Profile, Provider,
-            accounts::ALIASES,
             settings::{Method, Settings, secret},
         },
     },
     crest::scan,
     state::{
+        attributes::ALIASES,
         principal::{universal_id, user_key},
         views::Entry,
     },
@@ -198,7 +198,7 @@ impl Social {
         let account = self.account(name, &profile.subject);
         let mut exists = signed_in(visit, account, &profile).await?;
         if !exists && let Some((key, entry)) = self.user(visit, &profile, &provider.settings.id_claim).await? {
-            let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id);
+            let name = entry.user_name(&key.id);
             visit.journey.state.put_shared("username", name);
             visit.journey.state.put_shared("universalId", universal_id(visit.scene.realm, &key));
             visit.journey.subject = Some((Kind::User, key.id.to_string()));

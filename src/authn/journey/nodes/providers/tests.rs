@@ -2,12 +2,10 @@ use crate::{
     api::rest::testing::Reply,
     authn::{
         journey::testing::{Am, PASSWORD, Plan, named, token, types},
-        providers::{
-            accounts::ALIASES,
-            testing::{Elsewhere, am},
-        },
+        providers::testing::{Elsewhere, am},
     },
     identity::caller,
+    state::attributes::ALIASES,
 };
 use quorate_raft::Kind;
 use reqwest::Url;

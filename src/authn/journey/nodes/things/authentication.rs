@@ -102,7 +102,7 @@ impl IotAuthentication {
         if is_other(visit, &key.id) {
             return Err(Refused::Subject);
         }
-        let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(name).to_owned();
+        let name = entry.user_name(name).to_owned();
         Ok(Signer { name, claims: claims.clone(), key: own.public.thumbprint, until })
     }
 }
