@@ -3,15 +3,12 @@
 //! | requirement                                                                     | implemented in            |
 //! |---------------------------------------------------------------------------------|---------------------------|
 //! | one letter, in 10 seconds at most                                               | [`Mailer::send`]          |
-//! | in the background, with a few retries on this node                              | [`Mailer::post`]          |
+//! | in the background, and finished before the node stops                           | [`Mailer::in_background`] |
 //! | a letter that the server may have is not sent again                             | [`Failure::is_temporary`] |
 //! | only public servers, unless the configuration names the host                    | [`Settings`]              |
 //! | certificates are verified                                                       | [`server`]                |
 //! | no line breaks in headers, limited sizes                                        | [`letter`]                |
 //! | addresses, contents and passwords never appear in the log                       | [`Failure`]               |
-//!
-//! Waiting letters are in memory: those of a node that stops are lost. People ask for another one, so a replicated
-//! queue would cost more than it gives (ADR 30).
 
 pub mod letter;
 pub mod server;
@@ -29,9 +26,8 @@ use metrics::counter;
 use rustls::{ClientConfig, RootCertStore};
 use std::{error::Error, io, sync::Arc, time::Duration};
 use tokio::{
-    runtime::Handle,
     sync::Semaphore,
-    time::{Instant, sleep, timeout, timeout_at},
+    time::{Instant, timeout, timeout_at},
 };
 use tokio_rustls::TlsConnector;
 
@@ -53,19 +49,11 @@ pub struct Settings {
     pub public_hosts: bool,
     /// Time for one letter: to resolve the name, to connect, and until the server has confirmed.
     pub time: Duration,
-    /// Pauses before further attempts in the background.
-    pub pauses: [Duration; 3],
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        Self {
-            allowed_hosts: Vec::new(),
-            public_hosts: true,
-            time: Duration::from_secs(10),
-            // Links in letters are often valid for five minutes only.
-            pauses: [5, 30, 120].map(Duration::from_secs),
-        }
+        Self { allowed_hosts: Vec::new(), public_hosts: true, time: Duration::from_secs(10) }
     }
 }
 
@@ -95,6 +83,9 @@ pub enum Failure {
     /// The server may have the letter: the connection ended, or time was over, before it confirmed.
     #[error("the mail server did not confirm the mail: it may have arrived or not")]
     Unclear,
+    /// The claim on the letter failed: see [`Mailer::send_claimed`].
+    #[error("another node may be sending the mail")]
+    NotClaimed,
 }
 
 impl Failure {
@@ -103,7 +94,7 @@ impl Failure {
         match self {
             Self::Unreachable(_) | Self::Late => true,
             Self::Refused { is_temporary, .. } => *is_temporary,
-            Self::Invalid(_) | Self::NotAllowed | Self::Unclear => false,
+            Self::Invalid(_) | Self::NotAllowed | Self::Unclear | Self::NotClaimed => false,
         }
     }
 
@@ -145,12 +136,10 @@ struct Shared {
     waiting: Arc<Semaphore>,
     /// Places for connections.
     connections: Semaphore,
-    /// Runtime that outlives the HTTP workers.
-    runtime: Handle,
 }
 
 impl Mailer {
-    /// Creates a mailer that trusts the CAs in `roots`. Letters in the background are sent on the current runtime.
+    /// Creates a mailer that trusts the CAs in `roots`.
     pub fn new(settings: Settings, roots: RootCertStore) -> Self {
         // One provider for the whole process; installing it again has no effect.
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
@@ -160,7 +149,6 @@ impl Mailer {
             tls,
             waiting: Arc::new(Semaphore::new(MAX_WAITING as usize)),
             connections: Semaphore::new(MAX_CONNECTIONS),
-            runtime: Handle::current(),
         })))
     }
 
@@ -174,35 +162,37 @@ impl Mailer {
     /// # Errors
     /// [`Failure`], after 10 seconds at the latest.
     pub async fn send(&self, server: &Server, letter: &Letter) -> Result<(), Failure> {
+        self.send_claimed(server, letter, async { true }).await
+    }
+
+    /// Like [`send`](Self::send), but awaits `claim` once the server has answered, and sends the letter only if it is true.
+    ///
+    /// # Errors
+    /// [`Failure`].
+    pub async fn send_claimed(
+        &self,
+        server: &Server,
+        letter: &Letter,
+        claim: impl Future<Output = bool>,
+    ) -> Result<(), Failure> {
         let Some(shared) = &self.0 else { return Ok(()) };
-        let sent = shared.deliver(server, letter).await;
-        counter!(MAILS, label::OUTCOME => if sent.is_ok() { "sent" } else { "failed" }).increment(1);
+        let sent = shared.deliver(server, letter, claim).await;
+        if sent != Err(Failure::NotClaimed) {
+            counter!(MAILS, label::OUTCOME => if sent.is_ok() { "sent" } else { "failed" }).increment(1);
+        }
         sent
     }
 
-    /// Sends a letter in the background. If the server is not reachable or busy, there are a few more attempts on this
-    /// node.
-    pub fn post(&self, server: Server, letter: Letter) {
+    /// Runs an attempt to send a letter on this thread, without waiting for it. Drops it if too many others wait.
+    pub fn in_background(&self, attempt: impl Future<Output = ()> + 'static) {
         let Some(shared) = &self.0 else { return };
-        let host = server.host.clone();
         let Ok(place) = shared.waiting.clone().try_acquire_owned() else {
             counter!(MAILS, label::OUTCOME => "failed").increment(1);
-            tracing::error!(server = host, "a mail was not sent: {MAX_WAITING} others wait");
-            return;
+            return tracing::warn!("a mail was not tried now: {MAX_WAITING} others wait");
         };
-        let (mailer, pauses) = (self.clone(), shared.settings.pauses);
-        shared.runtime.spawn(async move {
-            let _place = place;
-            let mut pauses = pauses.into_iter();
-            while let Err(cause) = mailer.send(&server, &letter).await {
-                match pauses.next().filter(|_| cause.is_temporary()) {
-                    Some(pause) => {
-                        tracing::warn!(server = host, %cause, seconds = pause.as_secs(), "a mail waits for another attempt");
-                        sleep(pause).await;
-                    }
-                    None => return tracing::error!(server = host, %cause, "a mail was not sent"),
-                }
-            }
+        actix_web::rt::spawn(async move {
+            attempt.await;
+            drop(place);
         });
     }
 
@@ -212,13 +202,18 @@ impl Mailer {
             && timeout(most, shared.waiting.acquire_many(MAX_WAITING)).await.is_err()
         {
             let left = MAX_WAITING as usize - shared.waiting.available_permits();
-            tracing::warn!(left, "this node stops with mails that were not sent");
+            tracing::warn!(left, "this node stops while it tries to send mails");
         }
     }
 }
 
 impl Shared {
-    async fn deliver(&self, server: &Server, letter: &Letter) -> Result<(), Failure> {
+    async fn deliver(
+        &self,
+        server: &Server,
+        letter: &Letter,
+        claim: impl Future<Output = bool>,
+    ) -> Result<(), Failure> {
         let end = Instant::now() + self.settings.time;
         let reach = self.reach(server).ok_or(Failure::NotAllowed)?;
         let connect = async {
@@ -226,7 +221,11 @@ impl Shared {
             server.connect(reach, &self.tls, letter.domain()).await.map(|connection| (connection, place))
         };
         let (mut connection, _place) = timeout_at(end, connect).await.unwrap_or(Err(Failure::Late))?;
-        match timeout_at(end, connection.send(&letter.envelope, &letter.message)).await {
+        let left = end.saturating_duration_since(Instant::now());
+        if !claim.await {
+            return Err(Failure::NotClaimed);
+        }
+        match timeout(left, connection.send(&letter.envelope, &letter.message)).await {
             Ok(Ok(_)) => {
                 // The server has the letter, however the conversation ends.
                 drop(timeout(GOODBYE, connection.quit()).await);

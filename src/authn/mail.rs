@@ -5,8 +5,10 @@
 //! | the realm's mail server, AM's service `email` | [`settings`]   |
 //! | texts in the language of the user             | [`templates`]  |
 //! | nobody can flood a mailbox                    | [`limits`]     |
+//! | retries that outlive a node, no mail twice    | [`outbox`]     |
 
 pub mod limits;
+pub mod outbox;
 pub mod settings;
 pub mod templates;
 

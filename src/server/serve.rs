@@ -16,6 +16,7 @@ use crate::{
         web_client::WebClient,
     },
     audit::Audit,
+    authn::mail::outbox,
     crypto::{keys::KeyRing, passwords::Passwords},
     host,
     identity::base_url::{BaseUrl, Settings},
@@ -221,6 +222,10 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
     });
+    actix_web::rt::spawn(outbox::run(app.clone(), {
+        let (node, id) = (node.clone(), config.node_id);
+        move || node.leader() == Some(id)
+    }));
     // Every node notices the end of a session; only the leader records a timeout.
     let notices = Notices::start(app.clone(), reach);
     app.views().watch_sessions({
@@ -500,10 +505,11 @@ async fn stop_gracefully(
         // half of the shutdown time.
         tokio::join!(node.retire(), status.noticed(config.shutdown / 2));
         drop(timeout(LAST_REQUESTS, last_requests(connections)).await);
+        // Mails are sent on the threads of the servers.
+        app.mailer().settle(LAST_REQUESTS).await;
         for server in servers {
             server.stop(true).await;
         }
-        app.mailer().settle(LAST_REQUESTS).await;
         // No more decisions are made; writes the recorded ones before the process ends.
         let audit = app.audit().clone();
         drop(actix_web::rt::task::spawn_blocking(move || audit.settle(Duration::from_secs(1))).await);

@@ -36,8 +36,7 @@ pub struct Content<'c> {
     pub is_html: bool,
 }
 
-/// Letter, ready to be sent. Deliberately without `Debug`. All attempts send the same message with the same
-/// `Message-ID`.
+/// Letter, ready to be sent. Deliberately without `Debug`.
 pub struct Letter {
     pub(super) envelope: Envelope,
     pub(super) message: Vec<u8>,

@@ -99,30 +99,6 @@ async fn failures_tell_whether_to_try_again() {
     assert!(matches!(result, Err(Failure::Unreachable(_))), "{result:?}");
 }
 
-#[actix_web::test]
-async fn letters_in_the_background_are_sent_again_but_not_twice() {
-    let pauses = [Duration::from_millis(10); 3];
-    let settings = || Settings { pauses, time: Duration::from_millis(300), ..post() };
-    let busy = ("MAIL", Some("450 busy"));
-    let office = PostOffice::with(Offers::Nothing, vec![busy, busy, busy]).await;
-    let sender = mailer(settings());
-    sender.post(server(office.port, Security::Plain), letter());
-    sender.settle(Duration::from_secs(10)).await;
-    assert_eq!((office.letters().len(), office.visits()), (1, 4));
-    // After four attempts it is given up.
-    let office = PostOffice::with(Offers::Nothing, vec![busy; 5]).await;
-    sender.post(server(office.port, Security::Plain), letter());
-    sender.settle(Duration::from_secs(10)).await;
-    assert_eq!((office.letters().len(), office.visits()), (0, 4));
-    // A letter that may have arrived is not sent again, nor is one that is refused for good.
-    for mood in [(".", None), ("MAIL", Some("550 no"))] {
-        let office = PostOffice::with(Offers::Nothing, vec![mood]).await;
-        sender.post(server(office.port, Security::Plain), letter());
-        sender.settle(Duration::from_secs(10)).await;
-        assert_eq!(office.visits(), 1, "{mood:?}");
-    }
-}
-
 /// The servers are on loopback: those that may not be used see no connection.
 #[actix_web::test]
 async fn realms_use_only_servers_that_the_configuration_allows() {

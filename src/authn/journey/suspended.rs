@@ -115,23 +115,20 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
         Some(template) => template.fill(scene.request, &object),
         None => plain(&settings, &object),
     };
-    let letter = to.as_deref().and_then(|to| match mail::letter(&settings, to, &text) {
-        Ok(letter) => Some(letter),
-        Err(cause) => {
-            tracing::warn!(%realm, template, %cause, "a link was not sent");
-            None
-        }
-    });
+    let report = |cause: &_| tracing::warn!(%realm, template, %cause, "a link was not sent");
+    let to = to.filter(|to| mail::letter(&settings, to, &text).inspect_err(report).is_ok());
     // No address has a space: whoever types one instead of a name does not use up its owner's mails.
-    let person = to.filter(|_| letter.is_some()).unwrap_or_else(|| format!("nobody called {claimed}"));
+    let person = to.clone().unwrap_or_else(|| format!("nobody called {claimed}"));
     let is_admitted = limits::admit(app, realm, Kind::Link, &person, scene.request.from).await?;
-    let Some(letter) = letter.filter(|_| is_admitted) else {
+    let Some(to) = to.filter(|_| is_admitted) else {
+        // One entry in place of the journey, one in place of the mail.
+        pretend(app).await?;
         pretend(app).await?;
         return Ok(prompt);
     };
     let suspend = Suspend { hash, state: state.into_bytes().into(), life: life(scene, minutes) };
     match app.propose(Command::Suspend(suspend)).await? {
-        Outcome::Issued { .. } => app.mailer().post(settings.server, letter),
+        Outcome::Issued { .. } => mail::outbox::post(app, realm, to, text).await?,
         // An error would tell that there is an account.
         Outcome::Refused(Refusal::Full) => {
             tracing::error!(%realm, "a link was not sent: too many journeys are suspended")

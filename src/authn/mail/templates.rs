@@ -17,6 +17,7 @@ use crate::{
     state::{layers::realm_key, views::Object},
 };
 use quorate_raft::RealmPath;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::{
     collections::BTreeMap,
@@ -56,7 +57,7 @@ pub struct Template {
 }
 
 /// Text of a mail.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Text {
     /// Sender; `None` for the realm's.
     pub from: Option<String>,

@@ -198,10 +198,10 @@ impl EmailTemplate {
         let attribute = self.email_attribute.as_deref().unwrap_or(&settings.address);
         let Some(to) = user.text(attribute) else { return Ok(false) };
         let written = written(visit, &settings, &self.email_template_name, &attributes(visit, &user.key));
-        let letter = mail::letter(&settings, &to, &written)?;
+        mail::letter(&settings, &to, &written)?; // fails here if it can never be sent
         let is_admitted = limits::admit(app, realm, Kind::Notice, &to, visit.scene.request.from).await?;
         if is_admitted {
-            app.mailer().post(settings.server, letter);
+            mail::outbox::post(app, realm, to, written).await?;
         }
         Ok(is_admitted)
     }
