@@ -21,7 +21,7 @@ use crate::{
     },
 };
 use ldap3::Scope;
-use quorate_raft::DocumentKey;
+use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 use zeroize::Zeroizing;
@@ -128,6 +128,18 @@ pub fn flag(stored: &Map<String, Value>, name: &str, default: bool) -> bool {
 }
 
 impl Source {
+    /// Reads the settings of the module `name`, which has the type `ldap`.
+    ///
+    /// # Errors
+    /// If there is no such module, or its settings are wrong.
+    pub fn of_module(app: &AppState, realm: &RealmPath, name: &str) -> Result<Self, Undecided> {
+        let key = DocumentKey::new(realm, Kind::AuthenticationModule, &format!("ldap/{name}"));
+        let entry = app.views().entry(&key);
+        let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
+        let missing = || Undecided::Misconfigured(format!("the realm has no module {name} of type ldap").into());
+        Self::read(app, &key, stored.ok_or_else(missing)?, &MODULE)
+    }
+
     /// Reads the settings in the document `key`.
     ///
     /// # Errors

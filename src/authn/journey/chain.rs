@@ -17,13 +17,13 @@ use crate::{
     authn::{
         Identities,
         attempts::Stopped,
-        directory::{self, Source, source::MODULE},
+        directory::{self, Source},
         events::{AuthenticationEvent, record},
         zero_page,
     },
     state::consensus::Unavailable,
 };
-use quorate_raft::{DocumentKey, Kind};
+use quorate_raft::Kind;
 use std::sync::Arc;
 
 /// Returns the chain for `service`.
@@ -54,12 +54,7 @@ impl Verifier {
     fn of(scene: &Scene<'_>, kind: &str, name: &str) -> Result<Self, Fault> {
         match kind {
             "datastore" => Ok(Self::Users),
-            "ldap" => {
-                let key = DocumentKey::new(scene.realm, Kind::AuthenticationModule, &format!("{kind}/{name}"));
-                let entry = scene.app.views().entry(&key);
-                let stored = entry.as_deref().and_then(|entry| entry.json().as_object()).cloned().unwrap_or_default();
-                Ok(Self::Directory(Source::read(scene.app, &key, &stored, &MODULE)?))
-            }
+            "ldap" => Ok(Self::Directory(Source::of_module(scene.app, scene.realm, name)?)),
             "oauth2" => Ok(Self::Provider),
             _ => Err(Fault::of(format!("module {name} is unsupported here"))),
         }

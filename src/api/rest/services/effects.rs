@@ -461,6 +461,7 @@ pub const EFFECTS: &[Row] = &[
             "answersToVerify",
             "answerAttempts",
             "writableAttributes",
+            "passwordDirectory",
         ],
         Honoured("authn/journey/objects/settings.rs"),
     ),

@@ -347,6 +347,7 @@ const MANAGED_USERS: &[A] = &[
     A::int("answersToVerify", "Answers that are asked for", 1, 1),
     A::int("answerAttempts", "Wrong answers in a row, 0 for no limit", 0, 0),
     A::list_of("writableAttributes", "Further attributes that journeys may write", managed_users::is_writable, &[]),
+    A::text("passwordDirectory", "Module of type ldap whose directory verifies passwords"),
 ];
 
 const IOT: &[A] = &[

@@ -1,7 +1,7 @@
 //! Nodes that collect names and passwords, and verify them.
 //!
-//! Passwords are verified in one place ([`crate::authn::prove`]). The verified identity stays the journey's subject,
-//! even if another name is collected later without verification.
+//! Passwords are verified in one place ([`crate::authn::prove`]), or by the realm's directory. The verified identity
+//! stays the journey's subject, even if another name is collected later without verification.
 
 use super::{Fault, Node, Step, Visit};
 use crate::{
@@ -177,6 +177,8 @@ pub enum Checked {
     Wrong,
     /// The account is temporarily locked.
     Locked,
+    /// The directory wants another password.
+    Expired,
 }
 
 /// Verifies the collected name and password. On success, the identity becomes the journey's subject.
@@ -189,6 +191,11 @@ pub async fn check(visit: &mut Visit<'_, '_>, identities: Identities) -> Result<
         return Err(Fault::of("no password is known yet"));
     };
     let scene = visit.scene;
+    if identities == Identities::Users
+        && let Some(checked) = super::ldap::check_for_realm(visit, &name).await?
+    {
+        return Ok(checked);
+    }
     // From here on, the journey is about the user whose password is checked.
     visit.journey.identified = None;
     match prove(scene.app, scene.realm, identities, &name, &password, scene.request.from).await? {
@@ -245,8 +252,7 @@ impl Node for AgentDataStoreDecision {
     }
 }
 
-/// `IdentityStoreDecisionNode`. Passwords never expire here and never have to be changed, so two of the outcomes do not
-/// occur.
+/// `IdentityStoreDecisionNode`. It changes no passwords, so the outcome `CANCELLED` does not occur.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct IdentityStoreDecision {}
 
@@ -260,6 +266,7 @@ impl Node for IdentityStoreDecision {
             }
             Checked::Wrong => Step::to("FALSE"),
             Checked::Locked => Step::to("LOCKED"),
+            Checked::Expired => Step::to("EXPIRED"),
         }
     }
 

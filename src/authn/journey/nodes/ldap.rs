@@ -1,6 +1,6 @@
 //! `LdapDecisionNode`: the password of an LDAP directory, and the change of one that must be changed.
 
-use super::{Fault, Node, Step, Visit};
+use super::{Fault, Node, Step, Visit, credentials::Checked};
 use crate::{
     app::directory::{Notice, Person, Refusal},
     authn::{
@@ -10,10 +10,11 @@ use crate::{
         },
         journey::{
             callback::{Answer as Given, Callback, Message, Purpose},
+            objects::settings::UserSettings,
             state::Inputs,
         },
     },
-    state::principal::{universal_id, user_key},
+    state::principal::{is_administrator, universal_id, user_key},
     text::spelling,
 };
 use quorate_raft::{DocumentKey, Kind};
@@ -57,6 +58,25 @@ pub async fn check(visit: &mut Visit<'_, '_>, source: &Source) -> Result<Answer,
         _ => {}
     }
     Ok(checked.answer)
+}
+
+/// Like [`check`], with the directory that has the passwords of the realm's users. `None` if there is none, and for the
+/// administrator, who must get in while it is away.
+///
+/// # Errors
+/// As [`check`].
+pub async fn check_for_realm(visit: &mut Visit<'_, '_>, name: &str) -> Result<Option<Checked>, Fault> {
+    let (app, realm) = (visit.scene.app, visit.scene.realm);
+    let settings = UserSettings::of(app, realm);
+    let module = settings.password_directory().filter(|_| !is_administrator(&user_key(app.views(), realm, name)));
+    let Some(module) = module else { return Ok(None) };
+    let source = Source::of_module(app, realm, module)?;
+    Ok(Some(match Box::pin(check(visit, &source)).await? {
+        Answer::Right(..) => Checked::Right,
+        Answer::Wrong => Checked::Wrong,
+        Answer::Locked => Checked::Locked,
+        Answer::Expired | Answer::MustChange(_) => Checked::Expired,
+    }))
 }
 
 /// Makes the user that a person is the journey's subject.

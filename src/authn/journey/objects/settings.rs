@@ -11,6 +11,7 @@
 //! | `answersToVerify`    | number of them that are asked for                                       |
 //! | `answerAttempts`     | wrong answers in a row until only another way is left; 0 for no limit   |
 //! | `writableAttributes` | attributes that journeys may write, besides those that users may write  |
+//! | `passwordDirectory`  | module of type `ldap` whose directory verifies the passwords of users   |
 
 use crate::{
     app::AppState,
@@ -96,6 +97,11 @@ impl UserSettings {
         let text = self.0.value("", "terms").and_then(Value::as_object).filter(|text| !text.is_empty())?;
         let version = self.text("termsVersion");
         (!version.is_empty()).then(|| Terms { version, date: self.text("termsDate"), text })
+    }
+
+    /// Returns the name of the module whose directory has the users' passwords, if they are not stored here.
+    pub fn password_directory(&self) -> Option<&str> {
+        Some(self.text("passwordDirectory")).filter(|name| !name.is_empty())
     }
 
     /// Returns the predefined questions.

@@ -303,3 +303,26 @@ async fn the_name_for_a_module_that_is_away_is_nobodys() {
     let reply = am.answer(&step, &["amAdmin".into(), "anything".into()]).await;
     assert_eq!(who(&am, &reply), "demo");
 }
+
+#[actix_web::test]
+async fn a_directory_can_be_the_data_store_of_a_realm() {
+    let (am, server) = (Am::new().await, StandIn::open(&[Entry::new("ada")]).await);
+    user(&am, "ada", json!({})).await;
+    chain(&am, &server, ["REQUIRED", "REQUIRED"]).await;
+    let statuses = async || {
+        let mut statuses = Vec::new();
+        for (name, password) in [("ada", PASSWORD), ("demo", testing::PASSWORD), ("amAdmin", crate::testing::PASSWORD)]
+        {
+            statuses.push(am.headers(&named("Example"), name, password).await.status);
+        }
+        statuses
+    };
+    assert_eq!(statuses().await, [401, 200, 200]);
+    am.put(Kind::Service, "managedUsers", &json!({"passwordDirectory": "Misspelled"})).await;
+    assert_eq!(statuses().await, [401, 401, 200]);
+    am.put(Kind::Service, "managedUsers", &json!({"passwordDirectory": "Directory"})).await;
+    assert_eq!(statuses().await, [200, 401, 200]);
+    assert_eq!(am.headers(&named("Example"), "ada", "wrong").await.status, 401);
+    server.close().await;
+    assert_eq!(statuses().await, [503, 503, 200]);
+}
