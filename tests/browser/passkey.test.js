@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { world } from './world.js';
+import { authenticator, signOut, world } from './world.js';
 
 let am;
 before(async () => { am = await world({ host: 'localhost' }); });
@@ -17,29 +17,7 @@ const withName = (config) => ({
   decide: ['DataStoreDecisionNode', {}, { true: 'SUCCESS', false: 'FAILURE' }],
 });
 
-/** Gives the page's browser an authenticator, whose user agrees to everything at once. */
-async function authenticator(page, options = {}) {
-  const devtools = await page.context().newCDPSession(page);
-  await devtools.send('WebAuthn.enable');
-  const { authenticatorId } = await devtools.send('WebAuthn.addVirtualAuthenticator', {
-    options: {
-      protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
-      automaticPresenceSimulation: true, ...options,
-    },
-  });
-  return {
-    agrees: (enabled) => devtools.send('WebAuthn.setAutomaticPresenceSimulation', { authenticatorId, enabled }),
-    credentials: async () => (await devtools.send('WebAuthn.getCredentials', { authenticatorId })).credentials,
-  };
-}
-
 const login = (service) => `${am.base}/am/UI/Login?service=${service}&goto=/am/account`;
-
-async function signOut(page) {
-  await page.getByRole('link', { name: 'Sign out' }).click();
-  await page.getByRole('button', { name: 'Sign out' }).click();
-  await page.getByRole('heading', { name: 'You are signed out' }).waitFor();
-}
 
 for (const asScript of [true, false]) {
   test(`a passkey is registered and signs in, asScript ${asScript}`, async () => {

@@ -1,7 +1,7 @@
 // People sign in with an account that they have at another provider: here, at another node of ours.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { signIn, world } from './world.js';
+import { signIn, signOut, trustProvider, world } from './world.js';
 
 let employer;
 let am;
@@ -9,14 +9,7 @@ before(async () => {
   // Browsers keep cookies by name of the host, whatever the port.
   employer = await world();
   am = await world({ host: 'localhost', env: { QUORATE_COMPAT_BACKCHANNEL_TO_LOOPBACK: 'true' } });
-  await employer.put('/realm-config/agents/OAuth2Client/am', {
-    coreOAuth2ClientConfig: { userpassword: 'secret', redirectionUris: [`${am.base}/am/UI/Login`], scopes: ['openid', 'profile'] },
-    advancedOAuth2ClientConfig: { name: ['Our shop'], grantTypes: ['authorization_code'], tokenEndpointAuthMethod: 'client_secret_basic' },
-  });
-  await am.put('/realm-config/services/SocialIdentityProviders/oidcConfig/employer', {
-    clientId: 'am', clientSecret: 'secret', clientAuthenticationMethod: 'CLIENT_SECRET_BASIC', scopes: ['openid', 'profile'],
-    wellKnownEndpoint: `${employer.base}/am/oauth2/.well-known/openid-configuration`, uiConfig: { buttonDisplayName: 'Example Ltd' },
-  });
+  await trustProvider(am, employer);
   const part = async (nodeType, _id) => {
     await am.put(`/realms/root/realm-config/authentication/authenticationtrees/nodes/${nodeType}/${_id}`, {});
     return { _id, nodeType, displayName: _id };
@@ -36,12 +29,6 @@ after(async () => {
 });
 
 const login = () => `${am.base}/am/UI/Login?service=Both&goto=/am/account`;
-
-async function signOut(page) {
-  await page.getByRole('link', { name: 'Sign out' }).click();
-  await page.getByRole('button', { name: 'Sign out' }).click();
-  await page.getByRole('heading', { name: 'You are signed out' }).waitFor();
-}
 
 for (const javaScriptEnabled of [true, false]) {
   test(`the account of an employer opens one here, ${javaScriptEnabled ? 'with' : 'without'} JavaScript`, async () => {

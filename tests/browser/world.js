@@ -1,11 +1,7 @@
 // A node with a fresh data directory, users, clients and journeys; a client application; and browsers.
-import { spawn } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
 import http from 'node:http';
-import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { chromium } from 'playwright-core';
+import { freePort, startNodes } from './nodes.js';
 
 export const PASSWORD = 'correct horse';
 export const ADMIN = 'changeit-please';
@@ -14,14 +10,6 @@ const SUCCESS = '70e691a5-1e33-4ac3-a356-e7b6d60d92e0';
 const FAILURE = 'e301438c-0bd0-429c-ab0c-66126501069a';
 const TREES = '/realms/root/realm-config/authentication/authenticationtrees';
 
-const freePort = () =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
-    });
-  });
-
 /** A web site of another origin, which answers with what it was asked. */
 async function site(answer) {
   const server = http.createServer((request, response) => answer(new URL(request.url, 'http://site'), response));
@@ -29,21 +17,11 @@ async function site(answer) {
   return { url: `http://127.0.0.1:${server.address().port}`, close: () => server.close() };
 }
 
-/** `host` is the server's name: passkeys need one, and browsers trust `localhost` without https. `env` has more settings. */
-export async function world({ host = '127.0.0.1', env = {} } = {}) {
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-'));
+/** `host` is the server's name: passkeys need one, and browsers trust `localhost` without https. `env` has more settings for the `count` nodes. */
+export async function world({ host = '127.0.0.1', count = 1, env = {} } = {}) {
   const port = await freePort();
   const base = `http://${host}:${port}`;
-  const node = spawn(process.env.QUORATE, ['serve', '--data-dir', join(directory, 'data'), '--http', `127.0.0.1:${port}`], {
-    env: { PATH: process.env.PATH, QUORATE_ADMIN_PASSWORD: ADMIN, QUORATE_BASE_URL: base, ...env },
-    stdio: ['ignore', 'ignore', process.env.LOG ? 'inherit' : 'ignore'],
-  });
-  for (let tries = 0; ; tries++) {
-    const ready = await fetch(`${base}/readyz`).catch(() => null);
-    if (ready?.ok) break;
-    if (tries === 300 || node.exitCode !== null) throw new Error('the node does not become ready');
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
+  const { nodes, posted, stop } = await startNodes(count, port, { QUORATE_ADMIN_PASSWORD: ADMIN, QUORATE_BASE_URL: base, ...env });
 
   const headers = { 'Content-Type': 'application/json', 'Accept-API-Version': 'protocol=2.1,resource=1.0', 'X-Requested-With': 'test' };
   const login = await fetch(`${base}/am/json/authenticate`, {
@@ -95,7 +73,7 @@ export async function world({ host = '127.0.0.1', env = {} } = {}) {
 
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
   return {
-    base, put, journey, authorize, end,
+    base, put, journey, authorize, end, nodes, posted,
     /** Opens a browser window without cookies; every violation of the policy of a page is collected. */
     async page(options = {}) {
       const context = await browser.newContext({ locale: 'en-GB', ...options });
@@ -111,9 +89,7 @@ export async function world({ host = '127.0.0.1', env = {} } = {}) {
       await browser.close();
       shop.close();
       end.close();
-      node.kill('SIGTERM');
-      await new Promise((resolve) => (node.exitCode === null ? node.once('exit', resolve) : resolve()));
-      await rm(directory, { recursive: true, force: true });
+      await stop();
     },
   };
 }
@@ -123,4 +99,38 @@ export async function signIn(page, name = 'babs', password = PASSWORD) {
   await page.getByLabel('User name').fill(name);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.getByRole('button', { name: 'Sign in' }).click();
+}
+
+export async function signOut(page) {
+  await page.getByRole('link', { name: 'Sign out' }).click();
+  await page.getByRole('button', { name: 'Sign out' }).click();
+  await page.getByRole('heading', { name: 'You are signed out' }).waitFor();
+}
+
+/** Gives the page's browser an authenticator, whose user agrees to everything at once. */
+export async function authenticator(page, options = {}) {
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send('WebAuthn.enable');
+  const { authenticatorId } = await devtools.send('WebAuthn.addVirtualAuthenticator', {
+    options: {
+      protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
+      automaticPresenceSimulation: true, ...options,
+    },
+  });
+  return {
+    agrees: (enabled) => devtools.send('WebAuthn.setAutomaticPresenceSimulation', { authenticatorId, enabled }),
+    credentials: async () => (await devtools.send('WebAuthn.getCredentials', { authenticatorId })).credentials,
+  };
+}
+
+/** Lets people of `am` sign in with an account at `employer`. */
+export async function trustProvider(am, employer) {
+  await employer.put('/realm-config/agents/OAuth2Client/am', {
+    coreOAuth2ClientConfig: { userpassword: 'secret', redirectionUris: [`${am.base}/am/UI/Login`], scopes: ['openid', 'profile'] },
+    advancedOAuth2ClientConfig: { name: ['Our shop'], grantTypes: ['authorization_code'], tokenEndpointAuthMethod: 'client_secret_basic' },
+  });
+  await am.put('/realm-config/services/SocialIdentityProviders/oidcConfig/employer', {
+    clientId: 'am', clientSecret: 'secret', clientAuthenticationMethod: 'CLIENT_SECRET_BASIC', scopes: ['openid', 'profile'],
+    wellKnownEndpoint: `${employer.base}/am/oauth2/.well-known/openid-configuration`, uiConfig: { buttonDisplayName: 'Example Ltd' },
+  });
 }
