@@ -14,6 +14,7 @@
 //! to. So these answers are pages with `Refresh`, which starts a navigation of its own.
 
 pub mod account;
+pub mod approvals;
 pub mod consent;
 pub mod console;
 pub mod control;

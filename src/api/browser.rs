@@ -10,6 +10,7 @@
 //! | none, `oauth2c/OAuthProxy.jsp` | where the login leads without `goto`            | `home`         |
 //! | `oauth2/client/form_post/…` | takes what other providers post                    | [`login::elsewhere`] |
 //! | `account`                   | profile, password, sessions, devices, applications | [`account`]    |
+//! | `account/approvals`         | POST answers a backchannel request                 | [`approvals`]  |
 //! | `console`, `console/…`      | the administration console, or the account page    | `console`      |
 //! | `assets/{hash}/…`           | scripts and styles of the console                  | `asset`        |
 //!
@@ -17,6 +18,7 @@
 //! browser may be signed in by them.
 
 pub mod account;
+pub mod approvals;
 pub mod destination;
 pub mod login;
 pub mod logout;
@@ -57,6 +59,7 @@ pub fn configure(config: &mut web::ServiceConfig) {
         .service(web::resource("/UI/Logout").route(reading().to(logout::ask)).route(web::post().to(logout::end)))
         .service(web::resource("/XUI{tail:(/.*)?}").route(reading().to(xui::forward)))
         .service(web::resource(["", "/", "/oauth2c/OAuthProxy.jsp"]).route(reading().to(home)))
+        .service(web::resource("/account/approvals").route(web::post().to(approvals::answer)))
         .service(web::resource("/account").route(reading().to(account::show)).route(web::post().to(account::change)))
         .service(web::resource("/console{screen:(/.*)?}").route(reading().to(console)))
         .service(web::resource("/assets/{hash}/{file:.+}").route(reading().to(asset)));

@@ -9,6 +9,7 @@
 //! | `par`                                    | 9126                        | [`par`]           |
 //! | `device/code`                            | 8628                        | [`device`]        |
 //! | `device/user`                            | 8628 §3.3                   | [`verification`]  |
+//! | `bc-authorize`                           | OIDC CIBA Core §7           | [`backchannel`]   |
 //! | `introspect`                             | 7662                        | [`introspect`]    |
 //! | `token/revoke`                           | 7009                        | [`revoke`]        |
 //! | `tokeninfo`                              | (AM)                        | [`tokeninfo`]     |
@@ -38,6 +39,7 @@ pub mod audience;
 pub mod authenticate;
 pub mod authorization_details;
 pub mod authorize;
+pub mod backchannel;
 pub mod bearer;
 pub mod check_session;
 pub mod claims;
@@ -138,6 +140,8 @@ pub enum Endpoint {
     DeviceCode,
     /// `device/user`
     DeviceUser,
+    /// `bc-authorize`
+    Backchannel,
     /// `introspect`
     Introspect,
     /// `token/revoke`
@@ -175,12 +179,13 @@ pub enum Source {
 
 impl Endpoint {
     /// All endpoints.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::AccessToken,
         Self::Authorize,
         Self::PushedRequest,
         Self::DeviceCode,
         Self::DeviceUser,
+        Self::Backchannel,
         Self::Introspect,
         Self::Revoke,
         Self::TokenInfo,
@@ -202,6 +207,7 @@ impl Endpoint {
             Self::PushedRequest => "par",
             Self::DeviceCode => "device/code",
             Self::DeviceUser => "device/user",
+            Self::Backchannel => "bc-authorize",
             Self::Introspect => "introspect",
             Self::Revoke => "token/revoke",
             Self::TokenInfo => "tokeninfo",
@@ -226,6 +232,7 @@ impl Endpoint {
             Self::AccessToken
             | Self::PushedRequest
             | Self::DeviceCode
+            | Self::Backchannel
             | Self::Introspect
             | Self::Revoke
             | Self::IdTokenInfo => ("POST", "POST"),
@@ -396,6 +403,7 @@ async fn serve_path(app: &AppState, http: &HttpRequest, payload: web::Payload, p
         Endpoint::PushedRequest => par::answer(&request).await,
         Endpoint::DeviceCode => device::answer(&request).await,
         Endpoint::DeviceUser => verification::answer(&request).await,
+        Endpoint::Backchannel => Box::pin(backchannel::answer(&request)).await,
         Endpoint::Introspect => introspect::answer(&request).await,
         Endpoint::Revoke => revoke::answer(&request).await,
         Endpoint::TokenInfo => tokeninfo::answer(&request).await,

@@ -20,6 +20,7 @@
 //! | the engine for trees, and a journey's state | [`engine`], [`state`]   |
 //! | chains                                      | [`chain`]               |
 //! | journeys that wait for a link in a mail     | [`suspended`]           |
+//! | journeys that run without a browser         | [`unattended`]          |
 //! | journeys whose browser is somewhere else    | [`parked`]              |
 
 pub mod advice;
@@ -46,6 +47,7 @@ pub mod suspended;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+pub mod unattended;
 
 use self::{
     advice::{Index, Wanted},
@@ -271,6 +273,9 @@ async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Resul
     }
     journey.state.put_shared("realm", scene.realm.as_str());
     journey.state.put_shared("authLevel", 0);
+    if let Some(unattended) = &scene.request.unattended {
+        unattended.prepare(&mut journey);
+    }
     if !others.is_empty() {
         return offer(scene, journey, others);
     }

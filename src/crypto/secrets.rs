@@ -45,6 +45,8 @@ pub enum HandleKind {
     Account = 22,
     /// Token with which a client manages its registration.
     Registration = 32,
+    /// `auth_req_id` of a backchannel request, and the keys of what is stored with it.
+    Backchannel = 40,
 }
 
 /// Length of a handle, in characters.

@@ -1,6 +1,6 @@
 //! The account page: profile, password, sessions, second factors, connected applications.
 
-use super::{Cache, Frame, speech::Text};
+use super::{Cache, Frame, approvals::WaitingRequest, speech::Text};
 use actix_web::{HttpResponse, http::StatusCode};
 use askama::Template;
 
@@ -13,6 +13,8 @@ pub struct Account<'a> {
     pub csrf: &'a str,
     /// Result of the last change, and whether it succeeded.
     pub message: Option<(bool, String)>,
+    /// Requests of applications that wait for an answer.
+    pub approvals: Vec<WaitingRequest>,
     /// User name.
     pub user: &'a str,
     /// Full name.

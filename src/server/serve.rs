@@ -4,7 +4,7 @@
 //! the peers, the store's writers, and a few threads for passwords.
 
 use crate::{
-    api::rest::stores,
+    api::{oauth2::backchannel, rest::stores},
     app::{
         AppState, Parts,
         directory::Directories,
@@ -57,6 +57,7 @@ use std::{
     io::{self, Write},
     path::Path,
     process,
+    rc::Rc,
     sync::{Arc, atomic::AtomicU64},
     time::Duration,
 };
@@ -250,6 +251,13 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         move || node.followers()
     });
     let outgoing = Outgoing::new(config.scripts.requests(&config.base_url(), &config.site.valid_hosts), trusted);
+    let outgoing = Arc::new(outgoing);
+    let backchannel = actix_web::rt::spawn({
+        let (node, id, served, status) = (node.clone(), config.node_id, app.clone(), status.clone());
+        let service = move || http::service(served.clone(), status.clone(), None);
+        let scripts = HttpClient::new(outgoing.clone(), home(service, config.http, config.limits));
+        backchannel::worker::run(app.clone(), Some(scripts), Rc::new(move || node.leader() == Some(id)))
+    });
     let servers = listen(config, &certificates, &app, &status, &metrics, &connections, outgoing)?;
     let sweeping = actix_web::rt::spawn({
         let connections = connections.clone();
@@ -299,6 +307,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         }
     }
     sweeping.abort();
+    backchannel.abort();
     // Writes the remaining audit events, whatever the reason for stopping.
     app.audit().settle(Duration::from_secs(1));
     for arbiter in arbiters {
@@ -353,7 +362,7 @@ fn listen(
     status: &http::Status,
     metrics: &Metrics,
     connections: &Connections,
-    outgoing: Outgoing,
+    outgoing: Arc<Outgoing>,
 ) -> Result<Vec<ServerHandle>, ServeError> {
     let workers = config.http_workers.map_or_else(|| if cores() >= 8 { cores() - 3 } else { cores() }, usize::from);
     let port = Port {
@@ -363,7 +372,6 @@ fn listen(
         connections: connections.clone(),
         limits: config.limits,
     };
-    let outgoing = Arc::new(outgoing);
     let (app, status, metrics) = (app.clone(), status.clone(), metrics.clone());
     let served_metrics = config.management.is_none().then(|| metrics.clone());
     let server = listener::listen(port.clone(), {

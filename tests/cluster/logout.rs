@@ -1,9 +1,8 @@
 //! Back-channel logout on three nodes: a client learns that a session has ended, although an attempt fails.
 
-use crate::harness::Cluster;
-use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use crate::{harness::Cluster, party::claims_of};
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -26,11 +25,6 @@ async fn form(stream: &mut TcpStream) -> String {
             return body.to_owned();
         }
     }
-}
-
-fn claims(token: &str) -> Value {
-    let claims = token.split('.').nth(1).expect("a JWT");
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).expect("base64url")).expect("JSON")
 }
 
 #[actix_web::test]
@@ -71,7 +65,7 @@ async fn a_client_learns_of_a_logout_although_the_first_attempt_fails() {
         ("client_secret", "client-secret"),
     ];
     let (_, tokens) = cluster.form(2, "/oauth2/access_token", &fields).await.expect("an answer");
-    let id_token = claims(tokens["id_token"].as_str().expect("an ID token"));
+    let id_token = claims_of(tokens["id_token"].as_str().expect("an ID token"));
 
     let logout = cluster.request(2, Method::POST, "/json/realms/root/sessions?_action=logout");
     let logout =
@@ -84,7 +78,7 @@ async fn a_client_learns_of_a_logout_although_the_first_attempt_fails() {
     let (mut stream, _) = timeout(patience, client.accept()).await.expect("another attempt").expect("a connection");
     let form = form(&mut stream).await;
     stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n").await.expect("sent");
-    let told = claims(form.strip_prefix("logout_token=").expect("a logout token"));
+    let told = claims_of(form.strip_prefix("logout_token=").expect("a logout token"));
     for same in ["iss", "aud", "sub", "sid"] {
         assert_eq!(told[same], id_token[same], "{same}");
     }

@@ -5,6 +5,7 @@
 //! |------------------|-------------------------------------------------------------------------------------|
 //! | `administration` | two administrators at once; nodes lost between their writes                         |
 //! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
+//! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
 //! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
 //! | `inheritance`    | one write that affects many clients, or all tokens                                  |
 //! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
@@ -22,6 +23,7 @@ mod harness;
 
 mod administration;
 mod assertions;
+mod backchannel;
 mod chaos;
 mod faults;
 mod inheritance;
@@ -30,6 +32,7 @@ mod lifecycle;
 mod logout;
 mod logs;
 mod monitoring;
+mod party;
 mod pushed;
 mod refresh;
 mod sessions;

@@ -359,6 +359,7 @@ impl Mine {
             action: &self.path(),
             csrf: &csrf,
             message,
+            approvals: super::approvals::waiting(&self.visit, &self.caller).map_err(|_| Error::plain(500))?,
             user: self.caller.name(),
             name: first("cn"),
             mail: first("mail"),

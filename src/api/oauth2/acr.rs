@@ -57,14 +57,18 @@ impl Wanted {
         wanted.map(Self)
     }
 
-    /// Compares the user's login with the requested classes; `None` if the user has not logged in.
-    pub fn judge(&self, provider: &Provider, login: Option<Login<'_>>) -> Verdict {
-        let Self(Classes { values, essential }) = self;
-        let mapped = values.iter().find_map(|class| {
+    /// Returns the first class that has a journey, and that journey.
+    pub fn mapped<'p>(&self, provider: &'p Provider) -> Option<(&String, &'p str)> {
+        self.0.values.iter().find_map(|class| {
             let known = provider.openid.classes.iter().find(|(name, _)| **name == **class);
             known.map(|(_, journey)| (class, &**journey))
-        });
-        let Some((class, journey)) = mapped else {
+        })
+    }
+
+    /// Compares the user's login with the requested classes; `None` if the user has not logged in.
+    pub fn judge(&self, provider: &Provider, login: Option<Login<'_>>) -> Verdict {
+        let essential = &self.0.essential;
+        let Some((class, journey)) = self.mapped(provider) else {
             return if *essential { Verdict::Impossible } else { Verdict::Reached(NOT_REACHED.to_owned()) };
         };
         match login {

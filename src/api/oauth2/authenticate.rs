@@ -18,6 +18,7 @@ pub mod presented;
 use super::{
     Reads,
     active::Active,
+    backchannel::stored::BackchannelRequest,
     client::{AuthMethod, Client},
     error::{Code, Error, Result},
     params::Params,
@@ -75,6 +76,12 @@ impl AuthenticatedClient {
     /// other client; this takes the place of a secret (RFC 6749 §4.2).
     pub fn at_redirection(id: &str, client: Arc<Client>, fence: Seq, _registered: &Target) -> Self {
         Self(ClientData { id: id.into(), client, fence })
+    }
+
+    /// Returns the client that gets the result of a backchannel request. It has authenticated to make the request.
+    pub fn of_backchannel(app: &AppState, request: &BackchannelRequest) -> Option<Self> {
+        let (client, fence) = (request.client(app)?, request.record.request.client_fence);
+        Some(Self { id: request.client_id().into(), client, fence })
     }
 
     /// Returns the client that gets the tokens of things. The thing has signed in, and its realm has chosen the client.

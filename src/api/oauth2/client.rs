@@ -10,6 +10,7 @@
 use super::{
     attributes::Attributes,
     authenticate::{assertion, certificate::Registered},
+    backchannel::settings::BackchannelClient,
     client_keys::PartyKeys,
     client_secret::{self, Secrets},
     error::Result,
@@ -175,6 +176,8 @@ pub struct Client {
     pub authorization_details_types: Vec<Box<str>>,
     /// Whether it has to push its authorization requests (RFC 9126 §6).
     pub must_push: bool,
+    /// Settings for backchannel authentication.
+    pub backchannel: BackchannelClient,
     /// Security profile that it has to follow.
     pub security_profile: Option<Profile>,
     /// Whether the administrator consented for all users.
@@ -321,6 +324,7 @@ impl Client {
                 types.into_iter().map(Into::into).collect()
             },
             must_push: advanced.flag("require_pushed_authorization_requests", false),
+            backchannel: BackchannelClient::compile(advanced),
             security_profile: Profile::compile(advanced),
             consent_implied: advanced.flag("isConsentImplied", false),
             names: {

@@ -19,8 +19,10 @@ use super::{
     provider::Provider,
     scope,
     scripts::scope::Purpose,
+    token,
 };
 use crate::{
+    app::AppState,
     crypto::secrets::{self, HandleKind, Minted},
     host,
 };
@@ -28,7 +30,10 @@ use actix_web::{HttpResponse, http::StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_raft::{
     Challenge, Command, Outcome, Refusal, Span, TokenHash,
-    grant_sets::devices::{Device, DeviceRequest, DeviceStep},
+    grant_sets::{
+        Authorization,
+        devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
+    },
     limits::MAX_CODE_SECS,
 };
 use serde::{Deserialize, Serialize};
@@ -155,12 +160,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, realm, params) = (request.app, &request.realm, request.params);
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
     let provider = Provider::of(app, realm);
-    if !provider.grant_types.contains(GrantType::Device) {
-        return Err(Error::of(Code::UnsupportedGrantType));
-    }
-    if !client.client.grant_types.contains(GrantType::Device) {
-        return Err(Error::new(Code::UnauthorizedClient, "Client is not authorized to use the grant type"));
-    }
+    token::check_grant_type(&provider, &client.client, GrantType::Device)?;
     if app.has_older_nodes().await {
         return Err(Error::upgrading());
     }
@@ -214,6 +214,25 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         }
     }
     Err(Error::new(Code::ServerError, "Could not generate a unique user code"))
+}
+
+/// Allows a request, or denies it (`None`). Returns false if it was decided before, or has expired.
+///
+/// # Errors
+/// Without a decision.
+pub async fn decide(
+    app: &AppState,
+    hash: TokenHash,
+    stored: &StoredDevice,
+    authorization: Option<Authorization>,
+) -> Result<bool> {
+    let step = DeviceStep::Decide(authorization.map(Arc::new));
+    match app.propose(Command::Device(Device { hint: hint(&stored.user_code), hash, step })).await? {
+        Outcome::Done => Ok(true),
+        Outcome::Refused(Refusal::Replayed | Refusal::Expired | Refusal::UnknownCode) => Ok(false),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
+    }
 }
 
 /// Returns the shard of a request: it follows from the user code, so that no two shards have the same one.

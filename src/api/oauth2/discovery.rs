@@ -10,8 +10,8 @@
 //! | AM                             | symmetric keys are never published                | `SigningKey::jwk` |
 
 use super::{
-    Endpoint, Request, answer, authenticate::certificate, error::Result, jarm::Mode, provider::Provider,
-    response_type::ResponseTypes, userinfo,
+    Endpoint, Request, answer, authenticate::certificate, backchannel::settings::DeliveryMode, error::Result,
+    jarm::Mode, provider::Provider, response_type::ResponseTypes, userinfo,
 };
 use crate::crypto::{
     jose::{
@@ -96,8 +96,15 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
         "tls_client_certificate_bound_access_tokens": provider.binds_to_certificates && !by_certificate.is_empty(),
         "authorization_response_iss_parameter_supported": true,
     });
+    let for_backchannel: Vec<_> = provider.backchannel.algorithms.iter().map(|algorithm| algorithm.name()).collect();
+    let backchannel = json!({
+        "backchannel_authentication_endpoint": url(Endpoint::Backchannel),
+        "backchannel_token_delivery_modes_supported": DeliveryMode::NAMES,
+        "backchannel_authentication_request_signing_alg_values_supported": for_backchannel,
+        "backchannel_user_code_parameter_supported": false,
+    });
     let mut document = Map::new();
-    for members in [endpoints, supported] {
+    for members in [endpoints, supported, backchannel] {
         document.extend(members.as_object().cloned().into_iter().flatten());
     }
     for endpoint in ["token", "revocation", "introspection"] {
@@ -132,6 +139,7 @@ fn mtls_aliases(request: &Request<'_>, issuer: &str) -> Option<Value> {
         ("introspection_endpoint", Endpoint::Introspect),
         ("revocation_endpoint", Endpoint::Revoke),
         ("device_authorization_endpoint", Endpoint::DeviceCode),
+        ("backchannel_authentication_endpoint", Endpoint::Backchannel),
     ];
     Some(Value::Object(aliases.map(alias).into_iter().collect()))
 }

@@ -36,12 +36,16 @@ pub enum Code {
     BadRequest,
     /// `prompt=none`, but the owner's consent is needed.
     ConsentRequired,
+    /// The token that names the user has expired (CIBA Core §13).
+    ExpiredLoginHintToken,
     /// The device code has expired (RFC 8628 §3.5).
     ExpiredToken,
     /// The token lacks a scope.
     InsufficientScope,
     /// The client may not ask for these authorization details (RFC 9396 §5).
     InvalidAuthorizationDetails,
+    /// The binding message cannot be shown (CIBA Core §13).
+    InvalidBindingMessage,
     /// Client authentication failed.
     InvalidClient,
     /// The proof of a key is not valid (RFC 9449 §5).
@@ -108,9 +112,11 @@ impl Code {
             Self::AuthorizationPending => "authorization_pending",
             Self::BadRequest => "bad_request",
             Self::ConsentRequired => "consent_required",
+            Self::ExpiredLoginHintToken => "expired_login_hint_token",
             Self::ExpiredToken => "expired_token",
             Self::InsufficientScope => "insufficient_scope",
             Self::InvalidAuthorizationDetails => "invalid_authorization_details",
+            Self::InvalidBindingMessage => "invalid_binding_message",
             Self::InvalidClient => "invalid_client",
             Self::InvalidDpopProof => "invalid_dpop_proof",
             Self::InvalidClientMetadata => "invalid_client_metadata",
@@ -160,9 +166,11 @@ impl Code {
             Self::AuthorizationPending => "The user has not yet completed authorization",
             Self::BadRequest => "",
             Self::ConsentRequired => "The request requires consent.",
+            Self::ExpiredLoginHintToken => "The login_hint_token has expired.",
             Self::ExpiredToken => "The request contains a token no longer valid.",
             Self::InsufficientScope => "The resource requested requires scope: openid",
             Self::InvalidAuthorizationDetails => "The authorization details are unknown, or not allowed.",
+            Self::InvalidBindingMessage => "binding_message must be one line of at most 100 characters.",
             Self::InvalidClient => "Client authentication failed",
             Self::InvalidDpopProof => "The proof of the key is not valid.",
             Self::InvalidClientMetadata => "The request contains invalid metadata.",
@@ -269,8 +277,16 @@ impl Error {
             .challenged(realm, used_header)
     }
 
-    fn challenged(mut self, realm: &RealmPath, used_header: bool) -> Self {
-        if used_header {
+    /// Returns the same error with another text.
+    #[must_use]
+    pub fn saying(self, says: &'static str) -> Self {
+        Self { says: says.into(), ..self }
+    }
+
+    /// Returns the error with status 401 and a challenge, if that is `wanted`.
+    #[must_use]
+    pub fn challenged(mut self, realm: &RealmPath, wanted: bool) -> Self {
+        if wanted {
             self.head = Head::Challenge(format!("Basic realm=\"{}\"", quotable(realm.as_str())));
         }
         self

@@ -13,6 +13,8 @@ pub enum GrantType {
     Password,
     /// Device authorization (RFC 8628).
     Device,
+    /// Backchannel authentication (OpenID Connect CIBA Core §10.1).
+    Backchannel,
     /// Token exchange (RFC 8693).
     TokenExchange,
     /// Implicit grant (RFC 6749 §4.2): tokens come from the authorization endpoint. RFC 9700 §2.1.2 advises against it.
@@ -26,12 +28,13 @@ const FORMER_DEVICE: &str = "http://oauth.net/grant_type/device/1.0";
 
 impl GrantType {
     /// All grant types.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::AuthorizationCode,
         Self::ClientCredentials,
         Self::RefreshToken,
         Self::Password,
         Self::Device,
+        Self::Backchannel,
         Self::TokenExchange,
         Self::Implicit,
         Self::JwtBearer,
@@ -45,6 +48,7 @@ impl GrantType {
             Self::RefreshToken => "refresh_token",
             Self::Password => "password",
             Self::Device => "urn:ietf:params:oauth:grant-type:device_code",
+            Self::Backchannel => "urn:openid:params:grant-type:ciba",
             Self::TokenExchange => "urn:ietf:params:oauth:grant-type:token-exchange",
             Self::Implicit => "implicit",
             Self::JwtBearer => "urn:ietf:params:oauth:grant-type:jwt-bearer",
@@ -59,6 +63,7 @@ impl GrantType {
             Self::RefreshToken => "REFRESH_TOKEN",
             Self::Password => "PASSWORD",
             Self::Device => "DEVICE_CODE",
+            Self::Backchannel => "BACK_CHANNEL",
             Self::TokenExchange => "TOKEN_EXCHANGE",
             Self::Implicit => "IMPLICIT",
             Self::JwtBearer => "JWT_BEARER",
@@ -71,14 +76,14 @@ impl GrantType {
         Self::ALL.into_iter().find(|grant| grant.name() == name)
     }
 
-    const fn bit(self) -> u8 {
+    const fn bit(self) -> u16 {
         1 << self as u8
     }
 }
 
 /// Set of grant types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct GrantTypes(u8);
+pub struct GrantTypes(u16);
 
 impl GrantTypes {
     /// Default for clients whose profile lists no grant types.

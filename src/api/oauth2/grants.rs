@@ -1,6 +1,7 @@
 //! Grants at the token endpoint, one file each.
 
 pub mod authorization_code;
+pub mod backchannel;
 pub mod client_credentials;
 pub mod device_code;
 pub mod jwt_bearer;

@@ -233,7 +233,8 @@ impl IdToken<'_> {
         let s_hash = details.s_hash.clone().filter(|stored| stored.len() == hash("").len());
         let session = details.session.filter(|_| provider.openid.refers_to_session);
         let exchanged = details.exchanged.as_deref();
-        let can_return = provider.grant_types.contains(GrantType::TokenExchange);
+        let can_return = provider.grant_types.contains(GrantType::TokenExchange)
+            || self.client.client.grant_types.contains(GrantType::Backchannel);
         let claims = Claims {
             at_hash: (!self.access_token.is_empty()).then(|| hash(self.access_token)),
             c_hash: self.code.map(hash),

@@ -14,6 +14,7 @@
 use super::{
     Request,
     attributes::Attributes,
+    backchannel::settings::BackchannelRules,
     client::{Client, Lifetime, scope_names},
     device,
     error::{Code, Error, Result},
@@ -156,6 +157,8 @@ pub struct Provider {
     pub password_messages: bool,
     /// Rules for the codes of devices.
     pub device: device::Rules,
+    /// Rules for backchannel authentication.
+    pub backchannel: BackchannelRules,
     /// Algorithms with which clients may sign to authenticate.
     pub assertion_algorithms: Vec<SignatureAlgorithm>,
     /// Addressees in the JWTs of others that stand for this realm, beside its own URLs.
@@ -244,6 +247,7 @@ impl Provider {
             password_service: advanced.text("passwordGrantAuthService").map(Into::into),
             password_messages: advanced.flag("moduleMessageEnabledInPasswordGrant", false),
             device: device::Rules::compile(Attributes::group(document, "deviceCodeConfig")),
+            backchannel: BackchannelRules::compile(Attributes::group(document, "cibaConfig")),
             assertion_algorithms: match more_openid.list("supportedTokenEndpointAuthenticationSigningAlgorithms") {
                 Some(names) => names.into_iter().filter_map(SignatureAlgorithm::parse).collect(),
                 None => SignatureAlgorithm::all().collect(),

@@ -163,7 +163,7 @@ async fn create(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
     provider.registration.check(&provider, &profile, &Profile::default(), by)?;
     sector::check(request.app, &profile, &Profile::default()).await?;
     profile.set(ORIGIN, statement.origin(by).into());
-    let client = rules::compiled(&profile)?;
+    let client = rules::compiled(&profile, &provider, request.app.front())?;
     let credentials = Credentials {
         secret: Credentials::with_secret().filter(|_| needs_secret(&client)),
         token: Credentials::with_token()
@@ -265,7 +265,7 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
         if profile != former {
             profile.set(ORIGIN, statement.origin(by).into());
         }
-        let client = rules::compiled(&profile)?;
+        let client = rules::compiled(&profile, &provider, request.app.front())?;
         let sent = given.get("client_secret").filter(|sent| !sent.is_null());
         let secret = match current_secret(request, id, sent).await? {
             Secret::None if needs_secret(&client) => Credentials::with_secret(),

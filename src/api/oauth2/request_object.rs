@@ -237,18 +237,7 @@ impl Object<'_> {
     /// Returns the parameters that count. The user's decision stands outside.
     fn params(&self) -> Result<Params<'static>> {
         let Self { request, client_id, claims, rules } = *self;
-        let mut params = Params::default();
-        params.push("client_id", client_id.to_owned());
-        let is_param = |name: &str| consent::is_asked(name) && !ABOUT.contains(&name) && name != "client_id";
-        for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
-            let values = match value {
-                Value::Array(values) if REPEATABLE.contains(&&**name) => values.iter().collect(),
-                value => vec![value],
-            };
-            for value in values {
-                params.push(name.clone(), text(value).ok_or_else(|| refused("a parameter is null"))?);
-            }
-        }
+        let mut params = claimed(client_id, claims).ok_or_else(|| refused("a parameter is null"))?;
         let counts = |name: &str| match name {
             "client_id" | "request" | "request_uri" => false,
             _ if consent::is_asked(name) => !rules.is_alone && !claims.contains_key(name),
@@ -259,6 +248,23 @@ impl Object<'_> {
         }
         Ok(params)
     }
+}
+
+/// Returns the parameters among the claims that a client has signed; `None` if one is null.
+pub fn claimed(client_id: &str, claims: &Map<String, Value>) -> Option<Params<'static>> {
+    let mut params = Params::default();
+    params.push("client_id", client_id.to_owned());
+    let is_param = |name: &str| consent::is_asked(name) && !ABOUT.contains(&name) && name != "client_id";
+    for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
+        let values = match value {
+            Value::Array(values) if REPEATABLE.contains(&&**name) => values.iter().collect(),
+            value => vec![value],
+        };
+        for value in values {
+            params.push(name.clone(), text(value)?);
+        }
+    }
+    Some(params)
 }
 
 /// Returns a claim as the parameter would be written. Objects, such as `claims`, are JSON.

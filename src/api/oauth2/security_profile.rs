@@ -41,6 +41,8 @@ const ALGORITHMS: [Algorithm; 3] = [Algorithm::PS256, Algorithm::ES256, Algorith
 /// Profile that a client has to follow. Only [`Profile::of`] finds out whether there is one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Profile {
+    /// FAPI-CIBA: the Security Profile, but assertions may name an endpoint as their audience (CIBA Core §7.1).
+    Backchannel,
     /// Security Profile.
     Security,
     /// Message Signing. It contains the Security Profile.
@@ -53,12 +55,12 @@ fn refused(code: Code, says: &str) -> Error {
 
 impl Profile {
     /// Values of the attribute `securityProfile`.
-    pub const NAMES: [&str; 2] = ["fapi2-security", "fapi2-message-signing"];
+    pub const NAMES: [&str; 3] = ["fapi2-security", "fapi2-message-signing", "fapi-ciba"];
 
     /// Reads the attribute `securityProfile` of a provider or client.
     pub fn compile(advanced: Attributes<'_>) -> Option<Self> {
         let name = advanced.text("securityProfile")?;
-        [Self::Security, Self::MessageSigning]
+        [Self::Security, Self::MessageSigning, Self::Backchannel]
             .into_iter()
             .zip(Self::NAMES)
             .find(|(_, known)| *known == name)
@@ -116,7 +118,7 @@ impl Profile {
         audience: Option<&str>,
         is_issuer: impl Fn(&str) -> bool,
     ) -> bool {
-        self.allows(algorithm) && audience.is_some_and(is_issuer)
+        self.allows(algorithm) && (self == Self::Backchannel || audience.is_some_and(is_issuer))
     }
 
     /// Checks an authorization request.

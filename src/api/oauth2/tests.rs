@@ -4,6 +4,7 @@
 mod assertions;
 mod authorization_details;
 mod authorize;
+mod backchannel;
 mod certificates;
 mod client_secret;
 mod code;
@@ -11,6 +12,7 @@ mod device;
 mod dpop;
 mod exchange;
 mod fapi;
+mod fapi_ciba;
 mod groups;
 mod holder;
 mod idtokeninfo;
@@ -231,7 +233,9 @@ impl World {
 
     async fn send(&self, request: TestRequest) -> Reply {
         let app = web::Data::new(self.app.clone());
-        let service = web::scope("/am/oauth2").configure(configure);
+        let service = web::scope("/am")
+            .service(web::scope("/oauth2").configure(configure))
+            .configure(crate::api::browser::configure);
         let service = init_service(App::new().app_data(app).configure(configure_root).service(service)).await;
         let response = call_service(&service, request.to_request()).await;
         let headers = response.headers().iter();

@@ -14,11 +14,13 @@
 use super::{
     Reads, Request, answer as http_answer,
     authenticate::{AuthenticatedClient, authenticate},
+    client::Client,
     confirmation::Confirmation,
     error::{Code, Error, Result},
     grant_type::GrantType,
     grants::{
-        authorization_code, client_credentials, device_code, jwt_bearer, password, refresh_token, token_exchange,
+        authorization_code, backchannel, client_credentials, device_code, jwt_bearer, password, refresh_token,
+        token_exchange,
     },
     holder::Binding,
     provider::{Provider, Settings},
@@ -48,12 +50,7 @@ impl<'r> TokenRequest<'r> {
     /// `unsupported_grant_type`, `unauthorized_client`; see also [`Binding`] and [`Profile`].
     pub async fn admit(request: &'r Request<'r>, client: AuthenticatedClient, grant_type: GrantType) -> Result<Self> {
         let provider = Provider::of(request.app, &request.realm);
-        if !provider.grant_types.contains(grant_type) {
-            return Err(Error::of(Code::UnsupportedGrantType));
-        }
-        if !client.client.grant_types.contains(grant_type) {
-            return Err(Error::new(Code::UnauthorizedClient, "Client is not authorized to use the grant type"));
-        }
+        check_grant_type(&provider, &client.client, grant_type)?;
         let settings = provider.settings(&client.client);
         if request.reads == Reads::ToBeConfirmed && settings.run_scripts(request, grant_type) {
             // A script must not run twice, so it runs once the barrier is passed.
@@ -71,6 +68,20 @@ impl<'r> TokenRequest<'r> {
     pub fn confirmation(&self) -> Option<Confirmation> {
         self.binding.as_ref().map(|binding| binding.key().clone())
     }
+}
+
+/// Checks that provider and client list a grant type.
+///
+/// # Errors
+/// `unsupported_grant_type`, `unauthorized_client`.
+pub fn check_grant_type(provider: &Provider, client: &Client, grant_type: GrantType) -> Result<()> {
+    if !provider.grant_types.contains(grant_type) {
+        return Err(Error::of(Code::UnsupportedGrantType));
+    }
+    if !client.grant_types.contains(grant_type) {
+        return Err(Error::new(Code::UnauthorizedClient, "Client is not authorized to use the grant type"));
+    }
+    Ok(())
 }
 
 /// Handles a token request (RFC 6749 §3.2).
@@ -91,6 +102,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         GrantType::ClientCredentials => client_credentials::grant(&asked).await?,
         GrantType::RefreshToken => refresh_token::grant(asked).await?,
         GrantType::Password => password::grant(&asked).await?,
+        GrantType::Backchannel => backchannel::grant(&asked).await?,
         GrantType::Device => device_code::grant(&asked).await?,
         GrantType::TokenExchange => token_exchange::grant(asked).await?,
         GrantType::JwtBearer => jwt_bearer::grant(&asked).await?,

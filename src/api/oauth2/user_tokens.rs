@@ -59,6 +59,8 @@ pub struct UserTokens<'t> {
     prepared: Prepared,
     /// Key of the ID token, and claims that scripts may have computed.
     id_token: Option<(Signer, Map<String, Value>)>,
+    /// `auth_req_id`, if the tokens are pushed to the client.
+    pushed_for: Option<&'t str>,
 }
 
 impl<'t> UserTokens<'t> {
@@ -130,7 +132,13 @@ impl<'t> UserTokens<'t> {
             cnf: asked.confirmation(),
         };
         let prepared = grant.prepare()?;
-        Ok(Self { asked, authorization, grant, prepared, id_token })
+        Ok(Self { asked, authorization, grant, prepared, id_token, pushed_for: None })
+    }
+
+    /// Binds tokens that are pushed to the client to their request, and to each other (CIBA Core §10.3.1).
+    #[must_use]
+    pub fn pushed_for(self, auth_req_id: Option<&'t str>) -> Self {
+        Self { pushed_for: auth_req_id, ..self }
     }
 
     /// Returns the access token as the log stores it.
@@ -180,10 +188,15 @@ impl<'t> UserTokens<'t> {
         code: Option<&str>,
         refresh_token: Option<String>,
     ) -> Result<TokenResponse> {
-        let Self { asked, authorization, grant, prepared, id_token } = self;
+        let Self { asked, authorization, grant, prepared, id_token, pushed_for } = self;
         let mut response = grant.finish(prepared, issued, expires)?;
         response.refresh_token = refresh_token;
-        if let Some((signer, claims)) = id_token {
+        if let Some((signer, mut claims)) = id_token {
+            if let Some(id) = pushed_for {
+                claims.insert("urn:openid:params:jwt:claim:auth_req_id".into(), id.into());
+                let hash = response.refresh_token.as_deref().map(|token| signer.half_hash(token));
+                claims.extend(hash.map(|hash| ("urn:openid:params:jwt:claim:rt_hash".into(), hash.into())));
+            }
             let id_token = IdToken {
                 app: asked.http.app,
                 realm: &asked.http.realm,

@@ -12,7 +12,7 @@ use super::{
     Endpoint, Request, answer as http_answer, authenticate, consent,
     details::Details,
     device::{self, Wishes},
-    error::{Code, Error, Result, unexpected},
+    error::{Code, Error, Result},
     provider::Provider,
     scope_policy,
 };
@@ -35,10 +35,10 @@ use actix_web::{
     http::{Method, StatusCode},
 };
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, OwnerId, Refusal, TokenHash,
+    DocumentKey, Kind, OwnerId, TokenHash,
     grant_sets::{
         Authorization,
-        devices::{Decision, Device, DeviceStep, StoredDevice},
+        devices::{Decision, StoredDevice},
     },
 };
 use std::sync::Arc;
@@ -108,16 +108,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let scope = verdict.with_owner();
     let details = Details::by(&provider, &caller, &scope).to_text()?;
     let authorization = allows.then(|| authorize(&caller, &device, wishes, scope, details));
-    let step = DeviceStep::Decide(authorization.map(Arc::new));
-    let hint = device::hint(&device.user_code);
-    match app.propose(Command::Device(Device { hint, hash, step })).await? {
-        Outcome::Done => {}
-        // Somebody else was faster, or it took too long.
-        Outcome::Refused(Refusal::Replayed | Refusal::Expired | Refusal::UnknownCode) => {
-            return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
-        }
-        Outcome::Refused(refusal) => return Err(refusal.into()),
-        Outcome::Issued { .. } | Outcome::Written(_) => return Err(unexpected()),
+    if !device::decide(app, hash, &device, authorization).await? {
+        return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     }
     match &provider.device.completion_url {
         Some(url) if allows => Ok(onward(&frame, url)),

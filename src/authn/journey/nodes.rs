@@ -16,6 +16,7 @@
 //! | passkeys, security keys                  | [`webauthn`]          |
 //! | devices that are things with own keys    | [`things`]            |
 //! | owners of SSH keys                       | [`amster`]            |
+//! | approvals in backchannel authentication  | [`push`]              |
 //! | captchas                                 | [`captcha`]           |
 //! | what devices tell about themselves       | [`device_profile`]    |
 //! | apps that are bound to a user            | [`binding`]           |
@@ -57,6 +58,7 @@ pub mod persistent;
 pub mod presentation;
 pub mod profile_decisions;
 pub mod providers;
+pub mod push;
 pub mod questions;
 pub mod recovery;
 pub mod scripted;
@@ -378,6 +380,8 @@ nodes! {
     "ChoiceCollectorNode" => ChoiceCollector: presentation::ChoiceCollector,
     "MessageNode" => Message: presentation::Message,
     "PollingWaitNode" => PollingWait: presentation::PollingWait,
+    "PushAuthenticationSenderNode" => PushSender: push::PushSender,
+    "PushResultVerifierNode" => PushResultVerifier: push::PushResultVerifier,
     "MetadataNode" => Metadata: presentation::Metadata,
     "SetSuccessUrlNode" => SetSuccessUrl: flow::SetSuccessUrl,
     "SetFailureUrlNode" => SetFailureUrl: flow::SetFailureUrl,

@@ -2,7 +2,7 @@
 //! a node.
 
 use super::{
-    nodes::{amster, runs},
+    nodes::{amster, push, runs},
     objects::is_users,
 };
 use serde_json::{Map, Value};
@@ -16,6 +16,9 @@ pub fn of_node(node_type: &str, config: &Map<String, Value>) -> Option<String> {
     let text = |name: &str| config.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
     if !runs(node_type) {
         return Some(format!("nodes of type {node_type} are kept and do not run here"));
+    }
+    if push::TYPES.contains(&node_type) {
+        return Some("push nodes run only in backchannel authentication, and ask on the account page".to_owned());
     }
     if let Some(other) = text("nodeType").filter(|other| node_type == "ConfigProviderNode" && !runs(other)) {
         return Some(format!("it configures nodes of type {other}, which do not run here"));
@@ -49,7 +52,10 @@ pub fn listed(tree_or_page: &Map<String, Value>) -> Vec<(String, String)> {
 
 /// Returns the note about a tree that comes to `what`, if there are `names`.
 pub fn fails_at(what: &str, names: BTreeSet<&str>) -> Option<String> {
-    (!names.is_empty()).then(|| format!("it fails where it reaches {what}: {}", Vec::from_iter(names).join(", ")))
+    let exception =
+        |name: &str| if push::TYPES.contains(&name) { " (except in backchannel authentication)" } else { "" };
+    let names: Vec<_> = names.into_iter().map(|name| format!("{name}{}", exception(name))).collect();
+    (!names.is_empty()).then(|| format!("it fails where it reaches {what}: {}", names.join(", ")))
 }
 
 /// Returns the note about a tree with nodes that fail. `config` returns a stored node by type and id.

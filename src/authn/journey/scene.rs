@@ -1,6 +1,6 @@
 //! Request data and context for everything that runs in a journey.
 
-use super::{goto, nodes::Fault};
+use super::{goto, nodes::Fault, unattended::Unattended};
 use crate::{
     app::AppState,
     authn::{
@@ -29,6 +29,8 @@ pub struct Incoming {
     pub cookies: Vec<(String, String)>,
     /// Client address, taking trusted proxies into account.
     pub from: Option<IpAddr>,
+    /// Run of the server itself, if there is no caller.
+    pub(super) unattended: Option<Unattended>,
     /// Preferred languages.
     locales: Locales,
 }
@@ -46,6 +48,7 @@ impl Incoming {
             params,
             cookies: cookies.unwrap_or_default(),
             from: origin::address(app, request),
+            unattended: None,
             locales,
         }
     }

@@ -109,6 +109,18 @@ unavailable-advice = تعيد هذه الصفحة المحاولة من تلقا
 server-error-title = حدث خطأ لدينا
 server-error-advice = ليس هذا خطأك. حاول مرة أخرى بعد لحظة؛ وإذا استمر ذلك فأخبر مكتب المساعدة بهذا:
 
+approval-title = { $client } ينتظر ردّك
+approval-advice = لا تسمح بهذا إلا إذا كنت قد بدأته بنفسك.
+approval-compare = يجب أن يعرض التطبيق النص نفسه:
+approval-until = يمكنك الرد حتى { $time }.
+approval-sign-in = سجّل الدخول للسماح
+approval-allowed = لقد سمحت بالطلب
+approval-allowed-advice = تابع من حيث بدأت. يمكنك إغلاق هذه الصفحة.
+approval-denied = لقد رفضت الطلب
+approval-denied-advice = لن يحصل التطبيق على شيء منا. يمكنك إغلاق هذه الصفحة.
+approval-not-taken = لم يُقبل ردّك
+approval-over = سبق الرد على الطلب أو انتهت صلاحيته. ابدأ من جديد في التطبيق إذا لزم الأمر.
+
 device-title = توصيل جهاز
 device-advice = اكتب الرمز الذي يظهر على جهازك.
 device-code = الرمز

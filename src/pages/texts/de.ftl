@@ -107,6 +107,18 @@ unavailable-advice = Diese Seite versucht es von selbst noch einmal. Haben Sie e
 server-error-title = Hier ist etwas schiefgegangen
 server-error-advice = Es liegt nicht an Ihnen. Versuchen Sie es gleich noch einmal; wenn es dabei bleibt, hilft Ihrem Helpdesk das hier:
 
+approval-title = { $client } wartet auf Ihre Antwort
+approval-advice = Erlauben Sie das nur, wenn Sie es selbst begonnen haben.
+approval-compare = Die Anwendung muss denselben Text zeigen:
+approval-until = Sie können bis { $time } antworten.
+approval-sign-in = Zum Erlauben anmelden
+approval-allowed = Sie haben die Anfrage erlaubt
+approval-allowed-advice = Es geht dort weiter, wo Sie begonnen haben. Diese Seite können Sie schließen.
+approval-denied = Sie haben die Anfrage abgelehnt
+approval-denied-advice = Die Anwendung bekommt nichts von uns. Diese Seite können Sie schließen.
+approval-not-taken = Ihre Antwort wurde nicht angenommen
+approval-over = Die Anfrage ist schon beantwortet oder zu alt. Beginnen Sie bei Bedarf in der Anwendung neu.
+
 device-title = Ein Gerät verbinden
 device-advice = Geben Sie den Code ein, den Ihr Gerät zeigt.
 device-code = Code

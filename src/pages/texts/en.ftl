@@ -107,6 +107,18 @@ unavailable-advice = This page tries again by itself. If you sent a form, go bac
 server-error-title = Something went wrong here
 server-error-advice = It is not your fault. Try again in a moment; if it stays, tell your help desk this:
 
+approval-title = { $client } waits for your answer
+approval-advice = Allow this only if you started it yourself.
+approval-compare = The application must show the same text:
+approval-until = You can answer until { $time }.
+approval-sign-in = Sign in to allow
+approval-allowed = You have allowed the request
+approval-allowed-advice = Go on where you started. You can close this page.
+approval-denied = You have refused the request
+approval-denied-advice = The application gets nothing from us. You can close this page.
+approval-not-taken = Your answer was not taken
+approval-over = The request was answered before, or it is too old. Start again in the application if you still need it.
+
 device-title = Connect a device
 device-advice = Type the code that your device shows.
 device-code = Code

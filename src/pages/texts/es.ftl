@@ -107,6 +107,18 @@ unavailable-advice = Esta página lo intenta de nuevo por sí sola. Si envió un
 server-error-title = Algo ha fallado aquí
 server-error-advice = No es culpa suya. Inténtelo de nuevo en un momento; si continúa, diga esto a su servicio de asistencia:
 
+approval-title = { $client } espera su respuesta
+approval-advice = Permítalo solo si lo ha iniciado usted.
+approval-compare = La aplicación debe mostrar el mismo texto:
+approval-until = Puede responder hasta el { $time }.
+approval-sign-in = Iniciar sesión para permitir
+approval-allowed = Ha permitido la solicitud
+approval-allowed-advice = Continúe donde empezó. Puede cerrar esta página.
+approval-denied = Ha rechazado la solicitud
+approval-denied-advice = La aplicación no recibe nada de nosotros. Puede cerrar esta página.
+approval-not-taken = No se ha aceptado su respuesta
+approval-over = La solicitud ya tiene respuesta o ha caducado. Si aún la necesita, empiece de nuevo en la aplicación.
+
 device-title = Conectar un dispositivo
 device-advice = Escriba el código que muestra su dispositivo.
 device-code = Código

@@ -107,6 +107,18 @@ unavailable-advice = Cette page réessaie d’elle-même. Si vous avez envoyé u
 server-error-title = Un problème est survenu chez nous
 server-error-advice = Ce n’est pas votre faute. Réessayez dans un instant ; si cela persiste, transmettez ceci à votre assistance :
 
+approval-title = { $client } attend votre réponse
+approval-advice = N’autorisez cette demande que si vous en êtes à l’origine.
+approval-compare = L’application doit afficher le même texte :
+approval-until = Vous pouvez répondre jusqu’au { $time }.
+approval-sign-in = Se connecter pour autoriser
+approval-allowed = Vous avez autorisé la demande
+approval-allowed-advice = Continuez là où vous avez commencé. Vous pouvez fermer cette page.
+approval-denied = Vous avez refusé la demande
+approval-denied-advice = L’application ne reçoit rien de notre part. Vous pouvez fermer cette page.
+approval-not-taken = Votre réponse n’a pas été prise en compte
+approval-over = La demande a déjà reçu une réponse ou a expiré. Recommencez dans l’application si nécessaire.
+
 device-title = Connecter un appareil
 device-advice = Saisissez le code affiché par votre appareil.
 device-code = Code

@@ -1,4 +1,4 @@
-//! Requests of devices (RFC 8628), by device code and by user code.
+//! Requests of devices (RFC 8628), by device code and by user code. Backchannel requests are among them.
 
 use super::HashView;
 use quorate_raft::{TokenHash, grant_sets::devices::StoredDevice};
@@ -9,9 +9,18 @@ use std::sync::Arc;
 pub struct Devices {
     by_code: HashView<Arc<StoredDevice>>,
     by_user_code: HashView<TokenHash>,
+    with_work: HashView<()>,
 }
 
 impl Devices {
+    /// Prefix of the details of requests on which the server works by itself.
+    pub const WITH_WORK: &str = "work:";
+
+    /// Returns the hashes of the requests on which the server works by itself.
+    pub fn with_work(&self) -> Vec<TokenHash> {
+        self.with_work.pin().keys().copied().collect()
+    }
+
     /// Returns the request with the given hash of its device code.
     pub fn get(&self, hash: &TokenHash) -> Option<Arc<StoredDevice>> {
         self.by_code.pin().get(hash).cloned()
@@ -29,9 +38,13 @@ impl Devices {
         match device {
             Some(device) => {
                 by_user_code.insert(device.user_code, hash);
-                by_code.insert(hash, device);
+                by_code.insert(hash, device.clone());
+                if device.request.details.starts_with(Self::WITH_WORK) {
+                    self.with_work.pin().insert(hash, ());
+                }
             }
             None => {
+                self.with_work.pin().remove(&hash);
                 if let Some(gone) = by_code.remove(&hash) {
                     by_user_code.remove(&gone.user_code);
                 }

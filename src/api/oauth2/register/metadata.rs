@@ -56,6 +56,10 @@ const KEY_LOCATION: Place = (SIGNING, "publicKeyLocation");
 const KEYS: Place = (SIGNING, "jwkSet");
 const KEYS_URI: Place = (SIGNING, "jwksUri");
 const CERTIFICATE: Place = (SIGNING, "clientJwtPublicKey");
+const DELIVERY_MODE: Place = (ADVANCED, "backchannel_token_delivery_mode");
+const NOTIFICATION_ENDPOINT: Place = (ADVANCED, "backchannel_client_notification_endpoint");
+const BACKCHANNEL_SIGNATURE: Place = (ADVANCED, "backchannel_authentication_request_signing_alg");
+const BACKCHANNEL_UNSIGNED: Place = (ADVANCED, "backchannel_unsigned_requests");
 const MAX_AGE: Place = (OPENID, "defaultMaxAge");
 const MAX_AGE_ENABLED: Place = (OPENID, "defaultMaxAgeEnabled");
 const USERINFO_FORMAT: Place = (SIGNING, "userinfoResponseFormat");
@@ -157,6 +161,9 @@ const MEMBERS: &[Member] = &[
     member("client_session_uri", (OPENID, "clientSessionUri"), Form::Plain),
     refused("backchannel_logout_uri", (OPENID, "backchannel_logout_uri"), Form::Plain),
     member("backchannel_logout_session_required", (OPENID, "backchannel_logout_session_required"), Form::Plain),
+    member(DELIVERY_MODE.1, DELIVERY_MODE, Form::Plain),
+    refused(NOTIFICATION_ENDPOINT.1, NOTIFICATION_ENDPOINT, Form::Plain),
+    member(BACKCHANNEL_SIGNATURE.1, BACKCHANNEL_SIGNATURE, Form::Plain),
     member("default_max_age", MAX_AGE, Form::Plain),
     member("default_max_age_enabled", MAX_AGE_ENABLED, Form::Plain),
     member("default_acr_values", (OPENID, "defaultAcrValues"), Form::List),
@@ -371,6 +378,9 @@ impl Profile {
             (Some(_), Some(_)) => "SIGNED_THEN_ENCRYPTED_JWT".into(),
         };
         self.set_default(USERINFO_FORMAT, userinfo);
+        // A client that registers no algorithm does not sign (CIBA Core §4).
+        let is_unsigned = self.get(DELIVERY_MODE).is_some() && self.get(BACKCHANNEL_SIGNATURE).is_none();
+        self.set(BACKCHANNEL_UNSIGNED, is_unsigned.then_some("true").into());
         self.set_default(RESPONSE_TYPES, json!(["code"]));
         self.set_default(GRANT_TYPES, json!(["authorization_code"]));
         let redirects = |grant: &String| ["authorization_code", "implicit"].contains(&&**grant);

@@ -13,12 +13,15 @@ use super::{
 };
 use crate::api::oauth2::{
     attributes::Attributes,
+    backchannel,
     client::{AuthMethod, Client, RESERVED},
     discovery,
     error::{Code, Error, Result},
+    grant_type::GrantType,
     protected::Protection,
     provider::Provider,
 };
+use crate::app::front::Front;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -102,7 +105,7 @@ impl Rules {
 ///
 /// # Errors
 /// `invalid_client_metadata` if the client could never authenticate or get the responses that it asks for.
-pub fn compiled(profile: &Profile) -> Result<Client> {
+pub fn compiled(profile: &Profile, provider: &Provider, front: &Front) -> Result<Client> {
     let client = Client::compile(&Value::Object(profile.clone().content()));
     if client.auth_method == AuthMethod::Other {
         return Err(invalid("token_endpoint_auth_method"));
@@ -112,6 +115,10 @@ pub fn compiled(profile: &Profile) -> Result<Client> {
     }
     if client.userinfo == Some(Protection::Unknown) {
         return Err(invalid("user_info_response_format_selector"));
+    }
+    if client.grant_types.contains(GrantType::Backchannel) {
+        backchannel::settings::check(&client, provider.security_profile, front)
+            .map_err(|says| Error::new(Code::InvalidClientMetadata, says))?;
     }
     Ok(client)
 }

@@ -23,6 +23,8 @@ const REFUSAL: &str = "org.forgerock.oauth2.core.exceptions.InvalidScopeExceptio
 pub enum Purpose {
     /// Authorization request of a browser or a device.
     Authorization,
+    /// Backchannel authentication request.
+    Backchannel,
     /// Token request that no authorization came before.
     AccessToken,
     /// Refresh; the allowed scope is the authorized one.
@@ -33,6 +35,7 @@ impl Purpose {
     const fn function(self) -> &'static str {
         match self {
             Self::Authorization => "validateAuthorizationScope",
+            Self::Backchannel => "validateBackChannelAuthorizationScope",
             Self::AccessToken => "validateAccessTokenScope",
             Self::RefreshToken => "validateRefreshTokenScope",
         }

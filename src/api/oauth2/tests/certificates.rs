@@ -10,11 +10,11 @@ use rcgen::{
 use rustls::{RootCertStore, crypto::aws_lc_rs::default_provider, server::WebPkiClientVerifier};
 
 /// Addresses of the proxy, and below it of anybody else.
-const PROXY: &str = "10.0.0.1:50000";
+pub(super) const PROXY: &str = "10.0.0.1:50000";
 const OTHER: &str = "192.0.2.1:50000";
 
 /// CA whose certificates clients may use.
-struct Authority(Issuer<'static, KeyPair>);
+pub(super) struct Authority(Issuer<'static, KeyPair>);
 
 fn named(subject: &[(DnType, &str)]) -> CertificateParams {
     let mut params = CertificateParams::default();
@@ -25,7 +25,7 @@ fn named(subject: &[(DnType, &str)]) -> CertificateParams {
     params
 }
 
-fn self_signed(name: &str) -> Certificate {
+pub(super) fn self_signed(name: &str) -> Certificate {
     named(&[(DnType::CommonName, name)]).self_signed(&KeyPair::generate().expect("a key")).expect("signs")
 }
 
@@ -42,7 +42,7 @@ impl Authority {
     }
 }
 
-async fn world() -> (World, Authority) {
+pub(super) async fn world() -> (World, Authority) {
     let (authority, certificate) = Authority::new();
     let mut roots = RootCertStore::empty();
     roots.add(certificate.der().clone()).expect("a CA");
@@ -62,7 +62,7 @@ async fn world() -> (World, Authority) {
     (world, authority)
 }
 
-fn with_certificate(request: TestRequest, peer: &str, certificate: Option<&Certificate>) -> TestRequest {
+pub(super) fn with_certificate(request: TestRequest, peer: &str, certificate: Option<&Certificate>) -> TestRequest {
     let request = request.peer_addr(peer.parse().expect("an address"));
     match certificate {
         Some(certificate) => request.insert_header(("X-Client-Cert", percent::encode(&certificate.pem()))),

@@ -37,9 +37,10 @@ async fn metadata_is_the_same_whatever_the_request_says() {
     assert_eq!(document["code_challenge_methods_supported"], json!(["S256"]));
     assert_eq!(document["authorization_response_iss_parameter_supported"], true);
     let device = "urn:ietf:params:oauth:grant-type:device_code";
+    let ciba = "urn:openid:params:grant-type:ciba";
     let exchange = "urn:ietf:params:oauth:grant-type:token-exchange";
     let issuer = "urn:ietf:params:oauth:grant-type:jwt-bearer";
-    let grants = json!(["authorization_code", "client_credentials", "refresh_token", device, exchange, issuer]);
+    let grants = json!(["authorization_code", "client_credentials", "refresh_token", device, ciba, exchange, issuer]);
     assert_eq!(document["grant_types_supported"], grants);
     let root = world.get("/am/oauth2/.well-known/openid-configuration").await.json();
     assert_eq!(root["issuer"], "https://am.example.com:8443/am/oauth2");

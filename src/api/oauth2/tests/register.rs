@@ -14,7 +14,7 @@ async fn open(world: &World) {
 }
 
 /// Returns a token with the scope for registration.
-async fn registrar(world: &World) -> String {
+pub(super) async fn registrar(world: &World) -> String {
     world.client("/alpha", "registrar", json!({ "coreOAuth2ClientConfig": { "scopes": [SCOPE] } })).await;
     world.token("registrar", SCOPE).await
 }
@@ -27,7 +27,7 @@ fn request(method: Method, client: &str, token: &str) -> TestRequest {
     if token.is_empty() { request } else { with_bearer(request, token) }
 }
 
-async fn register(world: &World, token: &str, metadata: Value) -> Reply {
+pub(super) async fn register(world: &World, token: &str, metadata: Value) -> Reply {
     world.send(request(Method::POST, "", token).set_json(metadata)).await
 }
 

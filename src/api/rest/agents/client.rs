@@ -3,11 +3,13 @@
 use super::{
     AgentType,
     checks::{
-        CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES_OF_CLIENTS, grant_type, https_url, jwk_set, link,
-        pem, redirect_uri, response_type, scope, web_url,
+        CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, grant_type, https_url,
+        jwk_set, link, pem, redirect_uri, response_type, scope, web_url,
     },
 };
-use crate::api::oauth2::{client::RESPONSE_TYPES, provider::RFC_9068, security_profile::Profile};
+use crate::api::oauth2::{
+    backchannel::settings::DeliveryMode, client::RESPONSE_TYPES, provider::RFC_9068, security_profile::Profile,
+};
 use crate::api::rest::schema::{Attribute, Attribute as A, Default, EMPTY, Form, Schema, Section, any};
 use quorate_raft::Kind;
 
@@ -118,6 +120,18 @@ const ADVANCED: &[A] = &[
         form: Form::Int(0),
         default: Default::None,
     },
+    A::choice("backchannel_token_delivery_mode", "Backchannel Token Delivery Mode", &DeliveryMode::NAMES, ""),
+    A {
+        default: Default::None,
+        ..A::checked("backchannel_client_notification_endpoint", "Backchannel Notification URL", web_url)
+    },
+    A::choice(
+        "backchannel_authentication_request_signing_alg",
+        "Backchannel Request Signing Algorithm",
+        SIGNATURES,
+        "",
+    ),
+    A::choice("backchannel_unsigned_requests", "Backchannel Requests May Be Unsigned", &["true", "false"], ""),
     A::choice("dpop_bound_access_tokens", "Access Tokens Need A Proof Of The Key (DPoP)", &["true", "false"], ""),
     A::choice("dpop_nonce_required", "Proofs Of The Key Need A Nonce", &["true", "false"], ""),
     A::choice("tokenExchangeNeedsNoActor", "Token Exchange Needs No Actor Token", &["true", "false"], ""),

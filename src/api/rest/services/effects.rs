@@ -57,7 +57,6 @@ const NO_REVOCATION: Effect =
     Kept("lists of revoked certificates are not read: deactivate the client, or change what it has registered");
 const ALL_ENCRYPTION: Effect = Kept("clients choose any encryption that metadata lists");
 const IN_PLUGINS: Effect = Kept("older releases have it here; it is read in `pluginsConfig`");
-const NO_CIBA: Effect = Kept("backchannel authentication is not served");
 const NO_RCS: Effect = Kept("consent is asked by this server, not by a remote service");
 const OF_PLUGINS: Effect = Honoured("api/oauth2/plugins.rs");
 const NO_CLASSES: Effect = Kept("the server loads no Java classes");
@@ -324,7 +323,7 @@ pub const EFFECTS: &[Row] = &[
         PROVIDER,
         "cibaConfig",
         &["cibaAuthReqIdLifetime", "cibaMinimumPollingInterval", "supportedCibaSigningAlgorithms"],
-        NO_CIBA,
+        Honoured("api/oauth2/backchannel/settings.rs"),
     ),
     row(
         PROVIDER,

@@ -311,10 +311,10 @@ async fn what_does_not_run_is_said() {
     assert_eq!(created(&format!("{TREES}/Fine"), login()).await, None);
     assert_eq!(created(&node("MessageNode"), json!({})).await, None);
     let push = created(&node("PushAuthenticationSenderNode"), json!({})).await;
-    assert_eq!(push, said("nodes of type PushAuthenticationSenderNode are kept and do not run here"));
+    assert_eq!(push, said("push nodes run only in backchannel authentication, and ask on the account page"));
     let fails = |of_type: &str| said(&format!("it fails where it reaches nodes that do not run here: {of_type}"));
     let push = created(&format!("{TREES}/Push"), tree("PushAuthenticationSenderNode")).await;
-    assert_eq!(push, fails("PushAuthenticationSenderNode"));
+    assert_eq!(push, fails("PushAuthenticationSenderNode (except in backchannel authentication)"));
     // On a page, too.
     let page = json!({"nodes": [{"_id": "a", "nodeType": "product-Saml2Node", "displayName": "a"}]});
     assert_eq!(created(&node("PageNode"), page).await, None);
