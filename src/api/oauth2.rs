@@ -19,6 +19,7 @@
 //! | `connect/checkSession`                   | OIDC Session Management §3  | [`check_session`] |
 //! | `register`                               | 7591, 7592                  | [`register`]      |
 //! | `connect/jwk_uri`                        | 7517                        | [`discovery`]     |
+//! | `consent_agents/jwk_uri`                 | (AM)                        | [`discovery`]     |
 //! | `.well-known/openid-configuration`       | OIDC Discovery §4           | [`discovery`]     |
 //! | `.well-known/oauth-authorization-server` | 8414                        | [`discovery`]     |
 //!
@@ -79,6 +80,7 @@ pub mod provider;
 pub mod redirect;
 pub mod refresh;
 pub mod register;
+pub mod remote_consent;
 pub mod request_object;
 pub mod request_uri;
 pub mod resources;
@@ -160,6 +162,8 @@ pub enum Endpoint {
     Register,
     /// `connect/jwk_uri`
     Jwks,
+    /// `consent_agents/jwk_uri`
+    ConsentJwks,
     /// `.well-known/openid-configuration`
     OpenIdConfiguration,
     /// `.well-known/oauth-authorization-server`
@@ -179,7 +183,7 @@ pub enum Source {
 
 impl Endpoint {
     /// All endpoints.
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::AccessToken,
         Self::Authorize,
         Self::PushedRequest,
@@ -195,6 +199,7 @@ impl Endpoint {
         Self::CheckSession,
         Self::Register,
         Self::Jwks,
+        Self::ConsentJwks,
         Self::OpenIdConfiguration,
         Self::AuthorizationServer,
     ];
@@ -217,6 +222,7 @@ impl Endpoint {
             Self::CheckSession => "connect/checkSession",
             Self::Register => "register",
             Self::Jwks => "connect/jwk_uri",
+            Self::ConsentJwks => "consent_agents/jwk_uri",
             Self::OpenIdConfiguration => ".well-known/openid-configuration",
             Self::AuthorizationServer => ".well-known/oauth-authorization-server",
         }
@@ -239,9 +245,11 @@ impl Endpoint {
             Self::Authorize | Self::DeviceUser | Self::UserInfo | Self::EndSession => ("GET or POST", "GET, POST"),
             Self::TokenInfo => ("GET", "GET"),
             Self::Register => ("GET, POST, PUT or DELETE", "GET, POST, PUT, DELETE"),
-            Self::CheckSession | Self::Jwks | Self::OpenIdConfiguration | Self::AuthorizationServer => {
-                ("GET", "GET, HEAD")
-            }
+            Self::CheckSession
+            | Self::Jwks
+            | Self::ConsentJwks
+            | Self::OpenIdConfiguration
+            | Self::AuthorizationServer => ("GET", "GET, HEAD"),
         }
     }
 
@@ -261,7 +269,10 @@ impl Endpoint {
 
     /// Whether the endpoint serves public metadata, which involves no security decision.
     const fn is_metadata(self) -> bool {
-        matches!(self, Self::CheckSession | Self::Jwks | Self::OpenIdConfiguration | Self::AuthorizationServer)
+        matches!(
+            self,
+            Self::CheckSession | Self::Jwks | Self::ConsentJwks | Self::OpenIdConfiguration | Self::AuthorizationServer
+        )
     }
 }
 
@@ -412,7 +423,7 @@ async fn serve_path(app: &AppState, http: &HttpRequest, payload: web::Payload, p
         Endpoint::EndSession => end_session::answer(&request).await,
         Endpoint::CheckSession => Ok(check_session::frame()),
         Endpoint::Register => register::answer(&request, &body).await,
-        Endpoint::Jwks => discovery::keys(&request),
+        Endpoint::Jwks | Endpoint::ConsentJwks => discovery::keys(&request),
         Endpoint::OpenIdConfiguration | Endpoint::AuthorizationServer => Ok(discovery::metadata(&request)),
     };
     // The token endpoint echoes `state` in errors.

@@ -47,6 +47,8 @@ pub enum HandleKind {
     Registration = 32,
     /// `auth_req_id` of a backchannel request, and the keys of what is stored with it.
     Backchannel = 40,
+    /// Request to a remote consent service.
+    Consent = 41,
 }
 
 /// Length of a handle, in characters.

@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
 /// Lifetime of a page that asks for a decision, seconds.
-const PATIENCE: u64 = 600;
+pub const PATIENCE: u64 = 600;
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Proof<'p> {

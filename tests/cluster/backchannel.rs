@@ -115,8 +115,7 @@ async fn a_request_crosses_the_cluster_and_counts_once_although_the_leader_dies(
     assert_eq!(userinfo.expect("an answer").status(), StatusCode::OK);
 
     let dead = cluster.leader().await;
-    cluster.nodes[dead].kill();
-    cluster.leader().await;
+    cluster.replace_leader(dead).await;
     assert_eq!(poll(&cluster, dead + 1, "myCIBAClient", &first).await["error"], "invalid_grant");
     allow(&cluster, dead + 1, &session).await;
     let (mut stream, _) =

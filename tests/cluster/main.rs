@@ -6,6 +6,7 @@
 //! | `administration` | two administrators at once; nodes lost between their writes                         |
 //! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
 //! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
+//! | `consent`        | the response of a consent service, sent to all nodes at once                        |
 //! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
 //! | `inheritance`    | one write that affects many clients, or all tokens                                  |
 //! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
@@ -25,6 +26,7 @@ mod administration;
 mod assertions;
 mod backchannel;
 mod chaos;
+mod consent;
 mod faults;
 mod inheritance;
 mod journeys;

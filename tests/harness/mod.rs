@@ -258,6 +258,16 @@ impl Cluster {
         page.expect("an answer").text().await.expect("a text")
     }
 
+    /// Kills the leader `n`, and waits until the others have elected the next one.
+    pub async fn replace_leader(&mut self, n: usize) {
+        self.nodes[n].kill();
+        let start = Instant::now();
+        while self.leader().await == n {
+            assert!(start.elapsed() < PATIENCE, "no new leader");
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+
     /// Returns the index of the leader, as reported by a majority of the running nodes.
     pub async fn leader(&mut self) -> usize {
         let start = Instant::now();

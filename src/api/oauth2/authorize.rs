@@ -18,6 +18,7 @@
 //! | OIDC Core §3.1.2.3      | a session of this realm, or a login                  | `session`                 |
 //! | AM                      | policies grant or deny scope, or leave it to consent | [`scope_policy::put`]     |
 //! | RFC 6749 §10.2          | consent, asked now or saved before                   | `proceed`                 |
+//! | AM                      | or asked by a remote service                         | [`remote_consent`]        |
 //! | RFC 6749 §10.12         | CSRF                                                 | [`consent::is_authentic`] |
 //! | RFC 6749 §4.1.2, §4.2.2 | the response                                         | [`artifacts`]             |
 //! | AM                      | parameters that a script adds to it                  | [`response`]              |
@@ -44,6 +45,7 @@ use super::{
     prompt::Prompt,
     provider::{Provider, Settings},
     redirect::{self, ResponseMode, Target},
+    remote_consent::{self, ConsentResponse},
     request_object,
     request_uri::{self, Reference},
     resources::{self, Parameter},
@@ -120,6 +122,52 @@ pub struct Checked<'r> {
     prompt: Prompt,
 }
 
+impl Checked<'_> {
+    /// Drops the claims and the ID token that depend on `declined` scopes.
+    fn without(&mut self, declined: &[Arc<str>]) -> Result<()> {
+        let is_declined = |name: &str| declined.iter().any(|scope| **scope == *name);
+        if is_declined("openid") && self.types.id_token {
+            return Err(Error::of(Code::AccessDenied));
+        }
+        self.signer.take_if(|_| is_declined("openid"));
+        self.claims.limit(|name| !is_declined(name));
+        Ok(())
+    }
+}
+
+/// The owner's decision on consent.
+struct Decision {
+    allows: bool,
+    /// Whether the owner wants it saved.
+    saves: bool,
+    /// Whether it answers a question of this server, on its own page or at a remote service.
+    was_asked: bool,
+    /// Response of the remote service, which may grant only a part.
+    remote: Option<ConsentResponse>,
+}
+
+impl Decision {
+    /// Returns the decision in a request with the session `token`, if there is one.
+    async fn of(asked: &Asked<'_>, token: Option<&str>) -> Result<Option<Self>> {
+        let sent = |name| asked.request.params.get(name);
+        if !asked.is_post() || ["decision", "csrf", remote_consent::RESPONSE].into_iter().find_map(sent).is_none() {
+            return Ok(None);
+        }
+        if asked.settings.consent_service.is_some() {
+            let remote = ConsentResponse::read(asked, token).await?;
+            return Ok(Some(Self {
+                allows: remote.allows,
+                saves: remote.saves,
+                was_asked: true,
+                remote: Some(remote),
+            }));
+        }
+        let was_asked = consent::is_authentic(asked.request, token).ok_or(Error::of(Code::BadRequest))? == Origin::Page;
+        let is = |name, value| sent(name).is_some_and(|sent| sent.eq_ignore_ascii_case(value));
+        Ok(Some(Self { allows: is("decision", "allow"), saves: is("save_consent", "on"), was_asked, remote: None }))
+    }
+}
+
 /// Error in a request whose client and redirection URI are valid.
 pub enum Failure {
     /// Shown on the server's own page: the client must not get it, or need not.
@@ -152,6 +200,9 @@ impl From<Refusal> for Failure {
 /// # Errors
 /// Errors to show on a page. All other errors are sent to the client.
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    if let Some(page) = remote_consent::fetch_cookies(request) {
+        return Ok(page);
+    }
     if let Some((params, reference)) = request_uri::resolve(request)? {
         return answer_resolved(&request.with(&params, &reference)).await;
     }
@@ -352,16 +403,9 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
 
     // A POST without a consent decision is treated like a GET (OpenID Connect Core §3.1.2.1).
     let token = caller::presented_token(app, asked.request.http);
-    let decides = asked.is_post() && (params.get("decision").is_some() || params.get("csrf").is_some());
-    let origin = match decides {
-        true => match consent::is_authentic(asked.request, token.as_deref()) {
-            Some(origin) => Some(origin),
-            None => return Err(Failure::Page(Error::of(Code::BadRequest))),
-        },
-        false => None,
-    };
-    // The consent page is shown in a session only after the checks of its login, and its decision proves that.
-    let was_checked = origin == Some(Origin::Page);
+    let decision = Decision::of(asked, token.as_deref()).await.map_err(Failure::Page)?;
+    // Consent is asked in a session only after the checks of its login, and the decision proves that.
+    let was_checked = decision.as_ref().is_some_and(|decision| decision.was_asked);
 
     // The login page sends the browser back without `prompt=login`. If the parameter is present, the user has yet to
     // log in.
@@ -403,10 +447,10 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
     requested.extend(by_name.iter().cloned());
     let verdict = scope_policy::put(app, asked.request.http, realm, client, &asked.settings, requested, who).await?;
     let details = std::mem::take(&mut checked.details);
-    let details =
+    let mut details =
         scope_policy::put_details(app, asked.request.http, realm, asked.client_id, &asked.settings, details, who)
             .await?;
-    let to_ask = verdict.to_ask();
+    let mut to_ask = verdict.to_ask();
     let mut scope = verdict.with_owner();
     checked.claims.limit(|name| has(&scope, name));
     scope.retain(|scope| !by_name.contains(scope));
@@ -421,10 +465,19 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
         // Consent to one payment is none to the next.
         details.to_ask.is_empty() && saved_in.is_some_and(covers)
     };
-    match origin {
-        Some(_) if params.get("decision").is_some_and(|decision| decision.eq_ignore_ascii_case("allow")) => {
-            let wishes = params.get("save_consent").is_some_and(|wish| wish.eq_ignore_ascii_case("on"));
-            if let Some(attribute) = saved_in.filter(|_| wishes) {
+    let shown = if to_ask.is_empty() { &scope } else { &to_ask };
+    match decision {
+        Some(Decision { allows: true, saves, remote, .. }) => {
+            if let Some(remote) = remote {
+                let declined = remote.limit(shown, &mut details).map_err(|error| match error.code() {
+                    Code::AccessDenied => Failure::Client(error),
+                    _ => Failure::Page(error),
+                })?;
+                checked.without(&declined)?;
+                scope.retain(|scope| !declined.contains(scope));
+                to_ask.retain(|scope| !declined.contains(scope));
+            }
+            if let Some(attribute) = saved_in.filter(|_| saves) {
                 saved_consent::save(app, &owner.session.data.subject, attribute, asked.client_id, &to_ask).await?;
             }
         }
@@ -432,8 +485,10 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
         None if !prompt.consent && (!asks_consent || is_saved()) => {}
         None if prompt.none => return Err(Error::of(Code::ConsentRequired).into()),
         None => {
-            let shown = if to_ask.is_empty() { &scope } else { &to_ask };
             let shown = (&**shown, &*details.to_ask);
+            if asked.settings.consent_service.is_some() {
+                return remote_consent::ask(asked, &owner, shown, saved_in.is_some()).await.map_err(Failure::Page);
+            }
             return consent::page(asked.request, &owner, client, &asked.provider, &asked.target, shown)
                 .map_err(Failure::Page);
         }

@@ -20,7 +20,7 @@ use super::{
     plugins::Plugins,
     protected::Protection,
     provider::{self, Provider, scope_policy_set},
-    register,
+    register, remote_consent,
     security_profile::Profile,
     texts::Texts,
 };
@@ -113,6 +113,8 @@ pub struct Overrides {
     pub encrypted: bool,
     /// Whether implied consent skips the consent page.
     pub can_skip_consent: bool,
+    /// Id of the remote service that asks for consent; `None` for the consent page.
+    pub consent_service: Option<Arc<str>>,
     /// Whether grants get a refresh token.
     pub issue_refresh: bool,
     /// Whether each use replaces the refresh token.
@@ -184,6 +186,8 @@ pub struct Client {
     pub consent_implied: bool,
     /// Names of the client on the consent page.
     pub names: Texts,
+    /// Descriptions of the client, for a remote consent service.
+    pub descriptions: Texts,
     /// Names of its scopes on the consent page.
     pub scope_texts: Texts,
     /// Lifetime of authorization codes, seconds; `None` inherits.
@@ -332,6 +336,7 @@ impl Client {
                 let said = lists.into_iter().flatten().find(|names| !names.is_empty());
                 Texts::of_names(&said.unwrap_or_default())
             },
+            descriptions: Texts::of_names(&advanced.list("descriptions").unwrap_or_default()),
             scope_texts: {
                 let lists = [core.list("scopes"), core.list("defaultScopes")];
                 Texts::of_scopes(&lists.into_iter().flatten().flatten().collect::<Vec<_>>())
@@ -423,6 +428,7 @@ impl Overrides {
             stateless: group.flag("statelessTokensEnabled", false),
             encrypted: group.flag("tokenEncryptionEnabled", false),
             can_skip_consent: group.flag("clientsCanSkipConsent", false),
+            consent_service: remote_consent::service::named(group),
             issue_refresh: group.flag("issueRefreshToken", true),
             replace_refresh: group.flag("issueRefreshTokenOnRefreshedToken", true),
             ignores_audience: !group.flag("acceptAudienceParametersInTokenExchangeRequests", true),

@@ -8,7 +8,7 @@
 //! | G5              | the secret is encrypted with the master key, and stored only if the client needs it | [`is_key`], [`seal`] |
 //! | change of secrets | the former secret counts for `formerSecretLifetime`                | [`Secrets::fit`]      |
 
-use super::{attributes::Attributes, issue::now};
+use super::{attributes::Attributes, issue::now, remote_consent};
 use crate::{
     app::AppState,
     crypto::{
@@ -85,11 +85,12 @@ pub fn seal(keys: &KeyRing, verifier: &str, secret: &str) -> Result<String, KeyE
     keys.seal(&label(verifier), secret.as_bytes())
 }
 
-/// Whether a client with this document signs or decrypts with its secret.
+/// Whether a client or consent service with this document signs or decrypts with its secret.
 pub fn is_key(document: &Value) -> bool {
     let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
     let signing = document.get("signEncOAuth2ClientConfig").and_then(Value::as_object);
-    let mut texts = signing.into_iter().flatten().filter_map(|(_, value)| value.as_str());
+    let texts = signing.into_iter().flatten().filter_map(|(_, value)| value.as_str());
+    let mut texts = texts.chain(remote_consent::service::algorithms(document));
     let is_shared = |name: &str| {
         matches!(SignatureAlgorithm::parse(name), Some(SignatureAlgorithm::Secret(_)))
             || Encryption::parse(Some(name), None).is_some_and(Encryption::is_shared)

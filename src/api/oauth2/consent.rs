@@ -18,7 +18,7 @@ use super::{
     login::MARKER,
     provider::Provider,
     redirect::Target,
-    request_uri, saved_consent,
+    remote_consent, request_uri, saved_consent,
 };
 use crate::{
     app::AppState,
@@ -39,7 +39,8 @@ use serde_json::Value;
 use std::sync::Arc;
 
 /// Parameters of the consent decision.
-pub const DECISION: [&str; 3] = ["decision", "csrf", "save_consent"];
+pub const DECISION: [&str; 5] =
+    ["decision", "csrf", "save_consent", remote_consent::RESPONSE, remote_consent::REPOSTED];
 
 /// Longest link to a login as another user, bytes. A longer request offers none.
 const MAX_LINK_BYTES: usize = 8 << 10;
@@ -68,7 +69,7 @@ fn decision<'d>(session: &'d TokenHash, about: &'d str) -> csrf::Decision<'d> {
 }
 
 /// Returns the request's parameters as text, independent of their order.
-fn asked(request: &Request<'_>) -> String {
+pub fn asked(request: &Request<'_>) -> String {
     let mut asked: Vec<(&str, &str)> = fields(request).collect();
     asked.sort_unstable();
     let mut text = String::new();
@@ -79,7 +80,7 @@ fn asked(request: &Request<'_>) -> String {
 }
 
 /// Returns the parameters of the authorization request itself.
-fn fields<'r>(request: &'r Request<'_>) -> impl Iterator<Item = (&'r str, &'r str)> {
+pub fn fields<'r>(request: &'r Request<'_>) -> impl Iterator<Item = (&'r str, &'r str)> {
     request.params.iter().filter(|(name, _)| is_asked(name))
 }
 
@@ -89,7 +90,7 @@ pub fn is_asked(name: &str) -> bool {
 }
 
 /// Returns the languages that a request names.
-fn locale<'r>(request: &'r Request<'_>) -> Option<&'r str> {
+pub fn locale<'r>(request: &'r Request<'_>) -> Option<&'r str> {
     ["ui_locales", "locale"].into_iter().find_map(|name| request.params.get(name))
 }
 
@@ -128,12 +129,13 @@ pub fn page(
 
 /// Returns the descriptions of scopes in the reader's language. Scopes with an empty description are left out.
 pub fn descriptions(client: &Client, provider: &Provider, locales: &Locales, scope: &[Arc<str>]) -> Vec<String> {
-    let described = |scope: &Arc<str>| {
-        let said =
-            [&client.scope_texts, &provider.scope_texts].into_iter().find_map(|texts| texts.find(scope, locales));
-        said.map_or_else(|| scope.to_string(), str::to_owned)
-    };
+    let described = |scope: &Arc<str>| description(client, provider, locales, scope).unwrap_or(scope).to_owned();
     scope.iter().map(described).filter(|text| !text.is_empty()).collect()
+}
+
+/// Returns the description of a scope in the reader's language, if it has one.
+pub fn description<'d>(client: &'d Client, provider: &'d Provider, locales: &Locales, scope: &str) -> Option<&'d str> {
+    [&client.scope_texts, &provider.scope_texts].into_iter().find_map(|texts| texts.find(scope, locales))
 }
 
 /// Returns what surrounds the pages of this endpoint.

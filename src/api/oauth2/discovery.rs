@@ -117,6 +117,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
         document.insert(format!("{encrypted}_encryption_alg_values_supported"), json!(Wrapping::NAMES));
         document.insert(format!("{encrypted}_encryption_enc_values_supported"), json!(Content::NAMES));
     }
+    document.extend(provider.consent_algorithms.0.iter().map(|(member, names)| ((*member).to_owned(), json!(names))));
     if !provider.authorization_details_types.is_empty() {
         document.insert("authorization_details_types_supported".into(), json!(provider.authorization_details_types));
     }

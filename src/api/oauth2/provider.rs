@@ -23,7 +23,9 @@ use super::{
     openid::OpenIdProvider,
     par,
     plugins::{MayAct, Plugin, Plugins},
-    refresh, register, request_object,
+    refresh, register,
+    remote_consent::{self, service::ConsentAlgorithms},
+    request_object,
     security_profile::Profile,
     texts::Texts,
 };
@@ -183,6 +185,10 @@ pub struct Provider {
     pub pkce: PkceRule,
     /// Whether clients with implied consent skip the consent page.
     pub can_skip_consent: bool,
+    /// Id of the remote service that asks for consent; `None` for the consent page.
+    pub consent_service: Option<Arc<str>>,
+    /// Algorithms that remote consent services may use.
+    pub consent_algorithms: ConsentAlgorithms,
     /// Scopes that metadata lists.
     pub supported_scopes: Vec<Arc<str>>,
     /// Names of scopes on the consent page, unless the client has its own.
@@ -281,6 +287,8 @@ impl Provider {
                 None => PkceRule::Public,
             },
             can_skip_consent: consent.flag("clientsCanSkipConsent", false),
+            consent_service: remote_consent::service::named(consent),
+            consent_algorithms: ConsentAlgorithms::compile(consent),
             supported_scopes: scope_names(advanced.list("supportedScopes")),
             scope_texts: Texts::of_scopes(&advanced.list("supportedScopes").unwrap_or_default()),
             always_add_claims: more_openid.flag("alwaysAddClaimsToToken", false),
@@ -341,6 +349,7 @@ impl Provider {
             },
             asks_consent: !(client.consent_implied
                 && overrides.map_or(self.can_skip_consent, |overrides| overrides.can_skip_consent)),
+            consent_service: overrides.map_or(&self.consent_service, |overrides| &overrides.consent_service).clone(),
             validate_scope: plugin(|plugins| plugins.validate_scope.as_ref()),
             modify_access: plugin(|plugins| plugins.modify_access.as_ref()),
             claims: plugin(|plugins| plugins.claims.as_ref()),
@@ -401,6 +410,8 @@ pub struct Settings {
     pub refresh: refresh::Rules,
     /// Whether the resource owner is asked for consent.
     pub asks_consent: bool,
+    /// Id of the remote service that asks for consent; `None` for the consent page.
+    pub consent_service: Option<Arc<str>>,
     /// Plugin that validates scope.
     pub validate_scope: Plugin,
     /// Plugin that modifies access tokens.

@@ -27,6 +27,7 @@ mod password;
 mod plugins;
 mod refresh;
 mod register;
+mod remote_consent;
 mod request_object;
 mod resources;
 mod response_types;

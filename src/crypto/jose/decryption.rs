@@ -83,6 +83,23 @@ impl DecryptionKey {
     }
 }
 
+/// Returns the encryption that a compact JWE names; `None` if it is no JWE that could be decrypted here.
+pub fn named_in(jwe: &str) -> Option<Encryption> {
+    let said = json::object(&URL_SAFE_NO_PAD.decode(jwe.split_once('.')?.0).ok()?, MAX_VALUES)?;
+    Encryption::parse(Some(said.get("alg")?.as_str()?), Some(said.get("enc")?.as_str()?))
+}
+
+/// Decrypts a compact JWE whose key follows from a shared secret (OpenID Connect Core §10.2).
+pub fn with_secret(secret: &[u8], jwe: &str) -> Option<String> {
+    let (how, (header, rest)) = (named_in(jwe)?, jwe.split_once('.')?);
+    let parts: Vec<Vec<u8>> =
+        rest.splitn(5, '.').map(|part| URL_SAFE_NO_PAD.decode(part).ok()).collect::<Option<_>>()?;
+    let [wrapped, nonce, sealed, tag] = <[Vec<u8>; 4]>::try_from(parts).ok()?;
+    let shared = how.shared_key(secret)?;
+    let key = if how.is_direct() { wrapped.is_empty().then_some(shared)? } else { unwrapped(&shared, &wrapped)? };
+    String::from_utf8(how.content.open(&key, header.as_bytes(), [&nonce, &sealed, &tag])?).ok()
+}
+
 fn unwrapped(shared: &[u8], wrapped: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let mut key = Zeroizing::new(vec![0; wrapped.len().checked_sub(8)?]);
     KeyEncryptionKey::new(block_cipher(shared), shared).ok()?.unwrap(wrapped, &mut key).ok()?;

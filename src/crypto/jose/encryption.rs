@@ -109,7 +109,7 @@ impl Encryption {
 
     /// Whether the computed key is that of the content.
     pub(super) fn is_direct(self) -> bool {
-        self.wrapping == Wrapping::Agreed
+        matches!(self.wrapping, Wrapping::Agreed | Wrapping::Shared)
     }
 
     /// Returns the purpose and the length of the key that both sides compute with their key pairs (RFC 7518 §4.6.2);
@@ -135,6 +135,11 @@ impl Encryption {
 
     /// Returns the recipient who has a secret; `None` if the encryption needs another key.
     pub fn recipient_with_secret(self, secret: &[u8]) -> Option<Recipient> {
+        Some(Recipient { key: Key::Shared(self.shared_key(secret)?), how: self })
+    }
+
+    /// Returns the key that follows from a secret; `None` if the encryption needs another key.
+    pub(super) fn shared_key(self, secret: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let length = match self.wrapping {
             Wrapping::Shared => self.content.key_length(),
             Wrapping::Shared128 => 16,
@@ -146,8 +151,7 @@ impl Encryption {
             33..=48 => &SHA384,
             _ => &SHA512,
         };
-        let key = Zeroizing::new(digest(hash, secret).as_ref().get(..length)?.to_vec());
-        Some(Recipient { key: Key::Shared(key), how: self })
+        Some(Zeroizing::new(digest(hash, secret).as_ref().get(..length)?.to_vec()))
     }
 }
 

@@ -20,9 +20,18 @@ pub const SIGNATURES_OF_CLIENTS: &[&str] = &[
     "HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
 ];
 
-/// Asymmetric key encryption algorithms.
-pub const KEY_ENCRYPTION: &[&str] =
-    &["RSA-OAEP", "RSA-OAEP-256", "ECDH-ES", "ECDH-ES+A128KW", "ECDH-ES+A192KW", "ECDH-ES+A256KW"];
+/// Key encryption algorithms of consent services. Symmetric ones use the agent's secret.
+pub const KEY_ENCRYPTION: &[&str] = &[
+    "RSA-OAEP",
+    "RSA-OAEP-256",
+    "ECDH-ES",
+    "ECDH-ES+A128KW",
+    "ECDH-ES+A192KW",
+    "ECDH-ES+A256KW",
+    "dir",
+    "A128KW",
+    "A256KW",
+];
 
 /// Key encryption algorithms that clients imported from AM may have. `RSA1_5` was a default; symmetric ones use the
 /// client's secret.

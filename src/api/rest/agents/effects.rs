@@ -22,7 +22,6 @@ const WITHOUT_EFFECT: &[Row] = &[(OPENID, &["claims"], "the consent page describ
 
 /// Attributes without effect in a client that overrides settings of the provider.
 const OVERRIDES_WITHOUT_EFFECT: &[Row] = &[
-    (OVERRIDES, &["enableRemoteConsent", "remoteConsentServiceId"], "consent is asked by this server"),
     (OVERRIDES, &["useForceAuthnForMaxAge"], "it is not served"),
     (OVERRIDES, &["overrideableOIDCClaims"], "scripts never replace the server's own claims"),
     (OVERRIDES, &["evaluateScopeClass", "authorizeEndpointDataProviderClass"], NO_CLASSES),

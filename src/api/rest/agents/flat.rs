@@ -2,7 +2,7 @@
 
 use super::{
     AgentType, Unique,
-    checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES, jwk_set, web_url},
+    checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES, SIGNATURES_OF_CLIENTS, jwk_set, web_url},
 };
 use crate::api::rest::schema::{Attribute as A, Schema, Section};
 use quorate_raft::Kind;
@@ -129,7 +129,12 @@ const CONSENT: &[A] = &[
     A::group("agentgroup", "Group"),
     A::secret("userpassword", "Remote Consent Service secret"),
     A::checked("remoteConsentRedirectUrl", "Redirect URL", web_url),
-    A::choice("remoteConsentRequestSigningAlgorithm", "Consent request signing algorithm", SIGNATURES, "RS256"),
+    A::choice(
+        "remoteConsentRequestSigningAlgorithm",
+        "Consent request signing algorithm",
+        SIGNATURES_OF_CLIENTS,
+        "RS256",
+    ),
     A::flag("remoteConsentRequestEncryptionEnabled", "Enable consent request Encryption", true),
     A::choice(
         "remoteConsentRequestEncryptionAlgorithm",
@@ -143,7 +148,7 @@ const CONSENT: &[A] = &[
         CONTENT_ENCRYPTION,
         "A128GCM",
     ),
-    A::choice("remoteConsentResponseSigningAlg", "Consent response signing algorithm", SIGNATURES, "RS256"),
+    A::choice("remoteConsentResponseSigningAlg", "Consent response signing algorithm", SIGNATURES_OF_CLIENTS, "RS256"),
     A::choice(
         "remoteConsentResponseEncryptionAlgorithm",
         "Consent response encryption algorithm",

@@ -307,8 +307,8 @@ async fn writes_warn_of_what_has_no_effect() {
         ),
         (json!({"coreOAuth2ClientConfig": {"redirectionUris": ["http://app.example.com/cb"]}}), "in cleartext"),
         (
-            json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "enableRemoteConsent": true}}),
-            "consent",
+            json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "evaluateScopeClass": "a.B"}}),
+            "Java",
         ),
         (
             json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true,
@@ -323,7 +323,7 @@ async fn writes_warn_of_what_has_no_effect() {
             assert!(said[0].starts_with("299 Quorate \"") && said[0].contains(says), "{said:?}");
         }
     }
-    let unused = json!({"overrideOAuth2ClientConfig": {"enableRemoteConsent": true}});
+    let unused = json!({"overrideOAuth2ClientConfig": {"evaluateScopeClass": "a.B"}});
     assert_eq!(warnings(&put(&rig, "unused", unused).await), Vec::<String>::new(), "overrides are off");
     let loopback = json!({"coreOAuth2ClientConfig": {"redirectionUris": ["http://127.0.0.1:8080/cb"]}});
     assert_eq!(warnings(&put(&rig, "loopback", loopback).await), Vec::<String>::new());

@@ -57,7 +57,6 @@ const NO_REVOCATION: Effect =
     Kept("lists of revoked certificates are not read: deactivate the client, or change what it has registered");
 const ALL_ENCRYPTION: Effect = Kept("clients choose any encryption that metadata lists");
 const IN_PLUGINS: Effect = Kept("older releases have it here; it is read in `pluginsConfig`");
-const NO_RCS: Effect = Kept("consent is asked by this server, not by a remote service");
 const OF_PLUGINS: Effect = Honoured("api/oauth2/plugins.rs");
 const NO_CLASSES: Effect = Kept("the server loads no Java classes");
 const ALL_ALGORITHMS: Effect = Kept("clients choose any algorithm that metadata lists");
@@ -317,7 +316,7 @@ pub const EFFECTS: &[Row] = &[
             "supportedRcsResponseEncryptionAlgorithms",
             "supportedRcsResponseEncryptionMethods",
         ],
-        NO_RCS,
+        Honoured("api/oauth2/remote_consent/service.rs"),
     ),
     row(
         PROVIDER,

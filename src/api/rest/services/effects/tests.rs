@@ -15,6 +15,7 @@ const HOMONYMS: &[(&str, &[&str])] = &[
         &[
             "api/oauth2/id_token.rs",
             "api/oauth2/modification.rs",
+            "api/oauth2/remote_consent.rs",
             "api/oauth2/scope_policy.rs",
             "api/oauth2/scripts.rs",
             "api/oauth2/scripts/access_token.rs",
