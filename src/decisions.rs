@@ -19,6 +19,7 @@ mod effects;
 pub mod exchange;
 mod scripts;
 mod services;
+pub mod trail;
 
 use self::services::{Asked, Transactions};
 
@@ -30,8 +31,7 @@ use crate::{
     policy::{
         self, PolicySetIndex,
         circumstances::{Circumstances, Environment},
-        condition::ValueSets,
-        decide::{self, Decided, Decision, Request},
+        decide::{self, AttributesByPolicy, Decided, Decision, Request},
         explain::{self, Explanation},
         model::Policy,
         subject::{Claims, Profile, Qualified, Session, Subject, UniversalId},
@@ -277,12 +277,12 @@ impl Question<'_> {
         Ok(decisions)
     }
 
-    /// Like [`decide_for_token`](Self::decide_for_token), but also returns the response attributes of each policy that
-    /// applies to a resource.
+    /// Like [`decide_for_token`](Self::decide_for_token), but without side effects. Also returns the response attributes
+    /// of each policy that applies to a resource.
     ///
     /// # Errors
     /// Same as [`decide`](Self::decide).
-    pub async fn decide_by_policy(&self, resources: &[String]) -> Result<Vec<(Decision, Vec<ValueSets>)>, NoDecision> {
+    async fn decide_by_policy(&self, resources: &[String]) -> Result<Vec<(Decision, AttributesByPolicy)>, NoDecision> {
         let decide = |asked: &Asked<'_>| {
             let start = Instant::now();
             let decided = decide::decide_by_policy(self.set, &self.request(resources, asked))?;
@@ -292,7 +292,6 @@ impl Question<'_> {
         let (decided, duration) = self.with_scripts(&mut asked, decide).await?;
         let (decided, attributes): (Vec<_>, Vec<_>) = decided.into_iter().unzip();
         let decisions = self.told(decided, duration)?;
-        self.carry_out(&decisions);
         Ok(decisions.into_iter().zip(attributes).collect())
     }
 

@@ -16,7 +16,7 @@
 //! | wants files, sockets, the environment    | nothing: its process has none of them and may open none              |
 //!
 //! QuickJS is written in C, so it runs in processes of its own (`quorate script-worker`). They hold no key, no secret
-//! and no connection but the one to their node.
+//! and no connection but the one to their node. Policies in [Rego](worker::rego) run there, too.
 
 mod pool;
 mod wire;

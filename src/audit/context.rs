@@ -12,7 +12,7 @@ use std::{
     future::Future,
     net::{IpAddr, SocketAddr},
     sync::{
-        Arc, OnceLock,
+        Arc, Mutex, OnceLock, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -85,7 +85,7 @@ pub struct Context {
     user: OnceLock<User>,
     realm: OnceLock<RealmPath>,
     asked: OnceLock<Vec<(&'static str, String)>>,
-    acting: OnceLock<Vec<(&'static str, String)>>,
+    exchange: Mutex<Vec<(&'static str, String)>>,
 }
 
 tokio::task_local! {
@@ -103,7 +103,7 @@ impl Context {
             user: OnceLock::new(),
             realm: OnceLock::new(),
             asked: OnceLock::new(),
-            acting: OnceLock::new(),
+            exchange: Mutex::default(),
         }
     }
 
@@ -133,7 +133,8 @@ impl Context {
     }
 
     pub(super) fn detail(&self) -> Vec<(&'static str, String)> {
-        [&self.asked, &self.acting].into_iter().filter_map(OnceLock::get).flatten().cloned().collect()
+        let exchange = self.exchange.lock().unwrap_or_else(PoisonError::into_inner);
+        self.asked.get().into_iter().flatten().chain(&*exchange).cloned().collect()
     }
 }
 
@@ -180,13 +181,12 @@ pub fn in_realm(realm: &RealmPath) {
     tell(|context| _ = context.realm.get_or_init(|| realm.clone()));
 }
 
-/// Sets on whose behalf a client has got a token, and who acts, if that is not the client itself.
-pub fn acting(subject: &str, actor: Option<&str>) {
-    let told = [("subject", Some(subject)), ("actor", actor)];
-    let telling = || told.into_iter().filter_map(|(name, who)| Some((name, super::redact::bounded(who?)))).collect();
+/// Sets the record of a token exchange. The last call counts, because a request may be handled a second time.
+pub fn exchange<const N: usize>(record: impl FnOnce() -> [(&'static str, Option<String>); N]) {
     tell(|context| {
         if context.detailed {
-            _ = context.acting.get_or_init(telling);
+            let told = record().into_iter().filter_map(|(name, text)| Some((name, super::redact::bounded(&text?))));
+            *context.exchange.lock().unwrap_or_else(PoisonError::into_inner) = told.collect();
         }
     });
 }

@@ -19,7 +19,7 @@ impl Right {
     fn of_action(endpoint: Endpoint, name: &str) -> Option<Self> {
         Some(match (endpoint, name) {
             (Endpoint::Policies, "evaluate" | "evaluateTree") => Self::Evaluate,
-            (Endpoint::Policies, "explain" | "whatif") => Self::Explain,
+            (Endpoint::Policies, "explain" | "explainExchange" | "whatif") => Self::Explain,
             (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
                 Self::Modify
             }

@@ -6,14 +6,16 @@
 //! | the realm's own policies     | [`policy_set`] |
 //! | rules as a JSON document     | [`rules`]      |
 //! | Open Policy Agent, over HTTP | [`opa`]        |
+//! | a module in Rego             | [`rego`]       |
 
 pub mod opa;
 pub mod policy_set;
+pub mod rego;
 pub mod rules;
 
 use crate::{
     app::AppState,
-    decisions::Who,
+    decisions::{Who, trail::PolicyTrail},
     policy::exchange::{Error, Terms, Wanted},
 };
 use actix_web::HttpRequest;
@@ -33,10 +35,15 @@ pub struct Exchange<'e> {
     pub who: &'e Who,
     /// Name of the subject.
     pub subject: &'e str,
+    /// Takes the names of the policies that decide.
+    pub trail: &'e PolicyTrail,
 }
 
 /// Back end that decides on exchanges.
 pub trait Backend {
+    /// Name in settings and records.
+    const NAME: &'static str;
+
     /// Returns the terms of the new token.
     ///
     /// # Errors
@@ -53,6 +60,8 @@ pub enum Policy {
     Rules(rules::Document),
     /// Open Policy Agent.
     Opa(opa::Agent),
+    /// A module in Rego.
+    Rego(rego::RegoModule),
 }
 
 /// Back ends of a realm, in their order.
@@ -67,9 +76,10 @@ impl Policies {
     pub async fn terms(&self, exchange: &Exchange<'_>) -> Result<Terms, Error> {
         for policy in &self.0 {
             let decided = match policy {
-                Policy::PolicySet(set) => set.terms(exchange).await,
-                Policy::Rules(rules) => rules.terms(exchange).await,
-                Policy::Opa(agent) => agent.terms(exchange).await,
+                Policy::PolicySet(set) => ask(set, exchange).await,
+                Policy::Rules(rules) => ask(rules, exchange).await,
+                Policy::Opa(agent) => ask(agent, exchange).await,
+                Policy::Rego(module) => ask(module, exchange).await,
             };
             if decided != Err(Error::NoMatch) {
                 return decided;
@@ -77,4 +87,12 @@ impl Policies {
         }
         Err(Error::NoMatch)
     }
+}
+
+async fn ask<B: Backend>(backend: &B, exchange: &Exchange<'_>) -> Result<Terms, Error> {
+    let decided = backend.terms(exchange).await;
+    if decided != Err(Error::NoMatch) {
+        exchange.trail.note(B::NAME);
+    }
+    decided
 }

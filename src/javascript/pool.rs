@@ -125,6 +125,15 @@ impl Engine {
         self.give(Kind::Compile, job, &Nobody).await.map(drop)
     }
 
+    /// Runs a program in Rego: see [`RegoPrograms::run`](worker::rego::RegoPrograms::run). The limit of memory is that of
+    /// the whole process.
+    ///
+    /// # Errors
+    /// [`Failure`].
+    pub async fn rego(&self, job: &Job<'_>) -> Result<Value, Failure> {
+        self.give(Kind::Rego, job, &Nobody).await
+    }
+
     async fn give(&self, kind: Kind, job: &Job<'_>, host: &impl Host) -> Result<Value, Failure> {
         let places = self.0.places.get(job.depth).ok_or(Failure::TooDeep)?;
         let _place = timeout(QUEUE, places.acquire()).await.ok().and_then(Result::ok).ok_or(Failure::Busy)?;
@@ -208,7 +217,7 @@ async fn talk(socket: &mut UnixStream, kind: Kind, job: &Job<'_>, host: &impl Ho
             Kind::Log => host.log(Level::parse(message.part(0)), message.part(1)),
             Kind::Done => return ended(Ok(serde_json::from_str(message.part(0))?)),
             Kind::Failed => return ended(Err(serde_json::from_str(message.part(0))?)),
-            Kind::Run | Kind::Compile | Kind::Answer | Kind::Refusal => {
+            Kind::Run | Kind::Compile | Kind::Rego | Kind::Answer | Kind::Refusal => {
                 return Err(io::Error::other("the worker sent no result"));
             }
         }

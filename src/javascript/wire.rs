@@ -28,11 +28,22 @@ pub enum Kind {
     Failed = 7,
     /// To the worker: like [`Run`](Self::Run), but the source is only compiled.
     Compile = 8,
+    /// To the worker: like [`Run`](Self::Run), with a program in Rego.
+    Rego = 9,
 }
 
 impl Kind {
-    const ALL: [Self; 8] =
-        [Self::Run, Self::Ask, Self::Answer, Self::Refusal, Self::Log, Self::Done, Self::Failed, Self::Compile];
+    const ALL: [Self; 9] = [
+        Self::Run,
+        Self::Ask,
+        Self::Answer,
+        Self::Refusal,
+        Self::Log,
+        Self::Done,
+        Self::Failed,
+        Self::Compile,
+        Self::Rego,
+    ];
 }
 
 /// A message.

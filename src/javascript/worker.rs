@@ -9,6 +9,7 @@
 //! | start the engine again after a failed allocation                             | [`serve`]       |
 
 mod crypto;
+pub mod rego;
 
 use super::{
     Failure, Limit, Limits, Thrown,
@@ -22,7 +23,7 @@ use rquickjs::{
     prelude::Func,
 };
 use rustix::{
-    process::{Resource, Rlimit, setpriority_process, setrlimit},
+    process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimit},
     time::{ClockId, clock_gettime},
 };
 use std::{
@@ -98,11 +99,12 @@ pub fn serve(socket: UnixStream) -> io::Result<()> {
 }
 
 fn run(watch: &Rc<Watch>) -> io::Result<()> {
+    let mut programs = rego::RegoPrograms::default();
     loop {
         let library = Library::load(watch).map_err(io::Error::other)?;
         loop {
             let message = match watch.receive() {
-                Ok(message) if matches!(message.kind, Kind::Run | Kind::Compile) => message,
+                Ok(message) if matches!(message.kind, Kind::Run | Kind::Compile | Kind::Rego) => message,
                 Ok(_) => return Err(io::Error::other("the node sent no script")),
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(()),
                 Err(error) => return Err(error),
@@ -113,6 +115,9 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
             library.runtime.set_gc_threshold(LIBRARY + GARBAGE);
             let ended = match message.kind {
                 Kind::Compile => library.compile(message.part(1)),
+                Kind::Rego => {
+                    watch.with_memory_limit(|| programs.run(message.part(1), message.part(2), limits.processor))?
+                }
                 _ => library.run(message.part(0), message.part(1), message.part(2)),
             };
             watch.end();
@@ -182,6 +187,19 @@ impl Watch {
             let current = Some(used + limits.processor.as_secs() + 2);
             let _ = setrlimit(Resource::Cpu, Rlimit { current, maximum: None });
         }
+    }
+
+    /// Runs code that does not count its memory: the system refuses more than the limit, which ends the process.
+    fn with_memory_limit<T>(&self, run: impl FnOnce() -> T) -> io::Result<T> {
+        if !self.is_alone {
+            return Ok(run());
+        }
+        let before = getrlimit(Resource::Data);
+        let limit = (self.limits.get().memory as u64).min(before.current.unwrap_or(u64::MAX));
+        setrlimit(Resource::Data, Rlimit { current: Some(limit), ..before })?;
+        let result = run();
+        setrlimit(Resource::Data, before)?;
+        Ok(result)
     }
 
     fn end(&self) {

@@ -184,8 +184,11 @@ pub fn decide(set: &PolicySetIndex, request: &Request<'_>) -> Result<Vec<Decisio
 pub fn decide_and_tell<'s>(set: &'s PolicySetIndex, request: &Request<'_>) -> Result<Vec<Decided<'s>>, Error> {
     let distinct = distinct(set, request.resources)?;
     let mut budget = Budget::new(request.subject, request.circumstances.environment);
-    distinct.iter().map(|(sent, resource)| decide_one(set, sent, resource, request, &mut budget, |_| {})).collect()
+    distinct.iter().map(|(sent, resource)| decide_one(set, sent, resource, request, &mut budget, |_, _| {})).collect()
 }
+
+/// Response attributes of the policies that apply, by their names.
+pub type AttributesByPolicy = BTreeMap<String, ValueSets>;
 
 /// Like [`decide`], but also returns the response attributes of each policy that applies. In a [`Decision`] they are
 /// merged, so that it no longer tells which belong together.
@@ -195,14 +198,14 @@ pub fn decide_and_tell<'s>(set: &'s PolicySetIndex, request: &Request<'_>) -> Re
 pub fn decide_by_policy<'s>(
     set: &'s PolicySetIndex,
     request: &Request<'_>,
-) -> Result<Vec<(Decided<'s>, Vec<ValueSets>)>, Error> {
+) -> Result<Vec<(Decided<'s>, AttributesByPolicy)>, Error> {
     let distinct = distinct(set, request.resources)?;
     let mut budget = Budget::new(request.subject, request.circumstances.environment);
     let each = distinct.iter().map(|(sent, resource)| {
-        let mut attributes = Vec::new();
-        let note = |contribution: &Contribution<'_>| {
+        let mut attributes = AttributesByPolicy::new();
+        let note = |policy: &Policy, contribution: &Contribution<'_>| {
             if contribution.actions.is_some() {
-                attributes.push(contribution.attributes.clone());
+                attributes.insert(policy.name.clone(), contribution.attributes.clone());
             }
         };
         let decided = decide_one(set, sent, resource, request, &mut budget, note)?;
@@ -239,7 +242,7 @@ fn decide_one<'s>(
     resource: &Resource,
     request: &Request<'_>,
     budget: &mut Budget<'_>,
-    mut note: impl FnMut(&Contribution<'_>),
+    mut note: impl FnMut(&Policy, &Contribution<'_>),
 ) -> Result<Decided<'s>, Error> {
     let mut decision = Decision { faults: set.unreadable().clone(), ..Decision::new(sent) };
     let scene = Scene::new(&request.circumstances, request.subject, resource.canonical());
@@ -250,7 +253,7 @@ fn decide_one<'s>(
         budget.ask(policy)?;
         let contributed = contribution(policy, &scene, &mut ());
         if let Ok(Some(contribution)) = &contributed {
-            note(contribution);
+            note(&policy.policy, contribution);
         }
         decision.take(policy, contributed);
     }

@@ -57,6 +57,11 @@ impl Wanted {
         Ok(Self { resources, audiences, about })
     }
 
+    /// Returns the claims of the subject's token.
+    pub fn subject(&self) -> &Value {
+        self.about.get("subject").unwrap_or(&Value::Null)
+    }
+
     /// Returns all resources and audiences.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.resources.iter().chain(&self.audiences).map(String::as_str)
@@ -182,7 +187,10 @@ impl Rule {
 
     /// Parses the answer of a policy engine: an array of the rules that match. `None` is an undefined answer, and means
     /// that no rule matches.
-    fn parse_all(answer: Option<&Value>) -> Result<Vec<Self>, Error> {
+    ///
+    /// # Errors
+    /// [`Error::NoMatch`] without rules, [`Error::Undecided`] for a wrong one.
+    pub fn parse_all(answer: Option<&Value>) -> Result<Vec<Self>, Error> {
         let Some(answer) = answer else { return Err(Error::NoMatch) };
         let rules = answer.as_array().ok_or_else(|| Error::Undecided("the answer is not an array of rules".into()))?;
         let rule = |(at, rule)| Self::parse(rule).map_err(|error| Error::Undecided(format!("rule {at}: {error}")));

@@ -20,11 +20,11 @@ use crate::{
         Request,
         active::{self, Active},
         addressees::Addressees,
-        answer as http_answer, authenticate,
+        answer as http_answer,
         authenticate::AuthenticatedClient,
         confirmation::Confirmation,
         error::{Code, Error, Result},
-        exchange::{Exchanged, TokenType, may_act, presented::Presented},
+        exchange::{Exchanged, TokenType, may_act, presented::Presented, record::ExchangeRecord},
         grant_type::GrantType,
         id_token,
         issue::{self, Grant},
@@ -32,7 +32,6 @@ use crate::{
         provider::Provider,
         scope as scopes,
     },
-    audit::{authentication::FailureReason, context},
     crypto::secrets,
     decisions::{Who, exchange::Exchange},
     identity::caller,
@@ -71,24 +70,52 @@ pub async fn answer(request: &Request<'_>, settings: &Settings) -> Result<HttpRe
     }
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let client = AuthenticatedClient::by_token(app, &own).ok_or_else(invalid)?;
-    let refused = |cause: &'static str| refused(request, &client, cause);
+    let record = ExchangeRecord::default();
+    let answered = match decide(request, settings, (client.id.as_str(), own.facts().scope), &record).await {
+        Ok(allowed) => {
+            let cnf = if is_reissue(request) { allowed.subject.cnf.clone() } else { own.confirmation() };
+            allowed.issue(request, settings, &client, cnf).await
+        }
+        Err(error) => Err(error),
+    };
+    record.write(request, client.id.as_str(), answered.as_ref().err());
+    Ok(http_answer::json(StatusCode::OK, &answered?))
+}
+
+fn is_reissue(request: &Request<'_>) -> bool {
+    request.params.get("requested_token_type").is_some_and(|name| JWT.contains(&name))
+}
+
+/// Token that a client may get.
+pub struct AllowedToken {
+    subject: Presented,
+    content: Content,
+}
+
+/// Decides on the request of a `client` that calls with `scope`. Nothing is issued, so an explanation takes the same
+/// steps.
+///
+/// # Errors
+/// As [`answer`].
+pub async fn decide(
+    request: &Request<'_>,
+    settings: &Settings,
+    (client, scope): (&str, &[Arc<str>]),
+    record: &ExchangeRecord,
+) -> Result<AllowedToken> {
+    let refused = |cause| record.refuse(cause);
     let subject = presented(request, "subject_token")?;
     let subject = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
     let subject = subject.map_err(refused)?;
     let actor = presented(request, "actor_token")?.transpose().map_err(refused)?;
-    let is_reissue = request.params.get("requested_token_type").is_some_and(|name| JWT.contains(&name));
-    let cnf = if is_reissue { subject.token.cnf.clone() } else { own.confirmation() };
-    let by = Exchanger { request, settings, client: &client, cnf, subject: &subject, actor: actor.as_ref() };
-    let response = if is_reissue { by.reissued(&own).await? } else { by.by_policy().await? };
-    context::acting(&subject.token.sub, actor.as_ref().map(|actor| &*actor.token.sub));
-    Ok(http_answer::json(StatusCode::OK, &response))
-}
-
-/// Reports why an exchange was refused.
-fn refused(request: &Request<'_>, client: &AuthenticatedClient, cause: &'static str) -> Error {
-    let told = (FailureReason::LoginFailed, cause);
-    authenticate::report(request.app, &request.realm, request.http, client.id.as_str(), told);
-    Error::invalid_request("Invalid token exchange.")
+    let of_actor = actor.as_ref().map(|actor| &actor.token);
+    record.parties(&subject.token, of_actor);
+    let by = Exchanger { request, settings, client, record, subject: &subject, actor: actor.as_ref() };
+    by.permitted()?;
+    let content = if is_reissue(request) { by.reissued(scope)? } else { by.by_policy().await? };
+    let exchanged = Exchanged::of(&subject.token, of_actor);
+    let exchanged = exchanged.ok_or_else(|| refused("too many exchanges stand behind the token"))?;
+    Ok(AllowedToken { subject: subject.token, content: exchanged.shape(content, client, issue::now(request.app)) })
 }
 
 /// Reads a token, whatever the client says it is: the old service did not look at the type, and clients send wrong ones.
@@ -126,29 +153,22 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
 struct Exchanger<'e> {
     request: &'e Request<'e>,
     settings: &'e Settings,
-    client: &'e AuthenticatedClient,
-    /// Key to which the new token is bound: that of the token with which the client calls, or of the one that is issued
-    /// again.
-    cnf: Option<Confirmation>,
+    client: &'e str,
+    record: &'e ExchangeRecord,
     subject: &'e Shown,
     actor: Option<&'e Shown>,
 }
 
 impl Exchanger<'_> {
-    fn refused(&self, cause: &'static str) -> Error {
-        refused(self.request, self.client, cause)
-    }
-
-    async fn by_policy(&self) -> Result<issue::TokenResponse> {
-        let Self { request, settings, client, subject, actor, .. } = *self;
-        self.permitted()?;
+    async fn by_policy(&self) -> Result<Content> {
+        let Self { request, settings, client, record, subject, actor } = *self;
         let named = |name| request.params.all(name).map(str::to_owned).collect::<Vec<_>>();
         let (resources, audiences) = (named("resource"), named("audience"));
         if resources.is_empty() && audiences.is_empty() {
             return Err(Error::invalid_request("Name a resource or an audience."));
         }
         let about = Map::from_iter([
-            ("client".to_owned(), json!(client.id.as_str())),
+            ("client".to_owned(), json!(client)),
             ("realm".to_owned(), json!(request.realm.as_str())),
             ("scopes".to_owned(), json!(subject.token.scope)),
             ("subject".to_owned(), Value::Object(subject.claims.clone())),
@@ -163,20 +183,24 @@ impl Exchanger<'_> {
             wanted: &wanted,
             who: &subject.who,
             subject: &subject.token.sub,
+            trail: &record.trail,
         };
-        let terms = settings.policies.terms(&exchange).await.map_err(|error| match error {
-            policy::Error::NoMatch => Error::of(Code::InvalidTarget),
-            policy::Error::Refused(cause) => {
-                tracing::info!(realm = %request.realm, "a policy refuses a token exchange: {cause}");
-                self.refused("a policy refuses its token exchange")
-            }
-            policy::Error::Undecided(cause) => {
-                tracing::error!(realm = %request.realm, "a policy for token exchange cannot decide: {cause}");
-                Error::undecided(503, None)
+        let terms = settings.policies.terms(&exchange).await.map_err(|error| {
+            record.detail(error.to_string());
+            match error {
+                policy::Error::NoMatch => Error::of(Code::InvalidTarget),
+                policy::Error::Refused(cause) => {
+                    tracing::info!(realm = %request.realm, "a policy refuses a token exchange: {cause}");
+                    record.refuse("a policy refuses its token exchange")
+                }
+                policy::Error::Undecided(cause) => {
+                    tracing::error!(realm = %request.realm, cause, "a policy for token exchange cannot decide");
+                    Error::undecided(503, None)
+                }
             }
         })?;
-        if !terms.allows_actor(actor.map_or(client.id.as_str(), |actor| &actor.token.sub)) {
-            return Err(self.refused("a policy does not name the one who acts among the allowed actors"));
+        if !terms.allows_actor(actor.map_or(client, |actor| &actor.token.sub)) {
+            return Err(self.record.refuse("a policy does not name the one who acts among the allowed actors"));
         }
         let mut scope: Vec<Arc<str>> = terms.scopes().iter().map(|scope| (&**scope).into()).collect();
         if let Some(asked) = request.params.get("scope") {
@@ -189,58 +213,66 @@ impl Exchanger<'_> {
         let mut audiences = terms.audiences().iter().map(|name| Arc::from(&**name));
         let aud = audiences.next().map(|first| Addressees::one(first).and(&audiences.collect::<Vec<_>>()));
         let lifetime = terms.lifetime().map_or(settings.lifetime, |seconds| Span::from_secs(seconds.into()));
-        self.issue(scope, aud, lifetime, terms.claims().clone()).await
+        Ok(self.content(scope, aud, lifetime, terms.claims().clone()))
     }
 
-    /// Issues an access token with the same content. Who holds one, and may ask what it says, gets nothing new by it.
-    async fn reissued(&self, own: &Active) -> Result<issue::TokenResponse> {
-        let may_look = own.facts().scope.iter().any(|scope| **scope == *self.settings.introspect_scope);
+    /// Returns the content of the same access token. Who holds one, and may ask what it says, gets nothing new by it.
+    fn reissued(&self, own: &[Arc<str>]) -> Result<Content> {
+        let may_look = own.iter().any(|scope| **scope == *self.settings.introspect_scope);
         let token = &self.subject.token;
-        self.permitted()?;
         if self.actor.is_some() || !may_look || !token.is_access_token() {
-            return Err(
-                self.refused("only access tokens are issued again, without an actor, to who may introspect them")
-            );
+            return Err(self
+                .record
+                .refuse("only access tokens are issued again, without an actor, to who may introspect them"));
         }
-        self.issue(token.scope.clone(), Some(token.aud.clone()), self.settings.lifetime, Map::new()).await
+        Ok(self.content(token.scope.clone(), Some(token.aud.clone()), self.settings.lifetime, Map::new()))
     }
 
     /// Checks that the subject's token lets somebody act, if there is an actor.
     fn permitted(&self) -> Result<()> {
-        let claim = self.subject.token.may_act.as_ref();
+        let claim = self.subject.token.may_act.as_ref().inspect(|_| self.record.trail.note(may_act::CLAIM));
         let names = |member| claim.map(|claim| may_act::names(claim, member)).unwrap_or_default();
         let (clients, subjects) = (names("client_id"), names("sub"));
-        if !clients.is_empty() && !clients.contains(&self.client.id.as_str()) {
-            return Err(self.refused("`may_act` of the subject's token names other clients"));
+        if !clients.is_empty() && !clients.contains(&self.client) {
+            return Err(self.record.refuse("`may_act` of the subject's token names other clients"));
         }
         match self.actor {
             None if subjects.is_empty() => Ok(()),
-            None => {
-                Err(self.refused("`may_act` of the subject's token names actors, and the request has no actor_token"))
-            }
+            None => Err(self
+                .record
+                .refuse("`may_act` of the subject's token names actors, and the request has no actor_token")),
             Some(actor) if actor.token.act.is_some() => {
-                Err(self.refused("the actor's token is itself used by somebody else"))
+                Err(self.record.refuse("the actor's token is itself used by somebody else"))
             }
             Some(actor) if subjects.into_iter().any(|name| actor.token.is_called(name)) => Ok(()),
-            Some(_) => Err(self.refused("`may_act` of the subject's token does not name the actor in `sub`")),
+            Some(_) => Err(self.record.refuse("`may_act` of the subject's token does not name the actor in `sub`")),
         }
     }
 
-    async fn issue(
+    fn content(
         &self,
         scope: Vec<Arc<str>>,
         aud: Option<Addressees>,
         ttl: Span,
         mut fields: Map<String, Value>,
-    ) -> Result<issue::TokenResponse> {
-        let Self { request, settings, client, subject, actor, .. } = *self;
-        let (app, token) = (request.app, &subject.token);
-        let exchanged = Exchanged::of(token, actor.map(|actor| &actor.token));
-        let exchanged = exchanged.ok_or_else(|| self.refused("too many exchanges stand behind the token"))?;
-        fields.extend(spellings(client.id.as_str(), &scope));
+    ) -> Content {
+        fields.extend(spellings(self.client, &scope));
         fields.remove(may_act::CLAIM);
-        let modification = Modification { aud, fields, session: token.session, ..Modification::default() };
-        let content = Content { scope, modification, ttl, response: Map::new() };
+        let modification = Modification { aud, fields, session: self.subject.token.session, ..Modification::default() };
+        Content { scope, modification, ttl, response: Map::new() }
+    }
+}
+
+impl AllowedToken {
+    /// Issues the token, bound to the key `cnf`.
+    async fn issue(
+        self,
+        request: &Request<'_>,
+        settings: &Settings,
+        client: &AuthenticatedClient,
+        cnf: Option<Confirmation>,
+    ) -> Result<issue::TokenResponse> {
+        let (app, token) = (request.app, self.subject);
         let provider = Provider::of(app, &request.realm);
         let grant = Grant {
             app,
@@ -248,14 +280,14 @@ impl Exchanger<'_> {
             provider: &provider,
             client,
             settings: &signed(&provider, provider.settings(&client.client)),
-            owner: token.owner.clone(),
+            owner: token.owner,
             grant_type: GrantType::TokenExchange,
             id: secrets::new_grant_id(client.fence),
-            content: exchanged.shape(content, client.id.as_str(), issue::now(app)),
+            content: self.content,
             issuer: settings.issuer.clone().unwrap_or_else(|| request.issuer().into()),
             auth_time: Some(token.auth_time),
             auth_level: Some(token.auth_level),
-            cnf: self.cnf.clone(),
+            cnf,
         };
         let mut response = grant.issue(request.reads).await?.0;
         response.issued_token_type = Some(TokenType::Access.name());

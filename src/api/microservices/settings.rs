@@ -3,12 +3,15 @@
 use crate::{
     api::{oauth2::attributes::Attributes, rest::schema::Attribute as A},
     app::AppState,
-    decisions::exchange::{Policies, Policy, opa, policy_set::PolicySet, rules},
+    crest::{Call, Error, Object},
+    decisions::exchange::{Backend, Policies, Policy, opa, policy_set::PolicySet, rego::RegoModule, rules},
+    javascript::Failure,
     policy::exchange::{
         attributes::Names,
         opa::{Api, Input},
         rules::Rules,
     },
+    state::consensus::Unavailable,
 };
 use quorate_raft::{Kind, RealmPath, Span};
 use serde_json::Value;
@@ -20,8 +23,11 @@ pub const SERVICE: &str = "microservices";
 /// Default lifetime of tokens, seconds.
 pub const LIFETIME: u64 = 3600;
 
-/// Longest time for an answer of Open Policy Agent, milliseconds.
+/// Longest time for an answer of Open Policy Agent or of a module in Rego, milliseconds.
 const MAX_PATIENCE: u64 = 5000;
+
+/// Largest module in Rego, and largest data of one, bytes.
+const MAX_REGO: usize = 256 << 10;
 
 /// Attributes of the service.
 pub const ATTRIBUTES: &[A] = &[
@@ -33,7 +39,7 @@ pub const ATTRIBUTES: &[A] = &[
     A::default_text("exchangeScope", "Scope that allows to exchange tokens", "exchange"),
     A::list_of(
         "exchangePolicies",
-        "Policies for exchanges, in order: policySet, rules, opa",
+        "Policies for exchanges, in order: policySet, rules, opa, rego",
         is_policy,
         &["policySet"],
     ),
@@ -48,10 +54,13 @@ pub const ATTRIBUTES: &[A] = &[
     A::checked("opaUrl", "Address of the decision of Open Policy Agent", is_agent),
     A::int("opaTimeout", "Time for its answer (milliseconds)", 1, 500),
     A::choice("opaInput", "What it gets to know", &["legacy", "full"], "legacy"),
+    A::checked("rego", "Module in Rego, up to 256 KiB", |text| text.len() <= MAX_REGO),
+    A::checked("regoData", "Data of the module, as JSON, up to 256 KiB", |text| text.len() <= MAX_REGO),
+    A::int("regoTimeout", "Time for its evaluation (milliseconds)", 1, 500),
 ];
 
 fn is_policy(name: &str) -> bool {
-    ["policySet", "rules", "opa"].contains(&name)
+    [PolicySet::NAME, rules::Document::NAME, opa::Agent::NAME, RegoModule::NAME].contains(&name)
 }
 
 fn are_rules(text: &str) -> bool {
@@ -67,11 +76,36 @@ fn compiled_rules(text: &str) -> Result<Rules, String> {
     Rules::compile(&document).map_err(|wrong| wrong.to_string())
 }
 
+fn patience(own: Attributes<'_>, name: &str) -> Duration {
+    Duration::from_millis(own.number(name).unwrap_or(500).clamp(1, MAX_PATIENCE))
+}
+
+/// Returns the module in Rego. Without data of its own, it gets the rules.
+fn module(own: Attributes<'_>) -> RegoModule {
+    let data = own.text("regoData").or(own.text("rules")).unwrap_or("{}");
+    RegoModule::new(own.text("rego").unwrap_or_default(), data, patience(own, "regoTimeout"))
+}
+
+/// Checks settings that are about to be stored.
+///
+/// # Errors
+/// 400 for a module that does not compile; 503 if it cannot be compiled now.
+pub async fn check(call: &Call<'_>, stored: &Object) -> Result<(), Error> {
+    if !stored.contains_key("rego") {
+        return Ok(());
+    }
+    let module = module(Attributes::of(&Value::Object(stored.clone())));
+    module.compile(call.app, call.request).await.map_err(|failure| match failure {
+        Failure::Busy | Failure::Unavailable(_) | Failure::TooDeep => Unavailable::Overloaded.into(),
+        failure => Error::bad_request(format!("The module does not compile. {failure}")),
+    })
+}
+
 /// Returns the policies in their order.
 fn policies(own: Attributes<'_>) -> Policies {
     let text = |name: &str, default: &str| own.text(name).unwrap_or(default).to_owned();
     let policy = |name: &str| match name {
-        "policySet" => Some(Policy::PolicySet(PolicySet {
+        PolicySet::NAME => Some(Policy::PolicySet(PolicySet {
             name: text("policySet", "resource_policies").into(),
             attributes: Names {
                 audience: text("audienceAttribute", "aud"),
@@ -82,12 +116,15 @@ fn policies(own: Attributes<'_>) -> Policies {
                 copy_additional: own.flag("copyAttributes", true),
             },
         })),
-        "rules" => Some(Policy::Rules(rules::Document(compiled_rules(own.text("rules").unwrap_or_default())))),
-        "opa" => Some(Policy::Opa(opa::Agent {
+        rules::Document::NAME => {
+            Some(Policy::Rules(rules::Document(compiled_rules(own.text("rules").unwrap_or_default()))))
+        }
+        opa::Agent::NAME => Some(Policy::Opa(opa::Agent {
             url: own.text("opaUrl").unwrap_or_default().into(),
             input: if own.text("opaInput") == Some("full") { Input::Full } else { Input::Legacy },
-            patience: Duration::from_millis(own.number("opaTimeout").unwrap_or(500).clamp(1, MAX_PATIENCE)),
+            patience: patience(own, "opaTimeout"),
         })),
+        RegoModule::NAME => Some(Policy::Rego(module(own))),
         _ => None,
     };
     let names = own.list("exchangePolicies").unwrap_or_else(|| vec!["policySet"]);

@@ -169,7 +169,12 @@ async fn a_realm_without_the_service_has_no_such_paths() {
 async fn policies_of_all_kinds_exchange_tokens_alike() {
     let rules = json!({"resources": [{"patterns": ["https://invoices.example.com/*"], "audience": "invoices",
         "scopes": ["read", "write"], "expirationSeconds": 600, "allowedActors": ["orders", "bob"]}]});
-    let world = World::new(json!({"rules": rules.to_string(), "expiresInAttribute": "expiresIn"})).await;
+    // The syntax and the function of modules from the time of the microservices.
+    let module = "package forgerock.exchange
+        match[rule] { rule := data.resources[_]; re_match(rule.patterns[_], input.resources[_]) }";
+    let world = World::new(json!({"rules": rules.to_string(), "rego": module, "regoTimeout": 5000,
+        "expiresInAttribute": "expiresIn"}))
+    .await;
     world
         .write(
             Kind::PolicySet,
@@ -186,7 +191,7 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
         "resourceAttributes": [attribute("aud", json!(["invoices"])), attribute("scp", json!(["read", "write"])),
             attribute("allowedActors", json!(["orders", "bob"])), attribute("expiresIn", json!(["600"]))]})).await;
     let stored = world.app.document(&"/".into(), Kind::Service, "microservices").expect("exists").json().clone();
-    for policy in ["policySet", "rules"] {
+    for policy in ["policySet", "rules", "rego"] {
         let mut settings = stored.clone();
         settings["exchangePolicies"] = json!([policy]);
         world.write(Kind::Service, "microservices", settings).await;
@@ -217,6 +222,48 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
         assert_eq!(answer["error"], "invalid_request", "{policy}: no resource");
         let more = [asked[0], asked[1], asked[3], ("scope", "admin")];
         assert_eq!(world.post("/service/tokensts", &own, &more).await.1["error"], "invalid_scope", "{policy}");
+    }
+}
+
+#[actix_web::test]
+async fn only_a_module_without_a_match_lets_the_next_back_end_decide() {
+    let world = World::new(json!({})).await;
+    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let slow = "match contains a if { all := numbers.range(1, 9999); some a in all; some b in all; a + b < 0 }";
+    for (rule, milliseconds, status) in [
+        ("match := []", 5000, 200),
+        (r#"match := [1] if input.client == "other""#, 5000, 200),
+        (r#"match := [{"audience": "a", "allowedActors": []}] if input.subject.sub == "orders""#, 5000, 400),
+        (r#"match := [{"audience": "a", "additionalClaims": {"sub": "amadmin"}}]"#, 5000, 503),
+        ("match := true", 5000, 503),
+        ("match := [1 / 0]", 5000, 503),
+        ("other := []", 5000, 503),
+        (slow, 20, 503),
+    ] {
+        let settings = json!({"exchangePolicies": ["rego", "rules"], "rules": r#"{"resources": [{"audience": "a"}]}"#,
+            "rego": format!("package p\n{rule}"), "regoTimeout": milliseconds});
+        world.write(Kind::Service, "microservices", settings).await;
+        let asked = [("grant_type", EXCHANGE), ("subject_token", &*own), ("audience", "a")];
+        assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{rule}");
+    }
+}
+
+#[actix_web::test]
+async fn advice_does_not_hide_a_policy_that_forbids() {
+    let world = World::new(json!({"policySet": "iPlanetAMWebAgentService"})).await;
+    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let (session, resource) = (world.session("alice").await, "https://invoices.example.com:443/a");
+    let step_up = json!({"type": "AuthLevel", "authLevel": 9});
+    for (name, allows, condition, status) in
+        [("allow", true, Value::Null, 200), ("deny", false, Value::Null, 400), ("advise", true, step_up, 400)]
+    {
+        let policy = json!({"name": name, "applicationName": "iPlanetAMWebAgentService", "resourceTypeUuid": URL_TYPE,
+            "resources": [resource], "actionValues": {"GET": allows}, "subject": {"type": "AuthenticatedUsers"},
+            "resourceAttributes": [{"type": "Static", "propertyName": "aud", "propertyValues": ["invoices"]}],
+            "condition": condition});
+        world.write(Kind::Policy, name, policy).await;
+        let asked = [("grant_type", EXCHANGE), ("subject_token", &*session), ("resource", resource)];
+        assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{name}");
     }
 }
 

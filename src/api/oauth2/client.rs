@@ -358,7 +358,7 @@ impl Client {
             default_max_age: openid
                 .flag("defaultMaxAgeEnabled", false)
                 .then(|| openid.number("defaultMaxAge").unwrap_or(600)),
-            may_act: exchange::may_act::of_client(advanced),
+            may_act: exchange::may_act::named_by(advanced),
             exchange: exchange::Rules::compile(advanced),
             is_unknown: register::is_unknown(advanced),
             openid: OpenIdClient::compile(document),

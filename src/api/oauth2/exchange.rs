@@ -2,7 +2,7 @@
 //!
 //! | source    | requirement                                               | implemented in           |
 //! |-----------|-----------------------------------------------------------|--------------------------|
-//! | 8693 §2.1 | the request, and what it may get                          | `grants::token_exchange` |
+//! | 8693 §2.1 | the request, and what it may get                          | [`decision`]             |
 //! | 8693 §3   | kinds of token                                            | [`TokenType`]            |
 //! | 8693 §2.1 | the tokens that a client presents, checked like any other | [`presented`]            |
 //! | 8693 §4.4 | who may act for the subject                               | [`may_act`]              |
@@ -11,9 +11,12 @@
 //! |           | never more scope, never a longer life than the subject's  | [`Rules`], [`Exchanged`] |
 
 pub mod behind;
+pub mod decision;
 pub mod may_act;
+pub mod may_act_policy;
 pub mod origin;
 pub mod presented;
+pub mod record;
 
 use super::{addressees::Addressees, attributes::Attributes, modification::Content};
 use origin::Origin;
@@ -94,6 +97,8 @@ pub struct Rules {
     pub outlives_subject: bool,
     /// Whether it may do without the token of an actor, though the subject's token names actors.
     pub needs_no_actor: bool,
+    /// Policy set that says who may exchange the tokens of this client.
+    pub may_act_policy_set: Option<Box<str>>,
 }
 
 impl Rules {
@@ -106,6 +111,7 @@ impl Rules {
             widens_scope: advanced.flag("tokenExchangeWidensScope", false),
             outlives_subject: advanced.flag("tokenExchangeOutlivesSubject", false),
             needs_no_actor: advanced.flag("tokenExchangeNeedsNoActor", false),
+            may_act_policy_set: advanced.text("mayActPolicySet").map(Into::into),
         }
     }
 }

@@ -92,7 +92,7 @@ impl Draft<'_> {
             })
         };
         let plugin = &settings.may_act.id_token;
-        let may_act = scripts::may_act::decide(request, client, Some(owner), plugin, token).await?;
+        let may_act = scripts::may_act::decide(request, client, (owner, Some(owner)), plugin, token).await?;
         claims.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
         Ok(claims)
     }

@@ -129,7 +129,8 @@ impl<'d> Draft<'d> {
                 "claims": {"sub": subject, "client_id": client.0, "grant_type": grant_type.name()},
             })
         };
-        let may_act = scripts::may_act::decide(request, client, user, &settings.may_act.access_token, token).await?;
+        let may_act =
+            scripts::may_act::decide(request, client, (subject, user), &settings.may_act.access_token, token).await?;
         content.modification.fields.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
         Ok(content)
     }

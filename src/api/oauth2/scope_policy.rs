@@ -25,7 +25,7 @@ use super::{
 use crate::{
     app::AppState,
     audit::Purpose,
-    decisions::{NoDecision, Question, Who},
+    decisions::{NoDecision, Question, Who, trail::PolicyTrail},
     identity::caller::Caller,
     policy::{self, audience::GRANT, circumstances::Environment, condition::ValueSets},
 };
@@ -56,6 +56,8 @@ pub struct Acting<'a> {
     pub actor: &'a str,
     /// Whether only a policy can allow it, because the subject's token does not.
     pub needs_permission: bool,
+    /// Takes the names of the policies that decide.
+    pub trail: &'a PolicyTrail,
 }
 
 /// Response attribute of policies: who may act for the subject.
@@ -192,7 +194,14 @@ async fn decide(
         let (environment, purpose) = (&environment, Purpose::Token);
         let question = Question { app, http, realm, name, set: &set, who: &who, environment, purpose };
         // One request per resource: one that is not valid must not affect the others.
-        let said = match question.decide_for_token(&[resource]).await {
+        let decided = match asker {
+            Asker::Acting(Acting { trail, .. }) => {
+                let decided = trail.decide(question, &resource).await;
+                decided.map(|decided| decided.into_iter().map(|(decision, _)| decision).collect())
+            }
+            _ => question.decide_for_token(&[resource]).await,
+        };
+        let said = match decided {
             Ok(decisions) => decisions.first().and_then(|decision| match asker {
                 Asker::Acting(acting) if !acting.is_permitted(&decision.attributes) => Some(false),
                 _ => decision.actions.get(GRANT).copied(),
@@ -215,7 +224,7 @@ async fn decide(
 }
 
 /// Returns the claims that policies see of a subject without a session.
-fn claims(subject: &str, client: &str) -> Map<String, Value> {
+pub fn claims(subject: &str, client: &str) -> Map<String, Value> {
     let claims = [("sub", subject), ("subject", subject), ("client", client)];
     Map::from_iter(claims.map(|(name, value)| (name.to_owned(), Value::String(value.to_owned()))))
 }

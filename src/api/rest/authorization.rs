@@ -21,6 +21,7 @@ pub mod built_in;
 pub mod catalogues;
 mod copy;
 pub mod evaluate;
+mod explain_exchange;
 pub mod filter;
 mod legacy;
 mod policies;

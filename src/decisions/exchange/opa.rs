@@ -25,6 +25,8 @@ pub struct Agent {
 }
 
 impl Backend for Agent {
+    const NAME: &'static str = "opa";
+
     async fn terms(&self, exchange: &Exchange<'_>) -> Result<Terms, Error> {
         let api =
             Api::of(&self.url).ok_or_else(|| Error::Undecided("the address is not one of Open Policy Agent".into()))?;

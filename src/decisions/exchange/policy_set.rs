@@ -6,10 +6,13 @@ use crate::{
     audit::Purpose,
     decisions::{NoDecision, Question},
     policy::{
+        self,
         circumstances::Environment,
         exchange::{Error, Terms, attributes::Names},
     },
 };
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use serde_json::Value;
 
 /// Policy set, and the names of the response attributes.
 #[derive(Debug)]
@@ -21,8 +24,10 @@ pub struct PolicySet {
 }
 
 impl Backend for PolicySet {
+    const NAME: &'static str = "policySet";
+
     async fn terms(&self, exchange: &Exchange<'_>) -> Result<Terms, Error> {
-        let Exchange { app, http, realm, wanted, who, subject } = *exchange;
+        let Exchange { app, http, realm, wanted, who, subject, trail } = *exchange;
         let set = app.policy_set(realm, &self.name);
         let set = set.ok_or_else(|| Error::Undecided(format!("there is no policy set {}", self.name)))?;
         let question = Question {
@@ -32,14 +37,17 @@ impl Backend for PolicySet {
             name: &self.name,
             set: &set,
             who,
-            environment: &Environment::new(),
+            environment: &Environment::from_iter([("jwt".to_owned(), vec![unsigned(wanted.subject())])]),
             purpose: Purpose::Token,
         };
         let mut rules = Vec::new();
         for resource in wanted.names() {
             // One request per resource: one that is not valid must not affect the others.
-            let decisions = match question.decide_by_policy(&[resource.to_owned()]).await {
+            let decisions = match trail.decide(question, resource).await {
                 Ok(decisions) => decisions,
+                Err(NoDecision::Refused(error @ policy::Error::TooMuchWork)) => {
+                    return Err(Error::Undecided(error.to_string()));
+                }
                 Err(NoDecision::Refused(error)) => {
                     tracing::debug!(%error, "a resource of a token exchange cannot be evaluated");
                     continue;
@@ -51,11 +59,21 @@ impl Backend for PolicySet {
                 if decision.actions.values().any(|allowed| !allowed) {
                     return Err(Error::Refused("a policy forbids it".into()));
                 }
-                for attributes in by_policy.iter().filter(|attributes| !attributes.is_empty()) {
+                // Advice removes all actions, also one that forbids.
+                if !decision.advices.is_empty() {
+                    return Err(Error::Refused("a policy asks the subject to authenticate again".into()));
+                }
+                for attributes in by_policy.values().filter(|attributes| !attributes.is_empty()) {
                     rules.extend(self.attributes.rules(attributes, subject)?);
                 }
             }
         }
         Terms::merge(&rules)
     }
+}
+
+/// Returns verified claims as an unsecured JWT (RFC 7519 §6): scripts of conditions can read it, but not use it.
+fn unsigned(claims: &Value) -> String {
+    let [header, claims] = [r#"{"alg":"none"}"#, &claims.to_string()].map(|part| URL_SAFE_NO_PAD.encode(part));
+    format!("{header}.{claims}.")
 }

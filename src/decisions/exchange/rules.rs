@@ -8,6 +8,8 @@ use crate::policy::exchange::{Error, Terms, rules::Rules};
 pub struct Document(pub Result<Rules, String>);
 
 impl Backend for Document {
+    const NAME: &'static str = "rules";
+
     async fn terms(&self, exchange: &Exchange<'_>) -> Result<Terms, Error> {
         let rules = self.0.as_ref().map_err(|wrong| Error::Undecided(wrong.clone()))?;
         Terms::merge(rules.matching(exchange.wanted))

@@ -2,7 +2,7 @@
 //!
 //! | rule                                                                | implemented in                    |
 //! |---------------------------------------------------------------------|-----------------------------------|
-//! | a script sets it when the token is issued, or the client's settings | `scripts::may_act`, [`of_client`] |
+//! | a script, policies or the client's settings set it at issuance      | `scripts::may_act`, [`named_by`]  |
 //! | `client_id` names the clients that may exchange the token           | [`allows`]                        |
 //! | `sub` names those for whom they may act, who prove it by a token    | [`allows`]                        |
 //! | what the claim leaves open, only a policy can allow                 | [`Permission::ByPolicy`]          |
@@ -17,10 +17,13 @@ pub const CLAIM: &str = "may_act";
 /// Largest number of clients or subjects.
 const MAX_ACTORS: usize = 50;
 
-/// Returns the claim in tokens of a client whose settings name those who may act: `mayActClients`, `mayActSubjects`.
-pub fn of_client(advanced: Attributes<'_>) -> Option<Value> {
-    let named = |name: &str| advanced.list(name).unwrap_or_default();
-    let members = [("client_id", named("mayActClients")), ("sub", named("mayActSubjects"))];
+/// Attribute that names the actors.
+pub const SUBJECTS: &str = "mayActSubjects";
+
+/// Returns the claim for the attributes `mayActClients` and `mayActSubjects` of a client or a policy.
+pub fn named_by(attributes: Attributes<'_>) -> Option<Value> {
+    let named = |name: &str| attributes.list(name).unwrap_or_default();
+    let members = [("client_id", named("mayActClients")), ("sub", named(SUBJECTS))];
     let members = members.into_iter().filter(|(_, names)| !names.is_empty());
     let claim = Value::Object(Map::from_iter(members.map(|(name, names)| (name.to_owned(), names.into()))));
     is_valid(&claim).then_some(claim)
@@ -133,7 +136,7 @@ mod tests {
 
     #[test]
     fn settings_of_a_client_become_the_claim() {
-        let of = |settings: Value| of_client(Attributes::of(&settings));
+        let of = |settings: Value| named_by(Attributes::of(&settings));
         assert_eq!(of(json!({"mayActClients": ["a"], "mayActSubjects": []})), Some(json!({"client_id": ["a"]})));
         assert_eq!(of(json!({"mayActSubjects": ["bob"]})), None, "no client");
         assert_eq!(of(json!({})), None);

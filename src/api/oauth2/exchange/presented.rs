@@ -201,8 +201,8 @@ impl Presented {
 
     /// Returns the key to which it is bound, if it was issued to `client`, which then has to prove that it holds it. The
     /// token of another client has come with a request that `client` served: the proof was part of that.
-    pub fn key_of(&self, client: &ClientId) -> Option<&Confirmation> {
-        self.cnf.as_ref().filter(|_| self.origins.last().is_some_and(|own| own.client == *client))
+    pub fn key_of(&self, client: &str) -> Option<&Confirmation> {
+        self.cnf.as_ref().filter(|_| self.origins.last().is_some_and(|own| own.client.as_str() == client))
     }
 
     /// Whether it is an access token, and not a session or an ID token.

@@ -5,7 +5,7 @@ use crate::api::oauth2::{
     Request,
     client::Client,
     error::{Code, Error, Result},
-    exchange::may_act::is_valid,
+    exchange::{may_act::is_valid, may_act_policy},
     plugins::Plugin,
 };
 use serde_json::Value;
@@ -14,18 +14,24 @@ use serde_json::Value;
 pub const CONTEXTS: [&str; 2] = ["OAUTH2_MAY_ACT", "OAUTH2_MAY_ACT_NEXT_GEN"];
 
 /// Returns the claim for a token that is about to be issued; `None` if nobody may act for its subject. Without a script,
-/// the client's settings name those who may. `token` makes the description of the token for the script.
+/// the client's policy set or else its settings name those who may. `owner` is the subject if that is a user. `token`
+/// makes the description of the token for the script.
 ///
 /// # Errors
 /// `server_error` if the script fails.
 pub async fn decide(
     request: &Request<'_>,
     client: (&str, &Client),
-    owner: Option<&str>,
+    (subject, owner): (&str, Option<&str>),
     plugin: &Plugin,
     token: impl FnOnce() -> Value,
 ) -> Result<Option<Value>> {
-    let Some(id) = plugin.script(request) else { return Ok(client.1.may_act.clone()) };
+    let Some(id) = plugin.script(request) else {
+        return match &client.1.exchange.may_act_policy_set {
+            Some(set) => Box::pin(may_act_policy::decide(request, set, client.0, subject)).await,
+            None => Ok(client.1.may_act.clone()),
+        };
+    };
     let mut input = input(request, client, owner);
     input.insert("token".into(), token());
     let failed = || Error::new(Code::ServerError, "Error running may_act script");

@@ -316,3 +316,51 @@ async fn switches_allow_more() {
     world.wait(700).await;
     assert!(world.is_active("orders", answer["access_token"].as_str().expect("a token")).await);
 }
+
+#[actix_web::test]
+async fn an_exchange_is_at_most_one_log_entry() {
+    let outliving = json!({"advancedOAuth2ClientConfig": {"tokenExchangeOutlivesSubject": "true"}});
+    for (form, entries) in [(json!({}), 1), (outliving, 1), (stateless(), 0)] {
+        let world = services(form).await;
+        let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
+        // The low bits count the commands of an entry.
+        let index = || world.app.views().applied().0 >> 16;
+        for (asked, expected) in [
+            (("scope", "read"), (200, entries)),
+            (("scope", "openid read"), (200, entries)),
+            (("requested_token_type", ID), (200, 0)),
+            (("scope", "write"), (400, 0)),
+        ] {
+            let before = index();
+            let reply = world.exchange("orders", &[("subject_token", &alice), asked]).await;
+            assert_eq!((reply.status, index() - before), expected, "{asked:?}");
+        }
+    }
+}
+
+#[actix_web::test]
+async fn response_attributes_become_the_claim_may_act() {
+    let world = services(json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "oauth2Scopes"}})).await;
+    let says = async |grant: bool| {
+        let attribute =
+            |name: &str, value: &str| json!({"type": "Static", "propertyName": name, "propertyValues": [value]});
+        let policy = json!({"name": "deputy", "applicationName": "oauth2Scopes", "resources": ["portal"],
+            "resourceTypeUuid": "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b", "actionValues": {"GRANT": grant},
+            "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"},
+            "resourceAttributes": [attribute("mayActClients", "stock"), attribute("mayActSubjects", "bob")]});
+        world.write("/alpha", Kind::Policy, "deputy", policy).await;
+    };
+    let named = json!({"client_id": ["stock"], "sub": ["bob"]});
+    for (grant, name, claim) in [(true, "alice", Some(&named)), (true, "carol", None), (false, "alice", None)] {
+        says(grant).await;
+        let (access, id) = world.signed_in(name, "portal", "openid read").await;
+        assert_eq!(world.introspect("portal", &access).await.get("may_act"), claim, "{name}");
+        assert_eq!(id_token::verified(&world.app, &"/alpha".into(), &id).expect("valid").get("may_act"), claim);
+        let (bob, _) = world.signed_in("bob", "stock", "read").await;
+        let reply = world.exchange("stock", &[("subject_token", &access), ("actor_token", &bob)]).await;
+        assert_eq!(reply.status == 200, claim.is_some(), "{}", reply.body);
+    }
+    world.client("/alpha", "c", json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "missing"}})).await;
+    let code = world.code(&world.session("alice").await, "c", "read", &[]).await;
+    assert_eq!(world.redeem("c", &code, &[]).await.status, 500);
+}

@@ -107,6 +107,7 @@ const ADVANCED: &[A] = &[
     A::choice("dynamicRegistration", "Dynamic Registration", &["open", "attested", "authorized"], ""),
     newer_list("mayActClients", "Clients That May Exchange Its Tokens"),
     newer_list("mayActSubjects", "Subjects For Whom They May Act"),
+    A::text("mayActPolicySet", "Policy Set That Says Who May Act"),
     A::choice("tokenExchangeWidensScope", "Token Exchange May Widen The Scope", &["true", "false"], ""),
     A::choice("tokenExchangeOutlivesSubject", "Exchanged Tokens Outlive The Subject's Token", &["true", "false"], ""),
     A::choice("securityProfile", "Security Profile", &Profile::NAMES, ""),

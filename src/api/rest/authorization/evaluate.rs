@@ -43,12 +43,12 @@ impl From<NoDecision> for Error {
     }
 }
 
-fn invalid(what: &str) -> Error {
+pub(super) fn invalid(what: &str) -> Error {
     Error::bad_request(format!("Invalid value {what}"))
 }
 
 /// Limits the rate of `explain` and `whatif` requests per caller.
-fn count_dry_run(call: &Call<'_>) -> Result<(), Error> {
+pub(super) fn count_dry_run(call: &Call<'_>) -> Result<(), Error> {
     let caller = call.signed_in()?;
     let counted = call.app.rules().dry_runs.count(&caller.session.data.universal_id);
     counted.map_err(|TooMany { wait }| {

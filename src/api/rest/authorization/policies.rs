@@ -220,6 +220,7 @@ impl Resource for Policies {
             .action(evaluate("evaluate", "Decides about resources"))
             .action(evaluate("evaluateTree", "Decides about a resource and those below it"))
             .action(evaluate("explain", "Decides, and says why"))
+            .action(evaluate("explainExchange", "Says whether a token exchange would be allowed, and why"))
             .action(evaluate("whatif", "Decides by a policy set that is not stored"))
             .action(ActionDescription::new("copy", "Copies the policies of a set"))
             .action(ActionDescription::new("move", "Moves the policies of a set"))
@@ -314,6 +315,7 @@ impl Resource for Policies {
             (None, "evaluate") => evaluate::evaluate(call, content).await,
             (None, "evaluateTree") => evaluate::evaluate_tree(call, content).await,
             (None, "explain") => evaluate::explain(call, content).await,
+            (None, "explainExchange") => super::explain_exchange::explain(call, content).await,
             (None, "whatif") => evaluate::whatif(call, content).await,
             (Some(id), "copy" | "move") if has_copy => {
                 copy::one(call, id, name == "move", content).await.map(Returned::from)

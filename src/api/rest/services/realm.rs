@@ -3,6 +3,7 @@
 use super::{INSTANCES, Instances, PROVIDER, Service, effects, instances::InstanceType, secret::with_secret};
 use crate::{
     api::{
+        microservices,
         oauth2::provider,
         rest::{
             Scope,
@@ -52,6 +53,14 @@ impl RealmService {
         INSTANCES.iter().copied().filter(move |kind| kind.scope == Scope::Realm && kind.service == own)
     }
 
+    /// Checks the service beyond its schema.
+    async fn check(&self, call: &Call<'_>, stored: &Object) -> Result<(), Error> {
+        match self.service.id {
+            microservices::settings::SERVICE => microservices::settings::check(call, stored).await,
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the cluster's defaults for realms.
     fn defaults(&self, call: &Call<'_>) -> Object {
         let global = call.app.views().entry(&self.service.global_key());
@@ -91,6 +100,7 @@ impl Resource for RealmService {
         let key = self.service.realm_key(call.realm);
         let read = self.schema.read(create.content, LeftOut::Keep(&self.defaults(call)))?;
         let mut stored = with_secret(call.app, &key, self.schema, read, None)?;
+        self.check(call, &stored).await?;
         effects::warn(call, self.service.id, self.schema, create.content, &stored);
         (self.service.complete)(&mut stored);
         let write = put(key, Precondition::Absent, &Value::Object(stored.clone()), Vec::new(), false);
@@ -110,6 +120,7 @@ impl Resource for RealmService {
         let key = self.service.realm_key(call.realm);
         let read = self.schema.read(content, LeftOut::Keep(&former))?;
         let stored = with_secret(call.app, &key, self.schema, read, Some(&former))?;
+        self.check(call, &stored).await?;
         effects::warn(call, self.service.id, self.schema, content, &stored);
         let write = put(key, when, &Value::Object(stored.clone()), Vec::new(), false);
         let revision = call.write(write).await?;

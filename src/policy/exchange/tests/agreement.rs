@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
+use crate::javascript::worker::rego::{RegoProgram, RegoPrograms};
 use crate::policy::{
     circumstances::{Circumstances, Environment},
     decide::{Request, decide_by_policy},
@@ -11,7 +12,7 @@ use crate::policy::{
     tests::{anything, index},
 };
 
-/// The same rules for Open Policy Agent.
+/// The same rules in Rego.
 const MODULE: &str = r#"package forgerock.exchange
 match contains rule if { some rule in data.resources; rule.audience in input.audiences }
 match contains rule if {
@@ -99,7 +100,7 @@ fn decided_by_policies(rules: &[Value], wanted: &Wanted) -> Result<Terms, Error>
     let circumstances = Circumstances::new("/alpha", &environment, 0);
     let request = Request { resources: &resources, subject: &subject, circumstances };
     let decided = decide_by_policy(&index, &request).unwrap();
-    let attributes = decided.iter().flat_map(|(_, attributes)| attributes);
+    let attributes = decided.iter().flat_map(|(_, attributes)| attributes.values());
     let rules: Vec<Rule> = attributes.flat_map(|attributes| names.rules(attributes, "alice").unwrap()).collect();
     Terms::merge(&rules)
 }
@@ -115,8 +116,23 @@ proptest! {
     fn all_back_ends_agree(rules in rules(), requests in prop::collection::vec(requests(), 4)) {
         let document = json!({ "resources": rules });
         let own = Rules::compile(&document).unwrap();
+        let program = RegoProgram { module: MODULE.into(), data: document.to_string(), rule: "match".into() }.source();
+        let mut programs = RegoPrograms::default();
+        let mut rego = |input: &Value| -> Value {
+            let answer = programs.run(&program, &input.to_string(), std::time::Duration::from_secs(60));
+            serde_json::from_str(&answer.unwrap()).unwrap()
+        };
         for wanted in requests {
             let expected = Terms::merge(own.matching(&wanted));
+            let in_process = Rule::parse_all(rego(&Input::Full.document(&wanted)).get("result"));
+            prop_assert_eq!(&merged(in_process), &expected, "Rego: {:?}", wanted);
+            // Both forms of Open Policy Agent's requests and responses, with the same module behind them.
+            let v0 = rego(&opa::Api::V0.body(&wanted, Input::Legacy))["result"].take();
+            let v1 = rego(&opa::Api::V1.body(&wanted, Input::Legacy)["input"]);
+            for (api, answer) in [(opa::Api::V0, v0), (opa::Api::V1, v1)] {
+                let told = api.matching(200, answer.to_string().as_bytes());
+                prop_assert_eq!(&merged(told), &expected, "{:?}: {:?}", api, wanted);
+            }
             if !wanted.resources.iter().any(|resource| AMBIGUOUS.contains(&resource.as_str())) {
                 prop_assert_eq!(&decided_by_policies(&rules, &wanted), &expected, "{:?}", wanted);
             }
@@ -124,7 +140,7 @@ proptest! {
     }
 }
 
-/// Needs the program `opa`, version 1, in the path: `cargo test agrees_with_open_policy_agent -- --ignored`.
+/// Needs the program `opa`, version 1, in the path or named by `OPA`: `cargo test agrees_with_open_policy_agent -- --ignored`.
 #[test]
 #[ignore = "needs the program opa"]
 fn agrees_with_open_policy_agent() {
@@ -143,7 +159,7 @@ fn agrees_with_open_policy_agent() {
         let document = json!({ "resources": rules });
         let data = file("data.json", &document.to_string());
         let input = file("input.json", &Input::Legacy.document(&wanted).to_string());
-        let mut opa = std::process::Command::new("opa");
+        let mut opa = std::process::Command::new(std::env::var_os("OPA").unwrap_or("opa".into()));
         opa.args(["eval", "--format", "raw", "data.forgerock.exchange.match", "--data"]).arg(&module);
         let output = opa.arg("--data").arg(data).arg("--input").arg(input).output().unwrap();
         let told = merged(opa::Api::V0.matching(200, &output.stdout));

@@ -33,7 +33,7 @@ const LISTS: [(&str, &str); 3] = [
 pub fn read(text: &str) -> Option<Object> {
     let exported = match body::of_file(text) {
         Ok(document) => of_rules(&document).or_else(|| of_clients(document))?,
-        Err(_) => of_variables(text)?,
+        Err(_) => of_module(text).or_else(|| of_variables(text))?,
     };
     exported.as_object().cloned()
 }
@@ -43,10 +43,21 @@ fn of_service(mut settings: Map<String, Value>) -> Value {
     json!({"service": {SERVICE: settings}})
 }
 
+/// Returns the lines that are neither empty nor comments.
+fn statements(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
+}
+
+/// Reads a module in Rego.
+fn of_module(text: &str) -> Option<Value> {
+    let is_module = statements(text).next()?.starts_with("package ");
+    is_module.then(|| of_service(Map::from_iter([("rego".to_owned(), text.into())])))
+}
+
 /// Reads lines such as `TOKEN_ISSUER=https://sso.example.com`, also with `export` and quotes.
 fn of_variables(text: &str) -> Option<Value> {
     let mut settings = Map::new();
-    for line in text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in statements(text) {
         let (name, value) = line.strip_prefix("export ").unwrap_or(line).split_once('=')?;
         let (name, value) = (name.trim(), value.trim());
         let quoted = ['"', '\''].into_iter().find_map(|mark| value.strip_prefix(mark)?.strip_suffix(mark));
@@ -73,6 +84,7 @@ fn policy(name: &str) -> Option<&'static str> {
         "openam" => Some("policySet"),
         "json" => Some("rules"),
         "opa" => Some("opa"),
+        "rego" => Some("rego"),
         _ => None,
     }
 }
@@ -147,6 +159,12 @@ mod tests {
         }
         assert_eq!(read("{\"script\": {}}"), None, "an export of frodo");
         assert_eq!(read("{\"list\": [1]}"), None);
+    }
+
+    #[test]
+    fn a_module_is_kept_as_it_is() {
+        let module = "# exchanges\n\npackage forgerock.exchange\nmatch = []\n";
+        assert_eq!(read(module).expect("a module")["service"]["microservices"]["rego"], module);
     }
 
     #[test]
