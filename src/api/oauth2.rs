@@ -34,6 +34,7 @@
 pub mod acr;
 pub mod active;
 pub mod addressees;
+pub mod algorithms;
 pub mod answer;
 pub mod artifacts;
 pub mod audience;
@@ -72,6 +73,7 @@ pub mod modification;
 pub mod openid;
 pub mod par;
 pub mod params;
+pub mod persistent_claims;
 pub mod pkce;
 pub mod plugins;
 pub mod prompt;

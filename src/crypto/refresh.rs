@@ -1,5 +1,5 @@
 //! Refresh tokens in plain text: a handle, which stays as long as the grant, and a secret, which each use replaces. A note
-//! may follow, which stays as well. The log knows the hash of all three, so nobody can change or remove the note.
+//! and claims may follow, which stay as well. The log knows the hash of the whole, so nobody can change or remove them.
 //!
 //! The next token follows from the current one and a key of the cluster. So all nodes that get the same token at the same
 //! time make the same next one, and nobody can make it without that key, however many old tokens he has.
@@ -19,6 +19,9 @@ const SECRET_CHARS: usize = 27;
 
 /// Character before the note. It does not occur in base64url.
 const SEPARATOR: char = '.';
+
+/// Character before the claims.
+const CLAIMS: char = '~';
 
 /// Refresh token in plain text. Deliberately without `Clone`, `Debug` and `Serialize`.
 pub struct RefreshToken {
@@ -43,16 +46,31 @@ impl RefreshToken {
     /// Parses a token that a client presents; `None` if the text cannot be one.
     pub fn parse(text: &str) -> Option<Self> {
         let (handle, rest) = text.split_at_checked(HANDLE_CHARS)?;
+        let (rest, claims) = rest.split_once(CLAIMS).map_or((rest, None), |(rest, claims)| (rest, Some(claims)));
         let (secret, note) = rest.split_once(SEPARATOR).map_or((rest, None), |(secret, note)| (secret, Some(note)));
         let is_text = |text| URL_SAFE_NO_PAD.decode(text).is_ok_and(|bytes| !bytes.is_empty());
-        let is_secret = secret.len() == SECRET_CHARS && is_text(secret) && note.is_none_or(is_text);
+        let is_secret =
+            secret.len() == SECRET_CHARS && is_text(secret) && note.is_none_or(is_text) && claims.is_none_or(is_text);
         let handle = Presented::parse(HandleKind::Refresh, handle).filter(|_| is_secret)?;
         Some(Self { text: text.to_owned(), handle })
     }
 
     /// Returns the note. Whether it is the one that was issued, only the log can tell.
     pub fn note(&self) -> Option<&str> {
-        self.text.split_once(SEPARATOR).map(|(_, note)| note)
+        self.text.split(CLAIMS).next()?.split_once(SEPARATOR).map(|(_, note)| note)
+    }
+
+    /// Adds claims to a new token.
+    #[must_use]
+    pub fn with_claims(mut self, claims: &[u8]) -> Self {
+        self.text.push(CLAIMS);
+        URL_SAFE_NO_PAD.encode_string(claims, &mut self.text);
+        self
+    }
+
+    /// Returns the claims. As with the note, only the log can tell whether they were issued.
+    pub fn claims(&self) -> Option<Vec<u8>> {
+        URL_SAFE_NO_PAD.decode(self.text.split_once(CLAIMS)?.1).ok()
     }
 
     /// Returns hash and shard of the handle.

@@ -14,6 +14,10 @@ pub struct Consent<'c> {
     pub client: &'c str,
     /// Whether the client chose its name itself, and nobody has checked it.
     pub is_unknown: bool,
+    /// Description of the client.
+    pub description: Option<&'c str>,
+    /// Labels and addresses of the client's own pages.
+    pub links: Vec<(String, &'c str)>,
     /// Name of the resource owner.
     pub owner: &'c str,
     /// Link to a login as somebody else, which then comes back here.

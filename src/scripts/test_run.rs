@@ -119,6 +119,11 @@ fn defaults(context: &Context) -> Value {
         }
         "OAUTH2_VALIDATE_SCOPE" => json!({"requestedScopes": [], "defaultScopes": [], "allowedScopes": [],
             "function": "validateAccessTokenScope"}),
+        "OAUTH2_SCRIPTED_JWT_ISSUER" => json!({"issuer": ""}),
+        "OAUTH2_DYNAMIC_CLIENT_REGISTRATION" => {
+            json!({"operation": "CREATE", "softwareStatement": {}, "requestBody": {},
+            "clientIdentity": {"name": "client", "attributes": {}}})
+        }
         "OIDC_CLAIMS" => json!({"scopes": [], "claims": {}, "requested": [], "locales": []}),
         "AUTHENTICATION_TREE_DECISION_NODE" | "SCRIPTED_DECISION_NODE" | "CONFIG_PROVIDER_NODE" | "NODE_DESIGNER" => {
             json!({"sharedState": {}, "transientState": {}, "callbacks": [], "headers": {}, "parameters": {},

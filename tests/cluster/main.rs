@@ -7,6 +7,7 @@
 //! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
 //! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
 //! | `consent`        | the response of a consent service, sent to all nodes at once                        |
+//! | `exchange`       | Alice lets Bob act for her; refusals, chains and revocation on every node           |
 //! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
 //! | `inheritance`    | one write that affects many clients, or all tokens                                  |
 //! | `lifecycle`      | graceful shutdown, second start on the same data, restart                           |
@@ -27,6 +28,7 @@ mod assertions;
 mod backchannel;
 mod chaos;
 mod consent;
+mod exchange;
 mod faults;
 mod inheritance;
 mod journeys;

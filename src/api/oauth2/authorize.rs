@@ -31,6 +31,7 @@
 use super::{
     Request,
     acr::{self, Wanted},
+    algorithms::JwtKind,
     artifacts::{self, Granted},
     authenticate, authorization_details,
     claims::ClaimsRequest,
@@ -271,6 +272,11 @@ impl<'r> Asked<'r> {
         let requested = requested.unwrap_or(Some(Mode { carrier: usual, is_signed: false }));
         let response_signer = match requested {
             Some(Mode { is_signed: true, .. }) => {
+                provider.algorithms.check(
+                    JwtKind::Authorization,
+                    client.response_algorithm,
+                    client.response_encryption,
+                )?;
                 let signer = Signer::new(request.app, &provider, &client, client.response_algorithm)?;
                 Some(signer.encrypting(request.app, &client, client.response_encryption).await?)
             }

@@ -186,8 +186,10 @@ pub struct Client {
     pub consent_implied: bool,
     /// Names of the client on the consent page.
     pub names: Texts,
-    /// Descriptions of the client, for a remote consent service.
+    /// Its descriptions on the consent page.
     pub descriptions: Texts,
+    /// Addresses of its home page, privacy policy and terms of service.
+    pub links: [Texts; 3],
     /// Names of its scopes on the consent page.
     pub scope_texts: Texts,
     /// Lifetime of authorization codes, seconds; `None` inherits.
@@ -337,6 +339,8 @@ impl Client {
                 Texts::of_names(&said.unwrap_or_default())
             },
             descriptions: Texts::of_names(&advanced.list("descriptions").unwrap_or_default()),
+            links: ["clientUri", "policyUri", "tosURI"]
+                .map(|name| Texts::of_links(&advanced.list(name).unwrap_or_default())),
             scope_texts: {
                 let lists = [core.list("scopes"), core.list("defaultScopes")];
                 Texts::of_scopes(&lists.into_iter().flatten().flatten().collect::<Vec<_>>())

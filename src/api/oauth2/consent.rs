@@ -18,7 +18,7 @@ use super::{
     login::MARKER,
     provider::Provider,
     redirect::Target,
-    remote_consent, request_uri, saved_consent,
+    remote_consent, request_uri, saved_consent, userinfo,
 };
 use crate::{
     app::AppState,
@@ -27,7 +27,8 @@ use crate::{
         base_url::BaseUrl,
         caller::{self, Caller},
     },
-    pages::{Frame, consent::Consent, csrf, error::Report, onward::onward},
+    pages::{Frame, consent::Consent, csrf, error::Report, onward::onward, speech::Text},
+    state::attributes::canonical,
     text::locales::Locales,
 };
 use actix_web::{
@@ -113,23 +114,51 @@ pub fn page(
     let origin = target.origin();
     let repeated = fields(request).filter(|(_, value)| !value.is_empty());
     let repeated = request_uri::repeated(request, repeated.map(|(name, value)| (name.into(), value.into())).collect())?;
+    let frame = frame(request).looking(request.app, &request.realm, Some(client_id));
+    let labels = [client.name(&locales, client_id).to_owned(), frame.say(Text::Privacy), frame.say(Text::Terms)];
+    let links =
+        labels.into_iter().zip(&client.links).filter_map(|(label, urls)| Some((label, urls.find("", &locales)?)));
     let consent = Consent {
         action: &request.path(Endpoint::Authorize),
         fields: repeated.iter().map(|(name, value)| (&**name, &**value)).chain([("csrf", csrf.as_str())]).collect(),
         client: client.name(&locales, client_id),
         is_unknown: client.is_unknown,
-        owner: caller.name(),
+        // A client that nobody has checked could write anything there.
+        description: client.descriptions.find("", &locales).filter(|_| !client.is_unknown),
+        links: links.collect(),
+        owner: &owner_name(request.app, provider, caller),
         other_owner: other_owner(request),
         scopes: &shown,
         back_to: origin.split_once("://").map(|(_, host)| host),
         can_save: saved_consent::place(provider.openid.consent_attribute.as_deref(), client_id).is_some(),
     };
-    Ok(consent.page(&frame(request).looking(request.app, &request.realm, Some(client_id))))
+    Ok(consent.page(&frame))
 }
 
-/// Returns the descriptions of scopes in the reader's language. Scopes with an empty description are left out.
+/// Returns the name under which people see who is signed in. Anybody can choose any display name, so that of the
+/// account follows it.
+pub fn owner_name(app: &AppState, provider: &Provider, caller: &Caller) -> String {
+    let (user, account) = (app.views().entry(&caller.session.data.subject), caller.name());
+    let mut attributes = user.iter().filter_map(|user| user.json().as_object()).flatten();
+    let found = attributes.find(|(name, _)| name.eq_ignore_ascii_case(&provider.openid.display_name));
+    let found = found.filter(|(name, _)| canonical(name).is_some()).and_then(|(_, values)| values[0].as_str());
+    match found.filter(|name| !name.is_empty() && *name != account) {
+        Some(name) => format!("{name} ({account})"),
+        None => account.to_owned(),
+    }
+}
+
+/// Returns the descriptions of scopes in the reader's language, each with those of its claims. Scopes with an empty
+/// description are left out.
 pub fn descriptions(client: &Client, provider: &Provider, locales: &Locales, scope: &[Arc<str>]) -> Vec<String> {
-    let described = |scope: &Arc<str>| description(client, provider, locales, scope).unwrap_or(scope).to_owned();
+    let described = |scope: &Arc<str>| {
+        let said = description(client, provider, locales, scope).unwrap_or(scope);
+        let claims = userinfo::claim_names(provider).filter(|claim| userinfo::scope_of(claim) == Some(scope));
+        let texts = [&client.openid.claim_texts, &provider.openid.claim_texts];
+        let claims = claims.filter_map(|claim| texts.into_iter().find_map(|texts| texts.find(claim, locales)));
+        let claims: Vec<&str> = claims.filter(|text| !text.is_empty()).collect();
+        if said.is_empty() || claims.is_empty() { said.to_owned() } else { format!("{said} ({})", claims.join(", ")) }
+    };
     scope.iter().map(described).filter(|text| !text.is_empty()).collect()
 }
 

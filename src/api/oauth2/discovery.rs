@@ -38,6 +38,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
     let url = |endpoint: Endpoint| format!("{issuer}/{}", endpoint.path());
     let mut claims: BTreeSet<&str> = userinfo::claim_names(&provider).collect();
     claims.extend(["sub", "subname", "iss", "aud", "azp", "exp", "iat", "auth_time", "nonce", "acr", "amr", "sid"]);
+    claims.extend(provider.openid.claims.iter().map(|claim| &**claim));
     let by_certificate = certificate::methods(request.app, &provider);
     let proofs: Vec<_> = ["client_secret_basic", "client_secret_post", "client_secret_jwt", "private_key_jwt"]
         .into_iter()
@@ -65,7 +66,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
         "backchannel_logout_supported": true,
         "backchannel_logout_session_supported": true,
         "device_authorization_endpoint": url(Endpoint::DeviceCode),
-        "jwks_uri": url(Endpoint::Jwks),
+        "jwks_uri": provider.openid.keys_url.clone().unwrap_or_else(|| url(Endpoint::Jwks)),
         "end_session_endpoint": url(Endpoint::EndSession),
         "check_session_iframe": url(Endpoint::CheckSession),
     });
@@ -118,6 +119,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
         document.insert(format!("{encrypted}_encryption_enc_values_supported"), json!(Content::NAMES));
     }
     document.extend(provider.consent_algorithms.0.iter().map(|(member, names)| ((*member).to_owned(), json!(names))));
+    provider.algorithms.restrict(&mut document);
     if !provider.authorization_details_types.is_empty() {
         document.insert("authorization_details_types_supported".into(), json!(provider.authorization_details_types));
     }

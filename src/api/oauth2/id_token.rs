@@ -70,13 +70,13 @@ impl Draft<'_> {
         let by_scope = provider.always_add_claims || self.is_all_it_gets;
         let scope = if by_scope { &*authorization.scope } else { &[] };
         let mut claims = Map::new();
-        if by_scope || !requested.is_empty() {
+        if by_scope || !requested.is_empty() || !settings.overridable.is_empty() {
             let wanted =
                 UserClaims { request, provider, client, settings, owner, profile, scope, requested: &requested };
             claims = wanted.compute().await?;
         }
         if !by_scope {
-            claims.retain(|name, _| requested.contains(name));
+            claims.retain(|name, _| requested.contains(name) || settings.overridable.contains(name));
         }
         let token = || {
             json!({
@@ -261,6 +261,10 @@ impl IdToken<'_> {
             token_type: "JWTToken",
             more: &self.claims,
         };
-        signer.sign(&claims)
+        match self.settings.overridable.is_empty() {
+            true => signer.sign(&claims),
+            // In a map, a claim of the script replaces the server's; in the text, it would be there twice.
+            false => signer.sign(&json!(claims)),
+        }
     }
 }

@@ -14,6 +14,7 @@ use super::{
     Request,
     active::{self, Active},
     addressees::Addressees,
+    algorithms::JwtKind,
     answer as http_answer,
     authenticate::{AuthenticatedClient, authenticate},
     client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
@@ -125,7 +126,7 @@ async fn respond(
         iat: now(request.app).unix_secs(),
         token_introspection: told,
     };
-    let jwt = form.apply(request.app, provider, &client.client, TYPE, &statement).await?;
+    let jwt = form.apply(request.app, provider, &client.client, (JwtKind::Introspection, TYPE), &statement).await?;
     let mut builder = http_answer::builder(StatusCode::OK);
     Ok(builder.insert_header((header::CONTENT_TYPE, format!("application/{TYPE}"))).body(jwt))
 }

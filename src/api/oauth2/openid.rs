@@ -2,14 +2,16 @@
 
 use super::{
     attributes::Attributes,
+    client::scope_names,
     error::{Code, Error, Result},
     logout_token::Address,
     provider::Provider,
+    texts::Texts,
 };
 use crate::crypto::secrets;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::Value;
-use std::{borrow::Cow, collections::BTreeSet};
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
 /// Salt of AM's default configuration. Subjects made with it can be computed by anybody.
 const WELL_KNOWN_SALT: &str = "changeme";
@@ -33,6 +35,14 @@ pub struct OpenIdProvider {
     pub discovery: bool,
     /// Whether the key set repeats an RSA key for each of its algorithms.
     pub all_key_algorithms: bool,
+    /// Address of the keys in metadata, if it is not this server's.
+    pub keys_url: Option<String>,
+    /// Claims that metadata lists beside those of the server.
+    pub claims: Vec<Arc<str>>,
+    /// Names of claims on the consent page, unless the client has its own.
+    pub claim_texts: Texts,
+    /// Attribute of users with the name that the consent page shows.
+    pub display_name: Box<str>,
     /// Template for the URL of the login page.
     pub login_url: Option<Box<str>>,
     /// Attribute of users that holds saved consent.
@@ -76,6 +86,8 @@ pub struct OpenIdClient {
     pub subject_type: SubjectType,
     /// Authentication context classes that apply if the request names none.
     pub default_classes: Vec<Box<str>>,
+    /// Names of claims on the consent page.
+    pub claim_texts: Texts,
     /// URIs to which a logout may lead.
     pub logout_uris: Vec<Box<str>>,
     /// Origin whose pages ask for changes of the session.
@@ -106,6 +118,10 @@ impl OpenIdProvider {
             guards_token_info: openid.flag("idTokenInfoClientAuthenticationEnabled", true),
             discovery: core.flag("oidcDiscoveryEndpointEnabled", false),
             all_key_algorithms: openid.flag("includeAllKtyAlgCombinationsInJwksUri", false),
+            keys_url: openid.text("jkwsURI").map(Into::into),
+            claims: scope_names(core.list("supportedClaims")),
+            claim_texts: Texts::of_scopes(&core.list("supportedClaims").unwrap_or_default()),
+            display_name: advanced.text("displayNameAttribute").unwrap_or("cn").into(),
             login_url: advanced.text("customLoginUrlTemplate").map(Into::into),
             consent_attribute: Attributes::group(document, "consent").text("savedConsentAttribute").map(Into::into),
             timestamps: {
@@ -131,6 +147,7 @@ impl OpenIdClient {
         Self {
             subject_type: advanced.text("subjectType").and_then(SubjectType::parse).unwrap_or_default(),
             default_classes: owned(openid.list("defaultAcrValues")),
+            claim_texts: Texts::of_scopes(&openid.list("claims").unwrap_or_default()),
             logout_uris: owned(openid.list("postLogoutRedirectUri")),
             session_origin: openid.text("clientSessionUri").and_then(origin_of).map(Into::into),
             backchannel: openid.text("backchannel_logout_uri").map(|url| Address {

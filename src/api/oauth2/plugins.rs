@@ -9,9 +9,14 @@
 //! | `authorizeEndpointDataProvider…` | parameters of authorization responses | [`scripts::response`]                 |
 //! | `…MayActScript`                  | who may act for a token's subject     | [`scripts::may_act`]                  |
 
-use super::{Request, attributes::Attributes, scripts};
+use super::{
+    Request,
+    attributes::Attributes,
+    scripts::{self, claims::OverridableClaims},
+};
 use crate::{app::AppState, scripts::find};
 use quorate_raft::RealmPath;
+use serde_json::Value;
 use std::sync::Arc;
 
 /// Implementation behind a plugin point.
@@ -71,6 +76,8 @@ pub struct Plugins {
     pub modify_access: Option<Plugin>,
     /// Computes the claims about users.
     pub claims: Option<Plugin>,
+    /// Claims of the server that it may replace.
+    pub overridable: OverridableClaims,
     /// Adds to the information about access tokens.
     pub evaluate_scope: Option<Plugin>,
     /// Adds parameters to authorization responses.
@@ -98,6 +105,7 @@ impl Plugins {
                 ["accessTokenModificationPluginType", "accessTokenModifierClass", "accessTokenModificationScript"],
             ),
             claims: scripted(group, ["oidcClaimsPluginType", "oidcClaimsScript"]),
+            overridable: OverridableClaims::compile(group),
             evaluate_scope: scripted(group, ["evaluateScopePluginType", "evaluateScopeScript"]),
             response_data: scripted(
                 group,
@@ -135,6 +143,24 @@ impl Plugins {
     }
 }
 
+/// Returns the provider's `pluginsConfig`. Older releases of AM name two scripts in other groups: these count where it
+/// selects nothing of its own.
+pub fn of_provider(document: &Value) -> Value {
+    let own = Attributes::group(document, "pluginsConfig");
+    let mut merged = document["pluginsConfig"].as_object().cloned().unwrap_or_default();
+    for (group, kind, script) in [
+        ("coreOAuth2Config", "accessTokenModificationPluginType", "accessTokenModificationScript"),
+        ("coreOIDCConfig", "oidcClaimsPluginType", "oidcClaimsScript"),
+    ] {
+        let is_default =
+            own.text(kind).is_none_or(|kind| kind == "SCRIPTED") && own.text(script).is_none_or(scripts::is_default);
+        if let Some(older) = Attributes::group(document, group).text(script).filter(|_| is_default) {
+            merged.extend([(kind.to_owned(), "SCRIPTED".into()), (script.to_owned(), older.into())]);
+        }
+    }
+    merged.into()
+}
+
 fn plugin(group: Attributes<'_>, [kind, class, script]: [&str; 3]) -> Option<Plugin> {
     let standard = match group.text(kind)? {
         "PROVIDER" => return None,
@@ -159,7 +185,7 @@ fn scripted(group: Attributes<'_>, [kind, script]: [&str; 2]) -> Option<Plugin> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     #[test]
     fn a_plugin_that_is_not_served_is_never_taken_for_the_standard_one() {

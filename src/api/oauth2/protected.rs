@@ -6,6 +6,7 @@
 //! | RFC 9701 §5      | introspection likewise, with a type of its own | [`Protection::introspection`] |
 
 use super::{
+    algorithms::JwtKind,
     attributes::Attributes,
     client::Client,
     error::{Code, Error, Result},
@@ -63,15 +64,21 @@ impl Protection {
     /// Returns `claims` as a JWT of this type.
     ///
     /// # Errors
-    /// `server_error` if the form is not served, or there is no key for it.
+    /// `server_error` if the form is not served, or there is no key for it; `invalid_client` if the provider forbids it.
     pub async fn apply(
         self,
         app: &AppState,
         provider: &Provider,
         client: &Client,
-        r#type: &str,
+        (kind, r#type): (JwtKind, &str),
         claims: &impl Serialize,
     ) -> Result<String> {
+        match self {
+            Self::Signed(algorithm) => provider.algorithms.check(kind, Some(algorithm), None)?,
+            Self::Encrypted(how) => provider.algorithms.check(kind, None, Some(how))?,
+            Self::Both(algorithm, how) => provider.algorithms.check(kind, Some(algorithm), Some(how))?,
+            Self::Unknown => {}
+        }
         match self {
             Self::Signed(algorithm) => Signer::new(app, provider, client, Some(algorithm))?.sign_as(r#type, claims),
             Self::Both(algorithm, how) => {

@@ -13,6 +13,7 @@
 
 use super::{
     Request,
+    algorithms::AllowedAlgorithms,
     attributes::Attributes,
     backchannel::settings::BackchannelRules,
     client::{Client, Lifetime, scope_names},
@@ -22,10 +23,12 @@ use super::{
     grant_type::{GrantType, GrantTypes},
     openid::OpenIdProvider,
     par,
-    plugins::{MayAct, Plugin, Plugins},
+    persistent_claims::PersistentClaims,
+    plugins::{self, MayAct, Plugin, Plugins},
     refresh, register,
     remote_consent::{self, service::ConsentAlgorithms},
     request_object,
+    scripts::claims::OverridableClaims,
     security_profile::Profile,
     texts::Texts,
 };
@@ -165,6 +168,10 @@ pub struct Provider {
     pub assertion_algorithms: Vec<SignatureAlgorithm>,
     /// Addressees in the JWTs of others that stand for this realm, beside its own URLs.
     pub audiences: Vec<Box<str>>,
+    /// Algorithms of responses, and of encrypted requests.
+    pub algorithms: AllowedAlgorithms,
+    /// Claims of access tokens that outlast a refresh.
+    pub persistent_claims: PersistentClaims,
     /// Rules for request objects.
     pub request_objects: request_object::Rules,
     /// Rules for pushed authorization requests.
@@ -220,7 +227,8 @@ impl Provider {
         let consent = Attributes::group(document, "consent");
         let plugins = Plugins {
             may_act: MayAct::compile(core),
-            ..Plugins::compile(Attributes::group(document, "pluginsConfig"))
+            overridable: OverridableClaims::compile(openid),
+            ..Plugins::compile(Attributes::of(&plugins::of_provider(document)))
         };
         let response_types = advanced.list("responseTypeClasses").unwrap_or_else(|| vec!["code", "id_token", "token"]);
         Self {
@@ -262,6 +270,8 @@ impl Provider {
                 let named = advanced.list("allowedAudienceValues").unwrap_or_default();
                 named.into_iter().map(Into::into).collect()
             },
+            algorithms: AllowedAlgorithms::compile(document),
+            persistent_claims: PersistentClaims::compile(advanced),
             request_objects: request_object::Rules::compile(advanced, more_openid),
             pushed: par::Rules::compile(advanced),
             forwarding: advanced.text("tlsClientCertificateTrustedHeader").and_then(|name| {
@@ -353,6 +363,7 @@ impl Provider {
             validate_scope: plugin(|plugins| plugins.validate_scope.as_ref()),
             modify_access: plugin(|plugins| plugins.modify_access.as_ref()),
             claims: plugin(|plugins| plugins.claims.as_ref()),
+            overridable: overrides.map_or(&self.plugins, |overrides| &overrides.plugins).overridable,
             evaluate_scope: plugin(|plugins| plugins.evaluate_scope.as_ref()),
             response_data: plugin(|plugins| plugins.response_data.as_ref()),
             may_act: overrides.map_or(&self.plugins, |overrides| &overrides.plugins).may_act.clone(),
@@ -418,6 +429,8 @@ pub struct Settings {
     pub modify_access: Plugin,
     /// Plugin that computes the claims about users.
     pub claims: Plugin,
+    /// Claims of the server that this plugin may replace.
+    pub overridable: OverridableClaims,
     /// Plugin that adds to the information about access tokens.
     pub evaluate_scope: Plugin,
     /// Plugin that adds parameters to authorization responses.

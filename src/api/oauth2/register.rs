@@ -30,6 +30,7 @@ use super::{
     error::{Code, Error, Result},
     holder,
     provider::Provider,
+    scripts::registration::{self, Registration},
 };
 use crate::{
     api::rest::agents::{Agents, Beside, OAUTH2_CLIENT, REGISTRATION},
@@ -153,16 +154,33 @@ fn needs_secret(client: &Client) -> bool {
 }
 
 /// Creates a client (RFC 7591 §3.1).
-async fn create(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
+async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let provider = Provider::of(request.app, &request.realm);
     let by = registrant(request, &provider).await?;
-    let statement = Statement::of(request, given, &provider.registration).await?;
-    let given = statement.over(given);
+    let statement = Statement::of(request, body, &provider.registration).await?;
+    let given = statement.over(body);
+    provider.algorithms.check_registration(&given, &Object::new())?;
     let mut profile = Profile::read(&given, &statement.claims, by, request.app.front().compat)?;
     provider.registration.complete(&mut profile);
     provider.registration.check(&provider, &profile, &Profile::default(), by)?;
     sector::check(request.app, &profile, &Profile::default()).await?;
     profile.set(ORIGIN, statement.origin(by).into());
+    let id = Uuid::new_v4().to_string();
+    let admit = || match by {
+        Registrant::Anyone => {
+            let address = origin::address(request.app, request.http);
+            quota::admit(request.app, &request.realm, address, &provider.registration).map(|write| vec![write])
+        }
+        Registrant::Authorized => Ok(Vec::new()),
+    };
+    if let Some(script) = &provider.registration.script {
+        // No script runs for those who have used up their quota.
+        admit()?;
+        let (content, statement) = (profile.clone().content(), &statement.claims);
+        Registration { operation: "CREATE", client: &id, content, body, statement }
+            .amend(request, script, &mut profile)
+            .await?;
+    }
     let client = rules::compiled(&profile, &provider, request.app.front())?;
     let credentials = Credentials {
         secret: Credentials::with_secret().filter(|_| needs_secret(&client)),
@@ -174,19 +192,12 @@ async fn create(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
     }
     let content = profile.content();
     let issued = request.app.views().now().unix_secs();
-    let id = Uuid::new_v4().to_string();
     let (params, fields) = (Params::default(), Fields::All);
     let call = call(request, &params, &fields);
     let mut retries = request.app.retries(&("registration", &request.realm));
     let item = loop {
         retries.next().await?;
-        let writes = match by {
-            Registrant::Anyone => {
-                let address = origin::address(request.app, request.http);
-                vec![quota::admit(request.app, &request.realm, address, &provider.registration)?]
-            }
-            Registrant::Authorized => Vec::new(),
-        };
+        let writes = admit()?;
         let beside = Beside { registration: Some(record(credentials.token.as_ref(), by, issued)), writes };
         match CLIENTS.create_with(&call, Create { id: Some(&id), content: &content }, beside).await {
             // Somebody else has registered in the meantime, and used up a part of the quota.
@@ -256,6 +267,7 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
         let statement = Statement::of(request, given, &provider.registration).await?;
         let known = CLIENTS.read(&call, id).await.map_err(refused)?;
         let members = Profile::show(&known.content);
+        provider.algorithms.check_registration(&statement.over(given), &members)?;
         let former = Profile::read(&members, &members, Registrant::Authorized, compat).unwrap_or_default();
         let mut profile = Profile::read(&statement.over(given), &statement.over(&members), by, compat)?;
         provider.registration.complete(&mut profile);
@@ -264,6 +276,11 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
         // An administrator may have vouched for the former configuration, but not for another one.
         if profile != former {
             profile.set(ORIGIN, statement.origin(by).into());
+        }
+        if let Some(script) = &provider.registration.script {
+            let (content, statement) = (profile.clone().over(known.content.clone(), &former), &statement.claims);
+            let registration = Registration { operation: "UPDATE", client: id, content, body: given, statement };
+            registration.amend(request, script, &mut profile).await?;
         }
         let client = rules::compiled(&profile, &provider, request.app.front())?;
         let sent = given.get("client_secret").filter(|sent| !sent.is_null());
@@ -327,6 +344,9 @@ async fn delete(request: &Request<'_>) -> Result<HttpResponse> {
             Err(error) if error.code() == 412 => {}
             deleted => {
                 deleted.map_err(refused)?;
+                if let Some(script) = &Provider::of(request.app, &request.realm).registration.script {
+                    registration::deleted(request, script).await;
+                }
                 return Ok(answer::builder(StatusCode::NO_CONTENT).finish());
             }
         }

@@ -15,6 +15,7 @@
 
 use super::{
     Request,
+    algorithms::JwtKind,
     attributes::Attributes,
     authenticate,
     client::Client,
@@ -28,7 +29,7 @@ use super::{
 };
 use crate::{
     app::AppState,
-    crypto::jose::{SignatureAlgorithm, Signed},
+    crypto::jose::{SignatureAlgorithm, Signed, encryption::Encryption},
     identity::base_url::BaseUrl,
 };
 use reqwest::Url;
@@ -146,6 +147,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
         None => None,
     };
     let object = object.or(fetched.as_deref()).unwrap_or_default();
+    provider.algorithms.check(JwtKind::RequestObject, None, Encryption::of_jwe(object))?;
     let decrypted = app.ring()?.decrypt(object);
     let signed = Signed::parse(decrypted.as_deref().unwrap_or(object)).ok_or(Error::of(Code::RequestNotSupported))?;
     let claims = verify(request, &client, &rules, &signed).await?;

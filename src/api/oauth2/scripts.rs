@@ -7,12 +7,16 @@
 //! | `OAUTH2_EVALUATE_SCOPE`                   | [`evaluate`]     |
 //! | `OAUTH2_MAY_ACT`                          | [`may_act`]      |
 //! | `OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER` | [`response`]     |
+//! | `OAUTH2_DYNAMIC_CLIENT_REGISTRATION`      | [`registration`] |
+//! | `OAUTH2_SCRIPTED_JWT_ISSUER`              | [`jwt_issuer`]   |
 //! | `OAUTH2_VALIDATE_SCOPE`                   | [`scope`]        |
 
 pub mod access_token;
 pub mod claims;
 pub mod evaluate;
+pub mod jwt_issuer;
 pub mod may_act;
+pub mod registration;
 pub mod response;
 pub mod scope;
 
@@ -48,6 +52,9 @@ const SECRET_PARAMETERS: [&str; 10] = [
     "refresh_token",
     "subject_token",
 ];
+
+/// Exception with which a script refuses a request.
+const REFUSAL: &str = "org.forgerock.oauth2.core.exceptions.InvalidRequestException";
 
 /// Headers that scripts do not get, besides the one that has a session.
 const SECRET_HEADERS: [&str; 5] =

@@ -10,6 +10,7 @@
 //! A client knows its secret, and could sign with it whatever it likes. The mark shows what this cluster has signed.
 
 use super::{
+    algorithms::JwtKind,
     authenticate,
     client::Client,
     error::{Code, Error, Result},
@@ -99,6 +100,7 @@ impl Signer {
     /// # Errors
     /// As [`Self::new`] and [`recipient`].
     pub async fn of_id_tokens(app: &AppState, provider: &Provider, client: &Client) -> Result<Self> {
+        provider.algorithms.check(JwtKind::IdToken, client.id_token_algorithm, client.id_token_encryption)?;
         let signer = Self::new(app, provider, client, client.id_token_algorithm)?;
         signer.encrypting(app, client, client.id_token_encryption).await
     }

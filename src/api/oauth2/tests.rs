@@ -25,6 +25,7 @@ mod openid;
 mod par;
 mod password;
 mod plugins;
+mod provider_settings;
 mod refresh;
 mod register;
 mod remote_consent;

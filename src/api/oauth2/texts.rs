@@ -37,6 +37,13 @@ impl Texts {
         Self(entries.iter().filter(|entry| !entry.is_empty()).map(|entry| Text::new("", entry)).collect())
     }
 
+    /// Parses web addresses: `url` or `url|en`. Other addresses are left out, because browsers could run them.
+    pub fn of_links(entries: &[&str]) -> Self {
+        let links = entries.iter().filter(|entry| entry.starts_with("https://") || entry.starts_with("http://"));
+        let links = links.map(|entry| entry.split_once('|').unwrap_or((entry, "")));
+        Self(links.map(|(url, locale)| Text { name: "".into(), locale: locale.into(), text: url.into() }).collect())
+    }
+
     /// Returns the text for `name` in the best language. An empty text means "do not display"; `None` means that there
     /// is no text.
     pub fn find(&self, name: &str, locales: &Locales) -> Option<&str> {

@@ -21,7 +21,7 @@ use super::{
     token::TokenRequest,
 };
 use crate::{
-    crypto::secrets::grant_set_hint,
+    crypto::{refresh::RefreshToken, secrets::grant_set_hint},
     identity::caller,
     state::{inheritance::Standing, principal::user_key, views::Entry},
 };
@@ -141,6 +141,29 @@ impl<'t> UserTokens<'t> {
         Self { pushed_for: auth_req_id, ..self }
     }
 
+    /// Returns the first refresh token of the grant in the shard `hint`, if the client gets one.
+    ///
+    /// # Errors
+    /// `server_error` if the persistent claims are too large.
+    pub async fn refresh_token(&self, hint: u8) -> Result<Option<RefreshToken>> {
+        let (persistent, fields) = (&self.asked.provider.persistent_claims, &self.grant.content.modification.fields);
+        refresh::offer(self.asked, hint).await.map(|token| persistent.save(fields, token)).transpose()
+    }
+
+    /// Adds the persistent claims of a refresh token that the access token lacks.
+    ///
+    /// # Errors
+    /// As [`Self::prepare`].
+    pub fn with_claims_of(mut self, token: &RefreshToken) -> Result<Self> {
+        let mut claims = self.asked.provider.persistent_claims.read(token);
+        if !claims.is_empty() {
+            claims.append(&mut self.grant.content.modification.fields);
+            self.grant.content.modification.fields = claims;
+            self.prepared = self.grant.prepare()?;
+        }
+        Ok(self)
+    }
+
     /// Returns the access token as the log stores it.
     pub fn purchase(&self) -> Purchase {
         self.prepared.purchase(self.grant.content.ttl)
@@ -164,7 +187,7 @@ impl<'t> UserTokens<'t> {
         let (asked, authorization) = (self.asked, &self.authorization);
         let (app, settings) = (asked.http.app, &asked.settings);
         let hint = grant_set_hint(&authorization.realm, &authorization.client, &authorization.owner);
-        let refresh_token = refresh::offer(asked, hint).await;
+        let refresh_token = self.refresh_token(hint).await?;
         let command = StartGrant {
             hint,
             once,

@@ -13,7 +13,7 @@ use super::{
     details::Details,
     device::{self, Wishes},
     error::{Code, Error, Result},
-    provider::Provider,
+    provider::{PROVIDER, Provider},
     scope_policy,
 };
 use crate::{
@@ -28,6 +28,7 @@ use crate::{
         device::{self as page, Problem, Waiting},
         onward::onward,
     },
+    state::layers::Layers,
     text::locales::Locales,
 };
 use actix_web::{
@@ -53,6 +54,9 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let Some(caller) =
         token.as_deref().and_then(|token| caller::session(app, token)).filter(|it| is_owner(request, it))
     else {
+        if params.get("user_code").is_none() && asks_for_code_first(request) {
+            return Ok(page::enter(&consent::frame(request), &request.path(Endpoint::DeviceUser), "", None));
+        }
         return Ok(login(request));
     };
     caller::touch(app, &caller);
@@ -96,7 +100,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
             fields: vec![("user_code", &code), ("csrf", &csrf)],
             client: client.name(&locales, client_id),
             code: &code,
-            owner: caller.name(),
+            owner: &consent::owner_name(app, &provider, &caller),
             scopes: &scopes,
         };
         return Ok(page::confirm(&frame, &ask));
@@ -115,6 +119,13 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         Some(url) if allows => Ok(onward(&frame, url)),
         _ => Ok(page::done(&frame, allows)),
     }
+}
+
+/// Whether people enter the code before they sign in. It is looked up only afterwards, so strangers cannot try codes.
+fn asks_for_code_first(request: &Request<'_>) -> bool {
+    let settings = Layers::of(request.app.views(), &request.realm, PROVIDER);
+    let own = settings.value("deviceCodeConfig", "realmAllowUnauthorisedAccessToUserCodeForm");
+    own.or_else(|| settings.value("", "allowUnauthorisedAccessToUserCodeForm")).is_some_and(|allowed| allowed == true)
 }
 
 fn is_owner(request: &Request<'_>, caller: &Caller) -> bool {

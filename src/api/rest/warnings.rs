@@ -6,7 +6,7 @@
 
 use super::schema::{Place, Schema};
 use crate::{
-    api::oauth2::{attributes::Attributes, plugins::Plugins},
+    api::oauth2::{attributes::Attributes, plugins::Plugins, scripts::claims},
     crest::{Call, Object},
 };
 use actix_web::{
@@ -48,12 +48,16 @@ pub fn amend(request: &HttpRequest, response: &mut HttpResponse) {
     }
 }
 
-/// Warns of plugin settings with which requests will fail.
+/// Warns of plugin settings with which requests will fail, or that scripts cannot use.
 pub fn of_plugins(call: &Call<'_>, name: &str, section: &Value) {
     let plugins = Plugins::compile(Attributes::of(section));
     if !plugins.are_served() {
         let text = "requests for tokens will fail: the server loads no Java classes; select a script, or POLICY";
         warn(call.request, format!("{name}: {text}"));
+    }
+    let listed = Attributes::of(section).list(claims::OVERRIDES).unwrap_or_default();
+    for claim in listed.into_iter().filter(|claim| claims::is_fixed(claim)) {
+        warn(call.request, format!("{name}.{}: no script can replace the claim {claim}", claims::OVERRIDES));
     }
     for missing in plugins.missing(call.app, call.realm) {
         let (requests, script) = (missing.requests, missing.script);

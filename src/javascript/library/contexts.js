@@ -11,10 +11,12 @@ import { claims, claimsNext } from "./contexts/claims.js";
 import { configProvider, configProviderNext } from "./contexts/config_provider.js";
 import { decision, decisionNext, designed } from "./contexts/decision.js";
 import { evaluateScope, evaluateScopeNext } from "./contexts/evaluate_scope.js";
+import { jwtIssuer, jwtIssuerNext } from "./contexts/jwt_issuer.js";
 import { library } from "./contexts/library.js";
 import { mayAct, mayActNext } from "./contexts/may_act.js";
 import { policyCondition, policyConditionNext } from "./contexts/policy.js";
 import { profile, profileNext } from "./contexts/profile.js";
+import { registration } from "./contexts/registration.js";
 import { validateScope, validateScopeNext } from "./contexts/validate_scope.js";
 import { value } from "./contexts/value.js";
 
@@ -29,10 +31,13 @@ export const CONTEXTS = {
   OAUTH2_ACCESS_TOKEN_MODIFICATION_NEXT_GEN: accessTokenNext,
   OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER: authorizeData,
   OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER_NEXT_GEN: authorizeDataNext,
+  OAUTH2_DYNAMIC_CLIENT_REGISTRATION: registration,
   OAUTH2_EVALUATE_SCOPE: evaluateScope,
   OAUTH2_EVALUATE_SCOPE_NEXT_GEN: evaluateScopeNext,
   OAUTH2_MAY_ACT: mayAct,
   OAUTH2_MAY_ACT_NEXT_GEN: mayActNext,
+  OAUTH2_SCRIPTED_JWT_ISSUER: jwtIssuer,
+  OAUTH2_SCRIPTED_JWT_ISSUER_NEXT_GEN: jwtIssuerNext,
   OAUTH2_VALIDATE_SCOPE: validateScope,
   OAUTH2_VALIDATE_SCOPE_NEXT_GEN: validateScopeNext,
   OIDC_CLAIMS: claims,

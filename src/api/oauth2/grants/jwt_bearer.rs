@@ -3,6 +3,7 @@
 //! | source        | requirement                                                      | implemented in  |
 //! |---------------|------------------------------------------------------------------|-----------------|
 //! | 7523 §3       | the issuer is an agent `TrustedJwtIssuer` of the realm           | `Issuer::find`  |
+//! | AM            | or a script trusts it                                            | [`jwt_issuer`]  |
 //! | 7523 §3       | signature, addressee, times; each assertion is used once         | [`foreign_jwt`] |
 //! | AM            | `resourceOwnerIdentityClaim`, `allowedSubjects`                  | `Issuer::owner` |
 //! | AM            | `consentedScopesClaim` limits the scope, if the assertion has it | `Issuer::limit` |
@@ -18,7 +19,7 @@ use crate::{
             grant_type::GrantType,
             issue::TokenResponse,
             scope, scope_policy,
-            scripts::scope::Purpose,
+            scripts::{jwt_issuer, scope::Purpose},
             token::TokenRequest,
             user_tokens::UserTokens,
         },
@@ -49,7 +50,14 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
     let signed = Signed::parse(whole).ok_or_else(|| invalid("JWT is not valid"))?;
     let name = signed.says("iss").unwrap_or_default();
-    let issuer = Issuer::find(app, realm, name).ok_or_else(|| invalid("Unknown JWT issuer"))?;
+    let issuer = match Issuer::find(app, realm, name) {
+        None if !name.is_empty() => {
+            let scripted = jwt_issuer::find(request, name).await?;
+            scripted.map(|(keys, settings)| Issuer { name: name.into(), keys, settings })
+        }
+        agent => agent,
+    };
+    let issuer = issuer.ok_or_else(|| invalid("Unknown JWT issuer"))?;
     let keys = issuer.keys.keys_for(app, &signed).await;
     let claims = signed.verify(&keys, &Algorithm::ASYMMETRIC).ok_or_else(|| invalid("JWT signature is invalid"))?;
     let accepted = foreign_jwt::Rules::of(app, realm).check(app, realm, claims, whole).map_err(invalid)?;

@@ -55,6 +55,7 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     let user = user_tokens::owner(asked, authorization).map_err(|cause| refused(asked, cause))?;
     let scope = scope_of(asked, &authorization.scope).await?;
     let tokens = UserTokens::prepare(asked, GrantType::RefreshToken, authorization.clone(), user, scope).await?;
+    let tokens = tokens.with_claims_of(&token)?;
 
     let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
     let command = Refresh {

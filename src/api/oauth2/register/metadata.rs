@@ -461,7 +461,7 @@ impl Profile {
 }
 
 /// Returns an attribute of a client in a resource of the REST API, where values may be wrapped.
-fn attribute(content: &Object, (section, name): Place) -> Option<&Value> {
+pub fn attribute(content: &Object, (section, name): Place) -> Option<&Value> {
     let value = content.get(section)?.get(name)?;
     match value {
         Value::Object(wrapped) => wrapped.get("value"),

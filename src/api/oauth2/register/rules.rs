@@ -42,6 +42,8 @@ pub struct Rules {
     pub needs_statement: bool,
     /// Members that a software statement must contain.
     pub attested: Vec<Box<str>>,
+    /// Id of the script that sees each registration.
+    pub script: Option<Box<str>>,
     /// Scopes of clients that name none.
     default_scopes: Vec<Box<str>>,
 }
@@ -62,6 +64,7 @@ impl Rules {
                 Some(names) => names.into_iter().map(Into::into).collect(),
                 None => vec!["redirect_uris".into()],
             },
+            script: registration.text("dynamicClientRegistrationScript").map(Into::into),
             default_scopes: if scopes.is_empty() { vec!["openid".into()] } else { scopes },
         }
     }

@@ -3,12 +3,13 @@
 //! | requirement                                                             | implemented in |
 //! |-------------------------------------------------------------------------|----------------|
 //! | the script gets the scope, and the claims that the client asks for      | [`compute`]    |
-//! | it cannot replace claims that say who, for whom, from whom and how long | `PROTECTED`    |
+//! | it cannot replace claims that say who, for whom, from whom and how long | `FIXED`        |
 //! | AM: `InvalidRequestException` refuses the request                       | [`compute`]    |
 
-use super::{input, refused, runner};
+use super::{REFUSAL, input, refused, runner};
 use crate::{
     api::oauth2::{
+        attributes::Attributes,
         error::{Code, Error, Result},
         openid::SubjectType,
         userinfo::{self, UserClaims},
@@ -21,37 +22,60 @@ use serde_json::{Map, Value, json};
 /// Contexts of scripts for this purpose.
 pub const CONTEXTS: [&str; 2] = ["OIDC_CLAIMS", "OIDC_CLAIMS_NEXT_GEN"];
 
-/// Exception with which a script refuses a request.
-const REFUSAL: &str = "org.forgerock.oauth2.core.exceptions.InvalidRequestException";
-
-/// Claims of ID tokens and signed userinfo responses that are the server's own.
-const PROTECTED: [&str; 25] = [
+/// Claims that say who, for whom, from whom and how long, or on which the server relies when a token comes back.
+const FIXED: [&str; 17] = [
     "act",
-    "acr",
-    "amr",
     "at_hash",
     "aud",
-    "auditTrackingId",
-    "auth_time",
-    "azp",
+    "authGrant",
     "c_hash",
     "cnf",
     "exp",
     "iat",
     "iss",
-    "jti",
-    "may_act",
-    "nbf",
     "nonce",
     "org.forgerock.openidconnect.ops",
     "realm",
     "s_hash",
     "sid",
     "sub",
-    "subname",
     "tokenName",
     "tokenType",
 ];
+
+/// Other claims of the server. Scripts may set those that are listed in [`OVERRIDES`].
+const OVERRIDABLE: [&str; 9] =
+    ["acr", "amr", "auditTrackingId", "auth_time", "azp", "jti", "may_act", "nbf", "subname"];
+
+/// Attribute of providers and clients.
+pub const OVERRIDES: &str = "overrideableOIDCClaims";
+
+/// Whether no script can set a claim, whatever the settings say.
+pub fn is_fixed(claim: &str) -> bool {
+    FIXED.contains(&claim)
+}
+
+/// Claims of the server that a script may set.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct OverridableClaims([bool; OVERRIDABLE.len()]);
+
+impl OverridableClaims {
+    /// Reads a client's override group or the provider's `coreOIDCConfig`.
+    pub fn compile(group: Attributes<'_>) -> Self {
+        let listed = group.list(OVERRIDES).unwrap_or_default();
+        Self(OVERRIDABLE.map(|claim| listed.contains(&claim)))
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(self) -> bool {
+        !self.0.contains(&true)
+    }
+
+    /// Whether `claim` is one of them.
+    pub fn contains(self, claim: &str) -> bool {
+        OVERRIDABLE.into_iter().zip(self.0).any(|entry| entry == (claim, true))
+    }
+}
 
 /// Runs the script `id`, and returns the claims that it computes.
 ///
@@ -86,7 +110,8 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     let Value::Object(mut claims) = result else { return Err(failed()) };
     let mut ignored = Vec::new();
     claims.retain(|name, value| {
-        let is_protected = PROTECTED.contains(&name.as_str());
+        let is_protected =
+            is_fixed(name) || (OVERRIDABLE.contains(&name.as_str()) && !wanted.settings.overridable.contains(name));
         if is_protected && own.get(name) != Some(&*value) {
             ignored.push(name.clone());
         }

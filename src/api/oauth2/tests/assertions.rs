@@ -225,3 +225,47 @@ async fn a_trusted_issuer_speaks_for_users() {
     let not_allowed = "Issuer is not authorized to grant consent for this subject";
     refused(about("6"), Algorithm::ES384, not_allowed).await;
 }
+
+#[actix_web::test]
+async fn a_script_says_which_issuers_are_trusted() {
+    let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
+    let world = World::with_front(Front { compat, ..testing::front() }).await;
+    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
+    world.user("demo").await;
+    world.write("/alpha", Kind::Service, "oauth-oidc/scriptedJwtIssuers/one", json!({"script": "s"})).await;
+    let keys = json!({"keys": [jwk(&world, Algorithm::ES256)]}).to_string();
+    let (url, fetches) = publish(vec![keys.clone(); 2]).await;
+    let config = |subject: &str| {
+        format!(
+            "new org.forgerock.oauth2.core.TrustedJwtIssuerConfig(issuer, 'sub', 'scope',
+                new java.util.HashSet([{subject}]), null, '{url}', '5 minutes', '1 minute')"
+        )
+    };
+    let failed = "Error running JWT issuer script";
+    let cases = [
+        (config("idRepository.getIdentity('demo').getName()"), ""),
+        (config("'babs'"), "Issuer is not authorized to grant consent for this subject"),
+        (config("null"), failed),
+        (format!("({{issuer: issuer, jwkSet: '{keys}'}})"), ""),
+        (format!("({{issuer: issuer, jwkSet: '{keys}', subjects: ['babs']}})"), failed),
+        (format!("({{issuer: 'other', jwkSet: '{keys}'}})"), "Unknown JWT issuer"),
+        ("({issuer: issuer})".into(), "JWT signature is invalid"),
+        ("null".into(), "Unknown JWT issuer"),
+        ("throw 1".into(), failed),
+    ];
+    for (jti, (source, says)) in cases.into_iter().enumerate() {
+        world.script("s", "OAUTH2_SCRIPTED_JWT_ISSUER", &source).await;
+        let assertion =
+            signed(&world, Algorithm::ES256, &merged(claims(IDP, &jti.to_string()), &json!({"sub": "demo"})));
+        let pairs = [
+            ("grant_type", BEARER),
+            ("assertion", &assertion),
+            ("scope", "read"),
+            ("client_id", "c"),
+            ("client_secret", SECRET),
+        ];
+        let (status, _, said) = world.post("access_token", &pairs).await.error();
+        assert_eq!((status == 200, &*said), (says.is_empty(), says), "{source}");
+    }
+    assert_eq!(fetches.load(Ordering::Relaxed), 1);
+}

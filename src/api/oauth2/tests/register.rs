@@ -263,3 +263,40 @@ async fn a_software_statement_goes_before_the_request() {
         assert_eq!((status, &*error), (400, code), "{metadata}");
     }
 }
+
+#[actix_web::test]
+async fn a_script_amends_or_refuses_registrations() {
+    let world = World::new().await;
+    let provider = json!({"coreOIDCConfig": {"supportedIDTokenSigningAlgorithms": ["RS256"]},
+        "clientDynamicRegistrationConfig": {"allowDynamicRegistration": true, "dynamicClientRegistrationScript": "s"}});
+    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    let script = async |source: &str| world.script("s", "OAUTH2_DYNAMIC_CLIENT_REGISTRATION", source).await;
+    let metadata = json!({"redirect_uris": [CALLBACK], "team": "red"});
+    for (source, code) in [
+        ("throw new org.forgerock.oauth2.core.exceptions.InvalidRequestException('no')", "invalid_client_metadata"),
+        ("throw 1", "server_error"),
+        ("clientIdentity.setAttribute('userpassword', ['known']).store()", "server_error"),
+    ] {
+        script(source).await;
+        assert_eq!(register(&world, "", metadata.clone()).await.error().1, code, "{source}");
+    }
+    assert_eq!(world.app.rows(&"/alpha".into(), Kind::OAuth2Client).iter().count(), 0);
+    let source = "var body = requestProperties.get('requestBody');
+        clientIdentity.setClientName([operation + ' ' + body.get('team') + ' ' + body.get('client_secret')]);
+        clientIdentity.addAttribute('com.forgerock.openam.oauth2provider.grantTypes', '[1]=refresh_token');
+        clientIdentity.setAccessTokenLifeTime(60).store();
+        clientIdentity.setScope(['unstored']);";
+    script(source).await;
+    let unlisted = merged(metadata.clone(), &json!({"id_token_signed_response_alg": "ES256"}));
+    assert_eq!(register(&world, "", unlisted).await.error().1, "invalid_client_metadata");
+    let created = register(&world, "", metadata.clone()).await.json();
+    assert_eq!(texts(&created, ["client_name", "scope"]), ["CREATE red null", "openid"]);
+    assert_eq!(created["grant_types"], json!(["authorization_code", "refresh_token"]));
+    assert_eq!(created["access_token_lifetime"], 60);
+    let [id, secret, token] = texts(&created, ["client_id", "client_secret", "registration_access_token"]);
+    let update = merged(metadata, &json!({"client_id": id, "client_secret": secret}));
+    let updated = world.send(request(Method::PUT, &id, &token).set_json(update)).await.json();
+    let [name, token] = texts(&updated, ["client_name", "registration_access_token"]);
+    assert_eq!(name, "UPDATE red null");
+    assert_eq!(world.send(request(Method::DELETE, &id, &token)).await.status, 204, "although the script fails");
+}

@@ -8,7 +8,6 @@ use crate::{
 use serde_json::Value;
 
 const ADVANCED: &str = "advancedOAuth2ClientConfig";
-const OPENID: &str = "coreOpenIDClientConfig";
 const SIGNING: &str = "signEncOAuth2ClientConfig";
 const OVERRIDES: &str = "overrideOAuth2ClientConfig";
 
@@ -18,12 +17,14 @@ const NO_CLASSES: &str = "the server loads no Java classes; scripts can do it";
 type Row = (&'static str, &'static [&'static str], &'static str);
 
 /// Attributes that never have an effect.
-const WITHOUT_EFFECT: &[Row] = &[(OPENID, &["claims"], "the consent page describes scopes, not claims")];
+const WITHOUT_EFFECT: &[Row] = &[
+    (ADVANCED, &["logoUri"], "pages load nothing from other servers; the service `pages` has logos of clients"),
+    (ADVANCED, &["mixUpMitigation"], "every authorization response names its issuer (RFC 9207)"),
+];
 
 /// Attributes without effect in a client that overrides settings of the provider.
 const OVERRIDES_WITHOUT_EFFECT: &[Row] = &[
-    (OVERRIDES, &["useForceAuthnForMaxAge"], "it is not served"),
-    (OVERRIDES, &["overrideableOIDCClaims"], "scripts never replace the server's own claims"),
+    (OVERRIDES, &["useForceAuthnForMaxAge"], "`max_age` always asks for a new session"),
     (OVERRIDES, &["evaluateScopeClass", "authorizeEndpointDataProviderClass"], NO_CLASSES),
 ];
 

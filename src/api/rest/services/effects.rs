@@ -6,7 +6,7 @@
 use super::PROVIDER;
 use crate::{
     api::{
-        oauth2::provider,
+        oauth2::{plugins, provider},
         rest::{
             schema::{Place, Schema},
             warnings,
@@ -46,20 +46,17 @@ const fn row(service: &'static str, section: &'static str, names: &'static [&'st
 }
 
 const OF_PROVIDER: Effect = Honoured("api/oauth2/provider.rs");
-const NO_PERSISTENT: Effect = Kept("each token gets its claims from policies anew");
 const OF_OPENID: Effect = Honoured("api/oauth2/openid.rs");
 const OF_EXCHANGE: Effect = Honoured("api/oauth2/exchange.rs");
 const NO_MACAROONS: Effect = Kept("tokens are opaque or JWTs; there are no macaroons");
-const LOGIN_FIRST: Effect = Kept("people sign in before they enter the code of a device");
 const OF_REGISTRATION: Effect = Honoured("api/oauth2/register/rules.rs");
 const OF_OBJECTS: Effect = Honoured("api/oauth2/request_object.rs");
 const NO_REVOCATION: Effect =
     Kept("lists of revoked certificates are not read: deactivate the client, or change what it has registered");
-const ALL_ENCRYPTION: Effect = Kept("clients choose any encryption that metadata lists");
-const IN_PLUGINS: Effect = Kept("older releases have it here; it is read in `pluginsConfig`");
 const OF_PLUGINS: Effect = Honoured("api/oauth2/plugins.rs");
 const NO_CLASSES: Effect = Kept("the server loads no Java classes");
-const ALL_ALGORITHMS: Effect = Kept("clients choose any algorithm that metadata lists");
+const OF_ALGORITHMS: Effect = Honoured("api/oauth2/algorithms.rs");
+const OF_CODE_FORM: Effect = Honoured("api/oauth2/verification.rs");
 const OF_FOREIGN_JWTS: Effect = Honoured("api/oauth2/foreign_jwt.rs");
 const REVOKED_AT_ONCE: Effect =
     Kept("what is revoked is dead on all nodes when that is answered; there is nothing to poll or purge");
@@ -93,7 +90,7 @@ pub const EFFECTS: &[Row] = &[
     ),
     row(PROVIDER, "coreOAuth2Config", &["accessTokenMayActScript", "oidcMayActScript"], OF_PLUGINS),
     row(PROVIDER, "coreOAuth2Config", &["macaroonTokensEnabled"], NO_MACAROONS),
-    row(PROVIDER, "coreOAuth2Config", &["accessTokenModificationScript"], IN_PLUGINS),
+    row(PROVIDER, "coreOAuth2Config", &["accessTokenModificationScript"], OF_PLUGINS),
     row(
         PROVIDER,
         "advancedOAuth2Config",
@@ -116,6 +113,7 @@ pub const EFFECTS: &[Row] = &[
             "customLoginUrlTemplate",
             "supportedSubjectTypes",
             "hashSalt",
+            "displayNameAttribute",
             "modifiedTimestampAttribute",
             "createdTimestampAttribute",
         ],
@@ -124,7 +122,7 @@ pub const EFFECTS: &[Row] = &[
     row(
         PROVIDER,
         "advancedOAuth2Config",
-        &["authenticationAttributes", "displayNameAttribute"],
+        &["authenticationAttributes"],
         Kept("people go by the name of their document"),
     ),
     row(PROVIDER, "advancedOAuth2Config", &["defaultScopes"], Honoured("api/oauth2/register/rules.rs")),
@@ -181,19 +179,14 @@ pub const EFFECTS: &[Row] = &[
         OF_PROVIDER,
     ),
     row(PROVIDER, "advancedOAuth2Config", &["securityProfile"], Honoured("api/oauth2/security_profile.rs")),
-    row(PROVIDER, "advancedOAuth2Config", &["persistentClaims"], NO_PERSISTENT),
+    row(PROVIDER, "advancedOAuth2Config", &["persistentClaims"], Honoured("api/oauth2/persistent_claims.rs")),
     row(
         PROVIDER,
         "advancedOAuth2Config",
         &["enableApplicationContext"],
-        Kept("no script runs with an application context"),
+        Kept("journeys do not depend on the authorization request, so their scripts have no `oauthApplication`"),
     ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["scopeImplementationClass"],
-        Kept("older releases have it; scope validation is plugged in `pluginsConfig`"),
-    ),
+    row(PROVIDER, "advancedOAuth2Config", &["scopeImplementationClass"], NO_CLASSES),
     row(
         PROVIDER,
         "clientDynamicRegistrationConfig",
@@ -206,30 +199,20 @@ pub const EFFECTS: &[Row] = &[
         ],
         OF_REGISTRATION,
     ),
-    row(
-        PROVIDER,
-        "clientDynamicRegistrationConfig",
-        &["dynamicClientRegistrationScript"],
-        Kept("no script runs when clients register"),
-    ),
-    row(PROVIDER, "coreOIDCConfig", &["supportedIDTokenSigningAlgorithms"], ALL_ALGORITHMS),
+    row(PROVIDER, "clientDynamicRegistrationConfig", &["dynamicClientRegistrationScript"], OF_REGISTRATION),
+    row(PROVIDER, "coreOIDCConfig", &["supportedIDTokenSigningAlgorithms"], OF_ALGORITHMS),
     row(
         PROVIDER,
         "coreOIDCConfig",
         &["supportedIDTokenEncryptionAlgorithms", "supportedIDTokenEncryptionMethods"],
-        ALL_ENCRYPTION,
+        OF_ALGORITHMS,
     ),
-    row(PROVIDER, "coreOIDCConfig", &["supportedClaims"], Kept("metadata tells the claims that are issued")),
+    row(PROVIDER, "coreOIDCConfig", &["supportedClaims"], OF_OPENID),
     row(PROVIDER, "coreOIDCConfig", &["jwtTokenLifetime"], OF_PROVIDER),
     row(PROVIDER, "coreOIDCConfig", &["oidcDiscoveryEndpointEnabled"], OF_OPENID),
-    row(
-        PROVIDER,
-        "coreOIDCConfig",
-        &["overrideableOIDCClaims"],
-        Kept("scripts never replace the claims that the server itself puts into ID tokens"),
-    ),
-    row(PROVIDER, "coreOIDCConfig", &["oidcClaimsScript"], IN_PLUGINS),
-    row(PROVIDER, "advancedOIDCConfig", &["jkwsURI"], Kept("keys are the cluster's own, at `connect/jwk_uri`")),
+    row(PROVIDER, "coreOIDCConfig", &["overrideableOIDCClaims"], Honoured("api/oauth2/scripts/claims.rs")),
+    row(PROVIDER, "coreOIDCConfig", &["oidcClaimsScript"], OF_PLUGINS),
+    row(PROVIDER, "advancedOIDCConfig", &["jkwsURI"], OF_OPENID),
     row(
         PROVIDER,
         "advancedOIDCConfig",
@@ -245,12 +228,17 @@ pub const EFFECTS: &[Row] = &[
         OF_OPENID,
     ),
     row(PROVIDER, "advancedOIDCConfig", &["alwaysAddClaimsToToken", "minMaxAge"], OF_PROVIDER),
-    row(PROVIDER, "advancedOIDCConfig", &["jwtSigningKidHeaderMappings"], Kept("a key has the same id everywhere")),
+    row(
+        PROVIDER,
+        "advancedOIDCConfig",
+        &["jwtSigningKidHeaderMappings"],
+        Kept("all realms share the cluster's keys, so no realm can rename one"),
+    ),
     row(
         PROVIDER,
         "advancedOIDCConfig",
         &["authorisedOpenIdConnectSSOClients", "authorisedIdmDelegationClients"],
-        Kept("no client gets a session for a token"),
+        Kept("a token never stands for a session: its holder could do all that the user can"),
     ),
     row(
         PROVIDER,
@@ -262,11 +250,11 @@ pub const EFFECTS: &[Row] = &[
         PROVIDER,
         "advancedOIDCConfig",
         &["supportedRequestParameterEncryptionAlgorithms", "supportedRequestParameterEncryptionEnc"],
-        ALL_ENCRYPTION,
+        OF_ALGORITHMS,
     ),
     row(PROVIDER, "advancedOIDCConfig", &["supportedRequestParameterSigningAlgorithms"], OF_OBJECTS),
     row(PROVIDER, "advancedOIDCConfig", &["supportedTokenEndpointAuthenticationSigningAlgorithms"], OF_PROVIDER),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedUserInfoSigningAlgorithms"], ALL_ALGORITHMS),
+    row(PROVIDER, "advancedOIDCConfig", &["supportedUserInfoSigningAlgorithms"], OF_ALGORITHMS),
     row(
         PROVIDER,
         "advancedOIDCConfig",
@@ -278,15 +266,10 @@ pub const EFFECTS: &[Row] = &[
             "supportedAuthorizationResponseEncryptionAlgorithms",
             "supportedAuthorizationResponseEncryptionEnc",
         ],
-        ALL_ENCRYPTION,
+        OF_ALGORITHMS,
     ),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &["supportedTokenIntrospectionResponseSigningAlgorithms"],
-        Kept("introspection answers without a signature of its own"),
-    ),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedAuthorizationResponseSigningAlgorithms"], ALL_ALGORITHMS),
+    row(PROVIDER, "advancedOIDCConfig", &["supportedTokenIntrospectionResponseSigningAlgorithms"], OF_ALGORITHMS),
+    row(PROVIDER, "advancedOIDCConfig", &["supportedAuthorizationResponseSigningAlgorithms"], OF_ALGORITHMS),
     row(
         PROVIDER,
         "deviceCodeConfig",
@@ -300,7 +283,7 @@ pub const EFFECTS: &[Row] = &[
         ],
         Honoured("api/oauth2/device.rs"),
     ),
-    row(PROVIDER, "deviceCodeConfig", &["realmAllowUnauthorisedAccessToUserCodeForm"], LOGIN_FIRST),
+    row(PROVIDER, "deviceCodeConfig", &["realmAllowUnauthorisedAccessToUserCodeForm"], OF_CODE_FORM),
     row(PROVIDER, "consent", &["savedConsentAttribute"], OF_OPENID),
     row(PROVIDER, "consent", &["clientsCanSkipConsent"], OF_PROVIDER),
     row(
@@ -369,7 +352,8 @@ pub const EFFECTS: &[Row] = &[
         &["jwtTokenLifetimeValidationEnabled", "jwtTokenUnreasonableLifetime", "jwtTokenRequiredClaims"],
         OF_FOREIGN_JWTS,
     ),
-    row(PROVIDER, "", &["allowUnauthorisedAccessToUserCodeForm"], LOGIN_FIRST),
+    row(PROVIDER, "", &["allowUnauthorisedAccessToUserCodeForm"], OF_CODE_FORM),
+    row("oauth-oidc/scriptedJwtIssuers", "", &["script"], Honoured("api/oauth2/scripts/jwt_issuer.rs")),
     row("session", "general", &["latestAccessTimeUpdateFrequency"], OF_SESSIONS),
     row(
         "session",
@@ -618,11 +602,11 @@ pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, s
         Some(Honoured(_)) | None => None,
     };
     warnings::of_settings(call.request, schema, content, stored, why);
-    for name in ["pluginsConfig", "coreOAuth2Config"] {
-        if service == PROVIDER
-            && let Some(section) = stored.get(name)
-        {
-            warnings::of_plugins(call, name, section);
+    if service == PROVIDER {
+        let document = Value::Object(stored.clone());
+        warnings::of_plugins(call, "pluginsConfig", &plugins::of_provider(&document));
+        for name in ["coreOAuth2Config", "coreOIDCConfig"] {
+            warnings::of_plugins(call, name, &document[name]);
         }
     }
     let signing = Schema::given(stored, ("advancedOAuth2Config", "tokenSigningAlgorithm")).and_then(Value::as_str);

@@ -14,6 +14,7 @@ use super::{identity_providers, secret::with_secret, table::mail_server};
 use crate::{
     api::{
         cors,
+        oauth2::scripts::jwt_issuer,
         rest::{
             Scope,
             agents::checks::web_url,
@@ -94,7 +95,7 @@ fn considerate(stored: &Object) -> Result<(), Error> {
 }
 
 /// Types with attributes of their own.
-static OWN: [InstanceType; 4] = [
+static OWN: [InstanceType; 5] = [
     InstanceType {
         scope: Scope::Global,
         service: "dashboard",
@@ -132,6 +133,15 @@ static OWN: [InstanceType; 4] = [
             sections: &[Section { name: "", title: "", bare: false, attributes: TEMPLATE }],
             opaque: &["advancedEditor", "description", "displayName", "name", "templateId"],
         },
+        check: anything,
+    },
+    InstanceType {
+        scope: Scope::Realm,
+        service: super::PROVIDER,
+        id: jwt_issuer::INSTANCES,
+        like: jwt_issuer::INSTANCES,
+        name: "Scripted JWT Issuer",
+        schema: flat(&[Section { name: "", title: "", bare: false, attributes: &[A::text("script", "Script")] }]),
         check: anything,
     },
 ];
@@ -201,7 +211,8 @@ impl InstanceType {
         }
     }
 
-    fn named(app: &AppState, realm: &RealmPath, kind: Kind, prefix: &str) -> Vec<(String, Arc<Entry>)> {
+    /// Returns the instances whose documents have ids that begin with `prefix`, by name.
+    pub fn named(app: &AppState, realm: &RealmPath, kind: Kind, prefix: &str) -> Vec<(String, Arc<Entry>)> {
         let rows = app.rows(realm, kind);
         let own = rows.iter().filter_map(|row| Some((row.id.strip_prefix(prefix)?.to_owned(), row.entry.clone())));
         own.collect()

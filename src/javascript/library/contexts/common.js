@@ -5,7 +5,7 @@
 // | `script`            | `scriptName`, `logger`: `{id, name, levels}`                             |
 // | `realm`             | `realm`                                                                  |
 // | `classes`           | `java`, `org`, `JavaImporter` …: `{allowed, forbidden}`, patterns of names |
-// | `request`           | `requestProperties`                                                      |
+// | `request`           | `requestProperties`, with `requestBody` if any                           |
 // | `client`            | `clientProperties`                                                       |
 // | `identity`          | `identity`                                                               |
 // | `session`           | `session`                                                                |
@@ -46,12 +46,13 @@ export function lists(Map, entries) {
   return HashMap.freeze(map);
 }
 
-function requestProperties({ uri, realm, params, headers }) {
+function requestProperties({ uri, realm, params, headers }, body) {
   const map = new LinkedHashMap();
   map.put("requestUri", uri);
   map.put("realm", realm);
   map.put("requestParams", lists(LinkedHashMap, params));
   map.put("requestHeaders", lists(CaseInsensitiveMap, headers));
+  if (body) map.put("requestBody", toJava(body));
   return HashMap.freeze(map);
 }
 
@@ -72,7 +73,7 @@ export function common(input, host, { nextGeneration = false } = {}) {
     globals.secrets = () => new Secrets(host);
     globals.require = () => requireFrom(host);
   }
-  if (request) globals.requestProperties = () => requestProperties(request);
+  if (request) globals.requestProperties = () => requestProperties(request, input.requestBody);
   if (client) globals.clientProperties = () => HashMap.freeze(toJava(client));
   if (identity !== undefined) globals.identity = () => identity && new Identity(identity, host);
   if (session !== undefined) globals.session = () => session && new Session(session, host);

@@ -8,7 +8,7 @@ import { text } from "../java/strings.js";
 import { Identity } from "./identity.js";
 
 /** Returns the values that a script hands over: a collection, an array or a single one. */
-const valuesOf = (given) => (text(given) === undefined ? Array.from(items(given), String) : [text(given)]);
+export const valuesOf = (given) => (text(given) === undefined ? Array.from(items(given), String) : [text(given)]);
 
 export class User extends Identity {
   static className = "org.forgerock.openam.scripting.api.identity.ScriptedIdentity";

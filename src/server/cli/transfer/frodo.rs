@@ -219,6 +219,10 @@ fn section(contents: &mut Contents, realm: &str, member: &str, objects: &Object)
             contents.left.push(left("global configuration is not imported"));
             continue;
         }
+        let below = body.get("nextDescendents").and_then(Value::as_array).into_iter().flatten();
+        let issuers = below.filter(|below| below["_type"]["_id"] == "scriptedJwtIssuers");
+        let issuers = issuers.filter_map(|issuer| Some((issuer["_id"].as_str()?.to_owned(), issuer.clone())));
+        section(contents, realm, "scriptedJwtIssuers", &issuers.collect());
         let of_body = body.get(kind.id).and_then(Value::as_str).filter(|own| !own.is_empty());
         let own = if kind.shape == Shape::Service { id.as_str() } else { of_body.unwrap_or(id) }.to_owned();
         let item = Item { kind, realm: realm.to_owned(), subtype, id: own, body: body.clone(), notes: Vec::new() };

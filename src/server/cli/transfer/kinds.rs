@@ -174,6 +174,13 @@ pub const KINDS: &[Kind] = &[
         ..BASE
     },
     Kind {
+        name: "scriptedJwtIssuer",
+        member: "scriptedJwtIssuers",
+        file: "issuer.scripted",
+        path: "realm-config/services/oauth-oidc/scriptedJwtIssuers",
+        ..BASE
+    },
+    Kind {
         name: "idp",
         member: "idp",
         file: "idp",

@@ -7,8 +7,8 @@ use std::{
 
 /// Attributes that are only stored, but share their name with something that these files read.
 const HOMONYMS: &[(&str, &[&str])] = &[
-    ("jwkStoreCacheMissCacheTime", &["identity/party_keys.rs"]), // of a client
-    ("defaultScopes", &["api/oauth2/client.rs", "api/oauth2/scripts/scope.rs"]), // of a client
+    ("jwkStoreCacheMissCacheTime", &["identity/party_keys.rs", "api/oauth2/scripts/jwt_issuer.rs"]), // of a client
+    ("defaultScopes", &["api/oauth2/client.rs", "api/oauth2/scripts/scope.rs"]),                     // of a client
     // A script's, and a policy's environment.
     (
         "clientId",
