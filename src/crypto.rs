@@ -6,6 +6,7 @@ pub mod jose;
 pub mod keys;
 pub mod passwords;
 pub mod refresh;
+pub mod revocation;
 pub mod sealed;
 pub mod secrets;
 pub mod ssh;

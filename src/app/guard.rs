@@ -1,6 +1,7 @@
 //! Limits for failed logins, trusted proxies, and client certificates.
 
-use crate::text::network::Network;
+use crate::{crypto::revocation::RevocationLists, text::network::Network};
+use arc_swap::ArcSwapOption;
 use quorate_raft::Span;
 use rustls::server::danger::ClientCertVerifier;
 use std::{net::IpAddr, sync::Arc};
@@ -21,6 +22,8 @@ pub struct Guard {
 pub struct ClientCertificates {
     /// Verifies certificates of the CAs with which clients authenticate; `None` if there are no such CAs.
     pub authorities: Option<Arc<dyn ClientCertVerifier>>,
+    /// Certificates that these CAs have revoked, if the node has lists of them.
+    pub revoked: Arc<ArcSwapOption<RevocationLists>>,
     /// Host names under which clients are asked for a certificate, by this node or by a proxy.
     pub hosts: Vec<String>,
 }

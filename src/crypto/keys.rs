@@ -16,7 +16,10 @@ mod tests;
 pub use algorithm::Algorithm;
 pub use ring::{Purpose, Ring};
 
-use crate::{crypto::secrets, host};
+use crate::{
+    crypto::{jose::decryption::DecryptionKey, secrets},
+    host,
+};
 use aws_lc_rs::{
     aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey},
     encoding::{AsDer, Pkcs8V1Der},
@@ -28,7 +31,8 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use ring::{Label, Mappings};
+use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
+use ring::{Label, Mappings, RSA_DECRYPTION};
 use rotation::{PLANNED, Step};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -182,17 +186,30 @@ impl KeyRing {
         Ok(body)
     }
 
-    /// Creates a key ring with one key per algorithm, as the document to store.
+    /// Creates a key ring with one signing key per algorithm and one key that decrypts, as the document to store.
     ///
     /// # Errors
     /// [`KeyError::Crypto`].
     pub fn generate(&self) -> Result<Value, KeyError> {
         let algorithms = [Algorithm::RS256, Algorithm::ES256, Algorithm::HS256];
-        let keys: Vec<StoredKey> = algorithms
+        let mut keys: Vec<StoredKey> = algorithms
             .into_iter()
             .map(|algorithm| self.generate_one(algorithm, ring::first_alias(algorithm)))
             .collect::<Result<_, _>>()?;
+        keys.push(self.generate_one(RSA_DECRYPTION.algorithm, RSA_DECRYPTION.alias)?);
         Ok(json!({ "keys": keys }))
+    }
+
+    /// Adds the key that decrypts to a stored key ring of release 0.1; `None` if nothing is missing. This is as slow as
+    /// [`remap`](Self::remap).
+    ///
+    /// # Errors
+    /// See [`RemapError`].
+    pub fn complete(&self, stored: &Value) -> Result<Option<Value>, RemapError> {
+        let keys = Vec::<StoredKey>::deserialize(&stored["keys"]).map_err(|_| KeyError::Missing)?;
+        let aliases = Mappings::of(stored).aliases(&RSA_DECRYPTION).to_vec();
+        let lacks = aliases.iter().any(|alias| keys.iter().all(|key| key.alias() != alias));
+        lacks.then(|| self.remap(stored, &RSA_DECRYPTION, aliases, &[])).transpose()
     }
 
     fn generate_one(&self, alg: Algorithm, alias: &str) -> Result<StoredKey, KeyError> {
@@ -246,6 +263,9 @@ impl KeyRing {
         }
         let mut mappings = Mappings::of(stored);
         mappings.set(label, aliases);
+        if mappings.mix_purposes() {
+            return Err(RemapError::OtherAlgorithm);
+        }
         keys.retain(|key| mappings.rank(&key.alias).is_some());
         // Active keys come first, because a node of an older release signs with the first key that it finds.
         keys.sort_by_key(|key| mappings.rank(&key.alias));
@@ -257,8 +277,13 @@ impl KeyRing {
 
     fn load(&self, stored: &Value) -> Result<Ring, KeyError> {
         let keys = Vec::<StoredKey>::deserialize(&stored["keys"]).map_err(|_| KeyError::Missing)?;
-        let keys = keys.into_iter().map(|key| self.load_one(key)).collect::<Result<_, _>>()?;
-        Ring::new(keys, Mappings::of(stored))
+        let mappings = Mappings::of(stored);
+        let place = |key: &StoredKey| mappings.aliases(&RSA_DECRYPTION).iter().position(|alias| alias == key.alias());
+        let (mut decrypting, signing): (Vec<_>, Vec<_>) = keys.into_iter().partition(|key| place(key).is_some());
+        decrypting.sort_by_key(place);
+        let decrypting = decrypting.iter().map(|key| DecryptionKey::rsa(&key.kid, &self.open(&key.kid, &key.sealed)?));
+        let signing = signing.into_iter().map(|key| self.load_one(key)).collect::<Result<_, _>>()?;
+        Ring::new(signing, decrypting.collect::<Result<_, _>>()?, mappings)
     }
 
     /// Loads a key ring. Logs when this fails, and when it works again.
@@ -346,10 +371,23 @@ impl SigningKey {
         claims: &(impl Serialize + ?Sized),
     ) -> Result<String, KeyError> {
         let claims = serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?;
-        let header = json!({ "typ": r#type, "kid": self.kid, "alg": algorithm.name() });
+        self.compact(&json!({ "typ": r#type, "kid": self.kid, "alg": algorithm.name() }), algorithm, &claims)
+    }
+
+    /// Like [`Self::sign_with`], with the claims compressed (RFC 1951). `zip` in a JWS is an extension of AM.
+    ///
+    /// # Errors
+    /// As [`Self::sign_with`].
+    pub fn sign_compressed(&self, algorithm: Algorithm, claims: &impl Serialize) -> Result<String, KeyError> {
+        let claims = serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?;
+        let header = json!({ "typ": "JWT", "kid": self.kid, "alg": algorithm.name(), "zip": "DEF" });
+        self.compact(&header, algorithm, &compress_to_vec(&claims, 6))
+    }
+
+    fn compact(&self, header: &Value, algorithm: Algorithm, payload: &[u8]) -> Result<String, KeyError> {
         let mut jws = URL_SAFE_NO_PAD.encode(header.to_string());
         jws.push('.');
-        URL_SAFE_NO_PAD.encode_string(claims, &mut jws);
+        URL_SAFE_NO_PAD.encode_string(payload, &mut jws);
         let signature = self.signature_with(algorithm, jws.as_bytes())?;
         jws.push('.');
         URL_SAFE_NO_PAD.encode_string(signature, &mut jws);
@@ -438,6 +476,9 @@ impl SigningKey {
 /// Maximum length of a JWT that is parsed, in bytes.
 pub const MAX_JWT_BYTES: usize = 16 * 1024;
 
+/// Maximum length of compressed claims when they are unpacked, in bytes.
+const MAX_INFLATED_BYTES: usize = 32 * 1024;
+
 /// Returns the claims of a compact JWS signed by any key of the ring, whatever its purpose. For data that only this
 /// cluster reads.
 pub fn verify(ring: &[SigningKey], jws: &str) -> Option<Value> {
@@ -458,13 +499,19 @@ fn verify_by<'k>(mut keys: impl Iterator<Item = &'k SigningKey>, jws: &str) -> O
     }
     let header: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(header).ok()?).ok()?;
     let (kid, algorithm) = (header["kid"].as_str()?, Algorithm::parse(header["alg"].as_str()?)?);
-    let unsupported = header.get("crit").is_some() || header.get("zip").is_some_and(|zip| zip != "NONE");
     let key = keys.find(|key| secrets::equal(key.kid.as_bytes(), kid.as_bytes()))?;
     let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
-    if unsupported || !key.fits(algorithm, message.as_bytes(), &signature) {
+    if header.get("crit").is_some() || !key.fits(algorithm, message.as_bytes(), &signature) {
         return None;
     }
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()
+    let payload = URL_SAFE_NO_PAD.decode(claims).ok()?;
+    // The signature is checked first, so nothing of a stranger is ever unpacked.
+    let claims = match header.get("zip").map_or(Some("NONE"), Value::as_str)? {
+        "NONE" => payload,
+        "DEF" => decompress_to_vec_with_limit(&payload, MAX_INFLATED_BYTES).ok()?,
+        _ => return None,
+    };
+    serde_json::from_slice(&claims).ok()
 }
 
 const _: fn() = || {

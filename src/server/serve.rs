@@ -192,6 +192,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
             trusted_proxies: config.site.trusted_proxies.clone(),
             certificates: ClientCertificates {
                 authorities: certificates.authorities(),
+                revoked: certificates.revoked(),
                 hosts: config.client_tls.hosts.clone(),
             },
         },

@@ -78,7 +78,7 @@ pub async fn answer(request: &Request<'_>, settings: &Settings) -> Result<HttpRe
 /// Returns the settings for tokens that resource servers verify themselves.
 pub fn signed(provider: &Provider, settings: provider::Settings) -> provider::Settings {
     let algorithm = provider.signing.unwrap_or(Algorithm::ES256);
-    provider::Settings { format: Format::ClientBased(Some(algorithm)), encrypted: false, ..settings }
+    provider::Settings { format: Format::ClientBased(Some(algorithm)), encrypted: false, compressed: false, ..settings }
 }
 
 /// Returns the claims that are there under an older name, too.

@@ -114,6 +114,8 @@ enum Doubt {
     NoCertificate,
     OtherCertificate,
     UntrustedCertificate,
+    RevokedCertificate,
+    UnknownRevocation,
     OtherMethod,
 }
 
@@ -138,6 +140,10 @@ impl Doubt {
             Self::UntrustedCertificate => {
                 "the client certificate has expired, or is from none of the CAs in tls.client_ca"
             }
+            Self::RevokedCertificate => "the client certificate is revoked",
+            Self::UnknownRevocation => {
+                "the client certificate may be revoked: tls.client_crl needs a current list of each CA in its chain"
+            }
             Self::OtherMethod => "the client is registered for another authentication method",
         }
     }
@@ -146,9 +152,12 @@ impl Doubt {
         match self {
             Self::Unknown => FailureReason::UserNotFound,
             Self::Inactive => FailureReason::UserInactive,
-            Self::WrongSecret | Self::NotSigned | Self::OtherCertificate | Self::UntrustedCertificate => {
-                FailureReason::InvalidPassword
-            }
+            Self::WrongSecret
+            | Self::NotSigned
+            | Self::OtherCertificate
+            | Self::UntrustedCertificate
+            | Self::RevokedCertificate
+            | Self::UnknownRevocation => FailureReason::InvalidPassword,
             Self::Used | Self::AgainstProfile | Self::NoSecret | Self::NoCertificate | Self::OtherMethod => {
                 FailureReason::LoginFailed
             }

@@ -1,4 +1,4 @@
-//! Client-based access tokens: signed JWTs, encrypted if the realm is configured so.
+//! Client-based access tokens: signed JWTs, compressed or encrypted if the realm is configured so.
 //!
 //! | source         | requirement                                          | implemented in                             |
 //! |----------------|------------------------------------------------------|--------------------------------------------|
@@ -17,6 +17,7 @@ use super::{
     claims::Requested,
     confirmation::Confirmation,
     exchange::origin::{self, Origin},
+    provider::Settings,
     scripts,
     session_reference::SessionReference,
 };
@@ -24,7 +25,7 @@ use crate::{
     api::microservices::settings as microservices,
     app::AppState,
     crypto::{
-        keys::{self, Algorithm, KeyError, Purpose, Ring, jwe},
+        keys::{self, Algorithm, KeyError, Purpose, Ring, SigningKey, jwe},
         secrets::{self, HandleKind},
     },
     identity::base_url::BaseUrl,
@@ -186,6 +187,23 @@ fn dots(token: &str) -> usize {
 /// Whether `token` looks like a JWT, signed or encrypted, rather than an opaque handle.
 pub fn looks_like_jwt(token: &str) -> bool {
     token.len() > secrets::HANDLE_CHARS && DOTS.contains(&dots(token))
+}
+
+/// Signs a token in AM's form. One that will be encrypted is never compressed, because its length would tell of its
+/// content (RFC 8725 §3.6).
+///
+/// # Errors
+/// [`KeyError`] if the key does not serve the algorithm.
+pub fn sign(
+    key: &SigningKey,
+    algorithm: Algorithm,
+    settings: &Settings,
+    claims: &impl Serialize,
+) -> Result<String, KeyError> {
+    match settings.compressed && !settings.encrypted {
+        true => key.sign_compressed(algorithm, claims),
+        false => key.sign_with(algorithm, claims),
+    }
 }
 
 /// Encrypts a signed token so that only this cluster can read it.

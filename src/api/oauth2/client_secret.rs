@@ -12,7 +12,7 @@ use super::{attributes::Attributes, issue::now, remote_consent};
 use crate::{
     app::AppState,
     crypto::{
-        jose::{SignatureAlgorithm, encryption::Encryption},
+        jose::{SignatureAlgorithm, decryption, encryption::Encryption},
         keys::{KeyError, KeyRing},
     },
     state::consensus::Unavailable,
@@ -127,6 +127,11 @@ impl Secrets {
     pub fn keys(&self, app: &AppState) -> impl Iterator<Item = Zeroizing<Vec<u8>>> {
         let former = self.former(app).map(|former| &former.secret);
         self.current.iter().chain(former).filter_map(|secret| secret.open(app.keys()))
+    }
+
+    /// Decrypts what the client has encrypted with its secret; `None` if it is something else.
+    pub fn decrypt(&self, app: &AppState, jwe: &str) -> Option<String> {
+        self.keys(app).find_map(|secret| decryption::decrypt_with_secret(&secret, jwe))
     }
 
     /// Whether `sent` is the secret of the client with this document, or the former one while that counts.

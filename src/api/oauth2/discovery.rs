@@ -160,7 +160,7 @@ pub fn keys(request: &Request<'_>) -> Result<HttpResponse> {
 
 /// Returns the entries for a key. If `all` is set, a key that serves several algorithms has one entry for each.
 fn entries(key: Value, all: bool) -> Vec<Value> {
-    if !all || key["kty"] != "RSA" {
+    if !all || key["kty"] != "RSA" || key["use"] != "sig" {
         return vec![key];
     }
     let served = Algorithm::ASYMMETRIC.into_iter().filter(|algorithm| algorithm.of_key() == Algorithm::RS256);

@@ -221,7 +221,7 @@ impl Grant<'_> {
                 claims.origins = origin::seal(&ring, &self.content.modification.origins)?;
                 let signed = match self.settings.has_standard_tokens {
                     true => key.sign_as("at+jwt", algorithm, &claims.standard())?,
-                    false => key.sign(&claims)?,
+                    false => client_based::sign(key, algorithm, self.settings, &claims)?,
                 };
                 if self.settings.encrypted { client_based::encrypt(&ring, signed)? } else { signed }
             }

@@ -108,14 +108,9 @@ pub fn has_standard_tokens(advanced: Attributes<'_>) -> bool {
     advanced.text("accessTokenProfile") == Some(RFC_9068)
 }
 
-/// Maps a configured algorithm to the one of its family that the server has keys for.
+/// Returns the algorithm for client-based tokens. Only this cluster can verify an HMAC, and its keys have 256 bits.
 pub fn signing(name: &str) -> Option<Algorithm> {
-    match name.get(..2)? {
-        "HS" => Some(Algorithm::HS256),
-        "RS" | "PS" => Some(Algorithm::RS256),
-        "ES" => Some(Algorithm::ES256),
-        _ => None,
-    }
+    if name.starts_with("HS") { Some(Algorithm::HS256) } else { Algorithm::parse(name) }
 }
 
 /// Clients that must send a `code_challenge`.
@@ -180,6 +175,10 @@ pub struct Provider {
     pub forwarding: Option<Forwarding>,
     /// Whether tokens can be bound to client certificates.
     pub binds_to_certificates: bool,
+    /// Whether a certificate from a CA counts only if it is known not to be revoked.
+    pub checks_revocation: bool,
+    /// Whether client-based tokens are compressed.
+    compressed: bool,
     /// Whether client-based tokens are encrypted.
     pub encrypted: bool,
     /// Whether client-based tokens have the form of RFC 9068.
@@ -283,6 +282,8 @@ impl Provider {
                 Some(Forwarding { header: name.parse().ok()?, format })
             }),
             binds_to_certificates: advanced.flag("tlsCertificateBoundAccessTokensEnabled", true),
+            checks_revocation: advanced.flag("tlsCertificateRevocationCheckingEnabled", false),
+            compressed: advanced.flag("tokenCompressionEnabled", false),
             encrypted: advanced.flag("tokenEncryptionEnabled", false),
             has_standard_tokens: has_standard_tokens(advanced),
             subname: advanced.flag("includeSubnameInTokenClaims", true),
@@ -341,6 +342,7 @@ impl Provider {
             format: if stateless { Format::ClientBased(self.signing) } else { Format::Opaque },
             encrypted: overrides.map_or(self.encrypted, |overrides| overrides.encrypted),
             has_standard_tokens: self.has_standard_tokens || client.has_standard_tokens,
+            compressed: self.compressed,
             access_ttl: Span::from_secs(seconds(client.access_lifetime, self.access_lifetime)),
             code_ttl: Span::from_secs(seconds(client.code_lifetime, self.code_lifetime).min(MAX_CODE_SECS)),
             id_token_secs: seconds(client.id_token_lifetime, self.id_token_lifetime),
@@ -409,6 +411,8 @@ pub struct Settings {
     pub encrypted: bool,
     /// Whether client-based tokens have the form of RFC 9068.
     pub has_standard_tokens: bool,
+    /// Whether client-based tokens are compressed, unless they are encrypted or have the form of RFC 9068.
+    pub compressed: bool,
     /// Lifetime of access tokens.
     pub access_ttl: Span,
     /// Whether audiences that the client names in an exchange are ignored.

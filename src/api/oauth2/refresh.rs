@@ -125,7 +125,8 @@ pub fn text(app: &AppState, settings: &Settings, token: RefreshToken) -> Result<
     };
     let ring = app.ring()?;
     // Only this cluster reads the token. HMAC is the fastest algorithm, and gives everybody the same text.
-    let signed = ring.signer(Purpose::ClientBasedTokens, Algorithm::HS256)?.sign(&claims)?;
+    let key = ring.signer(Purpose::ClientBasedTokens, Algorithm::HS256)?;
+    let signed = client_based::sign(key, Algorithm::HS256, settings, &claims)?;
     if settings.encrypted { client_based::encrypt(&ring, signed) } else { Ok(signed) }
 }
 

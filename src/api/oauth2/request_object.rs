@@ -148,7 +148,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
     };
     let object = object.or(fetched.as_deref()).unwrap_or_default();
     provider.algorithms.check(JwtKind::RequestObject, None, Encryption::of_jwe(object))?;
-    let decrypted = app.ring()?.decrypt(object);
+    let decrypted = app.ring()?.decrypt(object).or_else(|| client.secrets.decrypt(app, object));
     let signed = Signed::parse(decrypted.as_deref().unwrap_or(object)).ok_or(Error::of(Code::RequestNotSupported))?;
     let claims = verify(request, &client, &rules, &signed).await?;
     let object = Object { request, client_id, claims, rules: &rules };

@@ -13,16 +13,13 @@ mod content;
 pub use content::Content;
 
 use super::{KeySet, PublicKey};
-use crate::{
-    crypto::keys::{Algorithm, KeyError},
-    host,
-};
+use crate::crypto::keys::{Algorithm, KeyError};
 use aws_lc_rs::{
     agreement::{self, ECDH_P256, ECDH_P384, ECDH_P521, EphemeralPrivateKey, UnparsedPublicKey, agree_ephemeral},
     digest::{SHA256, SHA384, SHA512, digest},
     key_wrap::{self, KeyEncryptionKey, KeyWrap},
     rand::SystemRandom,
-    rsa::{OAEP_SHA1_MGF1SHA1, OAEP_SHA256_MGF1SHA256, OaepPublicEncryptingKey, PublicEncryptingKey},
+    rsa::{OAEP_SHA1_MGF1SHA1, OAEP_SHA256_MGF1SHA256, OaepAlgorithm, OaepPublicEncryptingKey, PublicEncryptingKey},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
@@ -66,7 +63,7 @@ impl Wrapping {
         ["RSA-OAEP", "RSA-OAEP-256", "ECDH-ES", "ECDH-ES+A128KW", "ECDH-ES+A256KW", "dir", "A128KW", "A256KW"];
 
     /// Names of the algorithms with which others can encrypt for this server.
-    pub const INCOMING: [&str; 3] = ["ECDH-ES", "ECDH-ES+A128KW", "ECDH-ES+A256KW"];
+    pub const INCOMING: [&str; 8] = Self::NAMES;
 
     const fn name(self) -> &'static str {
         Self::NAMES[self as usize]
@@ -119,9 +116,18 @@ impl Encryption {
         Self::parse(Some(header.get("alg")?.as_str()?), Some(header.get("enc")?.as_str()?))
     }
 
-    /// Whether the computed key is that of the content.
+    /// Whether the key that both sides know is that of the content.
     pub(super) fn is_direct(self) -> bool {
         matches!(self.wrapping, Wrapping::Agreed | Wrapping::Shared)
+    }
+
+    /// Returns the padding for RSA; `None` for the other algorithms.
+    pub(super) fn padding(self) -> Option<&'static OaepAlgorithm> {
+        match self.wrapping {
+            Wrapping::RsaOaep => Some(&OAEP_SHA1_MGF1SHA1),
+            Wrapping::RsaOaep256 => Some(&OAEP_SHA256_MGF1SHA256),
+            _ => None,
+        }
     }
 
     /// Returns the purpose and the length of the key that both sides compute with their key pairs (RFC 7518 §4.6.2);
@@ -147,11 +153,11 @@ impl Encryption {
 
     /// Returns the recipient who has a secret; `None` if the encryption needs another key.
     pub fn recipient_with_secret(self, secret: &[u8]) -> Option<Recipient> {
-        Some(Recipient { key: Key::Shared(self.shared_key(secret)?), how: self })
+        Some(Recipient { key: Key::Shared(self.key_of_secret(secret)?), how: self })
     }
 
-    /// Returns the key that follows from a secret; `None` if the encryption needs another key.
-    pub(super) fn shared_key(self, secret: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    /// Returns the key that follows from a secret (OpenID Connect Core §10.2).
+    pub(super) fn key_of_secret(self, secret: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let length = match self.wrapping {
             Wrapping::Shared => self.content.key_length(),
             Wrapping::Shared128 => 16,
@@ -210,20 +216,12 @@ impl Recipient {
         Ok(format!("{header}.{wrapped}.{nonce}.{sealed}.{tag}"))
     }
 
-    fn new_key(&self) -> Zeroizing<Vec<u8>> {
-        let random = Zeroizing::new(host::random::<64>());
-        Zeroizing::new(random.iter().copied().take(self.how.content.key_length()).collect())
-    }
-
     /// Returns a new key, and its encryption with RSA.
     fn enclosed(&self, public: &PublicKey) -> Result<(Zeroizing<Vec<u8>>, Vec<u8>), KeyError> {
-        let key = self.new_key();
+        let key = self.how.content.new_key();
         let public = PublicEncryptingKey::from_der(&public.bytes).map_err(|_| KeyError::Crypto)?;
         let public = OaepPublicEncryptingKey::new(public)?;
-        let padding = match self.how.wrapping {
-            Wrapping::RsaOaep => &OAEP_SHA1_MGF1SHA1,
-            _ => &OAEP_SHA256_MGF1SHA256,
-        };
+        let padding = self.how.padding().ok_or(KeyError::Missing)?;
         let mut wrapped = vec![0; public.ciphertext_size()];
         let length = public.encrypt(padding, &key, &mut wrapped, None)?.len();
         wrapped.truncate(length);
@@ -254,7 +252,7 @@ impl Recipient {
 
     /// Returns a new key, and its encryption with a key that both sides know.
     fn wrapped(&self, shared: &[u8]) -> Result<(Zeroizing<Vec<u8>>, Vec<u8>), KeyError> {
-        let key = self.new_key();
+        let key = self.how.content.new_key();
         let mut wrapped = vec![0; key.len() + 8];
         KeyEncryptionKey::new(block_cipher(shared), shared)?.wrap(&key, &mut wrapped)?;
         Ok((key, wrapped))

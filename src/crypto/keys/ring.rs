@@ -30,6 +30,8 @@ pub enum Purpose {
     OpenId,
     /// Data that only this cluster reads: cookies and markers, CSRF tokens, sessions, journeys.
     Internal,
+    /// Decrypting what others have encrypted for this server. These keys never sign.
+    Decryption,
 }
 
 /// Label (AM's secret id) with its purpose and its alias in a new cluster.
@@ -39,7 +41,7 @@ pub struct Label {
     pub name: &'static str,
     /// Purpose of its keys.
     pub purpose: Purpose,
-    /// Signature algorithm.
+    /// Signature algorithm whose keys have the same form.
     pub algorithm: Algorithm,
     /// Alias in a new cluster.
     pub alias: &'static str,
@@ -49,6 +51,10 @@ const fn label(name: &'static str, purpose: Purpose, algorithm: Algorithm, alias
     Label { name, purpose, algorithm, alias }
 }
 
+/// Label of the keys for `RSA-OAEP-256`, which serve `RSA-OAEP` as well.
+pub const RSA_DECRYPTION: Label =
+    label("am.services.oauth2.oidc.decryption.RSA.OAEP.256", Purpose::Decryption, Algorithm::RS256, "rsadecryptionkey");
+
 /// AM's labels that this server supports.
 pub const LABELS: &[Label] = &[
     label("am.services.oauth2.stateless.signing.ES256", Purpose::ClientBasedTokens, Algorithm::ES256, "es256test"),
@@ -57,6 +63,7 @@ pub const LABELS: &[Label] = &[
     label("am.services.oauth2.oidc.signing.ES256", Purpose::OpenId, Algorithm::ES256, "es256test"),
     label("am.services.oauth2.oidc.signing.RSA", Purpose::OpenId, Algorithm::RS256, "rsajwtsigningkey"),
     label("am.services.oauth2.jwt.authenticity.signing", Purpose::Internal, Algorithm::HS256, "hmacsigningtest"),
+    RSA_DECRYPTION,
 ];
 
 impl Label {
@@ -102,6 +109,12 @@ impl Mappings {
         self.0.insert(label.name, aliases);
     }
 
+    /// Whether a key would both sign and decrypt.
+    pub(super) fn mix_purposes(&self) -> bool {
+        let signing = LABELS.iter().filter(|label| label.purpose != Purpose::Decryption);
+        signing.flat_map(|label| self.aliases(label)).any(|alias| self.aliases(&RSA_DECRYPTION).contains(alias))
+    }
+
     /// Returns the best position of an alias over all labels; `None` if no label uses it.
     pub fn rank(&self, alias: &str) -> Option<usize> {
         self.0.values().filter_map(|aliases| aliases.iter().position(|known| known == alias)).min()
@@ -117,10 +130,12 @@ impl Mappings {
 /// Decrypted keys of the cluster with their mappings.
 pub struct Ring {
     keys: Vec<SigningKey>,
-    /// Keys for ID tokens that are derived from the symmetric keys. Those of the active one come first.
+    /// Keys for tokens that are derived from the symmetric keys. Those of the active one come first.
     derived: Vec<SigningKey>,
     /// Keys with which others encrypt for this server, derived in the same way.
     decryption: Vec<DecryptionKey>,
+    /// Keys of [`RSA_DECRYPTION`], the active one first.
+    rsa_decryption: Vec<DecryptionKey>,
     /// See [`Self::refresh_key`].
     refresh: Result<hmac::Key, KeyError>,
     mappings: Mappings,
@@ -140,12 +155,16 @@ impl Ring {
     ///
     /// # Errors
     /// [`KeyError::Crypto`] if keys cannot be derived.
-    pub(super) fn new(mut keys: Vec<SigningKey>, mappings: Mappings) -> Result<Self, KeyError> {
+    pub(super) fn new(
+        mut keys: Vec<SigningKey>,
+        rsa_decryption: Vec<DecryptionKey>,
+        mappings: Mappings,
+    ) -> Result<Self, KeyError> {
         let internal = LABELS.iter().find(|label| label.purpose == Purpose::Internal);
         let active = internal.and_then(|label| mappings.aliases(label).first());
         keys.sort_by_key(|key| active != Some(&key.alias));
         let refresh = derive(&keys, "refresh tokens 1").map(|key| hmac::Key::new(hmac::HMAC_SHA256, &*key));
-        let mut ring = Self { keys, derived: Vec::new(), decryption: Vec::new(), refresh, mappings };
+        let mut ring = Self { keys, derived: Vec::new(), decryption: Vec::new(), rsa_decryption, refresh, mappings };
         let symmetric = || internal.into_iter().flat_map(|label| ring.keys_of(label));
         let derived: Vec<Vec<SigningKey>> = symmetric().map(derived::keys).collect::<Result<_, _>>()?;
         let decryption = symmetric().map(derived::decryption_key).collect::<Result<_, _>>()?;
@@ -192,7 +211,7 @@ impl Ring {
     }
 
     fn derived_for(&self, purpose: Purpose) -> impl Iterator<Item = &SigningKey> {
-        self.derived.iter().filter(move |_| purpose == Purpose::OpenId)
+        self.derived.iter().filter(move |_| matches!(purpose, Purpose::OpenId | Purpose::ClientBasedTokens))
     }
 
     /// Returns the claims of a compact JWS signed by a key that is valid for the purpose.
@@ -201,15 +220,16 @@ impl Ring {
         verify_by(labels.flat_map(|label| self.keys_of(label)).chain(self.derived_for(purpose)), jws)
     }
 
-    /// Returns the derived public keys, which are published together with the [stored](Self::published) ones. That for
-    /// encryption is the active one.
+    /// Returns the public keys that are published beside the [stored signing keys](Self::published): the derived ones,
+    /// and the active ones for encryption.
     pub fn published_derived(&self) -> impl Iterator<Item = Value> {
-        self.derived.iter().filter_map(SigningKey::jwk).chain(self.decryption.first().map(DecryptionKey::jwk))
+        let active = self.decryption.first().into_iter().chain(self.rsa_decryption.first());
+        self.derived.iter().filter_map(SigningKey::jwk).chain(active.map(DecryptionKey::jwk))
     }
 
     /// Decrypts what somebody has encrypted for this server; `None` if it is something else.
     pub fn decrypt(&self, jwe: &str) -> Option<String> {
-        self.decryption.iter().find_map(|key| key.decrypt(jwe))
+        self.decryption.iter().chain(&self.rsa_decryption).find_map(|key| key.decrypt(jwe))
     }
 
     /// Returns the stored public keys to publish, without duplicates.
@@ -228,6 +248,7 @@ mod tests {
     use crate::crypto::keys::{KeyRing, RemapError};
 
     fn without_aliases(mut stored: Value) -> Value {
+        stored["keys"].as_array_mut().expect("keys").retain(|key| key["alias"] != RSA_DECRYPTION.alias);
         for key in stored["keys"].as_array_mut().into_iter().flatten() {
             key.as_object_mut().map(|key| key.remove("alias"));
         }
@@ -240,7 +261,7 @@ mod tests {
         let master = KeyRing::new(&[7; 32]).expect("a key");
         let stored = without_aliases(master.generate().expect("keys"));
         let ring = master.load(&stored).expect("loads");
-        for label in LABELS {
+        for label in LABELS.iter().filter(|label| label.purpose != Purpose::Decryption) {
             let key = ring.signer(label.purpose, label.algorithm).expect("mapped");
             assert_eq!((key.algorithm, key.alias.as_str()), (label.algorithm, label.alias), "{}", label.name);
             let jws = key.sign(&json!({"a": 1})).expect("signs");
@@ -289,12 +310,16 @@ mod tests {
         let [tokens, openid] = ["stateless.signing.ES256", "oidc.signing.ES256"]
             .map(|name| Label::find(&format!("am.services.oauth2.{name}")).expect("a label"));
         stored = master.remap(&stored, tokens, vec!["a".into()], &[]).expect("maps");
-        assert_eq!(aliases(&stored), ["a", "es256test", "hmacsigningtest", "rsajwtsigningkey"], "another label has it");
+        assert_eq!(
+            aliases(&stored),
+            ["a", "es256test", "hmacsigningtest", "rsadecryptionkey", "rsajwtsigningkey"],
+            "another label has it"
+        );
         stored = master.remap(&stored, openid, vec!["a".into()], &[]).expect("maps");
-        assert_eq!(aliases(&stored), ["a", "hmacsigningtest", "rsajwtsigningkey"]);
+        assert_eq!(aliases(&stored), ["a", "hmacsigningtest", "rsadecryptionkey", "rsajwtsigningkey"]);
         stored = master.remap(&stored, openid, Vec::new(), &[]).expect("maps");
         stored = master.remap(&stored, tokens, Vec::new(), &[]).expect("maps");
-        assert_eq!(aliases(&stored), ["hmacsigningtest", "rsajwtsigningkey"]);
+        assert_eq!(aliases(&stored), ["hmacsigningtest", "rsadecryptionkey", "rsajwtsigningkey"]);
         let other = master.remap(&stored, tokens, vec!["rsajwtsigningkey".into()], &[]);
         assert!(matches!(other, Err(RemapError::OtherAlgorithm)));
         let broken = master.remap(&json!({"keys": "x"}), tokens, vec!["a".into()], &[]);

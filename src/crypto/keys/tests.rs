@@ -172,3 +172,18 @@ fn a_foreign_master_key_adds_nothing() {
     assert!(matches!(mapped, Err(RemapError::Keys(KeyError::Sealed))));
     assert!(ours.remap(&stored, label, vec!["new".into(), label.alias.into()], &[]).is_ok());
 }
+
+#[actix_web::test]
+async fn compressed_claims_are_unpacked_up_to_a_limit() {
+    let (app, _) = testing::app().await;
+    let ring = app.ring().expect("keys");
+    let key = ring.signer(Purpose::ClientBasedTokens, Algorithm::ES256).expect("mapped");
+    let [fits, too_long] = [MAX_INFLATED_BYTES - 100, MAX_INFLATED_BYTES].map(|n| json!({ "a": "a".repeat(n) }));
+    let sign = |claims: &Value| key.sign_compressed(Algorithm::ES256, claims).expect("signs");
+    assert_eq!(verify(&ring, &sign(&fits)), Some(fits));
+    assert_refused(&app, &ring, &sign(&too_long), "too long");
+    for zip in [json!("DEF"), json!("GZIP"), json!(true)] {
+        let header = json!({ "alg": "ES256", "kid": key.kid, "zip": zip });
+        assert_refused(&app, &ring, &key.compact(&header, Algorithm::ES256, b"{}").expect("signs"), "not deflated");
+    }
+}

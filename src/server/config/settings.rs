@@ -193,6 +193,13 @@ pub const SETTINGS: &[Setting] = &[
         "PEM file: CAs with whose certificates clients authenticate (`tls_client_auth`); asked for under all host names, unless tls.client_certificate_hosts names some",
     ),
     setting(
+        "tls.client_crl",
+        Text,
+        None,
+        None,
+        "PEM file: the lists of certificates that these CAs have revoked, for realms with `tlsCertificateRevocationCheckingEnabled`",
+    ),
+    setting(
         "tls.client_certificate_hosts",
         List,
         None,

@@ -18,6 +18,7 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use super::peers::is_host_name;
 use super::reader::Reader;
 use super::{Config, Invalid, PeerSecurity};
+use crate::crypto::revocation::RevocationLists;
 
 /// TLS files for the peer port, used on both sides of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,6 +105,8 @@ impl HttpTls {
 pub struct ClientTls {
     /// File of the CAs with whose certificates clients authenticate.
     pub ca: Option<PathBuf>,
+    /// File with the lists of certificates that these CAs have revoked.
+    pub crl: Option<PathBuf>,
     /// Host names under which clients are asked for a certificate, whatever CA it is from. Empty: under all names, and only
     /// for certificates of the CAs.
     pub hosts: Vec<String>,
@@ -119,7 +122,22 @@ impl ClientTls {
         if let Some(ca) = &ca {
             check_certificates(reader, "tls.client_ca", ca)?;
         }
-        Some(Self { ca, hosts: hosts? })
+        let settings = Self { ca, crl: reader.path("tls.client_crl")?, hosts: hosts? };
+        if let Err(problem) = settings.revocation_lists() {
+            reader.reject("tls.client_crl", problem);
+            return None;
+        }
+        Some(settings)
+    }
+
+    /// Reads the lists of revoked certificates, if there is a file of them.
+    fn revocation_lists(&self) -> Result<Option<RevocationLists>, String> {
+        let Some(crl) = &self.crl else { return Ok(None) };
+        let ca = self.ca.as_ref().ok_or("needs the CAs that have signed the lists: set tls.client_ca")?;
+        let authorities = certificates(ca).map_err(|error| error.to_string())?;
+        let pem = std::fs::read(crl).map_err(|error| error.to_string());
+        let lists = pem.and_then(|pem| RevocationLists::parse(&pem, &authorities));
+        lists.map(Some).map_err(|problem| format!("{} cannot be used: {problem}", FileName(crl)))
     }
 }
 

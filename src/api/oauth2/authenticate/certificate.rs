@@ -5,6 +5,7 @@
 //! | 8705 §2.1   | `tls_client_auth`: a trusted CA has issued it, to the registered subject | `verify`       |
 //! | 8705 §2.1.2 | subject alternative names that the client has registered                 | `Alternative`  |
 //! | AM          | `mTLSSubjectDN`; without it, `CN=` and the client's id                   | `verify`       |
+//! | AM          | `tlsCertificateRevocationCheckingEnabled`: known not to be revoked       | `verify`       |
 //! | 8705 §2.2   | `self_signed_tls_client_auth`: it is one that the client has registered  | `verify`       |
 //! | AM          | registered in `mTLSTrustedCert`, or as `x5c` of its keys                 | `verify`       |
 //! | 8705 §6.5   | from a proxy only if that is trusted                                     | [`presented`]  |
@@ -18,7 +19,7 @@ use crate::{
         provider::Provider,
     },
     app::AppState,
-    crypto::{distinguished_name::DistinguishedName, jose, thumbprint::Thumbprint},
+    crypto::{distinguished_name::DistinguishedName, jose, revocation::RevocationStatus, thumbprint::Thumbprint},
     identity::origin::certificate::{self, Certificate},
 };
 use actix_web::HttpRequest;
@@ -128,6 +129,13 @@ pub(super) async fn verify(
     let (leaf, intermediates) = presented.chain().split_first().ok_or(Doubt::NoCertificate)?;
     let now = UnixTime::since_unix_epoch(Duration::from_secs(now));
     authorities.verify_client_cert(leaf, intermediates, now).map_err(|_| Doubt::UntrustedCertificate)?;
+    if Provider::of(app, realm).checks_revocation {
+        match app.guard().certificates.revoked.load_full().map(|lists| lists.status(leaf, intermediates, now)) {
+            Some(RevocationStatus::Good) => {}
+            Some(RevocationStatus::Revoked) => return Err(Doubt::RevokedCertificate),
+            Some(RevocationStatus::Unknown) | None => return Err(Doubt::UnknownRevocation),
+        }
+    }
     let is_subject = |expected: Option<DistinguishedName>| {
         expected.is_some() && expected == DistinguishedName::of_certificate(parsed.subject())
     };

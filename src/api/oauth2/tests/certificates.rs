@@ -1,11 +1,11 @@
 //! Tests of client certificates (RFC 8705), which a proxy passes on.
 
 use super::*;
-use crate::{app::guard::ClientCertificates, text::percent};
+use crate::{app::guard::ClientCertificates, crypto::revocation::RevocationLists, text::percent};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use rcgen::{
-    BasicConstraints, Certificate, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, SanType,
-    date_time_ymd,
+    BasicConstraints, Certificate, CertificateParams, CertificateRevocationListParams, DistinguishedName, DnType, IsCa,
+    Issuer, KeyIdMethod, KeyPair, RevokedCertParams, SanType, date_time_ymd,
 };
 use rustls::{RootCertStore, crypto::aws_lc_rs::default_provider, server::WebPkiClientVerifier};
 
@@ -14,7 +14,7 @@ pub(super) const PROXY: &str = "10.0.0.1:50000";
 const OTHER: &str = "192.0.2.1:50000";
 
 /// CA whose certificates clients may use.
-pub(super) struct Authority(Issuer<'static, KeyPair>);
+pub(super) struct Authority(Issuer<'static, KeyPair>, Certificate);
 
 fn named(subject: &[(DnType, &str)]) -> CertificateParams {
     let mut params = CertificateParams::default();
@@ -30,11 +30,37 @@ pub(super) fn self_signed(name: &str) -> Certificate {
 }
 
 impl Authority {
-    fn new() -> (Self, Certificate) {
+    fn new() -> Self {
         let (mut params, key) = (named(&[(DnType::CommonName, "CA")]), KeyPair::generate().expect("a key"));
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let certificate = params.self_signed(&key).expect("signs");
-        (Self(Issuer::new(params, key)), certificate)
+        Self(Issuer::new(params, key), certificate)
+    }
+
+    pub(super) fn issue_to(&self, client: &str, serial: u64) -> Certificate {
+        let mut params = named(&[(DnType::CommonName, client)]);
+        params.serial_number = Some(serial.into());
+        self.issue(&params)
+    }
+
+    /// Returns a list in PEM that revokes one certificate, and is current between two years.
+    fn revoke(&self, serial: u64, years: [i32; 2]) -> String {
+        let [this_update, next_update] = years.map(|year| date_time_ymd(year, 1, 1));
+        let revoked = RevokedCertParams {
+            serial_number: serial.into(),
+            revocation_time: this_update,
+            reason_code: None,
+            invalidity_date: None,
+        };
+        let list = CertificateRevocationListParams {
+            this_update,
+            next_update,
+            crl_number: 1.into(),
+            issuing_distribution_point: None,
+            revoked_certs: vec![revoked],
+            key_identifier_method: KeyIdMethod::Sha256,
+        };
+        list.signed_by(&self.0).and_then(|list| list.pem()).expect("signs")
     }
 
     fn issue(&self, params: &CertificateParams) -> Certificate {
@@ -43,15 +69,16 @@ impl Authority {
 }
 
 pub(super) async fn world() -> (World, Authority) {
-    let (authority, certificate) = Authority::new();
+    let authority = Authority::new();
     let mut roots = RootCertStore::empty();
-    roots.add(certificate.der().clone()).expect("a CA");
+    roots.add(authority.1.der().clone()).expect("a CA");
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::new(default_provider()));
     let guard = Guard {
         trusted_proxies: vec!["10.0.0.0/8".parse().expect("a network")],
         certificates: ClientCertificates {
             authorities: Some(verifier.build().expect("a verifier")),
             hosts: vec!["mtls.example.com".into()],
+            revoked: Arc::default(),
         },
         ..Guard::default()
     };
@@ -216,4 +243,35 @@ async fn a_certificate_tells_who_a_client_is() {
 
     let both = [("grant_type", "client_credentials"), ("client_id", "app"), ("client_secret", SECRET)];
     assert_eq!(world.ask_with(Some(&app), &both).await.error().1, "invalid_client");
+}
+
+#[actix_web::test]
+async fn a_realm_can_insist_that_certificates_are_known_not_to_be_revoked() {
+    let (world, authority) = world().await;
+    let method = json!({"tokenEndpointAuthMethod": "tls_client_auth"});
+    world.client("/alpha", "app", json!({"_verifier": null, "advancedOAuth2ClientConfig": method})).await;
+    let [good, lost] = [1, 2].map(|serial| authority.issue_to("app", serial));
+    let parse = |pem: &str| RevocationLists::parse(pem.as_bytes(), std::slice::from_ref(authority.1.der()));
+    let with = async |pem: Option<&str>| {
+        world.app.guard().certificates.revoked.store(pem.map(|pem| Arc::new(parse(pem).expect("lists"))));
+        let asked = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "app")];
+        [world.ask_with(Some(&good), &asked).await.status, world.ask_with(Some(&lost), &asked).await.status]
+    };
+    let current = authority.revoke(2, [2021, 2999]);
+    assert_eq!(with(Some(&current)).await, [200, 200], "the realm does not ask");
+    let settings = json!({"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": "X-Client-Cert",
+        "tlsCertificateRevocationCheckingEnabled": true}});
+    world.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
+    for (case, lists, expected) in [
+        ("a current list", Some(current.clone()), [200, 400]),
+        ("after an older one", Some(authority.revoke(3, [2020, 2999]) + &current), [200, 400]),
+        ("no list", None, [400, 400]),
+        ("an outdated list", Some(authority.revoke(2, [2020, 2021])), [400, 400]),
+        ("of another CA with that name", Some(Authority::new().revoke(3, [2021, 2999])), [400, 400]),
+    ] {
+        assert_eq!(with(lists.as_deref()).await, expected, "{case}");
+    }
+    for broken in ["", &good.pem(), &current[..100], &good.pem().replace("CERTIFICATE", "X509 CRL")] {
+        assert!(parse(broken).is_err(), "{broken}");
+    }
 }

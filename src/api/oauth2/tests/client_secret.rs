@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     api::oauth2::client_secret,
-    crypto::jose::{Mac, sign_with_secret},
+    crypto::jose::{Mac, encryption::Encryption, sign_with_secret},
     host,
 };
 
@@ -147,4 +147,20 @@ async fn a_former_secret_counts_until_its_time() {
     }
     world.wait(601).await;
     assert_eq!([ask(SECRET).await, ask("former").await], [200, 400]);
+}
+
+#[actix_web::test]
+async fn a_client_encrypts_its_requests_with_its_secret() {
+    let world = World::new().await;
+    client(&world, "c", json!({})).await;
+    let said = json!({ "iss": "c", "aud": ISSUER, "client_id": "c", "response_type": "code", "scope": "read" });
+    let object = by_secret(Mac::HS256, LONG, &said);
+    for (wrapping, secret, status) in [("dir", LONG, 201), ("A256KW", LONG, 201), ("A128KW", &LONG[1..], 400)] {
+        let how = Encryption::parse(Some(wrapping), None).expect("served");
+        let jwe = how.recipient_with_secret(secret.as_bytes()).expect("a key").encrypt(&object, Some("JWT"));
+        let (jwe, assertion) = (jwe.expect("encrypts"), by_secret(Mac::HS256, LONG, &claims("c", wrapping)));
+        let pairs = [("request", &*jwe), ("client_assertion_type", TYPE), ("client_assertion", &assertion)];
+        let reply = world.post("par", &pairs).await;
+        assert_eq!(reply.status, status, "{wrapping} {}", reply.body);
+    }
 }

@@ -169,13 +169,16 @@ async fn a_signed_request_can_be_encrypted_for_this_server() {
     let (world, session) = world(json!({ "requestObjectProcessing": "JAR" })).await;
     let set = world.get(&format!("{ALPHA}/connect/jwk_uri")).await.body;
     let keys = KeySet::parse(set.as_bytes()).expect("a key set");
-    let encrypt = |text: &str| {
-        let how = Encryption::parse(Some("ECDH-ES+A256KW"), Some("A256GCM")).expect("served");
+    let encrypt_with = |wrapping: &str, text: &str| {
+        let how = Encryption::parse(Some(wrapping), Some("A256GCM")).expect("served");
         how.recipient(&keys).expect("a key for encryption").encrypt(text, Some("JWT")).expect("encrypts")
     };
     let object = signed(&world, Algorithm::ES256, &claims());
-    let page = open(&world, &session, &encrypt(&object), &[]).await;
-    assert_eq!(allow(&world, &session, &page).await["state"], "inside");
+    for wrapping in ["ECDH-ES+A256KW", "RSA-OAEP", "RSA-OAEP-256"] {
+        let page = open(&world, &session, &encrypt_with(wrapping, &object), &[]).await;
+        assert_eq!(allow(&world, &session, &page).await["state"], "inside", "{wrapping}");
+    }
+    let encrypt = |text: &str| encrypt_with("ECDH-ES+A256KW", text);
     for wrong in [encrypt(&claims().to_string()), encrypt(&encrypt(&object))] {
         let answer = open(&world, &session, &wrong, &[("response_type", "code")]).await.redirected(CALLBACK);
         assert_eq!(answer["error"], "request_not_supported", "encryption is no signature");

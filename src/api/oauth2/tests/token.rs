@@ -257,18 +257,58 @@ async fn an_encrypted_token_works_as_every_other() {
     assert!(!world.is_active("c", &token).await);
 }
 
-/// One algorithm per family is supported; the others of the family are replaced by it.
+#[actix_web::test]
+async fn compressed_tokens_are_shorter_and_work_as_all_others() {
+    let world = World::new().await;
+    world.user("demo").await;
+    let grants = json!({ "grantTypes": ["authorization_code", "refresh_token", "client_credentials"] });
+    world.client("/alpha", "c", merged(stateless(), &json!({ "advancedOAuth2ClientConfig": grants }))).await;
+    let configure = |advanced: Value| {
+        world.write("/alpha", Kind::Service, provider::PROVIDER, json!({ "advancedOAuth2Config": advanced }))
+    };
+    let plain = world.token("c", "read").await;
+    configure(json!({ "tokenCompressionEnabled": true })).await;
+    let token = world.token("c", "read").await;
+    assert_eq!((&jose_header(&plain)["zip"], &jose_header(&token)["zip"]), (&Value::Null, &json!("DEF")));
+    assert!(token.len() < plain.len());
+    let code = world.code(&world.session("demo").await, "c", "read", &[]).await;
+    let tokens = world.redeem("c", &code, &[]).await.json();
+    let refresh = tokens["refresh_token"].as_str().expect("a refresh token");
+    assert_eq!(jose_header(refresh)["zip"], "DEF");
+
+    let encrypted = json!({ "overrideOAuth2ClientConfig": { "tokenEncryptionEnabled": true } });
+    world.client("/alpha", "e", merged(stateless(), &encrypted)).await;
+    let (ring, jwe) = (world.app.ring().expect("keys"), world.token("e", "read").await);
+    let inside = crate::crypto::keys::jwe::decrypt(&ring, "client-based tokens", &jwe).expect("opens");
+    assert_eq!(jose_header(&inside)["zip"], Value::Null, "the length would tell of the content");
+    configure(json!({ "tokenCompressionEnabled": true, "accessTokenProfile": "rfc9068" })).await;
+    assert_eq!(jose_header(&world.token("c", "read").await)["zip"], Value::Null, "libraries have to read it");
+
+    configure(json!({})).await;
+    let asked =
+        [("grant_type", "refresh_token"), ("refresh_token", refresh), ("client_id", "c"), ("client_secret", SECRET)];
+    assert_eq!(world.post("access_token", &asked).await.status, 200);
+    assert_eq!(world.introspect("c", &token).await["scope"], "read");
+    world.post("token/revoke", &[("token", &token), ("client_id", "c"), ("client_secret", SECRET)]).await;
+    assert!(!world.is_active("c", &token).await);
+}
+
+fn jose_header(jwt: &str) -> Value {
+    use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+    let header = URL_SAFE_NO_PAD.decode(jwt.split('.').next().unwrap_or_default()).expect("base64");
+    serde_json::from_slice(&header).expect("JSON")
+}
+
 #[actix_web::test]
 async fn every_configured_signature_is_one_that_we_can_make() {
     let world = World::new().await;
     world.client("/alpha", "c", json!({})).await;
-    for (configured, signed) in [("HS512", "HS256"), ("PS256", "RS256"), ("RS384", "RS256"), ("ES512", "ES256")] {
+    for (configured, signed) in [("HS512", "HS256"), ("PS256", "PS256"), ("RS384", "RS384"), ("ES512", "ES512")] {
         let provider = json!({ "coreOAuth2Config": { "statelessTokensEnabled": true },
             "advancedOAuth2Config": { "tokenSigningAlgorithm": configured } });
         world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
         let token = world.token("c", "read").await;
-        let header = jsonwebtoken::decode_header(&token).expect("a header");
-        assert_eq!(format!("{:?}", header.alg), signed, "{configured}");
+        assert_eq!(jose_header(&token)["alg"], signed, "{configured}");
         assert!(world.is_active("c", &token).await, "{configured}");
     }
 }

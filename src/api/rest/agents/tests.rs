@@ -297,10 +297,7 @@ async fn writes_warn_of_what_has_no_effect() {
     assert_eq!((quiet.status, warnings(&quiet)), (201, Vec::new()));
     for (body, says) in [
         (json!({"signEncOAuth2ClientConfig": {"idTokenEncryptionAlgorithm": "A192KW"}}), "responses are encrypted"),
-        (
-            json!({"signEncOAuth2ClientConfig": {"requestParameterEncryptedAlg": "RSA-OAEP"}}),
-            "requests can be encrypted",
-        ),
+        (json!({"signEncOAuth2ClientConfig": {"requestParameterEncryptedAlg": "A192KW"}}), "requests can be encrypted"),
         (
             json!({"advancedOAuth2ClientConfig": {"grantTypes": ["urn:ietf:params:oauth:grant-type:saml2-bearer"]}}),
             "grant types",

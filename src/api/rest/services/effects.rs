@@ -51,8 +51,6 @@ const OF_EXCHANGE: Effect = Honoured("api/oauth2/exchange.rs");
 const NO_MACAROONS: Effect = Kept("tokens are opaque or JWTs; there are no macaroons");
 const OF_REGISTRATION: Effect = Honoured("api/oauth2/register/rules.rs");
 const OF_OBJECTS: Effect = Honoured("api/oauth2/request_object.rs");
-const NO_REVOCATION: Effect =
-    Kept("lists of revoked certificates are not read: deactivate the client, or change what it has registered");
 const OF_PLUGINS: Effect = Honoured("api/oauth2/plugins.rs");
 const NO_CLASSES: Effect = Kept("the server loads no Java classes");
 const OF_ALGORITHMS: Effect = Honoured("api/oauth2/algorithms.rs");
@@ -132,7 +130,7 @@ pub const EFFECTS: &[Row] = &[
         &["passwordGrantAuthService", "moduleMessageEnabledInPasswordGrant"],
         OF_PROVIDER,
     ),
-    row(PROVIDER, "advancedOAuth2Config", &["tokenCompressionEnabled"], Kept("client-based tokens are not compressed")),
+    row(PROVIDER, "advancedOAuth2Config", &["tokenCompressionEnabled"], OF_PROVIDER),
     row(
         PROVIDER,
         "advancedOAuth2Config",
@@ -143,7 +141,7 @@ pub const EFFECTS: &[Row] = &[
         ],
         OF_PROVIDER,
     ),
-    row(PROVIDER, "advancedOAuth2Config", &["tlsCertificateRevocationCheckingEnabled"], NO_REVOCATION),
+    row(PROVIDER, "advancedOAuth2Config", &["tlsCertificateRevocationCheckingEnabled"], OF_PROVIDER),
     row(PROVIDER, "advancedOAuth2Config", &["refreshTokenGracePeriod", "tokensEndWithSession"], OF_PROVIDER),
     row(
         PROVIDER,

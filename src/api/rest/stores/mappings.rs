@@ -149,7 +149,8 @@ async fn rotate(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Er
     }
 }
 
-/// Carries out the steps of planned rotations that are due. Every node calls this now and then; one of them succeeds.
+/// Carries out the steps of planned rotations that are due, and adds the key that a cluster of an older release lacks.
+/// Every node calls this now and then; one of them succeeds.
 ///
 /// # Errors
 /// If the key ring cannot be used, or without a decision.
@@ -158,19 +159,38 @@ pub async fn advance(app: &AppState) -> Result<(), String> {
     let now = app.views().now();
     let (due, later): (Vec<Step>, Vec<Step>) = planned(ring.json()).into_iter().partition(|step| step.at <= now);
     // Several steps can be due after a long time without quorum.
-    let Some(step) = due.into_iter().max_by_key(|step| step.at) else { return Ok(()) };
+    let Some(step) = due.into_iter().max_by_key(|step| step.at) else { return complete(app, ring).await };
     let Some(label) = Label::find(&step.label) else { return Ok(()) };
     let later: Vec<Step> = later.into_iter().filter(|other| other.label == step.label).collect();
     let active = step.aliases.first().cloned().unwrap_or_default();
     let body = app.keys().remap(ring.json(), label, step.aliases, &later).map_err(|error| error.to_string())?;
-    let when = Precondition::Revision(ring.document.revision);
-    match app.write(vec![put(ring_key(), when, &body, Vec::new(), false)]).await {
-        Ok(_) => tracing::info!(label = step.label, "a signing key is rotated: {active} signs"),
-        // Another node was faster.
-        Err(WriteError::Refused(Refusal::Stale { .. })) => {}
-        Err(error) => return Err(error.to_string()),
+    if replace(app, &ring, &body).await? {
+        tracing::info!(label = step.label, "a key is rotated: {active} is active");
     }
     Ok(())
+}
+
+/// Adds the key that decrypts, if it is missing and all nodes can use it.
+async fn complete(app: &AppState, ring: Arc<Entry>) -> Result<(), String> {
+    let (keys, entry) = (app.keys().clone(), ring.clone());
+    let made = actix_web::web::block(move || keys.complete(entry.json())).await.map_err(|error| error.to_string())?;
+    if let Some(body) = made.map_err(|error| error.to_string())?
+        && !app.has_older_nodes().await
+        && replace(app, &ring, &body).await?
+    {
+        tracing::info!("an RSA key is published with which clients can encrypt for this server");
+    }
+    Ok(())
+}
+
+/// Writes the next revision of a key ring. Returns `false` if another node was faster.
+async fn replace(app: &AppState, ring: &Entry, body: &Value) -> Result<bool, String> {
+    let when = Precondition::Revision(ring.document.revision);
+    match app.write(vec![put(ring_key(), when, body, Vec::new(), false)]).await {
+        Ok(_) => Ok(true),
+        Err(WriteError::Refused(Refusal::Stale { .. })) => Ok(false),
+        Err(error) => Err(error.to_string()),
+    }
 }
 
 /// Checks that the label has a mapping, and that it has the revision in the request.
@@ -219,7 +239,7 @@ impl Resource for LabelMappings {
             mapped(label, former, when)?;
             match label.purpose {
                 Purpose::Internal => Err(Error::new(409, "Without this mapping nobody could sign in")),
-                Purpose::ClientBasedTokens | Purpose::OpenId => Ok(Vec::new()),
+                Purpose::ClientBasedTokens | Purpose::OpenId | Purpose::Decryption => Ok(Vec::new()),
             }
         })
         .await?;

@@ -250,3 +250,39 @@ async fn a_planned_rotation_publishes_waits_signs_and_retires() {
     later(601).await;
     assert_eq!(rig.get(&format!("{MAPPINGS}/{TOKENS}")).await.json["aliases"], json!(["mine"]));
 }
+
+/// G10: release 0.1 made no such key.
+#[actix_web::test]
+async fn the_key_that_decrypts_is_added_to_an_old_ring_is_rotated_and_never_signs() {
+    use crate::crypto::{
+        jose::{KeySet, PublicKey, encryption::Encryption},
+        keys::ring::RSA_DECRYPTION,
+    };
+    let rig = Rig::new().await;
+    let (label, alias) = (RSA_DECRYPTION.name, RSA_DECRYPTION.alias);
+    let ring = || rig.app.ring().expect("keys");
+    let encrypt = || {
+        let keys = KeySet::of(ring().published_derived().filter_map(|jwk| PublicKey::parse(&jwk)));
+        Encryption::parse(Some("RSA-OAEP-256"), None)?.recipient(&keys)?.encrypt("text", None).ok()
+    };
+    let mut stored = rig.app.views().entry(&super::ring_key()).expect("stored").json().clone();
+    stored["keys"].as_array_mut().expect("keys").retain(|key| key["alias"] != alias);
+    let write = crate::app::put(super::ring_key(), quorate_raft::Precondition::Any, &stored, Vec::new(), false);
+    rig.app.write(vec![write]).await.expect("writes");
+    assert_eq!(encrypt(), None);
+    super::advance(&rig.app).await.expect("adds it");
+    let old = encrypt().expect("a key");
+
+    assert_eq!(map(&rig, label, &["rsajwtsigningkey"]).await.status, 400);
+    assert_eq!(map(&rig, "am.services.oauth2.oidc.signing.RSA", &[alias]).await.status, 400);
+    assert_eq!(map(&rig, label, &["next", alias]).await.status, 200);
+    let new = encrypt().expect("a key");
+    let opened = || [&old, &new].map(|jwe| ring().decrypt(jwe).is_some());
+    assert_eq!(opened(), [true, true]);
+    assert_eq!(map(&rig, label, &["next"]).await.status, 200);
+    assert_eq!(opened(), [false, true]);
+
+    assert_eq!(rig.admin("DELETE", &format!("{MAPPINGS}/{label}")).go().await.status, 200);
+    super::advance(&rig.app).await.expect("has nothing to do");
+    assert_eq!(encrypt(), None, "a deleted label stays deleted");
+}

@@ -13,6 +13,7 @@ use aws_lc_rs::{
     hmac,
     iv::FixedLength,
 };
+use zeroize::Zeroizing;
 
 /// Length of the tag of AES-GCM, bytes.
 const TAG: usize = 16;
@@ -58,6 +59,12 @@ impl Content {
 }
 
 impl Content {
+    /// Returns a random key.
+    pub(in crate::crypto::jose) fn new_key(self) -> Zeroizing<Vec<u8>> {
+        let random = Zeroizing::new(host::random::<64>());
+        Zeroizing::new(random.iter().copied().take(self.key_length()).collect())
+    }
+
     /// Encrypts `text`. Returns nonce, ciphertext and tag.
     pub(super) fn seal(self, key: &[u8], header: &[u8], text: &str) -> Result<[Vec<u8>; 3], KeyError> {
         let mut text = text.as_bytes().to_vec();

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use arc_swap::ArcSwap;
+use arc_swap::{ArcSwap, ArcSwapOption};
 use metrics::gauge;
 use quorate_cluster::{Node, SecurityError, tls::Expiration};
 use quorate_raft::Owners;
@@ -33,6 +33,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 use super::{ANY_HOST, ClientTls, HttpTls, PeerTls, any::AnyCertificate, certificates, date, private_key};
 use crate::{
+    crypto::revocation::RevocationLists,
     server::config::{Config, PeerSecurity},
     telemetry::CERTIFICATE_SECONDS_LEFT,
 };
@@ -53,6 +54,7 @@ pub struct HttpCertificates {
     files: Files,
     identity: Option<Arc<Identity>>,
     clients: Option<Arc<Clients>>,
+    revoked: Arc<ArcSwapOption<RevocationLists>>,
     expirations: ArcSwap<Vec<Expiration>>,
 }
 
@@ -190,6 +192,7 @@ fn provider() -> Arc<CryptoProvider> {
 struct Read {
     identity: Option<CertifiedKey>,
     client_ca: Option<ClientCa>,
+    revoked: Option<Arc<RevocationLists>>,
     expirations: Vec<Expiration>,
 }
 
@@ -217,7 +220,8 @@ impl Read {
                 Some(ClientCa::open(&authorities).map_err(|problem| invalid(path, problem))?)
             }
         };
-        Ok(Self { identity, client_ca, expirations })
+        let revoked = files.clients.revocation_lists().map_err(io::Error::other)?.map(Arc::new);
+        Ok(Self { identity, client_ca, revoked, expirations })
     }
 }
 
@@ -228,13 +232,14 @@ impl HttpCertificates {
     /// Names the file and the cause.
     pub fn open(config: &Config) -> io::Result<Self> {
         let files = Files { server: config.tls.clone(), clients: config.client_tls.clone() };
-        let Read { identity, client_ca, expirations } = Read::from(&files)?;
+        let Read { identity, client_ca, revoked, expirations } = Read::from(&files)?;
         let clients = client_ca.map(|ca| {
             let hints = Hints { names: ca.0.root_hint_subjects().to_vec(), next: OnceLock::new() };
             Arc::new(Clients { verifier: ArcSwap::from_pointee(ca), hints })
         });
         let identity = identity.map(|identity| Arc::new(Identity(ArcSwap::from_pointee(identity))));
-        Ok(Self { files, identity, clients, expirations: ArcSwap::from_pointee(expirations) })
+        let revoked = Arc::new(ArcSwapOption::new(revoked));
+        Ok(Self { files, identity, clients, revoked, expirations: ArcSwap::from_pointee(expirations) })
     }
 
     /// Reads the files again. If they are invalid, the current certificates stay in use.
@@ -242,7 +247,7 @@ impl HttpCertificates {
     /// # Errors
     /// Names the file and the cause.
     pub fn reload(&self) -> io::Result<()> {
-        let Read { identity, client_ca, expirations } = Read::from(&self.files)?;
+        let Read { identity, client_ca, revoked, expirations } = Read::from(&self.files)?;
         if let (Some(clients), Some(ca)) = (&self.clients, client_ca) {
             clients.hints.replace(ca.0.root_hint_subjects());
             clients.verifier.store(Arc::new(ca));
@@ -250,6 +255,7 @@ impl HttpCertificates {
         if let (Some(own), Some(identity)) = (&self.identity, identity) {
             own.0.store(Arc::new(identity));
         }
+        self.revoked.store(revoked);
         self.expirations.store(Arc::new(expirations));
         Ok(())
     }
@@ -257,6 +263,11 @@ impl HttpCertificates {
     /// Returns the verifier for certificates with which clients authenticate. It follows each reload.
     pub fn authorities(&self) -> Option<Arc<dyn ClientCertVerifier>> {
         self.clients.clone().map(|clients| clients as Arc<dyn ClientCertVerifier>)
+    }
+
+    /// Returns the lists of revoked client certificates. They follow each reload.
+    pub fn revoked(&self) -> Arc<ArcSwapOption<RevocationLists>> {
+        self.revoked.clone()
     }
 
     /// Returns the configuration of a port that uses these certificates, also after each reload; `None` for plain HTTP.
@@ -386,6 +397,7 @@ impl State {
             files.extend([("tls.cert", cert), ("tls.key", key)]);
         }
         files.extend(config.client_tls.ca.clone().map(|ca| ("tls.client_ca", ca)));
+        files.extend(config.client_tls.crl.clone().map(|crl| ("tls.client_crl", crl)));
         if let PeerSecurity::MutualTls(PeerTls { ca, cert, key, .. }) = config.peers.security.clone() {
             files.extend([("peer_tls.ca", ca), ("peer_tls.cert", cert), ("peer_tls.key", key)]);
         }
