@@ -12,3 +12,4 @@ pub mod secrets;
 pub mod ssh;
 pub mod thumbprint;
 pub mod webauthn;
+pub mod xml_signature;

@@ -9,3 +9,4 @@ pub mod percent;
 pub mod reach;
 pub mod spelling;
 pub mod web;
+pub mod xml;

@@ -99,6 +99,7 @@ pub mod single_use;
 pub mod texts;
 pub mod token;
 pub mod tokeninfo;
+mod trusted_issuer;
 pub mod user_tokens;
 pub mod userinfo;
 pub mod verification;

@@ -3,10 +3,13 @@
 use crate::harness::{Cluster, Outside, http_client};
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{
+    ops::Range,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
@@ -99,24 +102,44 @@ async fn one_of_a_thousand_copies_is_taken() {
     assert_eq!(send(&cluster, survivor, &assertion).await.map(|(status, _)| status), Some(StatusCode::BAD_REQUEST));
 }
 
-/// Each request has an assertion of its own, and all have the same proof.
-#[actix_web::test]
-async fn one_of_a_thousand_proofs_is_taken() {
-    let cluster = Cluster::of(3).await;
-    let signer = Signer::registered(&cluster).await;
-    let proof = signer.proof(&cluster, "proof");
+/// Sends copies of a proof to all nodes at once, each with an assertion of its own. Returns the answers that are decisions.
+async fn race_proof(cluster: &Outside, signer: &Signer, proof: &str, copies: Range<usize>) -> Vec<Value> {
+    let client = http_client();
     let send = async |n: usize| {
-        let assertion = signer.assertion(&cluster, &n.to_string());
+        let assertion = signer.assertion(cluster, &n.to_string());
         let fields =
             [("grant_type", "client_credentials"), ("client_assertion_type", TYPE), ("client_assertion", &assertion)];
-        let request =
-            http_client().post(cluster.url(n % 3, "/oauth2/access_token")).header("DPoP", &proof).form(&fields);
-        let answer = request.send().await.expect("an answer");
-        (answer.status(), answer.json::<Value>().await.expect("JSON"))
+        let request = client.post(cluster.url(n % 3, "/oauth2/access_token")).header("DPoP", proof).form(&fields);
+        let answer = request.send().await.ok().filter(|answer| answer.status() != StatusCode::SERVICE_UNAVAILABLE)?;
+        answer.json::<Value>().await.ok()
     };
-    let answers = join_all((0..1000).map(send)).await;
-    let (taken, refused): (Vec<_>, Vec<_>) = answers.into_iter().partition(|(status, _)| *status == StatusCode::OK);
-    assert_eq!(taken.len(), 1, "{refused:?}");
-    assert_eq!(taken[0].1["token_type"], "DPoP");
-    assert!(refused.iter().all(|(_, body)| body["error"] == "invalid_dpop_proof"), "{refused:?}");
+    join_all(copies.map(send)).await.into_iter().flatten().collect()
+}
+
+/// G4: also while the leader dies.
+#[actix_web::test]
+async fn one_of_a_thousand_proofs_is_taken() {
+    let mut cluster = Cluster::of(3).await;
+    let (signer, outside) = (Signer::registered(&cluster).await, cluster.outside());
+    let count = |answers: Vec<Value>| {
+        let (taken, refused): (Vec<_>, Vec<_>) = answers.into_iter().partition(|body| body["token_type"] == "DPoP");
+        assert!(refused.iter().all(|body| body["error_description"] == "The proof was used before."), "{refused:?}");
+        (taken.len(), refused.len())
+    };
+    let first = signer.proof(&cluster, "1");
+    assert_eq!(count(race_proof(&outside, &signer, &first, 0..1000).await), (1, 999));
+
+    let (second, leader) = (signer.proof(&cluster, "2"), cluster.leader().await);
+    // The leader dies when the first copies are answered, and the others are under way.
+    let early = async {
+        let answers = race_proof(&outside, &signer, &second, 1000..1003).await;
+        cluster.nodes[leader].kill();
+        answers
+    };
+    let (early, others) = join(early, race_proof(&outside, &signer, &second, 1003..2000)).await;
+    let (taken, _) = count([early, others].concat());
+    assert!(taken <= 1, "{taken} were taken; one answer may be lost with the leader");
+    cluster.nodes[leader].start();
+    cluster.all_ready().await;
+    assert_eq!(count(race_proof(&outside, &signer, &second, 2000..2003).await), (0, 3), "also after a restart");
 }

@@ -16,6 +16,7 @@
 //! | `monitoring`     | nodes serve what alerts and dashboards ask for                                      |
 //! | `pushed`         | an authorization request pushed at one node, and answered by all at once            |
 //! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
+//! | `registration`   | a client that registers, changes and deletes itself at different nodes              |
 //! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
 //! | `journeys`       | steps of one journey on different nodes, replays, leader crash                      |
 //! | `chaos`          | random faults under random load; the history is checked                             |
@@ -39,4 +40,5 @@ mod monitoring;
 mod party;
 mod pushed;
 mod refresh;
+mod registration;
 mod sessions;

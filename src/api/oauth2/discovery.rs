@@ -112,7 +112,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
         let name = format!("{endpoint}_endpoint_auth_signing_alg_values_supported");
         document.insert(name, json!(for_clients));
     }
-    document.insert("request_object_encryption_alg_values_supported".into(), json!(Wrapping::INCOMING));
+    document.insert("request_object_encryption_alg_values_supported".into(), json!(Wrapping::NAMES));
     document.insert("request_object_encryption_enc_values_supported".into(), json!(Content::NAMES));
     for encrypted in ["id_token", "userinfo", "introspection", "authorization"] {
         document.insert(format!("{encrypted}_encryption_alg_values_supported"), json!(Wrapping::NAMES));

@@ -34,7 +34,7 @@ pub use crate::crypto::jose::validity::{SKEW, Validity};
 const LIFETIME: u64 = 1800;
 
 /// Longest time that the configuration may allow, seconds: used JWTs are remembered for so long.
-const MAX_LIFETIME: u64 = 86_400;
+pub const MAX_LIFETIME: u64 = 86_400;
 
 /// Rules of this server for the contents of such JWTs.
 pub struct Rules {
@@ -44,7 +44,7 @@ pub struct Rules {
     provider: Arc<Provider>,
 }
 
-/// JWT whose claims are in order.
+/// Assertion whose claims are in order.
 pub struct Accepted {
     /// Time at which nobody accepts it any more.
     until: Stamp,
@@ -101,25 +101,25 @@ impl Rules {
             return Err("Audience validation failed");
         }
         let id = match claims.get("jti") {
-            None => whole.to_owned(),
+            // The signature is left out, because anybody can turn one of ECDSA into another that is valid, too.
+            None => whole.rsplit_once('.').map_or(whole, |(signed, _)| signed).to_owned(),
             Some(Value::String(id)) if !id.is_empty() && id.len() <= 1024 => id.clone(),
             Some(_) => return Err(WRONG),
         };
-        Ok(Accepted { until: log_time + Span::from_secs((expires + SKEW).saturating_sub(now)), id })
+        Ok(Accepted::new(id, expires, log_time))
     }
 
-    /// Whether all addressees are this realm: its issuer, or one of its endpoints.
-    fn is_for(&self, app: &AppState, realm: &RealmPath, audience: Option<&Value>) -> bool {
+    /// Whether an addressee is this realm: its issuer, one of its endpoints, or a name that it has chosen.
+    pub fn is_ours(&self, app: &AppState, realm: &RealmPath, url: &str) -> bool {
         const ENDPOINTS: [&str; 6] =
             ["access_token", "introspect", "token/revoke", "par", "device/code", "bc-authorize"];
-        let is_ours = |value: &Value| {
-            let Some(url) = value.as_str() else { return false };
-            if self.provider.audiences.iter().any(|audience| **audience == *url) {
-                return true;
-            }
-            let issuer = ENDPOINTS.iter().find_map(|path| url.strip_suffix(path)?.strip_suffix('/')).unwrap_or(url);
-            BaseUrl::has_issued(app, realm, issuer)
-        };
+        let issuer = ENDPOINTS.iter().find_map(|path| url.strip_suffix(path)?.strip_suffix('/')).unwrap_or(url);
+        self.provider.audiences.iter().any(|audience| **audience == *url) || BaseUrl::has_issued(app, realm, issuer)
+    }
+
+    /// Whether all addressees are this realm.
+    fn is_for(&self, app: &AppState, realm: &RealmPath, audience: Option<&Value>) -> bool {
+        let is_ours = |value: &Value| value.as_str().is_some_and(|url| self.is_ours(app, realm, url));
         match audience {
             Some(Value::Array(several)) => !several.is_empty() && several.iter().all(is_ours),
             Some(one) => is_ours(one),
@@ -129,7 +129,12 @@ impl Rules {
 }
 
 impl Accepted {
-    /// Uses up the JWT of `issuer` for `purpose`. Returns false if it was used before, wherever in the cluster.
+    /// Accepts the assertion `id`, which `expires` in seconds since the epoch.
+    pub fn new(id: String, expires: u64, now: Stamp) -> Self {
+        Self { until: now + Span::from_secs((expires + SKEW).saturating_sub(now.unix_secs())), id }
+    }
+
+    /// Uses up the assertion of `issuer` for `purpose`. Returns false if it was used before, wherever in the cluster.
     ///
     /// # Errors
     /// Without a decision.

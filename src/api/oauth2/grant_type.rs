@@ -21,6 +21,8 @@ pub enum GrantType {
     Implicit,
     /// Assertion of a trusted issuer about a user (RFC 7523 §2.1).
     JwtBearer,
+    /// The same in SAML 2.0 (RFC 7522 §2.1).
+    Saml2Bearer,
 }
 
 /// Name of the device grant in drafts of RFC 8628, which old devices send.
@@ -28,7 +30,7 @@ const FORMER_DEVICE: &str = "http://oauth.net/grant_type/device/1.0";
 
 impl GrantType {
     /// All grant types.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::AuthorizationCode,
         Self::ClientCredentials,
         Self::RefreshToken,
@@ -38,6 +40,7 @@ impl GrantType {
         Self::TokenExchange,
         Self::Implicit,
         Self::JwtBearer,
+        Self::Saml2Bearer,
     ];
 
     /// Name in requests.
@@ -52,6 +55,7 @@ impl GrantType {
             Self::TokenExchange => "urn:ietf:params:oauth:grant-type:token-exchange",
             Self::Implicit => "implicit",
             Self::JwtBearer => "urn:ietf:params:oauth:grant-type:jwt-bearer",
+            Self::Saml2Bearer => "urn:ietf:params:oauth:grant-type:saml2-bearer",
         }
     }
 
@@ -67,6 +71,7 @@ impl GrantType {
             Self::TokenExchange => "TOKEN_EXCHANGE",
             Self::Implicit => "IMPLICIT",
             Self::JwtBearer => "JWT_BEARER",
+            Self::Saml2Bearer => "SAML2_BEARER",
         }
     }
 

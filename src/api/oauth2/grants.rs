@@ -7,5 +7,6 @@ pub mod device_code;
 pub mod jwt_bearer;
 pub mod password;
 pub mod refresh_token;
+pub mod saml2_bearer;
 pub mod thing;
 pub mod token_exchange;

@@ -20,7 +20,7 @@ use super::{
     grant_type::GrantType,
     grants::{
         authorization_code, backchannel, client_credentials, device_code, jwt_bearer, password, refresh_token,
-        token_exchange,
+        saml2_bearer, token_exchange,
     },
     holder::Binding,
     provider::{Provider, Settings},
@@ -106,6 +106,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         GrantType::Device => device_code::grant(&asked).await?,
         GrantType::TokenExchange => token_exchange::grant(asked).await?,
         GrantType::JwtBearer => jwt_bearer::grant(&asked).await?,
+        GrantType::Saml2Bearer => saml2_bearer::grant(&asked).await?,
         GrantType::Implicit => return Err(Error::of(Code::UnsupportedGrantType)),
     };
     Ok(http_answer::json(StatusCode::OK, &response))

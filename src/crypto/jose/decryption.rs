@@ -131,7 +131,7 @@ impl<'j> Encrypted<'j> {
         self.open(key.as_deref().filter(|key| key.len() == random.len()).unwrap_or(&random))
     }
 
-    fn open_agreed(&self, private: &agreement::PrivateKey) -> Option<String> {
+    pub(super) fn open_agreed(&self, private: &agreement::PrivateKey) -> Option<String> {
         let (purpose, length) = self.how.agreement()?;
         let party = |name: &str| self.header.get(name).map_or(Some(Vec::new()), |party| decoded(party.as_str()?));
         let (sender, recipient) = (party("apu")?, party("apv")?);
@@ -155,23 +155,6 @@ impl<'j> Encrypted<'j> {
         let content = self.content.each_ref().map(Vec::as_slice);
         String::from_utf8(self.how.content.open(key, self.protected.as_bytes(), content)?).ok()
     }
-}
-
-/// Returns the encryption that a compact JWE names; `None` if it is no JWE that could be decrypted here.
-pub fn named_in(jwe: &str) -> Option<Encryption> {
-    let said = json::object(&URL_SAFE_NO_PAD.decode(jwe.split_once('.')?.0).ok()?, MAX_VALUES)?;
-    Encryption::parse(Some(said.get("alg")?.as_str()?), Some(said.get("enc")?.as_str()?))
-}
-
-/// Decrypts a compact JWE whose key follows from a shared secret (OpenID Connect Core §10.2).
-pub fn with_secret(secret: &[u8], jwe: &str) -> Option<String> {
-    let (how, (header, rest)) = (named_in(jwe)?, jwe.split_once('.')?);
-    let parts: Vec<Vec<u8>> =
-        rest.splitn(5, '.').map(|part| URL_SAFE_NO_PAD.decode(part).ok()).collect::<Option<_>>()?;
-    let [wrapped, nonce, sealed, tag] = <[Vec<u8>; 4]>::try_from(parts).ok()?;
-    let shared = how.shared_key(secret)?;
-    let key = if how.is_direct() { wrapped.is_empty().then_some(shared)? } else { unwrapped(&shared, &wrapped)? };
-    String::from_utf8(how.content.open(&key, header.as_bytes(), [&nonce, &sealed, &tag])?).ok()
 }
 
 fn unwrapped(shared: &[u8], wrapped: &[u8]) -> Option<Zeroizing<Vec<u8>>> {

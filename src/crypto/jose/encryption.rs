@@ -62,9 +62,6 @@ impl Wrapping {
     pub const NAMES: [&str; 8] =
         ["RSA-OAEP", "RSA-OAEP-256", "ECDH-ES", "ECDH-ES+A128KW", "ECDH-ES+A256KW", "dir", "A128KW", "A256KW"];
 
-    /// Names of the algorithms with which others can encrypt for this server.
-    pub const INCOMING: [&str; 8] = Self::NAMES;
-
     const fn name(self) -> &'static str {
         Self::NAMES[self as usize]
     }

@@ -1,7 +1,9 @@
+mod vectors;
+
 use super::*;
 use serde_json::json;
 
-/// RFC 7515 appendix A.1 and A.3: the same payload, signed with a secret and with P-256.
+/// RFC 7515 appendix A.1 (RFC 7519 §3.1) and A.3: the same payload, signed with a secret and with P-256.
 const PAYLOAD: &str = "eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ";
 const BY_SECRET: (&str, &str) =
     ("eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9", "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk");

@@ -298,6 +298,17 @@ mod tests {
     }
 
     #[test]
+    fn an_alias_that_comes_back_has_another_key_id() {
+        let master = KeyRing::new(&[7; 32]).expect("a key");
+        let (mut stored, label) = (master.generate().expect("keys"), LABELS.first().expect("a label"));
+        let [first, _, again] = ["a", "b", "a"].map(|alias| {
+            stored = master.remap(&stored, label, vec![alias.into()], &[]).expect("maps");
+            master.load(&stored).expect("loads").signer(label.purpose, label.algorithm).expect("mapped").kid.clone()
+        });
+        assert_ne!(first, again);
+    }
+
+    #[test]
     fn keys_come_and_go_with_the_labels_that_name_them() {
         let master = KeyRing::new(&[7; 32]).expect("a key");
         let mut stored = master.generate().expect("keys");

@@ -35,5 +35,5 @@ pub async fn grant(request: &Request<'_>, thing: &Caller, client: &str) -> Resul
     let name = entry.user_name(&key.id).to_owned();
     let asker = scope_policy::Asker::User(&name);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, &asked.settings, scope, asker).await?;
-    issue(&asked, (key, entry), scope).await
+    issue(&asked, GrantType::JwtBearer, (key, entry), scope).await
 }

@@ -188,10 +188,10 @@ impl<'a> ConsentService<'a> {
     pub async fn open(&self, sent: &str) -> Result<Map<String, Value>> {
         let app = self.asked.request.app;
         let secret = || Secrets::compile(&self.agent).current(app);
-        let decrypted = match decryption::named_in(sent) {
+        let decrypted = match Encryption::of_jwe(sent) {
             None => (!self.encrypts()).then(|| sent.to_owned()),
             Some(how) if how != self.encryption(&RESPONSE)? => None,
-            Some(how) if how.is_shared() => secret().and_then(|secret| decryption::with_secret(&secret, sent)),
+            Some(how) if how.is_shared() => secret().and_then(|secret| decryption::decrypt_with_secret(&secret, sent)),
             Some(_) => app.ring()?.decrypt(sent),
         };
         let unprotected = || refused("sign and encrypt it as the agent's profile says");

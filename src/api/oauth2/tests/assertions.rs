@@ -34,7 +34,7 @@ pub(super) fn claims(client: &str, jti: &str) -> Value {
     json!({ "iss": client, "sub": client, "aud": ISSUER, "jti": jti, "iat": now, "exp": now + 60 })
 }
 
-async fn ask(world: &World, assertion: &str, more: &[(&str, &str)]) -> Reply {
+pub(super) async fn ask(world: &World, assertion: &str, more: &[(&str, &str)]) -> Reply {
     let mut pairs = vec![("grant_type", "client_credentials"), ("scope", "read")];
     pairs.extend([("client_assertion_type", TYPE), ("client_assertion", assertion)]);
     pairs.extend(more);
@@ -177,10 +177,10 @@ async fn published_keys_are_fetched_when_a_key_is_unknown() {
     assert_eq!(asked.load(Ordering::Relaxed), 3);
 }
 
-const BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
-const IDP: &str = "https://idp.example.org";
+pub(super) const BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
+pub(super) const IDP: &str = "https://idp.example.org";
 
-async fn trust(world: &World, more: Value) {
+pub(super) async fn trust(world: &World, more: Value) {
     let keys = json!({ "keys": [jwk(world, Algorithm::ES384)] }).to_string();
     let agent = merged(json!({ "_type": "TrustedJwtIssuer", "issuer": IDP, "jwkSet": keys }), &more);
     world.write("/alpha", Kind::Agent, "idp", agent).await;

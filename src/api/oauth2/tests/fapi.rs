@@ -1,19 +1,56 @@
 //! The certification plans `fapi2-security-profile-final-test-plan` and `fapi2-message-signing-final-test-plan` of the
-//! OpenID Foundation, for `private_key_jwt` and DPoP. Each case names the published test that it stands for, without the
-//! prefix `fapi2-security-profile-final-`.
+//! OpenID Foundation, for `private_key_jwt` and `mtls`, with tokens bound by DPoP and by certificates. Each case names the
+//! published test that it stands for, without the prefix `fapi2-security-profile-final-`.
 
 use super::{
     assertions::{TYPE, claims, jwk, signed, with_keys},
+    certificates::{self, PROXY, with_certificate},
     dpop::Holder,
     *,
 };
 use crate::{crypto::keys::Algorithm, host};
+
+/// Way in which a client proves something.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum By {
+    Key,
+    Certificate,
+}
+
+/// Runs the tests that all variants of the plans have, for one way to authenticate and one to bind tokens.
+macro_rules! variant {
+    ($name:ident, $authenticates:ident, $binds:ident) => {
+        variant!($name, $authenticates, $binds:
+            a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key
+            request_objects_are_accepted_and_refused_as_published
+            a_reference_is_for_one_client_and_one_answer
+            codes_are_redeemed_once_by_their_client_with_its_key
+            refresh_tokens_and_access_tokens_need_their_client_and_its_key);
+    };
+    ($name:ident, $authenticates:ident, $binds:ident: $($test:ident)*) => {
+        mod $name {
+            use super::{Bank, By};
+            $(#[actix_web::test]
+            async fn $test() {
+                super::$test(Bank::new(By::$authenticates, By::$binds).await).await;
+            })*
+        }
+    };
+}
+
+variant!(private_key_jwt_and_dpop, Key, Key);
+variant!(private_key_jwt_and_mtls, Key, Certificate);
+variant!(mtls_and_dpop, Certificate, Key);
+variant!(mtls_and_mtls, Certificate, Certificate);
 
 /// A client that has to sign its messages, and its user.
 struct Bank {
     world: World,
     session: String,
     holder: Holder,
+    certificates: BTreeMap<&'static str, rcgen::Certificate>,
+    authenticates: By,
+    binds: By,
 }
 
 const SIGNING: Algorithm = Algorithm::PS256;
@@ -27,23 +64,26 @@ fn now() -> u64 {
 }
 
 impl Bank {
-    async fn new() -> Self {
-        let world = World::new().await;
-        let claims = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true } });
+    async fn new(authenticates: By, binds: By) -> Self {
+        let (world, authority) = certificates::world().await;
+        let method = if authenticates == By::Key { "private_key_jwt" } else { "tls_client_auth" };
+        let claims = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true },
+            "advancedOAuth2Config": { "tlsClientCertificateTrustedHeader": "X-Client-Cert" } });
         world.write("/alpha", Kind::Service, provider::PROVIDER, claims).await;
         for client in ["bank", "other"] {
             let keys = with_keys(&[jwk(&world, Algorithm::ES256), jwk(&world, Algorithm::RS256)]);
             let strict = json!({
                 "coreOAuth2ClientConfig": { "scopes": ["openid", "read", "write"] },
                 "advancedOAuth2ClientConfig": { "securityProfile": "fapi2-message-signing",
-                    "grantTypes": ["authorization_code", "refresh_token"] },
+                    "tokenEndpointAuthMethod": method, "grantTypes": ["authorization_code", "refresh_token"] },
                 "signEncOAuth2ClientConfig": { "idTokenSignedResponseAlg": "PS256",
+                    "mTLSCertificateBoundAccessTokens": binds == By::Certificate,
                     "authorizationResponseSigningAlgorithm": "PS256" } });
             world.client("/alpha", client, merged(keys, &strict)).await;
         }
-        world.user("demo").await;
         let session = world.session("demo").await;
-        Self { world, session, holder: Holder::new(1) }
+        let certificates = [("bank", 1), ("other", 2)].map(|(id, serial)| (id, authority.issue_to(id, serial))).into();
+        Self { world, session, holder: Holder::new(1), certificates, authenticates, binds }
     }
 
     /// Returns a request object; `over` changes its claims, and `null` removes one.
@@ -60,14 +100,25 @@ impl Bank {
         signed(&self.world, SIGNING, &said)
     }
 
-    /// Sends a request as `client`, with an assertion that `over` changes.
+    /// Sends a request as `client`, with an assertion that `over` changes. Without `proof`, it proves nothing to which
+    /// tokens are bound.
     async fn send_as(&self, client: &str, over: &Value, endpoint: &str, pairs: &[(&str, &str)], proof: &str) -> Reply {
         let mut said = merged(claims(client, &id()), over);
         said.as_object_mut().expect("an object").retain(|_, value| !value.is_null());
         let assertion = signed(&self.world, SIGNING, &said);
-        let pairs = [pairs, &[("client_assertion_type", TYPE), ("client_assertion", &assertion)]].concat();
+        let mut pairs = pairs.to_vec();
+        match self.authenticates {
+            By::Key => pairs.extend([("client_assertion_type", TYPE), ("client_assertion", &assertion)]),
+            By::Certificate if pairs.iter().any(|(name, _)| *name == "client_id") => {}
+            By::Certificate => pairs.push(("client_id", client)),
+        }
         let request = post(&format!("{ALPHA}/{endpoint}"), &pairs);
-        self.world.send(if proof.is_empty() { request } else { request.insert_header(("DPoP", proof)) }).await
+        let (request, has_certificate) = match self.binds {
+            By::Certificate => (request, !proof.is_empty()),
+            By::Key if proof.is_empty() => (request, self.authenticates == By::Certificate),
+            By::Key => (request.insert_header(("DPoP", proof)), self.authenticates == By::Certificate),
+        };
+        self.world.send(with_certificate(request, PROXY, has_certificate.then(|| &self.certificates[client]))).await
     }
 
     async fn send(&self, endpoint: &str, pairs: &[(&str, &str)]) -> Reply {
@@ -107,12 +158,11 @@ fn redeeming(code: &str) -> [(&str, &str); 4] {
 }
 
 /// happy-flow, discovery-end-point-verification, par-without-duplicate-parameters, ensure-client-id-in-token-endpoint
-#[actix_web::test]
-async fn a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key() {
-    let bank = Bank::new().await;
+async fn a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key(bank: Bank) {
     let metadata = bank.world.get(&format!("{ALPHA}/.well-known/openid-configuration")).await.json();
     for (name, value) in [
         ("token_endpoint_auth_methods_supported", "private_key_jwt"),
+        ("token_endpoint_auth_methods_supported", "tls_client_auth"),
         ("request_object_signing_alg_values_supported", "PS256"),
         ("dpop_signing_alg_values_supported", "ES256"),
         ("response_modes_supported", "jwt"),
@@ -120,6 +170,7 @@ async fn a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key() {
     ] {
         assert!(metadata[name].as_array().is_some_and(|all| all.contains(&json!(value))), "{name} {metadata}");
     }
+    assert_eq!(metadata["tls_client_certificate_bound_access_tokens"], true);
     assert_eq!(metadata["authorization_response_iss_parameter_supported"], true);
     let uri = bank.pushed(&json!({})).await;
     let answer = bank.opened(&bank.authorize("bank", &uri, &[("state", "outside"), ("nonce", "outside")]).await);
@@ -128,15 +179,13 @@ async fn a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key() {
     let as_other = [&redeeming(code)[..], &[("client_id", "other")]].concat();
     assert_eq!(bank.send("access_token", &as_other).await.status, 400);
     let tokens = bank.send("access_token", &redeeming(code)).await.json();
-    assert_eq!(tokens["token_type"], "DPoP", "{tokens}");
+    assert_eq!(tokens["token_type"], if bank.binds == By::Key { "DPoP" } else { "Bearer" }, "{tokens}");
     let id_token = tokens["id_token"].as_str().expect("an ID token");
     let said = crate::crypto::keys::verify(&bank.world.app.ring().expect("keys"), id_token).expect("verifies");
     assert_eq!(said["nonce"], "nonce", "ensure-different-nonce-inside-and-outside-request-object");
 }
 
-#[actix_web::test]
-async fn request_objects_are_accepted_and_refused_as_published() {
-    let bank = Bank::new().await;
+async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
     let long = "n".repeat(384);
     for (test, over) in [
         ("ensure-request-object-with-multiple-aud-succeeds", json!({ "aud": [ISSUER, "https://other.example"] })),
@@ -168,11 +217,14 @@ async fn request_objects_are_accepted_and_refused_as_published() {
         ("par-ensure-pkce-required", json!({ "code_challenge": null, "code_challenge_method": null })),
         ("par-plain-pkce-rejected", json!({ "code_challenge": VERIFIER, "code_challenge_method": "plain" })),
         ("par-authorization-request-containing-request_uri", json!({ "request_uri": "urn:x" })),
-        ("ensure-mismatched-dpop-jkt-fails", json!({ "dpop_jkt": "NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs" })),
         ("a response without a signature", json!({ "response_mode": "query" })),
     ] {
         let reply = bank.send("par", &[("request", &bank.object(&over))]).await;
         assert_eq!(reply.status, 400, "{test} {}", reply.body);
+    }
+    if bank.binds == By::Key {
+        let object = bank.object(&json!({ "dpop_jkt": "NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs" }));
+        assert_eq!(bank.send("par", &[("request", &object)]).await.status, 400, "ensure-mismatched-dpop-jkt-fails");
     }
     let good = bank.object(&json!({}));
     let (message, _) = good.rsplit_once('.').expect("a JWS");
@@ -208,7 +260,7 @@ async fn request_objects_are_accepted_and_refused_as_published() {
 
 #[actix_web::test]
 async fn assertions_are_accepted_and_refused_as_published() {
-    let bank = Bank::new().await;
+    let bank = Bank::new(By::Key, By::Key).await;
     let object = bank.object(&json!({}));
     for (test, over, expected) in [
         ("par-test-array-as-audience-fails", json!({ "aud": [ISSUER] }), 400),
@@ -237,9 +289,7 @@ async fn assertions_are_accepted_and_refused_as_published() {
     assert_eq!(refused, "invalid_client", "ensure-signed-client-assertion-with-RS256-fails");
 }
 
-#[actix_web::test]
-async fn a_reference_is_for_one_client_and_one_answer() {
-    let bank = Bank::new().await;
+async fn a_reference_is_for_one_client_and_one_answer(bank: Bank) {
     let uri = bank.pushed(&json!({})).await;
     let other = bank.authorize("other", &uri, &[]).await;
     assert_eq!(
@@ -263,9 +313,7 @@ async fn a_reference_is_for_one_client_and_one_answer() {
     assert_eq!(bank.authorize("bank", &uri, &[]).await.status, 400, "par-attempt-to-use-expired-request_uri");
 }
 
-#[actix_web::test]
-async fn codes_are_redeemed_once_by_their_client_with_its_key() {
-    let bank = Bank::new().await;
+async fn codes_are_redeemed_once_by_their_client_with_its_key(bank: Bank) {
     let code = bank.code(&json!({})).await;
     let asked = redeeming(&code);
     let proof = || bank.holder.proof("POST", "access_token", &json!({}));
@@ -276,9 +324,11 @@ async fn codes_are_redeemed_once_by_their_client_with_its_key() {
     let nobody = post(&format!("{ALPHA}/access_token"), &[&asked[..], &[("client_id", "bank")]].concat());
     let nobody = bank.world.send(nobody.insert_header(("DPoP", proof()))).await;
     assert_eq!(nobody.error().1, "invalid_client", "ensure-client-assertion-in-token-endpoint");
-    let other_key = Holder::new(2).proof("POST", "access_token", &json!({}));
-    let other_key = bank.send_as("bank", &json!({}), "access_token", &asked, &other_key).await;
-    assert_eq!(other_key.error().1, "invalid_grant", "ensure-token-endpoint-fails-with-mismatched-dpop-proof-jkt");
+    if bank.binds == By::Key {
+        let other_key = Holder::new(2).proof("POST", "access_token", &json!({}));
+        let other_key = bank.send_as("bank", &json!({}), "access_token", &asked, &other_key).await;
+        assert_eq!(other_key.error().1, "invalid_grant", "ensure-token-endpoint-fails-with-mismatched-dpop-proof-jkt");
+    }
     let tokens = bank.send("access_token", &asked).await;
     assert_eq!(tokens.status, 200, "ensure-dpopproof-at-par-endpoint-binding-success {}", tokens.body);
     let again = bank.send("access_token", &asked).await;
@@ -298,9 +348,7 @@ async fn codes_are_redeemed_once_by_their_client_with_its_key() {
     assert_eq!(late.error().1, "invalid_grant", "ensure-token-endpoint-fails-with-expired-auth-code");
 }
 
-#[actix_web::test]
-async fn refresh_tokens_and_access_tokens_need_their_client_and_its_key() {
-    let bank = Bank::new().await;
+async fn refresh_tokens_and_access_tokens_need_their_client_and_its_key(bank: Bank) {
     let code = bank.code(&json!({})).await;
     let tokens = bank.send("access_token", &redeeming(&code)).await.json();
     let refresh = tokens["refresh_token"].as_str().expect("a refresh token");
@@ -310,13 +358,32 @@ async fn refresh_tokens_and_access_tokens_need_their_client_and_its_key() {
     assert_eq!((other.status, &*other.error().1), (400, "invalid_grant"), "refresh-token");
     assert_eq!(bank.send_as("bank", &json!({}), "access_token", &pairs, "").await.status, 400, "refresh-token");
     let token = bank.send("access_token", &pairs).await.json()["access_token"].as_str().expect("a token").to_owned();
+    match bank.binds {
+        By::Key => needs_its_proof(&bank, &token).await,
+        By::Certificate => needs_its_certificate(&bank, &token).await,
+    }
+}
 
+async fn needs_its_certificate(bank: &Bank, token: &str) {
+    for (test, scheme, client, status) in [
+        ("access-token-type-header-case-sensitivity", "bEaReR", "bank", 200),
+        ("happy-flow: the certificate of the second client", "Bearer", "other", 401),
+        ("no certificate", "Bearer", "", 401),
+    ] {
+        let request = TestRequest::get().uri(&format!("{ALPHA}/userinfo"));
+        let request = request.insert_header((header::AUTHORIZATION, format!("{scheme} {token}")));
+        let reply = bank.world.send(with_certificate(request, PROXY, bank.certificates.get(client))).await;
+        assert_eq!(reply.status, status, "{test} {}", reply.body);
+    }
+}
+
+async fn needs_its_proof(bank: &Bank, token: &str) {
     let userinfo = async |scheme: &str, proof: Option<String>| {
         let request = TestRequest::get().uri(&format!("{ALPHA}/userinfo"));
         let request = request.insert_header((header::AUTHORIZATION, format!("{scheme} {token}")));
         bank.world.send(proof.into_iter().fold(request, |request, proof| request.insert_header(("DPoP", proof)))).await
     };
-    let ath = super::dpop::ath(&token);
+    let ath = super::dpop::ath(token);
     let with = |more: Value| Some(bank.holder.proof("GET", "userinfo", &merged(ath.clone(), &more)));
     for (test, scheme, more) in [
         ("access-token-type-header-case-sensitivity", "dPoP", json!({})),

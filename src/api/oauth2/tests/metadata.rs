@@ -40,7 +40,9 @@ async fn metadata_is_the_same_whatever_the_request_says() {
     let ciba = "urn:openid:params:grant-type:ciba";
     let exchange = "urn:ietf:params:oauth:grant-type:token-exchange";
     let issuer = "urn:ietf:params:oauth:grant-type:jwt-bearer";
-    let grants = json!(["authorization_code", "client_credentials", "refresh_token", device, ciba, exchange, issuer]);
+    let saml = "urn:ietf:params:oauth:grant-type:saml2-bearer";
+    let grants =
+        json!(["authorization_code", "client_credentials", "refresh_token", device, ciba, exchange, issuer, saml]);
     assert_eq!(document["grant_types_supported"], grants);
     let root = world.get("/am/oauth2/.well-known/openid-configuration").await.json();
     assert_eq!(root["issuer"], "https://am.example.com:8443/am/oauth2");

@@ -53,7 +53,7 @@ pub fn without_effect(place: Place, value: &Value, replaces_provider: bool) -> O
             (!is_fine).then_some("responses are encrypted only with the algorithms that metadata lists")
         }
         (SIGNING, "requestParameterEncryptedAlg") => {
-            let is_fine = Wrapping::INCOMING.contains(&text);
+            let is_fine = Wrapping::NAMES.contains(&text);
             (!is_fine).then_some("requests can be encrypted only with the algorithms that metadata lists")
         }
         (OVERRIDES, _) if !replaces_provider => None,

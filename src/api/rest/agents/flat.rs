@@ -4,7 +4,10 @@ use super::{
     AgentType, Unique,
     checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES, SIGNATURES_OF_CLIENTS, jwk_set, web_url},
 };
-use crate::api::rest::schema::{Attribute as A, Schema, Section};
+use crate::{
+    api::rest::schema::{Attribute as A, Default, Schema, Section},
+    crypto::xml_signature::is_certificate,
+};
 use quorate_raft::Kind;
 
 const fn flat(sections: &'static [Section]) -> Schema {
@@ -110,6 +113,8 @@ const ISSUER: &[A] = &[
     A::default_text("consentedScopesClaim", "Consented Scopes Claim", "scope"),
     A::default_text("resourceOwnerIdentityClaim", "Resource Owner Identity Claim", "sub"),
     A::list("allowedSubjects", "Allowed Subjects"),
+    // Not an attribute of AM, which has circles of trust for this.
+    A { default: Default::Hidden, ..A::list_of("samlCertificates", "SAML Signing Certificates", is_certificate, &[]) },
 ];
 
 const PUBLISHER: &[A] = &[

@@ -299,7 +299,7 @@ async fn writes_warn_of_what_has_no_effect() {
         (json!({"signEncOAuth2ClientConfig": {"idTokenEncryptionAlgorithm": "A192KW"}}), "responses are encrypted"),
         (json!({"signEncOAuth2ClientConfig": {"requestParameterEncryptedAlg": "A192KW"}}), "requests can be encrypted"),
         (
-            json!({"advancedOAuth2ClientConfig": {"grantTypes": ["urn:ietf:params:oauth:grant-type:saml2-bearer"]}}),
+            json!({"advancedOAuth2ClientConfig": {"grantTypes": ["urn:ietf:params:oauth:grant-type:uma-ticket"]}}),
             "grant types",
         ),
         (json!({"coreOAuth2ClientConfig": {"redirectionUris": ["http://app.example.com/cb"]}}), "in cleartext"),

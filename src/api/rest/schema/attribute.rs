@@ -47,6 +47,8 @@ pub enum Form {
 pub enum Default {
     /// No default: the attribute is unset.
     None,
+    /// No default, and not shown while unset, so that AM can read what is exported from here.
+    Hidden,
     /// Boolean.
     Flag(bool),
     /// Integer.
@@ -62,7 +64,7 @@ pub enum Default {
 impl Default {
     pub(super) fn value(self) -> Value {
         match self {
-            Self::None => Value::Null,
+            Self::None | Self::Hidden => Value::Null,
             Self::Flag(flag) => flag.into(),
             Self::Int(number) => number.into(),
             Self::Text(text) => text.into(),
@@ -178,14 +180,15 @@ impl Attribute {
     }
 
     /// Returns the stored value from the section's values `own`, else the default; `null` if unset. Returns `None` for
-    /// secrets, whose values are not stored here, and for [`Form::Others`].
+    /// secrets, whose values are not stored here, for [`Form::Others`], and for [`Default::Hidden`].
     pub(super) fn shown(&self, own: Option<&Object>) -> Option<Value> {
         let stored = match self.form {
             Form::Secret | Form::Others => return None,
             Form::Dropped => None,
             _ => own.and_then(|own| own.get(self.name)).cloned(),
         };
-        Some(stored.unwrap_or_else(|| self.default.value()))
+        let value = stored.unwrap_or_else(|| self.default.value());
+        (!value.is_null() || !matches!(self.default, Default::Hidden)).then_some(value)
     }
 
     /// Whether it is never wrapped.

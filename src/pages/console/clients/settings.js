@@ -15,6 +15,7 @@ export const GRANTS = {
   'urn:ietf:params:oauth:grant-type:device_code': 'devices without a browser',
   'urn:ietf:params:oauth:grant-type:saml2-bearer': 'SAML assertions',
   'urn:ietf:params:oauth:grant-type:jwt-bearer': 'signed assertions',
+  'urn:ietf:params:oauth:grant-type:saml2-bearer': 'SAML assertions',
   'urn:ietf:params:oauth:grant-type:token-exchange': 'exchanging tokens',
   'urn:openid:params:grant-type:ciba': 'confirming on a phone',
 };

@@ -298,3 +298,14 @@ async fn agents_sign_in_and_others_do_not() {
         rig.admin("DELETE", &format!("{AGENTS}/{kind}/agent")).go().await;
     }
 }
+
+#[actix_web::test]
+async fn an_issuer_shows_saml_certificates_once_it_has_some() {
+    let rig = rig().await;
+    let with = |certificate: &str| json!({"samlCertificates": [certificate]});
+    assert_eq!(put(&rig, "TrustedJwtIssuer/a", json!({})).await.json.get("samlCertificates"), None);
+    assert_eq!(put(&rig, "TrustedJwtIssuer/b", with("AAAA")).await.status, 400);
+    let pem = rcgen::generate_simple_self_signed([]).expect("a certificate").cert.pem();
+    assert_eq!(put(&rig, "TrustedJwtIssuer/b", with(pem.trim())).await.status, 201);
+    assert_eq!(get(&rig, "TrustedJwtIssuer/b").await.json["samlCertificates"]["value"], json!([pem.trim()]));
+}
