@@ -4,6 +4,7 @@ pub mod authorities;
 pub mod distinguished_name;
 pub mod jose;
 pub mod keys;
+pub mod macaroon;
 pub mod passwords;
 pub mod refresh;
 pub mod revocation;

@@ -20,6 +20,7 @@
 //! | `{realm}/scripts`, `libraries`, `contexts`                      | scripts                                             | [`scripts`]        |
 //! | `{realm}/realm-config/environment/…`                            | variables and secrets for scripts                   | [`environment`]    |
 //! | `{realm}/realm-config/saml2`, `global-config/servers`, …        | AM features that do not exist here: always empty    | [`absent`]         |
+//! | `{realm}/token/macaroon`                                        | inspects and restricts macaroons                    | [`macaroons`]      |
 //! | `{realm}/things/*`                                              | what things do once they have signed in             | [`things`]         |
 //! | `{realm}/policies`, `applications`, `resourcetypes`, …          | policy service, added by [`authorization::routes`]  | [`authorization`]  |
 //!
@@ -53,6 +54,7 @@ pub mod descriptors;
 pub mod environment;
 pub mod groups;
 pub mod identity;
+pub mod macaroons;
 pub mod node_types;
 pub mod realms;
 pub mod routes;
@@ -112,6 +114,7 @@ pub fn routes() -> Routes {
         .below(Scope::Realm, "users/{user}/services", |ids| users::services::UserServices { user: ids.concat() })
         .resource(Scope::Realm, "groups", groups::Groups)
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
+        .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)
         .resource(Scope::Realm, "serverinfo", serverinfo::ServerInfo)
         .resource(Scope::Realm, "serverinfo/version", serverinfo::ServerVersion)
 }

@@ -99,6 +99,7 @@ const NEVER: &[&str] = &[
     "proxy-authorization",
     "set-cookie",
     "location",
+    "x-discharge-macaroon",
     "x-openam-password",
     "access_token",
     "assertion",

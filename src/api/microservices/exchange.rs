@@ -132,7 +132,7 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
             claims,
         })));
     }
-    let read = if let Some(found) = active::find(app, token)? {
+    let read = if let Some(found) = active::find(app, request.http, token)? {
         Presented::of_access_token(request, &found).map(|token| {
             let claims = match &found {
                 Active::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),

@@ -35,7 +35,7 @@ fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
             claims
         })
     };
-    if let Some(found) = active::find(app, token)? {
+    if let Some(found) = active::find(app, request.http, token)? {
         if found.facts().realm != realm.as_str() {
             return Ok(None);
         }

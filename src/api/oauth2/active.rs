@@ -5,6 +5,7 @@
 //! | RFC 7662 §2.2 | not expired, not revoked, issued by this server                | [`find`]                         |
 //! | AM            | an opaque token is looked up by its hash; log time decides     | `Views::access`                  |
 //! | AM            | a JWT: signature, `cts`, `tokenName`, `iss`, time, blacklist   | [`client_based::read`], [`find`] |
+//! | AM            | a macaroon: signature, discharges, caveats                     | [`macaroon::unwrap`], [`find`]   |
 //! | G3            | client and owner still exist, are active and were not replaced | `principals_stand`               |
 //! | G2            | callers have passed the read barrier                           | `oauth2::serve_path`             |
 
@@ -15,6 +16,7 @@ use super::{
     error::Result,
     exchange::origin::{self, Origin},
     issue::now,
+    macaroon::{self, Unwrapped},
     modification::Modification,
     provider,
     session_reference::SessionReference,
@@ -25,6 +27,7 @@ use crate::{
     identity::caller,
     state::{inheritance::Standing, principal::user_key},
 };
+use actix_web::HttpRequest;
 use quorate_raft::{AccessToken, DocumentKey, GrantId, Kind, RealmPath, Seq, Stamp, grant_sets::Authorization};
 use std::sync::Arc;
 
@@ -133,11 +136,17 @@ impl Active {
     }
 }
 
-/// Returns the token if it is active. Call [`AppState::barrier`] first.
+/// Returns the token if it is active, narrowed by its caveats if it is a macaroon. Call [`AppState::barrier`] first.
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
-pub fn find(app: &AppState, token: &str) -> Result<Option<Active>> {
+pub fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
+    let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(app, http, token)? else { return Ok(None) };
+    Ok(as_issued(app, &token)?.and_then(|token| caveats.narrow(token)))
+}
+
+/// Returns an opaque or client-based token if it is active.
+fn as_issued(app: &AppState, token: &str) -> Result<Option<Active>> {
     if let Some(Presented { hash, .. }) = Presented::parse(HandleKind::Access, token) {
         let Some(token) = app.views().access(&hash) else {
             return Ok(None);

@@ -27,6 +27,12 @@ impl Addressees {
         self
     }
 
+    /// Returns those that `keeps` selects; `None` if it selects none.
+    pub fn filtered(&self, keeps: impl Fn(&str) -> bool) -> Option<Self> {
+        let mut kept = [&self.first].into_iter().chain(&self.others).filter(|name| keeps(name)).cloned();
+        Some(Self { first: kept.next()?, others: kept.collect() })
+    }
+
     /// Returns the first.
     pub fn first(&self) -> &str {
         &self.first

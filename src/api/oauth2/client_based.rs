@@ -69,6 +69,9 @@ pub struct AccessClaims<'a> {
     pub auth_grant_id: String,
     /// Addressees: the client, unless a policy has set another one, or the client has asked for more.
     pub aud: Addressees,
+    /// Addressees at the time of issue, if caveats have narrowed them.
+    #[serde(skip)]
+    pub issued_aud: Option<Addressees>,
     /// Start of validity, seconds since the epoch.
     pub nbf: u64,
     /// Grant type, as in requests.

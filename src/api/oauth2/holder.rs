@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 /// # Errors
 /// `server_error` if this node cannot verify signatures; `invalid_dpop_proof`.
 pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
-    let Some(found) = active::find(app, token)? else { return Ok(None) };
+    let Some(found) = active::find(app, http, token)? else { return Ok(None) };
     let key = found.confirmation();
     // A token that needs a proof is no bearer token, and the other way round (RFC 9449 §7.1).
     let needs_proof = matches!(key, Some(Confirmation::KeyThumbprint(_)));

@@ -17,10 +17,12 @@ use super::{
     algorithms::JwtKind,
     answer as http_answer,
     authenticate::{AuthenticatedClient, authenticate},
+    caveats::Caveats,
     client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
     confirmation::Confirmation,
     error::{Error, Result},
     issue::now,
+    macaroon::{self, Unwrapped},
     protected::Protection,
     provider::Provider,
     refresh, scope,
@@ -88,10 +90,11 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let provider = Provider::of(app, &request.realm);
-    if let Some(refresh) = refresh_token(request, &client, token)? {
-        return respond(request, &provider, &client, &of_refresh_token(&refresh, &provider)).await;
+    if let Some((refresh, caveats)) = refresh_token(request, &client, token)? {
+        return respond(request, &provider, &client, &of_refresh_token(&refresh, caveats, &provider)).await;
     }
-    let found = active::find(app, token)?.filter(|token| may_introspect(request, &provider, &client, token));
+    let found =
+        active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
     match found {
         Some(token) => respond(request, &provider, &client, &of_access_token(&provider, &token)).await,
         None => respond(request, &provider, &client, &Inactive { active: false }).await,
@@ -141,7 +144,7 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t>
         // As in AM, `client_id` of a client-based token is its audience.
         client_id: match token {
             Active::Opaque(_) => facts.client,
-            Active::ClientBased(claims) => claims.aud.first(),
+            Active::ClientBased(claims) => claims.issued_aud.as_ref().unwrap_or(&claims.aud).first(),
         },
         user_id: facts.owner,
         username: facts.owner,
@@ -153,7 +156,10 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t>
         auth_grant_id: token.auth_grant_id(),
         audit_tracking_id: Some(token.audit_tracking_id()),
         // As in AM, a client-based token shows its only addressee as `client_id`.
-        aud: modification.aud.filter(|aud| matches!(token, Active::Opaque(_)) || aud.are_several()),
+        aud: modification.aud.filter(|aud| match token {
+            Active::Opaque(_) => true,
+            Active::ClientBased(claims) => aud.are_several() || claims.issued_aud.is_some(),
+        }),
         act: modification.act,
         cnf: modification.cnf,
         policy_result: modification.policy_result,
@@ -167,28 +173,32 @@ fn refresh_token(
     request: &Request<'_>,
     client: &AuthenticatedClient,
     token: &str,
-) -> Result<Option<Arc<StoredRefresh>>> {
-    let Some(token) = refresh::parse(request.app, token)? else { return Ok(None) };
+) -> Result<Option<(Arc<StoredRefresh>, Caveats)>> {
+    let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(request.app, request.http, token)? else {
+        return Ok(None);
+    };
+    let Some(token) = refresh::parse(request.app, &token)? else { return Ok(None) };
     let stored = request.app.views().refresh(&token.handle().hash);
-    Ok(stored.filter(|stored| {
+    let valid = stored.filter(|stored| {
         let authorization = &stored.authorization;
         let visible = may_see(client, &request.realm, &authorization.realm, authorization.client == client.id);
         visible && stored.token == token.hash() && active::is_authorized(request.app, authorization)
-    }))
+    });
+    Ok(valid.map(|stored| (stored, caveats)))
 }
 
-fn of_refresh_token<'t>(stored: &'t StoredRefresh, provider: &Provider) -> Answer<'t> {
+fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &Provider) -> Answer<'t> {
     let authorization = &stored.authorization;
     let owner = authorization.owner.as_str();
     Answer {
         active: true,
-        scope: scope::joined(&authorization.scope),
+        scope: scope::joined(&caveats.scope(&authorization.scope)),
         realm: authorization.realm.as_str(),
         client_id: authorization.client.as_str(),
         user_id: owner,
         username: owner,
         token_type: "Bearer",
-        exp: stored.expires.map(|expires| expires.unix_secs()),
+        exp: stored.expires.map(|expires| caveats.expires(expires).unix_secs()).or(caveats.exp),
         sub: owner,
         iss: &authorization.issuer,
         subname: provider.subname.then_some(owner),
@@ -196,7 +206,7 @@ fn of_refresh_token<'t>(stored: &'t StoredRefresh, provider: &Provider) -> Answe
         audit_tracking_id: None,
         aud: None,
         act: None,
-        cnf: None,
+        cnf: caveats.cnf,
         policy_result: None,
         fields: Map::new(),
     }

@@ -16,6 +16,7 @@ use super::{
     error::{Code, Error, Result, unexpected},
     exchange::origin,
     grant_type::GrantType,
+    macaroon,
     modification::{Content, Modification},
     provider::{Format, Provider, Settings},
     scope,
@@ -227,7 +228,7 @@ impl Grant<'_> {
             }
         };
         Ok(TokenResponse {
-            access_token,
+            access_token: macaroon::wrap(self.app, self.settings.macaroons.as_ref(), access_token)?,
             refresh_token: None,
             scope: scope::joined(&self.content.scope),
             id_token: None,
@@ -255,6 +256,7 @@ impl Grant<'_> {
             token_type: "Bearer".into(),
             auth_grant_id: secrets::grant_text(&self.id),
             aud: self.content.modification.aud.clone().unwrap_or_else(|| Addressees::one(self.client.id.0.clone())),
+            issued_aud: None,
             nbf: iat,
             grant_type: self.grant_type.name().into(),
             scope: Cow::Borrowed(&self.content.scope),

@@ -21,6 +21,7 @@ use super::{
     error::{Code, Error, Result},
     exchange::Conversions,
     grant_type::{GrantType, GrantTypes},
+    macaroon::MacaroonTemplate,
     openid::OpenIdProvider,
     par,
     persistent_claims::PersistentClaims,
@@ -131,6 +132,8 @@ pub enum PkceRule {
 pub struct Provider {
     /// Whether access tokens are signed JWTs.
     pub stateless: bool,
+    /// Form of macaroons, if tokens are issued as such.
+    pub macaroons: Option<MacaroonTemplate>,
     /// Lifetime of access tokens, seconds; with 0 they are expired when issued.
     pub access_lifetime: u64,
     /// Lifetime of authorization codes, seconds.
@@ -232,6 +235,7 @@ impl Provider {
         let response_types = advanced.list("responseTypeClasses").unwrap_or_else(|| vec!["code", "id_token", "token"]);
         Self {
             stateless: core.flag("statelessTokensEnabled", false),
+            macaroons: MacaroonTemplate::compile(core, advanced),
             access_lifetime: core.number("accessTokenLifetime").unwrap_or(ACCESS_LIFETIME),
             code_lifetime: core.number("codeLifetime").unwrap_or(CODE_LIFETIME),
             id_token_lifetime: openid.number("jwtTokenLifetime").unwrap_or(ID_TOKEN_LIFETIME),
@@ -344,6 +348,7 @@ impl Provider {
             has_standard_tokens: self.has_standard_tokens || client.has_standard_tokens,
             compressed: self.compressed,
             access_ttl: Span::from_secs(seconds(client.access_lifetime, self.access_lifetime)),
+            macaroons: self.macaroons.clone(),
             code_ttl: Span::from_secs(seconds(client.code_lifetime, self.code_lifetime).min(MAX_CODE_SECS)),
             id_token_secs: seconds(client.id_token_lifetime, self.id_token_lifetime),
             refresh: refresh::Rules {
@@ -415,6 +420,8 @@ pub struct Settings {
     pub compressed: bool,
     /// Lifetime of access tokens.
     pub access_ttl: Span,
+    /// Form of macaroons, if tokens are issued as such.
+    pub macaroons: Option<MacaroonTemplate>,
     /// Whether audiences that the client names in an exchange are ignored.
     pub ignores_audience: bool,
     /// Lifetime of authorization codes.

@@ -12,8 +12,10 @@
 
 use super::{
     client_based,
+    error::Error,
     grant_type::GrantType,
     holder::Binding,
+    macaroon,
     provider::{Format, Settings},
     token::TokenRequest,
 };
@@ -95,8 +97,13 @@ struct Claims<'a> {
 /// Returns the token as the client gets it. Call this after the log has stored the token.
 ///
 /// # Errors
-/// [`KeyError`] if this node cannot sign.
-pub fn text(app: &AppState, settings: &Settings, token: RefreshToken) -> Result<String, KeyError> {
+/// `server_error` if this node cannot sign.
+pub fn text(app: &AppState, settings: &Settings, token: RefreshToken) -> Result<String, Error> {
+    macaroon::wrap(app, settings.macaroons.as_ref(), formatted(app, settings, token)?)
+}
+
+/// Returns the token in its opaque or client-based form.
+fn formatted(app: &AppState, settings: &Settings, token: RefreshToken) -> Result<String, KeyError> {
     let Format::ClientBased(_) = settings.format else { return Ok(token.reveal()) };
     // Gone already: then the token is of no use in any form.
     let Some(stored) = app.views().refresh(&token.handle().hash) else { return Ok(token.reveal()) };

@@ -21,6 +21,7 @@ mod introspect;
 mod jarm;
 mod logins;
 mod logout;
+mod macaroons;
 mod metadata;
 mod openid;
 mod par;

@@ -16,8 +16,9 @@ use crate::{
         Request, authenticate,
         error::{Code, Error, Result, unexpected},
         grant_type::GrantType,
-        holder::Binding,
+        holder::{self, Binding},
         issue::TokenResponse,
+        macaroon::{self, Unwrapped},
         refresh, scope,
         scripts::scope::{Purpose, validate},
         token::TokenRequest,
@@ -37,7 +38,14 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     let app = request.app;
     let text = request.params.get("refresh_token");
     let text = text.ok_or_else(|| Error::invalid_request("Missing parameter, 'refresh_token'"))?;
-    let token = refresh::parse(app, text)?.ok_or_else(|| refused(&asked, UNKNOWN))?;
+    let unwrapped = macaroon::unwrap(app, request.http, text)?;
+    let Unwrapped { token, caveats, heirs } = unwrapped.ok_or_else(|| refused(&asked, UNKNOWN))?;
+    if caveats.cnf.as_ref().is_some_and(|key| !holder::proves(app, &request.realm, request.http, key)) {
+        return Err(refused(&asked, UNPROVED));
+    }
+    let is_restricted = heirs.is_some();
+    asked.settings.macaroons = heirs.or(asked.settings.macaroons.take());
+    let token = refresh::parse(app, &token)?.ok_or_else(|| refused(&asked, UNKNOWN))?;
     let binding = Binding::refreshed(request, &client.client, asked.binding.take(), token.note());
     asked.binding = binding.ok_or_else(|| refused(&asked, UNPROVED))?;
     let asked = &asked;
@@ -53,7 +61,7 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
         return Err(of_another_client());
     }
     let user = user_tokens::owner(asked, authorization).map_err(|cause| refused(asked, cause))?;
-    let scope = scope_of(asked, &authorization.scope).await?;
+    let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
     let tokens = UserTokens::prepare(asked, GrantType::RefreshToken, authorization.clone(), user, scope).await?;
     let tokens = tokens.with_claims_of(&token)?;
 
@@ -69,7 +77,7 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
         purchase: tokens.purchase(),
     };
     let issued = match app.propose(Command::Refresh(command)).await? {
-        Outcome::Issued { issued, expires } => (issued, expires),
+        Outcome::Issued { issued, expires } => (issued, caveats.expires(expires)),
         Outcome::Refused(Refusal::Replayed) => return Err(refused(asked, REUSED)),
         Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
         Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
@@ -77,7 +85,10 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
         Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
     };
     let refresh_token = next.map(|next| refresh::text(app, settings, next)).transpose()?;
-    tokens.finish(issued, None, refresh_token)
+    let mut response = tokens.finish(issued, None, refresh_token)?;
+    // An ID token has no caveats, and could be exchanged for the whole scope.
+    response.id_token.take_if(|_| is_restricted);
+    Ok(response)
 }
 
 /// Returns the scope of the new access token. A script that validates scope sees what would be granted without it.

@@ -326,11 +326,11 @@ async fn writes_warn_of_what_has_no_effect() {
     assert_eq!(warnings(&put(&rig, "loopback", loopback).await), Vec::<String>::new());
 
     let provider = "/realms/root/realms/alpha/realm-config/services/oauth-oidc";
-    let body = json!({"coreOAuth2Config": {"macaroonTokensEnabled": true},
+    let body = json!({"pluginsConfig": {"evaluateScopeClass": "com.example.Scopes"},
         "advancedOAuth2Config": {"tokenSigningAlgorithm": "PS512"}});
     let said = warnings(&rig.send("PUT", provider, body).await);
     assert!(
-        said.iter().any(|text| text.contains("macaroon")) && said.iter().any(|text| text.contains("RS256")),
+        said.iter().any(|text| text.contains("evaluateScopeClass")) && said.iter().any(|text| text.contains("RS256")),
         "{said:?}"
     );
     let read = rig.get(provider).await;

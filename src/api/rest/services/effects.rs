@@ -48,7 +48,7 @@ const fn row(service: &'static str, section: &'static str, names: &'static [&'st
 const OF_PROVIDER: Effect = Honoured("api/oauth2/provider.rs");
 const OF_OPENID: Effect = Honoured("api/oauth2/openid.rs");
 const OF_EXCHANGE: Effect = Honoured("api/oauth2/exchange.rs");
-const NO_MACAROONS: Effect = Kept("tokens are opaque or JWTs; there are no macaroons");
+const OF_MACAROONS: Effect = Honoured("api/oauth2/macaroon.rs");
 const OF_REGISTRATION: Effect = Honoured("api/oauth2/register/rules.rs");
 const OF_OBJECTS: Effect = Honoured("api/oauth2/request_object.rs");
 const OF_PLUGINS: Effect = Honoured("api/oauth2/plugins.rs");
@@ -87,7 +87,7 @@ pub const EFFECTS: &[Row] = &[
         OF_PROVIDER,
     ),
     row(PROVIDER, "coreOAuth2Config", &["accessTokenMayActScript", "oidcMayActScript"], OF_PLUGINS),
-    row(PROVIDER, "coreOAuth2Config", &["macaroonTokensEnabled"], NO_MACAROONS),
+    row(PROVIDER, "coreOAuth2Config", &["macaroonTokensEnabled"], OF_MACAROONS),
     row(PROVIDER, "coreOAuth2Config", &["accessTokenModificationScript"], OF_PLUGINS),
     row(
         PROVIDER,
@@ -149,7 +149,7 @@ pub const EFFECTS: &[Row] = &[
         &["allowClientCredentialsInTokenRequestQueryParameters"],
         Kept("secrets in a URI are never looked at (RFC 6749 §2.3.1)"),
     ),
-    row(PROVIDER, "advancedOAuth2Config", &["macaroonTokenFormat"], NO_MACAROONS),
+    row(PROVIDER, "advancedOAuth2Config", &["macaroonTokenFormat"], OF_MACAROONS),
     row(
         PROVIDER,
         "advancedOAuth2Config",
