@@ -1,4 +1,4 @@
-//! Protocols: OAuth 2.0 and OpenID Connect, the identity microservices, AM's REST API, OpenID AuthZEN, the addresses for
+//! Protocols: OAuth 2.0 and OpenID Connect, UMA, the identity microservices, AM's REST API, OpenID AuthZEN, the addresses for
 //! people, and what browsers of other origins may do.
 
 pub mod authzen;
@@ -7,3 +7,4 @@ pub mod cors;
 pub mod microservices;
 pub mod oauth2;
 pub mod rest;
+pub mod uma;

@@ -30,6 +30,7 @@ pub mod onward;
 pub mod passkey;
 pub mod qr;
 pub mod script;
+pub mod sharing;
 pub mod speech;
 pub mod xui;
 

@@ -22,11 +22,10 @@ pub mod validation;
 
 use crate::{
     api::oauth2::{
-        Reads, Request,
-        active::Active,
-        answer as http_answer, bearer,
+        Reads, Request, answer as http_answer,
         error::{Code, Error, Result},
-        holder, is_form,
+        holder::authorized,
+        is_form,
         params::Params,
         provider, receive_body,
     },
@@ -127,22 +126,6 @@ fn parameters<'r>(http: &'r HttpRequest, body: &'r [u8]) -> Result<Params<'r>> {
         ));
     }
     Params::parse(&[http.query_string().as_bytes(), body])
-}
-
-/// Returns the token with which a client calls a service, if it has the scope for it (RFC 6750).
-async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
-    let presented = bearer::from_header(request.http).ok_or_else(|| Error::no_bearer(&request.realm))?;
-    let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
-    let token = holder::find(request.app, request.http, presented).await?.ok_or_else(invalid)?;
-    let facts = token.facts();
-    if facts.realm != request.realm.as_str() {
-        return Err(invalid());
-    }
-    if !facts.scope.iter().any(|own| **own == *scope) {
-        return Err(Error::lacks_scope(&request.realm, scope));
-    }
-    context::client(&request.realm, facts.client);
-    Ok(token)
 }
 
 #[cfg(test)]

@@ -101,6 +101,7 @@ pub fn routes() -> Routes {
         let make = move |ids: &[String]| users::services::UserService { user: ids.concat(), service };
         routes.below(Scope::Realm, &format!("users/{{user}}/services/{}", service.id), make)
     });
+    let routes = users::uma::routes(routes);
     let routes = environment::routes(routes, Scope::Realm, "realm-config/environment");
     scripts::routes(authentication::routes(routes))
         .resource(Scope::Global, "global-config/realms", realms::Realms)

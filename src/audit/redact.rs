@@ -113,6 +113,7 @@ const NEVER: &[&str] = &[
     "refresh_token",
     "state",
     "suspendedId",
+    "ticket",
     "token",
     "tokenId",
     "userpassword",

@@ -49,6 +49,8 @@ pub enum HandleKind {
     Backchannel = 40,
     /// Request to a remote consent service.
     Consent = 41,
+    /// Id of a UMA permission ticket.
+    Ticket = 56,
 }
 
 /// Length of a handle, in characters.

@@ -1,6 +1,6 @@
 //! The account page: profile, password, sessions, second factors, connected applications.
 
-use super::{Cache, Frame, approvals::WaitingRequest, speech::Text};
+use super::{Cache, Frame, approvals::WaitingRequest, sharing::SharingSections, speech::Text};
 use actix_web::{HttpResponse, http::StatusCode};
 use askama::Template;
 
@@ -31,6 +31,8 @@ pub struct Account<'a> {
     pub codes: Vec<String>,
     /// Address that ends this session.
     pub sign_out: String,
+    /// Shared resources, and requests for them.
+    pub sharing: SharingSections,
 }
 
 /// A session.

@@ -66,8 +66,16 @@ impl Speech {
         let chosen = request.cookie(COOKIE);
         let wanted = asked.iter().copied().chain([chosen.as_ref().map(Cookie::value)]);
         let wanted = wanted.flatten().collect::<Vec<_>>().join(" ");
-        let platform = settings::locale(app);
-        let locales = Locales::of(request.headers(), Some(&wanted)).or(&platform);
+        Self::choose(app, realm, Locales::of(request.headers(), Some(&wanted)))
+    }
+
+    /// Chooses the language for somebody who has sent no request, by the locale in the profile.
+    pub fn in_locale(app: &AppState, realm: &RealmPath, locale: Option<&str>) -> Self {
+        Self::choose(app, realm, Locales::of(&Default::default(), locale))
+    }
+
+    fn choose(app: &AppState, realm: &RealmPath, locales: Locales) -> Self {
+        let locales = locales.or(&settings::locale(app));
         let known: Vec<_> = LANGUAGES.iter().map(|language| (language.tag, language.tag)).collect();
         let tag = locales.choose(&known);
         let [english, ..] = &*LANGUAGES;
@@ -288,6 +296,27 @@ texts! {
     DoneApplication "done-application"
     WrongCurrentPassword "wrong-current-password"
     NotSaved "not-saved"
+
+    Sharing "sharing"
+    SharingRequests "sharing-requests"
+    SharingRequest "sharing-request"
+    SharingApproved "sharing-approved"
+    SharingMailLink "sharing-mail-link"
+    SharingOwner "sharing-owner"
+    SharingNobody "sharing-nobody"
+    SharingPassedOn "sharing-passed-on"
+    SharingLimited "sharing-limited"
+    SharingInactive "sharing-inactive"
+    SharingNew "sharing-new"
+    SharingScopes "sharing-scopes"
+    SharingButton "sharing-button"
+    SharingPrevious "sharing-previous"
+    SharingNext "sharing-next"
+    SharingNoScope "sharing-no-scope"
+    SharingNoUser "sharing-no-user"
+    SharingGone "sharing-gone"
+    SharingDone "sharing-done"
+    SharingConsent "sharing-consent"
 
     LogoutTitle "logout-title"
     LogoutAdvice "logout-advice"

@@ -11,6 +11,7 @@
 //! | scopes                             | [`scope`]              |
 //! | scripts, transactions, plug-ins    | [`outside`]            |
 //! | sessions                           | [`session`]            |
+//! | restrictions of UMA shares         | [`share`]              |
 //! | times                              | [`time`]               |
 //! | authentication required by address | [`resource_env_ip`]    |
 //! | unknown condition type             | [`Condition::parse`]   |
@@ -43,6 +44,7 @@ pub mod outside;
 pub mod resource_env_ip;
 pub mod scope;
 pub mod session;
+pub mod share;
 pub mod time;
 
 use address::{AddressRange, Family};
@@ -52,6 +54,7 @@ use outside::{Legacy, Script, Transaction};
 use resource_env_ip::ResourceEnvIp;
 use scope::OAuth2Scope;
 use session::{SessionAge, SessionProperty};
+use share::ShareLimit;
 use time::SimpleTime;
 
 /// Names with their sets of values: the `attributes` and `advices` of a decision.
@@ -175,6 +178,7 @@ pub enum Leaf {
     Script(Script),
     Session(SessionAge),
     SessionProperty(SessionProperty),
+    Share(ShareLimit),
     SimpleTime(Box<SimpleTime>),
     Transaction(Transaction),
 }
@@ -197,6 +201,7 @@ macro_rules! each {
             Leaf::Script($it) => $what,
             Leaf::Session($it) => $what,
             Leaf::SessionProperty($it) => $what,
+            Leaf::Share($it) => $what,
             Leaf::SimpleTime($it) => $what,
             Leaf::Transaction($it) => $what,
         }

@@ -46,7 +46,7 @@ pub enum Comparator {
     /// The policy's resource is a regular expression that must match the whole requested resource. Look-around and
     /// back-references are rejected, because their cost is not bounded.
     Regex,
-    /// UMA's comparator, which is not supported: policies of such a set never match.
+    /// Comparator of stored sets of the UMA type. Their policies never match: shares are kept with their resources.
     None,
 }
 

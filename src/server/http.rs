@@ -4,6 +4,7 @@ use crate::{
     api::{
         authzen, browser, cors, microservices, oauth2,
         rest::{self, Csrf, Scope, authenticate, authorization, descriptors, environment, sessions, things},
+        uma,
     },
     app::AppState,
     crypto::keys::KeyError,
@@ -174,6 +175,7 @@ fn route(path: &str, context: &str) -> &'static str {
         (_, true, _) => "json",
         (_, _, "account") => "pages",
         _ if ["/UI/", "/console", "/assets/"].iter().any(|page| rest.starts_with(page)) => "pages",
+        _ if rest.starts_with("/uma/") => "uma",
         _ => "other",
     }
 }
@@ -262,6 +264,7 @@ pub fn service(
                 .route("/json/health/live", reading().to(live))
                 .route("/json/health/ready", reading().to(ready))
                 .configure(browser::configure_posts)
+                .configure(uma::configure)
                 .service(web::scope("/oauth2").configure(oauth2::configure))
                 .service(web::scope("/json").configure(json))
                 .configure(oauth2::configure_webfinger)

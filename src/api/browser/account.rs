@@ -8,7 +8,10 @@
 //! | `sessions`    | ends all others                      | (none for users)                   |
 //! | `device`      | removes an app or a passkey          | `users/{user}/devices/2fa/…`       |
 //! | `codes`       | new recovery codes                   | (none)                             |
+//! | `sharing`     | shares, withdraws, answers a request | as `users/{user}/uma/…`            |
 //! | `application` | revokes the tokens of an application | `users/{user}/oauth2/applications` |
+
+mod sharing;
 
 use super::{Fields, Visit};
 use crate::{
@@ -97,6 +100,7 @@ fn decision(caller: &Caller) -> Decision<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
     Profile,
+    Sharing,
     Password,
     Session,
     Sessions,
@@ -106,12 +110,21 @@ enum Change {
 }
 
 impl Change {
-    const ALL: [Self; 7] =
-        [Self::Profile, Self::Password, Self::Session, Self::Sessions, Self::Device, Self::Codes, Self::Application];
+    const ALL: [Self; 8] = [
+        Self::Profile,
+        Self::Sharing,
+        Self::Password,
+        Self::Session,
+        Self::Sessions,
+        Self::Device,
+        Self::Codes,
+        Self::Application,
+    ];
 
     const fn name(self) -> &'static str {
         match self {
             Self::Profile => "profile",
+            Self::Sharing => "sharing",
             Self::Password => "password",
             Self::Session => "session",
             Self::Sessions => "sessions",
@@ -129,6 +142,7 @@ impl Change {
     const fn done(self) -> Option<Text> {
         match self {
             Self::Profile => Some(Text::DoneProfile),
+            Self::Sharing => Some(Text::SharingDone),
             Self::Session | Self::Sessions => Some(Text::DoneSessions),
             Self::Device => Some(Text::DoneDevice),
             Self::Application => Some(Text::DoneApplication),
@@ -234,6 +248,7 @@ impl Mine {
                 self.visit.http.extensions_mut().insert(Confirmation(current.to_owned()));
                 Users.update(&call, self.user(), &content, &Match::Any).await?;
             }
+            Change::Sharing => self.change_sharing(form).await?,
             Change::Password => {
                 let content = object(json!({
                     "currentpassword": current,
@@ -368,6 +383,7 @@ impl Mine {
             applications,
             codes,
             sign_out: self.visit.link("UI/Logout", &[]),
+            sharing: self.sharing(),
         };
         Ok(account.page(frame))
     }

@@ -10,11 +10,13 @@
 //! | G2            | callers have passed the read barrier                           | `oauth2::serve_path`             |
 
 use super::{
+    caveats::Caveats,
     client_based::{self, AccessClaims, Read},
     confirmation::Confirmation,
     details::Details,
     error::Result,
     exchange::origin::{self, Origin},
+    grant_type::GrantType,
     issue::now,
     macaroon::{self, Unwrapped},
     modification::Modification,
@@ -86,6 +88,10 @@ impl Active {
         }
     }
 
+    fn is_of_uma(&self) -> bool {
+        self.facts().grant_type == GrantType::UmaTicket.name()
+    }
+
     /// Returns `authGrantId`.
     pub fn auth_grant_id(&self) -> String {
         match self {
@@ -141,8 +147,20 @@ impl Active {
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
 pub fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
+    Ok(narrowed(app, http, token)?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
+}
+
+/// Like [`find`], for the tokens of the UMA grant, which are accepted nowhere else. Also returns the caveats.
+///
+/// # Errors
+/// As [`find`].
+pub fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(Active, Caveats)>> {
+    Ok(narrowed(app, http, token)?.filter(|(token, _)| token.is_of_uma()))
+}
+
+fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(Active, Caveats)>> {
     let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(app, http, token)? else { return Ok(None) };
-    Ok(as_issued(app, &token)?.and_then(|token| caveats.narrow(token)))
+    Ok(as_issued(app, &token)?.and_then(|token| caveats.narrow(token)).map(|token| (token, caveats)))
 }
 
 /// Returns an opaque or client-based token if it is active.

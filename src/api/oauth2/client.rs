@@ -25,7 +25,7 @@ use super::{
     texts::Texts,
 };
 use crate::{
-    api::cors,
+    api::{cors, rest::agents::checks},
     app::AppState,
     crypto::{
         jose::{SignatureAlgorithm, Signed, encryption::Encryption},
@@ -140,6 +140,8 @@ pub struct Client {
     pub signs_with_secret: bool,
     /// Registered redirection URIs.
     pub redirect_uris: Vec<Box<str>>,
+    /// Addresses to which browsers return after UMA claims gathering.
+    pub claims_redirect_uris: Vec<Box<str>>,
     /// Origins whose pages may call the endpoints that clients use directly (see [`crate::api::cors`]).
     pub javascript_origins: Vec<String>,
     /// Whether the port of a loopback URI is ignored (RFC 8252 §7.3).
@@ -282,6 +284,11 @@ impl Client {
             secrets: Secrets::compile(document),
             signs_with_secret: client_secret::is_key(document),
             redirect_uris: core.list("redirectionUris").unwrap_or_default().into_iter().map(Into::into).collect(),
+            claims_redirect_uris: {
+                let named = Attributes::group(document, "coreUmaClientConfig").list("claimsRedirectionUris");
+                // Earlier releases stored any text.
+                named.unwrap_or_default().into_iter().filter(|uri| checks::redirect_uri(uri)).map(Into::into).collect()
+            },
             javascript_origins: {
                 let named = advanced.list("javascriptOrigins").unwrap_or_default();
                 named.into_iter().filter_map(cors::origin).collect()

@@ -33,6 +33,11 @@ pub fn scopes(provider: &Provider) -> BTreeSet<Arc<str>> {
 
 /// Returns the metadata (RFC 8414 §3.2); OpenID Connect Discovery uses the same document.
 pub fn metadata(request: &Request<'_>) -> HttpResponse {
+    answer::metadata(request.http, &document(request))
+}
+
+/// Returns the members of the metadata.
+pub fn document(request: &Request<'_>) -> Value {
     let provider = Provider::of(request.app, &request.realm);
     let issuer = request.issuer();
     let url = |endpoint: Endpoint| format!("{issuer}/{}", endpoint.path());
@@ -70,13 +75,14 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
         "end_session_endpoint": url(Endpoint::EndSession),
         "check_session_iframe": url(Endpoint::CheckSession),
     });
+    let grants = provider.grant_types.iter().filter(|grant| grant.is_served(request.app, &request.realm));
     let supported = json!({
         "scopes_supported": scopes(&provider),
         "claims_supported": claims,
         "claims_parameter_supported": provider.openid.claims_parameter,
         "response_types_supported": ResponseTypes::supported(&provider),
         "response_modes_supported": Mode::names(),
-        "grant_types_supported": provider.grant_types.names().collect::<Vec<_>>(),
+        "grant_types_supported": grants.map(|grant| grant.name()).collect::<Vec<_>>(),
         "subject_types_supported": provider.openid.subject_types.iter().map(|kind| kind.name()).collect::<Vec<_>>(),
         "acr_values_supported": classes,
         "code_challenge_methods_supported": challenges,
@@ -126,7 +132,7 @@ pub fn metadata(request: &Request<'_>) -> HttpResponse {
     if let Some(aliases) = mtls_aliases(request, &issuer) {
         document.insert("mtls_endpoint_aliases".into(), aliases);
     }
-    answer::metadata(request.http, &Value::Object(document))
+    Value::Object(document)
 }
 
 /// Returns the URLs under which clients are asked for their certificate, if these have a host name of their own.

@@ -1,5 +1,8 @@
 //! Grant types (RFC 6749 §1.3) that the token endpoint supports.
 
+use crate::{api::uma::settings::UmaSettings, app::AppState};
+use quorate_raft::RealmPath;
+
 /// Grant type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GrantType {
@@ -15,6 +18,8 @@ pub enum GrantType {
     Device,
     /// Backchannel authentication (OpenID Connect CIBA Core §10.1).
     Backchannel,
+    /// Permission ticket (UMA 2.0 Grant §3.3.1).
+    UmaTicket,
     /// Token exchange (RFC 8693).
     TokenExchange,
     /// Implicit grant (RFC 6749 §4.2): tokens come from the authorization endpoint. RFC 9700 §2.1.2 advises against it.
@@ -30,13 +35,14 @@ const FORMER_DEVICE: &str = "http://oauth.net/grant_type/device/1.0";
 
 impl GrantType {
     /// All grant types.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::AuthorizationCode,
         Self::ClientCredentials,
         Self::RefreshToken,
         Self::Password,
         Self::Device,
         Self::Backchannel,
+        Self::UmaTicket,
         Self::TokenExchange,
         Self::Implicit,
         Self::JwtBearer,
@@ -52,6 +58,7 @@ impl GrantType {
             Self::Password => "password",
             Self::Device => "urn:ietf:params:oauth:grant-type:device_code",
             Self::Backchannel => "urn:openid:params:grant-type:ciba",
+            Self::UmaTicket => "urn:ietf:params:oauth:grant-type:uma-ticket",
             Self::TokenExchange => "urn:ietf:params:oauth:grant-type:token-exchange",
             Self::Implicit => "implicit",
             Self::JwtBearer => "urn:ietf:params:oauth:grant-type:jwt-bearer",
@@ -68,11 +75,17 @@ impl GrantType {
             Self::Password => "PASSWORD",
             Self::Device => "DEVICE_CODE",
             Self::Backchannel => "BACK_CHANNEL",
+            Self::UmaTicket => "UMA2",
             Self::TokenExchange => "TOKEN_EXCHANGE",
             Self::Implicit => "IMPLICIT",
             Self::JwtBearer => "JWT_BEARER",
             Self::Saml2Bearer => "SAML2_BEARER",
         }
+    }
+
+    /// Whether the realm has the service that the grant type needs, if it needs one.
+    pub fn is_served(self, app: &AppState, realm: &RealmPath) -> bool {
+        self != Self::UmaTicket || UmaSettings::of(app, realm).is_some()
     }
 
     /// Returns the grant type with this name.
@@ -114,10 +127,5 @@ impl GrantTypes {
     /// Returns the grant types.
     pub fn iter(self) -> impl Iterator<Item = GrantType> {
         GrantType::ALL.into_iter().filter(move |grant| self.contains(*grant))
-    }
-
-    /// Returns the names of the grant types.
-    pub fn names(self) -> impl Iterator<Item = &'static str> {
-        self.iter().map(GrantType::name)
     }
 }

@@ -19,7 +19,7 @@ use super::{
     error::{Code, Error, Result},
     provider::Provider,
 };
-use crate::app::AppState;
+use crate::{app::AppState, audit::context};
 use actix_web::HttpRequest;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_raft::RealmPath;
@@ -43,6 +43,25 @@ pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Opt
         Proof::present(app, &realm, http, Some(token), false).await.map_err(Error::at_resource)?;
     }
     Ok(key.is_none_or(|key| proves(app, &realm, http, &key)).then_some(found))
+}
+
+/// Returns the token with which a client calls a service, if it has the scope for it (RFC 6750).
+///
+/// # Errors
+/// See RFC 6750 §3.1.
+pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
+    let presented = bearer::from_header(request.http).ok_or_else(|| Error::no_bearer(&request.realm))?;
+    let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
+    let token = find(request.app, request.http, presented).await?.ok_or_else(invalid)?;
+    let facts = token.facts();
+    if facts.realm != request.realm.as_str() {
+        return Err(invalid());
+    }
+    if !facts.scope.iter().any(|own| **own == *scope) {
+        return Err(Error::lacks_scope(&request.realm, scope));
+    }
+    context::client(&request.realm, facts.client);
+    Ok(token)
 }
 
 /// Whether the sender of a request to `realm` proves to have this key.

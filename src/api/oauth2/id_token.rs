@@ -234,7 +234,8 @@ impl IdToken<'_> {
         let session = details.session.filter(|_| provider.openid.refers_to_session);
         let exchanged = details.exchanged.as_deref();
         let can_return = provider.grant_types.contains(GrantType::TokenExchange)
-            || self.client.client.grant_types.contains(GrantType::Backchannel);
+            || self.client.client.grant_types.contains(GrantType::Backchannel)
+            || self.client.client.grant_types.contains(GrantType::UmaTicket);
         let claims = Claims {
             at_hash: (!self.access_token.is_empty()).then(|| hash(self.access_token)),
             c_hash: self.code.map(hash),

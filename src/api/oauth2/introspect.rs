@@ -27,7 +27,7 @@ use super::{
     provider::Provider,
     refresh, scope,
 };
-use crate::crypto::secrets;
+use crate::{api::uma::rpt, crypto::secrets};
 use actix_web::{
     HttpResponse,
     http::{StatusCode, header},
@@ -83,6 +83,9 @@ pub struct Answer<'t> {
 /// # Errors
 /// `invalid_client`, a missing `token`, or 503. An invalid token is not an error.
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    if let Some(of_rpt) = rpt::introspect(request).await? {
+        return Ok(of_rpt);
+    }
     let app = request.app;
     let client = authenticate(app, &request.realm, request.http, request.params, request.reads).await?;
     if client.client.public {

@@ -41,6 +41,7 @@ mod scripts;
 mod security_profile;
 mod token;
 mod tokeninfo;
+mod uma;
 mod userinfo;
 
 use super::{configure, configure_root, pkce, provider};
@@ -237,8 +238,14 @@ impl World {
     }
 
     async fn send(&self, request: TestRequest) -> Reply {
+        self.send_with(|_| {}, request).await
+    }
+
+    /// Sends a request to a server that has `more` routes below its context path.
+    async fn send_with(&self, more: fn(&mut web::ServiceConfig), request: TestRequest) -> Reply {
         let app = web::Data::new(self.app.clone());
         let service = web::scope("/am")
+            .configure(more)
             .service(web::scope("/oauth2").configure(configure))
             .configure(crate::api::browser::configure);
         let service = init_service(App::new().app_data(app).configure(configure_root).service(service)).await;

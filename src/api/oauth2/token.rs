@@ -26,6 +26,7 @@ use super::{
     provider::{Provider, Settings},
     security_profile::Profile,
 };
+use crate::api::uma;
 use actix_web::{HttpResponse, http::StatusCode};
 use std::sync::Arc;
 
@@ -94,6 +95,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     };
     // Tokens of the implicit grant come from the authorization endpoint.
     let grant_type = GrantType::parse(name).filter(|grant| *grant != GrantType::Implicit);
+    let grant_type = grant_type.filter(|grant| grant.is_served(request.app, &request.realm));
     let grant_type = grant_type.ok_or(Error::of(Code::UnsupportedGrantType))?;
     let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
     let asked = TokenRequest::admit(request, client, grant_type).await?;
@@ -103,6 +105,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         GrantType::RefreshToken => refresh_token::grant(asked).await?,
         GrantType::Password => password::grant(&asked).await?,
         GrantType::Backchannel => backchannel::grant(&asked).await?,
+        GrantType::UmaTicket => return uma::grant::answer(&asked).await,
         GrantType::Device => device_code::grant(&asked).await?,
         GrantType::TokenExchange => token_exchange::grant(asked).await?,
         GrantType::JwtBearer => jwt_bearer::grant(&asked).await?,

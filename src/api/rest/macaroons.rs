@@ -3,7 +3,7 @@
 
 use crate::{
     api::oauth2::caveats::Caveats,
-    crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb, Version},
+    crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb},
     crypto::macaroon::{Caveat, MAX_BYTES, MAX_CAVEATS, Macaroon},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -84,10 +84,6 @@ impl Resource for Macaroons {
         Shape::Singleton
     }
 
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
-    }
-
     fn is_public(&self) -> bool {
         true
     }
@@ -101,7 +97,7 @@ impl Resource for Macaroons {
     }
 
     fn describe(&self) -> Description {
-        Description::of(Shape::Singleton)
+        Description::of(self.shape())
             .titled("Macaroons", "Tokens that their holder can narrow")
             .can([])
             .action(ActionDescription::new("inspect", "Shows the parts of `macaroon`"))

@@ -25,6 +25,7 @@ pub mod provider;
 mod realm;
 mod secret;
 pub mod table;
+pub mod uma;
 
 pub use global::GlobalService;
 pub use instances::{INSTANCES, Instances};

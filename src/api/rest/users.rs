@@ -13,6 +13,7 @@
 //! | applications of a user                                      | [`applications`]                |
 //! | services of a user                                          | [`services`]                    |
 //! | devices of a user                                           | [`devices`]                     |
+//! | shared resources of a user                                  | [`uma`]                         |
 //! | nobody changes a user with more privileges                  | `Users::may_write`              |
 //!
 //! The id of a user's document is the user name in lower case. The document holds `username`, the attributes, and in
@@ -27,6 +28,7 @@ pub mod memberships;
 pub mod patch;
 pub mod profile;
 pub mod services;
+pub mod uma;
 
 pub use profile::ATTRIBUTES;
 
@@ -35,6 +37,7 @@ use super::{
     identity::{self, Named, NotCreated, is_secret, is_taken},
 };
 use crate::{
+    api::uma::removal,
     app::{WriteError, delete, put},
     authn::attempts::{self, Attempt},
     crest::{
@@ -392,6 +395,7 @@ impl Resource for Users {
             }
             outranked(call, &key)?;
             unchanged(when, id, revision)?;
+            removal::of_user(call.app, &key).await?;
             let mut writes = groups::leaving(call, &key);
             writes.push(delete(key.clone(), when.precondition()));
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
@@ -408,10 +412,10 @@ impl Resource for Users {
                     let item = shown(&key, revision, &body);
                     return Ok(if call.version < Version(4, 0) { success(item) } else { item });
                 }
-                // A group was changed meanwhile, or the user joined one: try again on the new state.
+                // A group was changed meanwhile, or the user joined one or got a share: try again on the new state.
                 Err(WriteError::Refused(
                     Refusal::Stale { key: other, .. } | Refusal::Missing(other) | Refusal::Referenced { by: other, .. },
-                )) if other.kind == Kind::Group => {}
+                )) if matches!(other.kind, Kind::Group | Kind::Settings) => {}
                 Err(error) => return Err(error.into()),
             }
         }

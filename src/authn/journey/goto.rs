@@ -16,7 +16,8 @@ use serde_json::Value;
 /// Longest accepted URL, bytes.
 pub const MAX_BYTES: usize = 2000;
 
-/// Longest URL of this server's own authorization endpoint, bytes: such a request is as long as its client makes it.
+/// Longest URL of this server's own authorization and claims endpoints, bytes: such a request is as long as its client
+/// makes it.
 const MAX_AUTHORIZE_BYTES: usize = 16 << 10;
 
 /// Id of the Validation service.
@@ -39,7 +40,8 @@ pub fn is_valid(app: &AppState, realm: &RealmPath, own: &BaseUrl, url: &str) -> 
     let ours = ["http", "https"].contains(&target.scheme()) && target.origin() == base.origin();
     if url.len() > MAX_BYTES {
         let below = target.path().strip_prefix(base.path()).unwrap_or_default();
-        return ours && below.starts_with("oauth2/") && below.ends_with("/authorize");
+        let is_at = |start: &str, end: &str| below.starts_with(start) && below.ends_with(end);
+        return ours && (is_at("oauth2/", "/authorize") || is_at("uma/", "/claims_gathering"));
     }
     ours || is_listed(app, realm, target.as_str())
 }

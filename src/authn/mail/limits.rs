@@ -28,6 +28,8 @@ pub enum Kind {
     Code,
     /// Notice without either.
     Notice,
+    /// Notice about a request for a shared resource. Other users cause these.
+    Sharing,
 }
 
 impl Kind {
@@ -36,7 +38,7 @@ impl Kind {
         match self {
             Self::Link => 5,
             Self::Code => 30,
-            Self::Notice => 10,
+            Self::Notice | Self::Sharing => 10,
         }
     }
 }

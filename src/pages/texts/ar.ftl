@@ -181,6 +181,27 @@ done-application = لم يعد للتطبيق حق الوصول.
 wrong-current-password = كلمة المرور الحالية غير صحيحة. لم يتغير شيء.
 not-saved = لم يتم حفظ هذا:
 
+sharing = المشاركة
+sharing-requests = طلبات الوصول
+sharing-request = طلب من { $name } للوصول إلى «{ $resource }»
+sharing-approved = تمت مشاركة «{ $resource }» معك من قِبل { $name }
+sharing-mail-link = تجد التفاصيل في صفحة حسابك:
+sharing-owner = المالك: { $name }
+sharing-nobody = لم تتم مشاركته مع أحد.
+sharing-passed-on = أُعيدت مشاركته من قِبل { $name }
+sharing-limited = مقيَّد
+sharing-inactive = غير نشط
+sharing-new = المشاركة مع شخص
+sharing-scopes = الأذونات
+sharing-button = مشاركة
+sharing-previous = الصفحة السابقة
+sharing-next = الصفحة التالية
+sharing-no-scope = اختر إذنًا واحدًا على الأقل.
+sharing-no-user = لا يوجد مستخدم بهذا الاسم. تحقق من كتابته.
+sharing-gone = حدث تغيير في هذه الأثناء. راجع القائمة أدناه.
+sharing-done = تم الحفظ. يسري التغيير من الآن.
+sharing-consent = استخدام ما تملكه أو ما يشاركه الآخرون معك، وطلب الوصول باسمك
+
 logout-title = هل تريد تسجيل الخروج؟
 logout-advice = ستسجل الخروج من هذا المتصفح. تبقى الأجهزة الأخرى مسجلة الدخول.
 logout-button = تسجيل الخروج

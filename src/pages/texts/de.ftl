@@ -175,6 +175,27 @@ done-application = Die Anwendung hat keinen Zugriff mehr.
 wrong-current-password = Ihr jetziges Passwort stimmt nicht. Nichts wurde geändert.
 not-saved = Das wurde nicht gespeichert:
 
+sharing = Freigaben
+sharing-requests = Zugriffsanfragen
+sharing-request = { $name } bittet um Zugriff auf „{ $resource }“
+sharing-approved = { $name } hat „{ $resource }“ für Sie freigegeben
+sharing-mail-link = Alles Weitere finden Sie in Ihrem Konto:
+sharing-owner = Gehört { $name }
+sharing-nobody = Für niemanden freigegeben.
+sharing-passed-on = Weitergegeben von { $name }
+sharing-limited = Eingeschränkt
+sharing-inactive = Nicht aktiv
+sharing-new = Für jemanden freigeben
+sharing-scopes = Berechtigungen
+sharing-button = Freigeben
+sharing-previous = Vorherige Seite
+sharing-next = Nächste Seite
+sharing-no-scope = Wählen Sie mindestens eine Berechtigung.
+sharing-no-user = Niemand hat diesen Benutzernamen. Prüfen Sie die Schreibweise.
+sharing-gone = Es hat sich inzwischen geändert. Prüfen Sie die Liste unten.
+sharing-done = Gespeichert. Die Änderung gilt ab sofort.
+sharing-consent = Nutzen, was Ihnen gehört oder für Sie freigegeben ist, und in Ihrem Namen um Zugriff bitten
+
 logout-title = Abmelden?
 logout-advice = Sie melden sich in diesem Browser ab. Andere Geräte bleiben angemeldet.
 logout-button = Abmelden

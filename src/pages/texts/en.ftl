@@ -175,6 +175,27 @@ done-application = The application has no access any more.
 wrong-current-password = Your current password is not right. Nothing was changed.
 not-saved = This was not saved:
 
+sharing = Sharing
+sharing-requests = Requests for access
+sharing-request = { $name } asks for access to “{ $resource }”
+sharing-approved = { $name } has shared “{ $resource }” with you
+sharing-mail-link = You find it on your account page:
+sharing-owner = Belongs to { $name }
+sharing-nobody = Not shared with anybody.
+sharing-passed-on = Passed on by { $name }
+sharing-limited = Restricted
+sharing-inactive = Not active
+sharing-new = Share with somebody
+sharing-scopes = Permissions
+sharing-button = Share
+sharing-previous = Previous page
+sharing-next = Next page
+sharing-no-scope = Choose at least one permission.
+sharing-no-user = Nobody has this user name. Check its spelling.
+sharing-gone = It has changed in the meantime. Check the list below.
+sharing-done = Saved. The change applies from now on.
+sharing-consent = Use what you own or others share with you, and ask for access in your name
+
 logout-title = Sign out?
 logout-advice = You sign out on this browser. Other devices stay signed in.
 logout-button = Sign out

@@ -175,6 +175,27 @@ done-application = La aplicación ya no tiene acceso.
 wrong-current-password = Su contraseña actual no es correcta. No se cambió nada.
 not-saved = Esto no se guardó:
 
+sharing = Elementos compartidos
+sharing-requests = Solicitudes de acceso
+sharing-request = { $name } solicita acceso a «{ $resource }»
+sharing-approved = { $name } ha compartido «{ $resource }» con usted
+sharing-mail-link = Los detalles están en la página de su cuenta:
+sharing-owner = Pertenece a { $name }
+sharing-nobody = No se comparte con nadie.
+sharing-passed-on = Compartido por { $name }
+sharing-limited = Restringido
+sharing-inactive = Inactivo
+sharing-new = Compartir con alguien
+sharing-scopes = Permisos
+sharing-button = Compartir
+sharing-previous = Página anterior
+sharing-next = Página siguiente
+sharing-no-scope = Elija al menos un permiso.
+sharing-no-user = Nadie tiene este nombre de usuario. Compruebe cómo se escribe.
+sharing-gone = Ha cambiado entretanto. Revise la lista de abajo.
+sharing-done = Guardado. El cambio se aplica desde ahora.
+sharing-consent = Usar lo que le pertenece o se comparte con usted, y solicitar acceso en su nombre
+
 logout-title = ¿Cerrar sesión?
 logout-advice = Cierra la sesión en este navegador. Los demás dispositivos siguen conectados.
 logout-button = Cerrar sesión

@@ -175,6 +175,27 @@ done-application = L’application n’a plus accès.
 wrong-current-password = Votre mot de passe actuel n’est pas correct. Rien n’a été changé.
 not-saved = Ceci n’a pas été enregistré :
 
+sharing = Partages
+sharing-requests = Demandes d’accès
+sharing-request = { $name } demande l’accès à « { $resource } »
+sharing-approved = { $name } a partagé « { $resource } » avec vous
+sharing-mail-link = Les détails sont sur la page de votre compte :
+sharing-owner = Appartient à { $name }
+sharing-nobody = Partagé avec personne.
+sharing-passed-on = Transmis par { $name }
+sharing-limited = Restreint
+sharing-inactive = Inactif
+sharing-new = Partager avec quelqu’un
+sharing-scopes = Autorisations
+sharing-button = Partager
+sharing-previous = Page précédente
+sharing-next = Page suivante
+sharing-no-scope = Choisissez au moins une autorisation.
+sharing-no-user = Personne ne porte ce nom d’utilisateur. Vérifiez son orthographe.
+sharing-gone = Cela a changé entre-temps. Vérifiez la liste ci-dessous.
+sharing-done = Enregistré. La modification s’applique dès maintenant.
+sharing-consent = Utiliser ce qui vous appartient ou est partagé avec vous, et demander l’accès en votre nom
+
 logout-title = Se déconnecter ?
 logout-advice = Vous vous déconnectez sur ce navigateur. Les autres appareils restent connectés.
 logout-button = Se déconnecter

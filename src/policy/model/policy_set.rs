@@ -10,8 +10,9 @@ const COMPARATORS: [(&str, Comparator); 4] = [
     ("com.sun.identity.entitlement.URLResourceName", Comparator::Url),
     ("com.sun.identity.entitlement.PrefixResourceName", Comparator::Prefix),
     ("com.sun.identity.entitlement.RegExResourceName", Comparator::Regex),
-    ("com.sun.identity.entitlement.ExactMatchResourceName", Comparator::Exact),
+    (EXACT, Comparator::Exact),
 ];
+const EXACT: &str = "com.sun.identity.entitlement.ExactMatchResourceName";
 const SAVE_INDEX: &str = "org.forgerock.openam.entitlement.indextree.TreeSaveIndex";
 const SEARCH_INDEX: &str = "org.forgerock.openam.entitlement.indextree.TreeSearchIndex";
 
@@ -40,6 +41,24 @@ impl PolicySet {
     pub const DEFAULT: &str = "iPlanetAMWebAgentService";
     /// Application types.
     pub const APPLICATION_TYPES: [&str; 3] = [Self::DEFAULT, "sunAMDelegationService", "umaApplicationType"];
+
+    /// Creates the set for the shares of a UMA resource server. It is never stored.
+    pub fn of_shares(server: &str) -> Self {
+        Self {
+            name: server.to_owned(),
+            display_name: None,
+            description: None,
+            application_type: "umaApplicationType".to_owned(),
+            resource_type_uuids: Vec::new(),
+            conditions: Vec::new(),
+            subjects: Vec::new(),
+            attribute_names: Vec::new(),
+            resource_comparator: Some(EXACT.to_owned()),
+            save_index: None,
+            search_index: None,
+            audit: Audit::created("", 0),
+        }
+    }
 
     /// Parses the body of a create by `POST`. `type_exists` checks the uuids of resource types in the realm.
     pub fn create(body: &Value, type_exists: impl Fn(&str) -> bool, audit: Audit) -> Result<Self, Error> {

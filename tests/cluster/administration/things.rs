@@ -170,6 +170,12 @@ pub const THINGS: &[Thing] = &[
         "/clientId",
         |n| json!({ "clientId": text(n) }),
     ),
+    put(
+        "/json/realms/root/realm-config/services/uma",
+        V1,
+        "/claimsGathering/pctLifetime",
+        |n| json!({ "claimsGathering": { "pctLifetime": n + 1 } }),
+    ),
     put("/json/realms/root/realm-config/services/pages", V1, "/name", |n| json!({ "name": text(n) })),
     put(
         "/json/realms/root/realm-config/services/managedUsers",
@@ -269,6 +275,12 @@ pub const THINGS: &[Thing] = &[
         V1,
         "/defaults/clientId",
         |n| json!({ "defaults": { "clientId": text(n) } }),
+    ),
+    there(
+        "/json/global-config/services/uma",
+        V1,
+        "/defaults/claimsGathering/pctLifetime",
+        |n| json!({ "defaults": { "claimsGathering": { "pctLifetime": n + 1 } } }),
     ),
     there("/json/global-config/services/pages", V1, "/defaults/name", |n| json!({ "defaults": { "name": text(n) } })),
     there(
@@ -513,6 +525,11 @@ pub const EXEMPT: &[(&str, &str)] = &[
     ("/realms/root/realm-config/environment/secrets/{id}", "secrets are created and deleted; new versions change them"),
     ("/realms/root/realm-config/environment/secrets/{secret}/versions", "each one is new"),
     ("/realms/root/realm-config/environment/secrets/{secret}/versions/{id}", "versions do not change"),
+    ("/realms/root/users/{user}/oauth2/resources/labels", "users write it, not administrators"),
+    ("/realms/root/users/{user}/oauth2/resources/{kind}/{id}", "users write it, not administrators"),
+    ("/realms/root/users/{user}/uma/policies", "users write it, not administrators"),
+    ("/realms/root/users/{user}/uma/policies/{id}", "users write it, not administrators"),
+    ("/realms/root/users/{user}/policies/{id}", "users write it, not administrators"),
     ("/realms/root/users/{user}/oauth2/applications/{id}", "what users granted: it ends, and is not configuration"),
 ];
 

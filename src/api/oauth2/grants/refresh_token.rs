@@ -77,7 +77,7 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
         purchase: tokens.purchase(),
     };
     let issued = match app.propose(Command::Refresh(command)).await? {
-        Outcome::Issued { issued, expires } => (issued, caveats.expires(expires)),
+        Outcome::Issued { issued, expires } => (issued, expires),
         Outcome::Refused(Refusal::Replayed) => return Err(refused(asked, REUSED)),
         Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
         Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
@@ -86,6 +86,7 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     };
     let refresh_token = next.map(|next| refresh::text(app, settings, next)).transpose()?;
     let mut response = tokens.finish(issued, None, refresh_token)?;
+    response.expires_in = caveats.expires(issued.1).secs().saturating_sub(issued.0.secs());
     // An ID token has no caveats, and could be exchanged for the whole scope.
     response.id_token.take_if(|_| is_restricted);
     Ok(response)

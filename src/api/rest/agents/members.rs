@@ -6,6 +6,7 @@ use crate::{
         identity::{self, Named, NotCreated, is_taken},
         schema::{Place, Read, ReadHeir, Schema},
     },
+    api::uma::removal,
     app::{WriteError, delete, put},
     crest::{
         Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
@@ -221,6 +222,8 @@ impl Agents {
         let next = self.next(call, create.content, None)?;
         let (next, _) = next.with_hidden(call, &Value::Null, beside.registration).await?;
         let key = DocumentKey::new(call.realm, self.0.kind, id);
+        // The deletion of a former client of this name may have been interrupted.
+        removal::of_server(call.app, &key).await?;
         let mut writes = vec![put(key, Precondition::Absent, &next.body, next.references(), false)];
         writes.extend(self.markers(call, id, None, Some(&next.body)));
         writes.extend(beside.writes);
@@ -267,6 +270,7 @@ impl Agents {
         if let Err(error) = call.write_all(writes).await {
             return Err(self.refused(error)?.into());
         }
+        removal::of_server(call.app, &former.key).await?;
         Ok(next.item(self.0, id))
     }
 
@@ -357,6 +361,7 @@ impl Resource for Agents {
         let mut writes = vec![delete(stored.key.clone(), revision)];
         writes.extend(self.markers(call, id, Some(stored.entry.json()), None));
         call.write_all(writes).await?;
+        removal::of_server(call.app, &stored.key).await?;
         Ok(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
     }
 

@@ -13,6 +13,7 @@
 
 use super::{now, policies, policy_sets, resource_types};
 use crate::{
+    api::uma::{policies as shares, store::UmaStore},
     app::rules::TooMany,
     audit::Purpose,
     crest::{Call, Error, Fields, Item, Object, Returned},
@@ -105,9 +106,18 @@ struct Asked<'q> {
 }
 
 impl<'q> Asked<'q> {
-    /// Creates a request that a stored policy set decides.
-    fn stored(call: &'q Call<'q>, name: String, presented: Presented, environment: Environment) -> Result<Self, Error> {
-        let set = policy_set(call, &name)?;
+    /// Creates a request that a stored policy set decides, or the shares of UMA resources.
+    fn stored(
+        call: &'q Call<'q>,
+        name: String,
+        resources: &[String],
+        presented: Presented,
+        environment: Environment,
+    ) -> Result<Self, Error> {
+        let set = match shares::set_for(UmaStore::of(call.app, call.realm), &name, resources, &environment)? {
+            Some(shares) => Arc::new(shares),
+            None => policy_set(call, &name)?,
+        };
         Ok(Self { call, set, who: who(call, presented)?, name, environment })
     }
 
@@ -124,7 +134,7 @@ impl<'q> Asked<'q> {
 pub async fn evaluate(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
     at_least(call.app, call.request).await?;
     let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
-    let asked = Asked::stored(call, application, subject, environment)?;
+    let asked = Asked::stored(call, application, &resources, subject, environment)?;
     let with_ttl = call.version.0 > 1;
     let decisions = asked.question(Purpose::Evaluate).decide(&resources).await?;
     Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
@@ -138,7 +148,7 @@ pub async fn evaluate_tree(call: &Call<'_>, content: &Object) -> Result<Returned
     at_least(call.app, call.request).await?;
     let body = EvaluateTree::of(content)?;
     let EvaluateTree { resource, application, subject, environment } = body;
-    let asked = Asked::stored(call, application, subject, environment)?;
+    let asked = Asked::stored(call, application, &[], subject, environment)?;
     let with_ttl = call.version.0 > 1;
     let decisions = asked.question(Purpose::EvaluateTree).tree(&resource).await?;
     Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
@@ -152,7 +162,7 @@ pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Erro
     count_dry_run(call)?;
     at_least(call.app, call.request).await?;
     let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
-    let asked = Asked::stored(call, application, subject, environment)?;
+    let asked = Asked::stored(call, application, &resources, subject, environment)?;
     let explanations = asked.question(Purpose::Explain).explain(&resources).await?;
     Ok(rows(call, explanations.iter().map(Explanation::to_json)))
 }

@@ -19,10 +19,11 @@
 //! | `email`                      | AM     | [`crate::authn::mail`]                              |
 //! | `SocialIdentityProviders`    | AM     | [`crate::authn::providers`]                         |
 //! | `iot`                        | AM     | [`crate::authn::things`]                            |
+//! | `uma`                        | AM     | [`crate::api::uma`]                                 |
 //!
 //! [`super::effects`] lists the effect of each attribute, and the attributes that are only stored.
 
-use super::{Defaults, OfUser, PROVIDER, Service, provider};
+use super::{Defaults, OfUser, PROVIDER, Service, provider, uma};
 use crate::{
     api::{
         cors,
@@ -31,6 +32,7 @@ use crate::{
             agents::checks::web_url,
             schema::{Attribute as A, Schema, Section},
         },
+        uma::settings::SERVICE as UMA,
     },
     app::mail::{Security, letter::is_sender},
     authn::{
@@ -158,6 +160,7 @@ pub static TABLE: &[Service] = &[
         ))]),
     ),
     realm_only(things::SERVICE, "IoT Service", schema(&[flat(IOT)])),
+    Service { global: with_defaults(&[flat(uma::GLOBAL)]), ..realm_only(UMA, "UMA Provider", schema(uma::SECTIONS)) },
 ];
 
 /// Whether providers can be chosen is up to each of them: see [`super::identity_providers`].

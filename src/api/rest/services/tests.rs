@@ -130,6 +130,7 @@ async fn services_are_listed() {
         "SocialIdentityProviders",
         "email",
         "iot",
+        "uma",
     ];
     assert_eq!(act(SERVICES, "nextdescendents").await, json!([]));
     assert_eq!(ids(&act(SERVICES, "getCreatableTypes").await), all);

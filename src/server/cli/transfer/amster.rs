@@ -10,6 +10,7 @@ use serde_json::Value;
 /// Ids of services by their entity type in Amster.
 const SERVICES: &[(&str, &str)] = &[
     ("OAuth2Provider", "oauth-oidc"),
+    ("UmaProvider", "uma"),
     ("BaseUrlSource", "baseurl"),
     ("Validation", "validation"),
     ("SocialIdentityProviders", "SocialIdentityProviders"),
@@ -83,6 +84,13 @@ mod tests {
             "data": data,
         });
         read(file.as_object().expect("an object"), "/").expect("a file")
+    }
+
+    #[test]
+    fn loose_attributes_of_uma_get_their_groups() {
+        let contents = file(json!("/alpha"), "UmaProvider", "UmaProvider", json!({"resharingMode": "OFF"}));
+        assert_eq!(contents.items[0].path(), "/realms/root/realms/alpha/realm-config/services/uma");
+        assert_eq!(json!(contents.items[0].body), json!({"generalSettings": {"resharingMode": "OFF"}}));
     }
 
     #[test]

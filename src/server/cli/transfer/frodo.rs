@@ -13,6 +13,7 @@ use super::{
     Contents, Item, Kind, Left, Realm, Shape, Subtype, Unreadable, groovy, managed_users, realm_of_key, scripts,
 };
 use crate::{
+    api::{rest::services, uma},
     crest::Object,
     scripts::{built_in, contexts, model::NOBODY},
     state::{groups::MEMBERS, principal::named_user},
@@ -320,6 +321,7 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, Left> {
                 notes.push("its clientSecret is not in the file: set it before people sign in there".to_owned());
             }
         }
+        "service" if item.id == uma::settings::SERVICE => services::uma::group(&mut item.body),
         "userGroup" => with_members(&mut item),
         "emailTemplate" => {
             // The identity manager has the kind in its ids.

@@ -9,6 +9,11 @@ use std::{
 const HOMONYMS: &[(&str, &[&str])] = &[
     ("jwkStoreCacheMissCacheTime", &["identity/party_keys.rs", "api/oauth2/scripts/jwt_issuer.rs"]), // of a client
     ("defaultScopes", &["api/oauth2/client.rs", "api/oauth2/scripts/scope.rs"]),                     // of a client
+    // Of nodes of journeys.
+    (
+        "usernameAttribute",
+        &["api/rest/authentication/catalogue/credentials.rs", "api/rest/authentication/catalogue/federation.rs"],
+    ),
     // A script's, and a policy's environment.
     (
         "clientId",
@@ -25,6 +30,7 @@ const HOMONYMS: &[(&str, &[&str])] = &[
             "authn/journey/nodes/providers/social.rs",
             "authn/journey/callback.rs",
             "authn/journey/nodes/scripted/callbacks.rs",
+            "policy/condition/share.rs",
         ],
     ),
 ];

@@ -1,0 +1,93 @@
+//! The account page, and the page that gathers claims.
+
+use super::*;
+
+/// Returns the value of the first form field with this name.
+#[track_caller]
+fn field(page: &Reply, name: &str) -> String {
+    let rest = page.body.split(&format!(r#"name="{name}" value=""#)).nth(1);
+    rest.and_then(|rest| rest.split('"').next()).unwrap_or_else(|| panic!("no {name} in {}", page.body)).to_owned()
+}
+
+#[actix_web::test]
+async fn the_account_page_approves_shares_and_withdraws() {
+    let clinic = Clinic::new().await;
+    let page = |user: &str| clinic.send(with_session(TestRequest::get().uri("/am/account"), &clinic.sessions[user]));
+    let submit = async |user: &str, fields: &[(&str, &str)]| {
+        let csrf = field(&page(user).await, "csrf");
+        let fields = [&[("csrf", &*csrf), ("change", "sharing"), ("id", &clinic.id)], fields].concat();
+        clinic.send(with_session(post("/am/account", &fields), &clinic.sessions[user])).await
+    };
+    clinic.ask("tomas", &["read", "note"]).await;
+    assert!(!page("tomas").await.body.contains("Knee"));
+    let shown = page("mira").await;
+    assert!(shown.body.contains("Knee &#60;2026&#62;") && !shown.body.contains("<2026>"));
+    let unknown = submit("mira", &[("step", "share"), ("with", "nobody"), ("scope", "read")]).await;
+    assert!(unknown.body.contains("Nobody has this user name"));
+    assert_eq!(
+        submit("mira", &[("step", "share"), ("with", "Eve"), ("scope", "read"), ("scope", "note")]).await.status,
+        303
+    );
+    assert_eq!(clinic.opens(&clinic.rpt("eve").await).await, "note read");
+    let approve = [("step", "approve"), ("request", &field(&shown, "request")), ("scope", "read")];
+    assert!(submit("eve", &approve).await.body.contains("changed in the meantime"));
+    assert_eq!(submit("mira", &approve).await.status, 303);
+    let rpt = clinic.rpt("tomas").await;
+    for (user, left) in [("eve", "read"), ("mira", "")] {
+        submit(user, &[("step", "withdraw"), ("by", "mira"), ("with", "tomas")]).await;
+        assert_eq!(clinic.opens(&rpt).await, left);
+    }
+}
+
+#[actix_web::test]
+async fn claims_are_gathered_in_the_browser_and_persisted() {
+    let clinic = Clinic::new().await;
+    let gathering =
+        json!({"claimsGathering": {"interactiveClaimsGatheringEnabled": true, "claimsGatheringService": "Strong"}});
+    clinic.world.write("/alpha", Kind::Service, "uma", gathering).await;
+    clinic.share("mira", "tomas", &["read"]).await;
+    let strong = clinic.world.session_with("/alpha", Kind::User, "tomas", &[("Service", "Strong")]).await;
+    let endpoint = format!("{UMA}/claims_gathering");
+    let always =
+        [("client_id", "clinic"), ("state", "s"), ("code_challenge", CHALLENGE), ("code_challenge_method", "S256")];
+    let open = |session: &str, more: &[(&str, &str)]| {
+        clinic.send(with_session(
+            TestRequest::get().uri(&format!("{endpoint}?{}&{}", form(&always), form(more))),
+            session,
+        ))
+    };
+    let decide = async |page: &Reply, csrf: &str, decision: &str| {
+        let more =
+            [("ticket", &*field(page, "ticket")), ("csrf", csrf), ("decision", decision), ("save_consent", "on")];
+        clinic.send(with_session(post(&endpoint, &[always, more].concat()), &strong)).await
+    };
+    let gather = async |decision: &str| {
+        let page = open(&strong, &[("ticket", &clinic.ticket(&["read"]).await)]).await;
+        clinic.world.wait(200).await;
+        assert_eq!(decide(&page, "forged", decision).await.status, 400);
+        let back = decide(&page, &field(&page, "csrf"), decision).await.redirected(CALLBACK);
+        assert_eq!(
+            decide(&page, &field(&page, "csrf"), decision).await.redirected(CALLBACK)["error"],
+            "invalid_request",
+            "G4"
+        );
+        assert_eq!(back["state"], "s");
+        back
+    };
+    let refused = clinic.ask("tomas", &["read"]).await;
+    assert!(refused.member("redirect_user").ends_with(&endpoint), "an ID token is not enough");
+    let ticket = ("ticket", &*refused.member("ticket"));
+    assert!(open(&clinic.sessions["tomas"], &[ticket]).await.header("location").contains("service=Strong"));
+    assert_eq!(open(&strong, &[ticket, ("claims_redirect_uri", "https://other.example.com")]).await.status, 400);
+    assert_eq!(gather("deny").await["error"], "access_denied");
+    assert_eq!(clinic.grant("clinic", &gather("allow").await["ticket"], &[]).await.error().1, "invalid_grant");
+    let granted = clinic.grant("clinic", &gather("allow").await["ticket"], &[("code_verifier", VERIFIER)]).await;
+    let (rpt, pct) = (granted.member("access_token"), granted.member("pct"));
+    assert_eq!([clinic.opens(&rpt).await, clinic.opens(&pct).await], ["read", ""]);
+    let again = async |client: &str, pct: &str| {
+        clinic.grant(client, &clinic.ticket(&["read"]).await, &[("pct", pct)]).await.status
+    };
+    assert_eq!([again("clinic", &pct).await, again("other", &pct).await, again("clinic", &rpt).await], [200, 403, 403]);
+    clinic.rest("tomas", "DELETE", "oauth2/applications/clinic", json!({})).await;
+    assert_eq!((again("clinic", &pct).await, &*clinic.opens(&rpt).await), (403, ""));
+}
