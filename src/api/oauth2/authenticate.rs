@@ -81,7 +81,7 @@ impl AuthenticatedClient {
     /// Returns the client that gets the result of a backchannel request. It has authenticated to make the request.
     pub fn of_backchannel(app: &AppState, request: &BackchannelRequest) -> Option<Self> {
         let (client, fence) = (request.client(app)?, request.record.request.client_fence);
-        Some(Self { id: request.client_id().into(), client, fence })
+        Some(Self(ClientData { id: request.client_id().into(), client, fence }))
     }
 
     /// Returns the client that gets the tokens of things. The thing has signed in, and its realm has chosen the client.
