@@ -103,6 +103,8 @@ pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings) -> Res
             is_unknown: client.is_unknown,
             owner: caller.name(),
             other_owner: None,
+            description: None,
+            links: Vec::new(),
             scopes: &[frame.say(Text::SharingConsent)],
             back_to: parsed.as_ref().and_then(Url::host_str),
             can_save: true,
