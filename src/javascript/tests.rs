@@ -150,6 +150,26 @@ async fn no_script_changes_the_next_one() {
     assert_eq!(before, Ok(json!(["undefined", "1", null, null, 1, null, "a", null])));
 }
 
+#[tokio::test]
+async fn the_accessors_of_globals_carry_nothing_to_the_next_script() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    let source = "var shared = Object.getOwnPropertyDescriptor(this, 'n'), seen = [shared.get.x, shared.set.x, n];
+        shared.get.x = shared.set.x = 1; shared.set(0); seen";
+    for n in 1..3 {
+        let job = Job { input: json!({"n": n}), ..job(source) };
+        assert_eq!(engine.run(&job, &host).await, Ok(json!([null, null, n])));
+    }
+}
+
+#[tokio::test]
+async fn promises_of_former_scripts_take_no_memory() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    let source = "var much = 'x'.repeat(20 << 20); Promise.resolve().then(function () { return much }); 1";
+    for _ in 0..4 {
+        assert_eq!(engine.run(&job(source), &host).await, Ok(json!(1)));
+    }
+}
+
 /// Host that has nothing.
 struct Nothing;
 

@@ -56,6 +56,10 @@ const LIBRARY: usize = 8 << 20;
 /// Memory that realms of former scripts may take until it is collected, bytes. Each collection goes through the whole library.
 const GARBAGE: usize = 16 << 20;
 
+/// Runs after which their realms are collected. This happens between two runs: within one, it would count as processor
+/// time of that script, and cost the process its priority and so its life.
+const RUNS_PER_COLLECTION: usize = 64;
+
 /// Built-in objects of scripts: all but those for binary data and weak references, which Rhino does not have, either.
 type BuiltIns = (
     intrinsic::Date,
@@ -102,7 +106,7 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
     let mut programs = rego::RegoPrograms::default();
     loop {
         let library = Library::load(watch).map_err(io::Error::other)?;
-        loop {
+        for runs in (1..=RUNS_PER_COLLECTION).cycle() {
             let message = match watch.receive() {
                 Ok(message) if matches!(message.kind, Kind::Run | Kind::Compile | Kind::Rego) => message,
                 Ok(_) => return Err(io::Error::other("the node sent no script")),
@@ -130,9 +134,13 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
             if is_last {
                 return Ok(());
             }
-            // After a failed allocation, the engine may be in any state.
-            if ended == Err(Failure::Stopped(Limit::Memory)) {
+            // After a failed allocation, the engine may be in any state. Reactions to promises never run, and would
+            // keep their realm for ever.
+            if ended == Err(Failure::Stopped(Limit::Memory)) || library.runtime.is_job_pending() {
                 break;
+            }
+            if runs == RUNS_PER_COLLECTION {
+                library.runtime.run_gc();
             }
         }
     }

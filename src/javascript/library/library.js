@@ -6,7 +6,7 @@
 // |                             | `freeze([everything, …])` with all that the modules of contexts export     |
 // | once for each configuration | `globals(allowed)`: the result has no state, all runs may share it         |
 // | before each run             | `reset(globals, host)` with the global object of the script                |
-// |                             | `provide(globals, name, make)` for what the script is given                |
+// |                             | `provide(globals, makers)` for what the script is given                    |
 // |                             | `declare(globals, names)` with the names of the script's top-level `var`s  |
 // | after a run                 | `toJson(value)`; `className(thrown)` and `exceptionMessage(thrown)`        |
 //

@@ -48,7 +48,7 @@ export function begin(globals, context, input, variables) {
   const { nextGeneration, open } = CONTEXTS[context];
   reset(globals, host, { nextGeneration });
   const run = open(JSON.parse(input), { ask, log: engine.log }, globals);
-  for (const name of Object.keys(run.globals)) provide(globals, name, run.globals[name]);
+  provide(globals, run.globals);
   if (!nextGeneration) declare(globals, JSON.parse(variables));
   return (value) => JSON.stringify(run.result(value, globals) ?? null);
 }

@@ -37,7 +37,11 @@ export class AccessToken extends JavaObject {
 
   /** Returns what the script has changed, as plain JSON. */
   static changes(token) {
-    const values = (map) => Object.fromEntries([...map].map(([name, value]) => [name, toJson(value)]));
+    const values = (map) => {
+      const plain = Object.create(null);
+      map.forEach((value, name) => (plain[name] = toJson(value)));
+      return plain;
+    };
     return {
       ...token.#changes,
       scope: toJson([...token.#scope].map(String)),
@@ -198,11 +202,9 @@ const modification = (nextGeneration) => ({
   nextGeneration,
   open(input, host) {
     const token = new AccessToken(input.token);
-    const globals = {
-      ...common(input, host, { nextGeneration }),
-      accessToken: () => token,
-      scopes: () => new HashSet(input.token.scope),
-    };
+    const globals = common(input, host, { nextGeneration });
+    globals.accessToken = () => token;
+    globals.scopes = () => new HashSet(input.token.scope);
     return { globals, result: () => AccessToken.changes(token) };
   },
 });

@@ -61,12 +61,21 @@ export function common(input, host, { nextGeneration = false } = {}) {
   const { script, realm, classes, request, client, identity, session } = input;
   const send = (request) => host.ask("http", request);
   const enabled = (level) => script.levels.includes(level);
+  const fromClasses = (name) => classesFor(classes)[name];
   const globals = {
     logger: () => logger(host.log, { enabled, name: script.name }),
     httpClient: () => (nextGeneration ? nextClient(send) : httpClient(send)),
     scriptName: () => script.name,
     realm: () => realm,
     systemEnv: () => new SystemEnv(host),
+    java: fromClasses,
+    javax: fromClasses,
+    org: fromClasses,
+    com: fromClasses,
+    Packages: fromClasses,
+    JavaImporter: fromClasses,
+    importPackage: fromClasses,
+    importClass: fromClasses,
   };
   if (nextGeneration) {
     globals.utils = () => utils();
@@ -77,8 +86,5 @@ export function common(input, host, { nextGeneration = false } = {}) {
   if (client) globals.clientProperties = () => HashMap.freeze(toJava(client));
   if (identity !== undefined) globals.identity = () => identity && new Identity(identity, host);
   if (session !== undefined) globals.session = () => session && new Session(session, host);
-  for (const name of ["java", "javax", "org", "com", "Packages", "JavaImporter", "importPackage", "importClass"]) {
-    globals[name] = () => classesFor(classes)[name];
-  }
   return globals;
 }

@@ -37,7 +37,8 @@ const LIMITS = { depth: 16, size: 16 * 1024 };
  * limits are errors. What has a `toJSON` is asked for it: Java objects, dates.
  */
 export function toJson(value, limits = {}) {
-  const { depth, size } = { ...LIMITS, ...limits };
+  const { depth = LIMITS.depth, size = LIMITS.size } = limits;
+  if (typeof value === "string" && value.length < size) return value;
   let left = size;
 
   const spend = (amount) => {

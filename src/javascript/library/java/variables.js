@@ -1,6 +1,7 @@
 // Global variables of scripts: their own, as Rhino keeps them, and what the server gives them.
 
 import { kept } from "./elements.js";
+import { globalObject } from "./realm.js";
 
 /**
  * Declares the top-level variables of a script, by name, before it runs.
@@ -23,14 +24,23 @@ export function declare(globals, names) {
   }
 }
 
-/** Gives a script a global that is made when the script first reads it: most scripts read few of them. */
-export function provide(globals, name, make) {
-  const define = (value) =>
-    Object.defineProperty(globals, name, { value, writable: true, enumerable: true, configurable: true });
-  Object.defineProperty(globals, name, {
-    get: () => define(make())[name],
-    set: define,
-    enumerable: true,
-    configurable: true,
-  });
+/** Functions that make the globals of the current script, by name. */
+let makers = {};
+
+/** Accessors of globals, by name. All runs share them, so they are frozen and hold nothing but the name. */
+const accessors = new Map();
+
+function accessorOf(name) {
+  const set = (value) =>
+    Object.defineProperty(globalObject(), name, { value, writable: true, enumerable: true, configurable: true });
+  const get = () => set(makers[name](name))[name];
+  const accessor = { get: Object.freeze(get), set: Object.freeze(set), enumerable: true, configurable: true };
+  accessors.set(name, accessor);
+  return accessor;
+}
+
+/** Gives a script its globals, a function for each. It gets the name, when the script first reads it: most read few. */
+export function provide(globals, given) {
+  makers = given;
+  for (const name in given) Object.defineProperty(globals, name, accessors.get(name) ?? accessorOf(name));
 }
