@@ -17,6 +17,7 @@
 
 mod effects;
 pub mod exchange;
+pub mod for_scripts;
 mod scripts;
 mod services;
 pub mod trail;
@@ -27,7 +28,7 @@ use crate::{
     app::AppState,
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
     crest, host,
-    identity::caller::Caller,
+    identity::caller::{self, Caller},
     policy::{
         self, PolicySetIndex,
         circumstances::{Circumstances, Environment},
@@ -79,6 +80,15 @@ impl Who {
     /// Creates a subject with claims only.
     pub fn claims(claims: Claims) -> Self {
         Self { subject: Subject::claims(claims), owner: None }
+    }
+
+    /// Creates the subject that a request presents; `None` if the token belongs to no valid session.
+    pub fn presented(app: &AppState, sso_token: Option<&str>, claims: Option<Claims>) -> Option<Self> {
+        let who = match sso_token {
+            None => Self::default(),
+            Some(token) => Self::session(app, &caller::session(app, token)?, None),
+        };
+        Some(who.and_claims(claims))
     }
 
     /// Adds claims to the subject.

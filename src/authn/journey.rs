@@ -228,6 +228,7 @@ async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Resul
     let mut journey = Journey {
         service: first.clone(),
         offered: Vec::new(),
+        suspended_by: None,
         index: told,
         at: Vec::new(),
         links: Links::default(),

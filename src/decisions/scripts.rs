@@ -154,7 +154,7 @@ impl Question<'_> {
         if count + missing.len() > MAX_RUNS {
             return Err(policy::Error::TooMuchWork.into());
         }
-        let runner = Runner { app: self.app, realm: self.realm, http: self.http };
+        let runner = Runner { app: self.app, realm: self.realm, http: self.http, policies: None };
         let run = |run: Run| async move {
             let mut input: Map<String, Value> = serde_json::from_str(&run.common).unwrap_or_default();
             input.insert("resourceURI".into(), run.resource.as_str().into());

@@ -142,7 +142,27 @@ impl<'r> Origin<'r> {
 /// Returns the number of scripts that wait for this request: one has sent it to this server, for a request that another
 /// one has sent, and so on. Nobody outside of this process can choose it.
 pub fn depth(request: &HttpRequest) -> usize {
-    request.extensions().get::<Nested>().map_or(0, |nested| nested.depth)
+    let marks = request.extensions();
+    marks.get::<Nested>().map_or(0, |nested| nested.depth) + usize::from(marks.contains::<ScriptWaits>())
+}
+
+/// Marks a request as long as there is a [`WaitingScript`].
+struct ScriptWaits;
+
+/// Script that waits for other scripts of its own request. While this value lives, these run one level deeper.
+pub(super) struct WaitingScript<'r>(&'r HttpRequest);
+
+impl<'r> WaitingScript<'r> {
+    pub(super) fn of(request: &'r HttpRequest) -> Self {
+        request.extensions_mut().insert(ScriptWaits);
+        Self(request)
+    }
+}
+
+impl Drop for WaitingScript<'_> {
+    fn drop(&mut self) {
+        self.0.extensions_mut().remove::<ScriptWaits>();
+    }
 }
 
 /// Sends a request for a script and returns the response, at the latest at `deadline`.

@@ -6,6 +6,7 @@
 //! | `property`, `secret`   | a value that administrators set for scripts                    |
 //! | `user`                 | the user with a name or universal id                           |
 //! | `attributes`, `groups` | about a user, group or client of the realm: see [`identities`] |
+//! | `evaluate`, `…Tree`    | decisions by the policies of the realm                         |
 //! | `library`              | the source of a library, for `require`                         |
 //!
 //! Running a script changes nothing by itself: the caller decides what its result may change.
@@ -24,6 +25,7 @@ use crate::{
     javascript::{Failure, Host, Job, Level, Limits},
 };
 use actix_web::HttpRequest;
+use futures_util::future::LocalBoxFuture;
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
 use std::{
@@ -41,7 +43,12 @@ pub struct Runner<'r> {
     pub realm: &'r RealmPath,
     /// HTTP request whose answer waits for the scripts.
     pub http: &'r HttpRequest,
+    /// Access to the realm's policies; `None` for scripts that are part of a policy.
+    pub policies: Option<PolicyEvaluator>,
 }
+
+/// Function that answers the action `evaluate` or `evaluateTree` with this body for a script.
+pub type PolicyEvaluator = for<'r> fn(Runner<'r>, &'r str, Value) -> LocalBoxFuture<'r, Result<Value, String>>;
 
 /// Member of the input with texts that must not appear in log lines.
 pub const CONFIDENTIAL: &str = "confidential";
@@ -127,6 +134,7 @@ impl Services<'_> {
         let (allowed, forbidden) = contexts::classes(app, context, &self.script.evaluator_version);
         input.insert("script".into(), json!({"id": self.id, "name": self.script.name, "levels": levels()}));
         input.insert("realm".into(), realm.as_str().into());
+        input.insert("cookieName".into(), app.front().cookie_name.as_str().into());
         input.insert("classes".into(), json!({"allowed": allowed, "forbidden": forbidden}));
         Value::Object(input)
     }
@@ -178,6 +186,11 @@ impl Host for Services<'_> {
                 let origin = Origin::of(self.runner.http, app, realm, self.id, &self.script.name);
                 let response = http::send(&origin, request, Instant::now() + self.limits.time).await;
                 serde_json::to_value(response).map_err(|error| error.to_string())
+            }
+            "evaluate" | "evaluateTree" => {
+                let evaluate = self.runner.policies.ok_or("Conditions of policies cannot evaluate policies")?;
+                let _waiting = http::WaitingScript::of(self.runner.http);
+                evaluate(*self.runner, name, input).await
             }
             "user" => Ok(identities::user(app, realm, text("name")).into()),
             "attributes" => Ok(identities::attributes(app, realm, text("universalId")).into()),

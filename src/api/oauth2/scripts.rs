@@ -76,7 +76,12 @@ const NEXT_MODIFICATION: &str = "39c08084-1238-43e8-857f-2e11005eac49";
 
 /// Returns what runs the scripts of a request.
 fn runner<'r>(request: &'r Request<'_>) -> Runner<'r> {
-    Runner { app: request.app, realm: &request.realm, http: request.http }
+    Runner {
+        app: request.app,
+        realm: &request.realm,
+        http: request.http,
+        policies: Some(crate::decisions::for_scripts::evaluate),
+    }
 }
 
 /// Returns what all scripts of the provider get: `identity` is the user `owner`, or the client itself.

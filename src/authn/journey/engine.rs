@@ -170,7 +170,8 @@ fn caught(scene: &Scene<'_>, journey: &mut Journey) -> Result<(), Fault> {
 /// # Errors
 /// If the tree has changed, and the node is gone.
 pub fn go_on(scene: &Scene<'_>, journey: &mut Journey) -> Result<(), Fault> {
-    follow(scene, journey, OUTCOME)
+    // A script runs again, and decides then.
+    if journey.suspended_by.is_some() { Ok(()) } else { follow(scene, journey, OUTCOME) }
 }
 
 fn pause(scene: &Scene<'_>, journey: &mut Journey, prompt: Prompt) -> Result<Halt, Fault> {

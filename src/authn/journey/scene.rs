@@ -96,7 +96,12 @@ impl Scene<'_> {
 
     /// Returns what runs the realm's scripts for this request.
     pub fn scripts(&self) -> Runner<'_> {
-        Runner { app: self.app, realm: self.realm, http: &self.request.http }
+        Runner {
+            app: self.app,
+            realm: self.realm,
+            http: &self.request.http,
+            policies: Some(crate::decisions::for_scripts::evaluate),
+        }
     }
 
     /// Whether cookies for the caller have the attribute `Secure`.

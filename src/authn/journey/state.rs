@@ -293,6 +293,9 @@ pub struct Journey {
     /// Accounts at other providers.
     #[serde(default)]
     pub elsewhere: Elsewhere,
+    /// Id of the node whose script has suspended the journey, until it has run again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suspended_by: Option<String>,
     /// Authentication level reached so far.
     pub level: i32,
     /// Properties for the session.

@@ -1,4 +1,4 @@
-//! Suspended journeys: their user gets a link by mail, and they go on when it was followed (ADR 30).
+//! Suspended journeys: their user gets a link by mail or from a script, and they go on when it was followed (ADR 30).
 //!
 //! | rule                                                                | implemented in       |
 //! |---------------------------------------------------------------------|----------------------|
@@ -37,7 +37,7 @@ use crate::{
 };
 use aws_lc_rs::aead::{AES_256_GCM, RandomizedNonceKey};
 use quorate_raft::{
-    Command, Outcome, RealmPath, Refusal, Span,
+    Command, Outcome, RealmPath, Refusal, Span, TokenHash,
     journeys::{Resume, Suspend},
 };
 
@@ -50,8 +50,32 @@ pub struct Suspension {
     pub prompt: Prompt,
     /// Time for which the link is valid, minutes; `None` for the realm's setting.
     pub minutes: Option<u64>,
-    /// Mail with the link.
-    pub link: Link,
+    /// Address at which the journey goes on.
+    pub uri: ResumeUri,
+    /// Mail with the link; `None` if a script delivers it.
+    pub link: Option<Link>,
+}
+
+/// Address at which a journey goes on. It leads nowhere until the journey is suspended.
+pub struct ResumeUri {
+    /// The whole address.
+    pub address: String,
+    /// Its secret part.
+    pub id: String,
+    hash: TokenHash,
+}
+
+impl ResumeUri {
+    /// Creates an address with a random id.
+    pub fn new(scene: &Scene<'_>) -> Self {
+        let minted = Minted::new(HandleKind::Journey, 0);
+        let (hash, id) = (minted.hash(), minted.reveal());
+        let page = format!("{}/UI/Login?", scene.base_url().deployment());
+        let query = page.len();
+        let mut address = form_urlencoded::Serializer::for_suffix(page, query);
+        address.append_pair("realm", scene.realm.as_str()).append_pair(SUSPENDED_ID, &id);
+        Self { address: address.finish(), id, hash }
+    }
 }
 
 /// Mail with the link.
@@ -87,8 +111,7 @@ fn life(scene: &Scene<'_>, minutes: Option<u64>) -> Span {
 /// # Errors
 /// If the journey cannot be suspended, whoever the user is.
 pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspension) -> Result<Prompt, Fault> {
-    let Suspension { prompt, minutes, link } = suspension;
-    let Link { settings, template, to, claimed, mut object } = link;
+    let Suspension { prompt, minutes, uri: ResumeUri { address, id, hash }, link } = suspension;
     let Scene { app, realm, .. } = *scene;
     if journey.transaction.is_some() {
         return Err(Fault::of("a journey that confirms a transaction belongs to one session and cannot be suspended"));
@@ -98,18 +121,17 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
     }
     // Whoever follows the link need not be in the browser with this session.
     journey.upgrades = None;
-    let minted = Minted::new(HandleKind::Journey, 0);
-    let (hash, id) = (minted.hash(), minted.reveal());
+    journey.suspended_by = journey.at.last().filter(|_| link.is_none()).map(|frame| frame.node.clone());
     let state = serde_json::to_vec(journey).map_err(|error| Fault::of(error.to_string()))?;
     if state.len() > MAX_STATE_BYTES {
         return Err(Fault::of(format!("the state of the journey is larger than {MAX_STATE_BYTES} bytes")));
     }
     let state = encrypt(&key(app, realm, &id)?, state)?;
-    let page = format!("{}/UI/Login?", scene.base_url().deployment());
-    let query = page.len();
-    let mut address = form_urlencoded::Serializer::for_suffix(page, query);
-    address.append_pair("realm", realm.as_str()).append_pair(SUSPENDED_ID, &id);
-    object.insert(LINK.to_owned(), address.finish().into());
+    let suspend = Suspend { hash, state: state.into_bytes().into(), life: life(scene, minutes) };
+    let Some(Link { settings, template, to, claimed, mut object }) = link else {
+        return store_for_script(scene, suspend).await.map(|()| prompt);
+    };
+    object.insert(LINK.to_owned(), address.into());
     object.insert(SUSPENDED_ID.to_owned(), id.into());
     let text = match Template::find(app, realm, &template) {
         Some(template) => template.fill(scene.request, &object),
@@ -126,7 +148,6 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
         pretend(app).await?;
         return Ok(prompt);
     };
-    let suspend = Suspend { hash, state: state.into_bytes().into(), life: life(scene, minutes) };
     match app.propose(Command::Suspend(suspend)).await? {
         Outcome::Issued { .. } => mail::outbox::post(app, realm, to, text).await?,
         // An error would tell that there is an account.
@@ -136,6 +157,19 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
         Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
     Ok(prompt)
+}
+
+/// Stores a journey whose link a script has delivered. Its recipient is unknown, so only the caller's address is limited.
+async fn store_for_script(scene: &Scene<'_>, suspend: Suspend) -> Result<(), Fault> {
+    let person = format!("recipient of {:?}", suspend.hash.0);
+    if !limits::admit(scene.app, scene.realm, Kind::Link, &person, scene.request.from).await? {
+        return Err(Fault::of("too many journeys were suspended for this network address"));
+    }
+    match scene.app.propose(Command::Suspend(suspend)).await? {
+        Outcome::Issued { .. } => Ok(()),
+        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded.into()),
+        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
+    }
 }
 
 /// Returns the journey of a link. From here on, the link is used up.

@@ -23,7 +23,8 @@ const host = {
   random: (count) => valueOf(engine.random(count)),
   subtle: (operation, algorithm, ...given) => {
     const parts = given.map((value) => Array.from(value));
-    const bytes = valueOf(engine.crypto(operation, JSON.stringify(algorithm), parts));
+    const named = JSON.stringify(algorithm, (_, value) => (value instanceof Uint8Array ? Array.from(value) : value));
+    const bytes = valueOf(engine.crypto(operation, named, parts));
     return operation === "verify" ? bytes[0] === 1 : bytes;
   },
 };

@@ -87,14 +87,18 @@ export class Subtle extends JavaObject {
   }
 
   deriveKey(algorithm, baseKey, length) {
-    return subtle("deriveKey", algorithmOf(algorithm), baseKey, length);
+    return subtle("deriveKey", { ...algorithmOf(algorithm), length: Number(length) }, bytesOf(baseKey));
   }
 
-  /** Makes a random key for AES or HMAC. */
+  /** Makes a random key for AES or HMAC, or a pair of keys for RSA or ECDSA. */
   generateKey(algorithm) {
     const { name, length = 256 } = algorithmOf(algorithm);
+    if (["RSA", "ECDSA"].includes(String(name))) {
+      const privateKey = subtle("generateKey", algorithmOf(algorithm));
+      return { privateKey, publicKey: subtle("getPublicKey", algorithmOf(algorithm), privateKey) };
+    }
     if (!["AES", "HMAC"].includes(String(name)) || ![128, 192, 256].includes(Number(length))) {
-      fail("java.lang.IllegalArgumentException", "Algorithm must be one of [AES, HMAC]");
+      fail("java.lang.IllegalArgumentException", "Algorithm must be one of [AES, ECDSA, HMAC, RSA]");
     }
     return random(length / 8).map(signed);
   }

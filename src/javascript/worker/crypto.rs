@@ -1,18 +1,39 @@
-//! Cryptography for scripts: random bytes, digests and HMAC, in the words of the Web Cryptography API.
+//! Cryptography for scripts: random bytes, digests, HMAC, PBKDF2, AES, RSA and ECDSA, in the words of the Web
+//! Cryptography API. All keys are the script's own.
 
-use aws_lc_rs::{digest, hmac, rand};
+mod aes;
+mod ecdsa;
+mod rsa;
+
+use aws_lc_rs::{digest, hmac, pbkdf2, rand};
 use serde::Deserialize;
+use std::num::NonZeroU32;
 
 /// Largest number of random bytes at once.
 const MAX_RANDOM: usize = 1 << 16;
 
 /// Algorithm as scripts name it.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
 pub struct Algorithm {
     /// `SHA-256`, `HMAC` …
     name: String,
-    /// Digest of an HMAC: `SHA-256` if there is none.
     hash: Option<String>,
+    iv: Vec<u8>,
+    additional_data: Vec<u8>,
+    salt: Vec<u8>,
+    iterations: u32,
+    /// Size of a derived key, bits.
+    length: usize,
+    modulus_length: Option<usize>,
+    named_curve: Option<String>,
+}
+
+impl Algorithm {
+    /// Returns the name of the digest that the algorithm uses.
+    fn hash(&self) -> String {
+        self.hash.as_deref().unwrap_or("SHA-256").to_uppercase()
+    }
 }
 
 /// Returns random bytes.
@@ -40,13 +61,36 @@ pub fn run(operation: &str, algorithm: &Algorithm, data: &[Vec<u8>]) -> Result<V
         ("verify", "HMAC", [key, data, signature]) => {
             Ok(vec![u8::from(hmac::verify(&key_of(algorithm, key)?, data, signature).is_ok())])
         }
+        ("deriveKey", "PBKDF2", [secret]) => derive(algorithm, secret)
+            .ok_or("PBKDF2 takes SHA-1 or SHA-2, 1 to 1000000 iterations, and a length of 8 to 1024 bits"),
+        ("encrypt" | "decrypt", mode @ ("AES" | "AES-ECB" | "AES-CBC" | "AES-GCM"), [key, data]) => {
+            aes::run(operation == "encrypt", mode, algorithm, key, data.clone())
+                .ok_or("AES failed: check the data, the key (16, 24 or 32 bytes) and the IV (16 bytes, 12 for GCM)")
+        }
+        (_, "RSA" | "RSA-OAEP", _) => rsa::run(operation, algorithm, data)
+            .ok_or("RSA failed: check the data, the digest (SHA-2) and the key (PKCS #8 or X.509, from 2048 bits)"),
+        (_, "ECDSA", _) => ecdsa::run(operation, algorithm, data)
+            .ok_or("ECDSA failed: check that the key (PKCS #8 or X.509) is on the curve that belongs to the digest"),
         _ => Err("This operation is not supported with this algorithm"),
     }
 }
 
+fn derive(algorithm: &Algorithm, secret: &[u8]) -> Option<Vec<u8>> {
+    let function = match algorithm.hash().as_str() {
+        "SHA-1" => pbkdf2::PBKDF2_HMAC_SHA1,
+        "SHA-256" => pbkdf2::PBKDF2_HMAC_SHA256,
+        "SHA-384" => pbkdf2::PBKDF2_HMAC_SHA384,
+        "SHA-512" => pbkdf2::PBKDF2_HMAC_SHA512,
+        _ => return None,
+    };
+    let iterations = NonZeroU32::new(algorithm.iterations).filter(|count| count.get() <= 1_000_000)?;
+    let mut key = (8..=1024).contains(&algorithm.length).then(|| vec![0; algorithm.length / 8])?;
+    pbkdf2::derive(function, iterations, &algorithm.salt, secret, &mut key);
+    Some(key)
+}
+
 fn key_of(algorithm: &Algorithm, key: &[u8]) -> Result<hmac::Key, &'static str> {
-    let hash = algorithm.hash.as_deref().unwrap_or("SHA-256").to_uppercase();
-    let algorithm = match hash.as_str() {
+    let algorithm = match algorithm.hash().as_str() {
         "SHA-1" | "SHA1" => hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY,
         "SHA-256" => hmac::HMAC_SHA256,
         "SHA-384" => hmac::HMAC_SHA384,

@@ -317,7 +317,7 @@ async fn scripts_wait_for_each_other_to_the_third_level_and_never_for_a_free_thr
         }"#;
 
     async fn run(request: &HttpRequest, app: &AppState) -> Result<String, NoResult> {
-        let runner = Runner { app, realm: &"/alpha".into(), http: request };
+        let runner = Runner { app, realm: &"/alpha".into(), http: request, policies: None };
         let input = json!({"function": "validate"}).as_object().cloned().expect("an object");
         let result = runner.run(&["OAUTH2_VALIDATE_SCOPE"], SCRIPT, input).await?;
         Ok(result[0].as_str().expect("text").to_owned())

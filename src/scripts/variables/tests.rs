@@ -87,7 +87,7 @@ async fn run(app: &AppState, realm: &RealmPath, expressions: &str) -> Result<Val
     app.write(vec![put(place, Precondition::Any, &body, Vec::new(), false)]).await.expect("is written");
     let http = actix_web::test::TestRequest::default().to_http_request();
     let input = json!({"function": "validate"}).as_object().cloned().expect("an object");
-    Runner { app, realm, http: &http }.run(&[CONTEXT], "s", input).await
+    Runner { app, realm, http: &http, policies: None }.run(&[CONTEXT], "s", input).await
 }
 
 #[actix_web::test]

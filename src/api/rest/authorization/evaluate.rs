@@ -18,7 +18,7 @@ use crate::{
     audit::Purpose,
     crest::{Call, Error, Fields, Item, Object, Returned},
     decisions::{NoDecision, Question, Who, at_least},
-    identity::{caller, origin},
+    identity::origin,
     policy::{
         self, PolicySetIndex,
         circumstances::Environment,
@@ -72,14 +72,7 @@ fn who(call: &Call<'_>, presented: Presented) -> Result<Who, Error> {
             Ok(Who::session(call.app, call.signed_in()?, address))
         }
         Presented::Principals { sso_token, claims } => {
-            let who = match sso_token {
-                None => Who::default(),
-                Some(token) => {
-                    let owner = caller::session(call.app, &token).ok_or_else(|| invalid("subject"))?;
-                    Who::session(call.app, &owner, None)
-                }
-            };
-            Ok(who.and_claims(claims))
+            Who::presented(call.app, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
         }
     }
 }

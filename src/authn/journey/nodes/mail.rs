@@ -14,7 +14,7 @@ use crate::{
             callback::{Callback, Message},
             objects::{COLLECTED, USER_NAME},
             state::Inputs,
-            suspended::{Link, Suspension},
+            suspended::{Link, ResumeUri, Suspension},
         },
         mail::{
             self,
@@ -272,7 +272,8 @@ impl Node for EmailSuspend {
         Ok(Step::Suspend(Box::new(Suspension {
             prompt: Prompt { callbacks: vec![callback], ..Prompt::default() },
             minutes: self.suspend_duration.filter(|minutes| *minutes > 0),
-            link: Link { settings, template: self.email_template_name.clone(), to, claimed, object },
+            uri: ResumeUri::new(visit.scene),
+            link: Some(Link { settings, template: self.email_template_name.clone(), to, claimed, object }),
         })))
     }
 }

@@ -15,7 +15,16 @@ pub mod exchange;
 pub mod profiles;
 
 use super::{Fault, Node, Prompt, Step, Visit, data::set_properties};
-use crate::authn::{Identities, journey::state::Inputs};
+use crate::{
+    authn::{
+        Identities,
+        journey::{
+            state::Inputs,
+            suspended::{ResumeUri, Suspension},
+        },
+    },
+    scripts::run::CONFIDENTIAL,
+};
 use exchange::Script;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -72,6 +81,9 @@ struct Decision {
     max_session_time: Option<u64>,
     /// Minutes.
     max_idle_time: Option<u64>,
+    /// Whether the journey waits until its link is followed.
+    suspend: bool,
+    suspend_minutes: Option<u64>,
     /// Anything for the log of this node.
     audit: Value,
 }
@@ -108,7 +120,13 @@ impl Decision {
 
 /// Lets a script decide on one of `outcomes`, or ask the user something.
 pub(super) async fn decide(visit: &mut Visit<'_, '_>, script: &Script<'_>, outcomes: &[String]) -> Result<Step, Fault> {
-    let (decision, mut changes) = script.run::<Decision>(visit).await?;
+    let uri = ResumeUri::new(visit.scene);
+    let is_resumed = visit.journey.suspended_by.take().is_some_and(|node| node == visit.id);
+    let mut more = Map::new();
+    more.insert("resumed".into(), is_resumed.into());
+    more.insert("resumeUri".into(), uri.address.as_str().into());
+    more.insert(CONFIDENTIAL.into(), vec![uri.id.as_str()].into());
+    let (decision, mut changes) = script.run_with::<Decision>(visit, more).await?;
     if let Some(outcome) = decision.outcome.as_ref().filter(|outcome| !outcomes.contains(outcome)) {
         return Err(Fault::of(format!("Invalid outcome from script, '{outcome}'")));
     }
@@ -119,8 +137,13 @@ pub(super) async fn decide(visit: &mut Visit<'_, '_>, script: &Script<'_>, outco
     if let Some(outcome) = decision.outcome {
         return Ok(Step::Outcome(outcome.into()));
     }
-    let Decision { stage, header, description, .. } = decision;
-    Ok(Step::Ask(Prompt { callbacks, stage, header, description, from_page: false }))
+    let Decision { stage, header, description, suspend, suspend_minutes: minutes, .. } = decision;
+    let prompt = Prompt { callbacks, stage, header, description, from_page: false };
+    Ok(if suspend {
+        Step::Suspend(Box::new(Suspension { prompt, minutes, uri, link: None }))
+    } else {
+        Step::Ask(prompt)
+    })
 }
 
 impl Node for ScriptedDecision {

@@ -1,18 +1,13 @@
 // `action`: how a node ends. Scripts of the first generation build one with the class `Action` and assign it; those of
 // the next generation find one, and call its methods.
 
-import { items } from "../java/elements.js";
-import { fail } from "../java/exceptions.js";
+import { items, lambda } from "../java/elements.js";
+import { URI } from "../java/net.js";
 import { JavaObject } from "../java/object.js";
 import { register } from "../java/classes.js";
-import { Callback } from "./callbacks.js";
+import { Callback, SuspendedTextOutputCallback } from "./callbacks.js";
 
 const API = "org.forgerock.openam.auth.node.api";
-
-function suspend() {
-  const missing = "Scripts cannot suspend journeys here: use an Email Suspend node";
-  return fail("java.lang.UnsupportedOperationException", missing);
-}
 
 export class ActionBuilder extends JavaObject {
   static className = `${API}.Action$ActionBuilder`;
@@ -76,7 +71,9 @@ export class Action {
     return ActionBuilder.set(new ActionBuilder(), "callbacks", callbacks);
   };
 
-  static suspend = suspend;
+  /** Takes a function that gets the link, and returns the callback to show. */
+  static suspend = (handler) =>
+    ActionBuilder.set(new ActionBuilder(), "suspend", (link) => lambda(handler)(new URI(link)));
 
   static [Symbol.hasInstance](value) {
     return value instanceof ActionBuilder;
@@ -94,7 +91,12 @@ export class NextAction extends ActionBuilder {
     return ActionBuilder.set(this, "outcome", String(outcome));
   }
 
-  suspend() {
-    return suspend();
+  /** Shows `message`, with the link in place of `{0}`. `deliver` gets the link, which is valid for `duration` minutes. */
+  suspend(message, deliver, duration) {
+    if (duration > 0) ActionBuilder.set(this, "suspendMinutes", minutes(duration));
+    return ActionBuilder.set(this, "suspend", (link) => {
+      if (deliver) lambda(deliver)(link);
+      return SuspendedTextOutputCallback.info(String(message).split("{0}").join(link));
+    });
   }
 }

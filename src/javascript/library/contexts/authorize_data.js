@@ -5,7 +5,7 @@ import { common } from "./common.js";
 
 const provider = (nextGeneration) => ({
   nextGeneration,
-  open: (input, host) => ({ globals: common(input, host, { nextGeneration }), result: toJson }),
+  open: (input, host) => ({ globals: common(input, host, { nextGeneration }), result: (value) => toJson(value) }),
 });
 
 export const authorizeData = provider(false);

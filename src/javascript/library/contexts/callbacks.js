@@ -221,6 +221,9 @@ export const SuspendedTextOutputCallback = callback(
   "SuspendedTextOutputCallback",
   ["messageType message"],
 );
+["info", "warning", "error"].forEach((name, type) => {
+  SuspendedTextOutputCallback[name] = (message) => new SuspendedTextOutputCallback(type, message);
+});
 
 const redirect = [
   "redirectUrl redirectData method",

@@ -12,9 +12,11 @@
 
 import { HashMap, LinkedHashMap } from "../java/collections.js";
 import { CaseInsensitiveMap } from "../java/maps.js";
+import { JwtAssertion, JwtValidator } from "../jose/assertions.js";
 import { globals as packages, httpClient, logger, nextClient, toJava, utils } from "../library.js";
 import { Identity } from "./identity.js";
 import { requireFrom } from "./library.js";
+import { PolicyEvaluator } from "./policy_evaluator.js";
 import { Session } from "./session.js";
 import { Secrets, SystemEnv } from "./variables.js";
 
@@ -81,6 +83,10 @@ export function common(input, host, { nextGeneration = false } = {}) {
     globals.utils = () => utils();
     globals.secrets = () => new Secrets(host);
     globals.require = () => requireFrom(host);
+    globals.jwtAssertion = () => new JwtAssertion();
+    globals.jwtValidator = () => new JwtValidator();
+    globals.policy = () => new PolicyEvaluator(host);
+    globals.cookieName = () => input.cookieName;
   }
   if (request) globals.requestProperties = () => requestProperties(request, input.requestBody);
   if (client) globals.clientProperties = () => HashMap.freeze(toJava(client));

@@ -5,6 +5,7 @@
 // | assigns `outcome`                             | `outcome`                                                  |
 // | assigns `action`, or calls it                 | `outcome` or `callbacks`, and what else the action says    |
 // | uses `callbacksBuilder`, without an outcome   | `callbacks`                                                |
+// | calls `suspend` of an action                  | `suspend` and one callback, whatever the outcome is        |
 // | assigns `auditEntryDetail`                    | `audit`                                                    |
 //
 // After the user has answered, the script runs again, with the answers in `callbacks`.
@@ -20,11 +21,18 @@ import { journey } from "./journey.js";
 /** Bounds callbacks, which may be whole pages. */
 const LIMITS = { size: 256 * 1024 };
 
+/** Link of a suspended journey in a test run, where there is no journey. */
+const TEST_LINK = "https://test.invalid/UI/Login?suspendedId=test";
+
 /** Globals that scripts assign. */
 const results = ["outcome", "action", "auditEntryDetail"];
 
 /** Makes the result of a run: `action` says how the node ends, if it does. */
-function ended(action, callbacks, script, changes) {
+function ended(input, action, callbacks, script, changes) {
+  if (typeof action?.suspend === "function") {
+    const shown = action.suspend(input.resumeUri ?? TEST_LINK);
+    return ended(input, { ...action, outcome: undefined, suspend: true }, [shown], script, changes);
+  }
   const outcome = action?.outcome ?? (callbacks.length > 0 ? undefined : text(script.outcome));
   if (outcome === undefined && callbacks.length === 0) {
     fail("org.forgerock.openam.auth.node.api.NodeProcessException", "Script must set 'outcome' to a string.");
@@ -38,10 +46,10 @@ export const decision = {
   open(input, host) {
     const { globals, changes } = journey(input, host, { nextGeneration: false, results });
     globals.callbacks = () => new ArrayList(answered(input.callbacks));
-    globals.resumedFromSuspend = () => false;
+    globals.resumedFromSuspend = () => input.resumed === true;
     const result = (_, script) => {
       const action = script.action instanceof ActionBuilder ? ActionBuilder.result(script.action) : undefined;
-      return ended(action, action?.callbacks ?? [], script, changes);
+      return ended(input, action, action?.callbacks ?? [], script, changes);
     };
     return { globals, result };
   },
@@ -55,8 +63,9 @@ export const decisionNext = {
     globals.action = () => action;
     globals.callbacksBuilder = () => builder;
     globals.callbacks = () => new Answers(answered(input.callbacks));
-    globals.resumedFromSuspend = () => false;
-    const result = (_, script) => ended(ActionBuilder.result(action), Builder.callbacks(builder), script, changes);
+    globals.resumedFromSuspend = () => input.resumed === true;
+    const result = (_, script) =>
+      ended(input, ActionBuilder.result(action), Builder.callbacks(builder), script, changes);
     return { globals, result };
   },
 };

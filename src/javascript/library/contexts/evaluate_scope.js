@@ -9,7 +9,7 @@ const evaluation = (nextGeneration) => ({
   open(input, host) {
     const token = new AccessToken(input.token);
     const globals = { ...common(input, host, { nextGeneration }), accessToken: () => token };
-    return { globals, result: toJson };
+    return { globals, result: (value) => toJson(value) };
   },
 });
 

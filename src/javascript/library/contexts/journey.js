@@ -4,7 +4,7 @@
 // |--------------------------|---------------------------------------------------------------------------------|
 // | `state`                  | `nodeState`; first generation: `sharedState`, `transientState`                   |
 // | `headers`, `parameters`  | `requestHeaders`, `requestParameters`: lists by name                             |
-// | `cookies`, `cookieName`  | next generation: `requestCookies`, `cookieName`                                  |
+// | `cookies`                | next generation: `requestCookies`                                                |
 // | `existingSession`        | `existingSession`, if the user has one: its properties                           |
 //
 // Scripts of the next generation also get `openidm`.
@@ -39,7 +39,6 @@ export function journey(input, host, { nextGeneration, results }) {
   };
   if (nextGeneration) {
     globals.requestCookies = () => HashMap.freeze(toJava(input.cookies));
-    globals.cookieName = () => input.cookieName;
     globals.openidm = () => new Openidm(host);
   } else {
     globals.sharedState = () => NodeState.shared(state);

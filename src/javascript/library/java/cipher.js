@@ -22,6 +22,16 @@ export class IvParameterSpec extends JavaObject {
   }
 }
 
+/** The same for GCM, whose tag has 128 bits here. */
+export class GCMParameterSpec extends IvParameterSpec {
+  static className = "javax.crypto.spec.GCMParameterSpec";
+
+  constructor(bits, bytes) {
+    super(bytes);
+    if (Number(bits) !== 128) fail("java.lang.IllegalArgumentException", "Use a tag of 128 bits");
+  }
+}
+
 export class Cipher extends Engine {
   static className = "javax.crypto.Cipher";
   static ENCRYPT_MODE = 1;
@@ -31,6 +41,7 @@ export class Cipher extends Engine {
   #operation;
   #key;
   #iv;
+  #additionalData = [];
 
   constructor(mode) {
     super();
@@ -58,9 +69,13 @@ export class Cipher extends Engine {
     return this.#iv ?? null;
   }
 
+  updateAAD(bytes) {
+    this.#additionalData = this.#additionalData.concat(bytes);
+  }
+
   doFinal(last) {
     if (this.#key === undefined) fail("java.lang.IllegalStateException", "Cipher not initialized");
-    const algorithm = { name: `AES-${this.#mode}`, iv: this.#iv };
+    const algorithm = { name: `AES-${this.#mode}`, iv: this.#iv, additionalData: this.#additionalData.splice(0) };
     return subtle(this.#operation, algorithm, this.#key, Engine.take(this, last));
   }
 }

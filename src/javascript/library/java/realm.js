@@ -9,9 +9,9 @@
 // | `subtle(operation, algorithm, …)`    | runs a cryptographic operation, see below  |
 //
 // The operations are those of the Web Cryptography API: `digest(data)`, `sign(key, data)`,
-// `verify(key, data, signature)`, `encrypt(key, data)`, `decrypt(key, data)` and `deriveKey(key, length)`, after an
-// algorithm such as `{name: "HMAC", hash: "SHA-256"}`. Bytes are `Uint8Array`s. The host throws for what it does not
-// support.
+// `verify(key, data, signature)`, `encrypt(key, data)`, `decrypt(key, data)`, `deriveKey(key)`, `generateKey()` and
+// `getPublicKey(key)`, after an algorithm such as `{name: "HMAC", hash: "SHA-256"}`. Bytes are `Uint8Array`s. The host
+// throws for what it does not support.
 
 import { signed } from "./bytes.js";
 
@@ -69,6 +69,7 @@ export function random(count) {
 
 /** Runs a cryptographic operation. Bytes go in and come out as Java has them, also those of the algorithm. */
 export function subtle(operation, algorithm, ...given) {
+  if (!given.every(Array.isArray)) throw typeError("Keys and data must be arrays of bytes");
   const toHost = (value) => (Array.isArray(value) ? Uint8Array.from(value) : value);
   const named = Object.fromEntries(Object.entries(algorithm).map(([name, value]) => [name, toHost(value)]));
   const result = host.subtle(operation, named, ...given.map(toHost));

@@ -1,6 +1,6 @@
 // Signed JSON Web Tokens (RFC 7515) in AM's way:
 // `new JwtBuilderFactory().jws(handler).headers().alg(JwsAlgorithm.HS256).done().claims(claims).build()`.
-// Encrypted ones are not supported.
+// Encrypted ones are in `assertions.js`.
 
 import { decode, encode } from "../java/base64.js";
 import { fromUtf8, utf8 } from "../java/bytes.js";
@@ -34,14 +34,29 @@ function algorithmOf(handler, alg) {
   return { name: KINDS[family], hash: `SHA-${size}` };
 }
 
-const encodeJson = (value) => encode(utf8(JSON.stringify(value)), { urlSafe: true });
+export const encodeJson = (value) => encode(utf8(JSON.stringify(value)), { urlSafe: true });
 
-function decodeJson(part) {
+export function decodeJson(part) {
   try {
     return JSON.parse(fromUtf8(decode(part)));
   } catch {
     return fail("org.forgerock.json.jose.exceptions.InvalidJwtException", "Not a signed JWT");
   }
+}
+
+/** Signs text, and returns the compact form. */
+export function sign(handler, header, payload) {
+  const content = `${encodeJson(header)}.${encode(utf8(payload), { urlSafe: true })}`;
+  const signature = subtle("sign", algorithmOf(handler, header.alg), SigningHandler.keyOf(handler), utf8(content));
+  return `${content}.${encode(signature, { urlSafe: true })}`;
+}
+
+/** Says whether the parts of a compact form are signed with the handler's key. */
+export function isSigned(handler, [header, payload, signature = "", ...more]) {
+  const bytes = decode(signature);
+  if (more.length > 0 || bytes === undefined) return false;
+  const algorithm = algorithmOf(handler, String(decodeJson(header).alg));
+  return subtle("verify", algorithm, SigningHandler.keyOf(handler), utf8(`${header}.${payload}`), bytes);
 }
 
 export class JwtBuilderFactory extends JavaObject {
@@ -80,10 +95,7 @@ export class SignedJwtBuilder extends JavaObject {
 
   /** Returns the token in its compact form. */
   build() {
-    const content = `${encodeJson(this.#header)}.${encodeJson(this.#claims)}`;
-    const algorithm = algorithmOf(this.#handler, this.#header.alg);
-    const signature = subtle("sign", algorithm, SigningHandler.keyOf(this.#handler), utf8(content));
-    return string(`${content}.${encode(signature, { urlSafe: true })}`);
+    return string(sign(this.#handler, this.#header, JSON.stringify(this.#claims)));
   }
 }
 
@@ -171,10 +183,6 @@ export class SignedJwt extends JavaObject {
   }
 
   verify(handler) {
-    const [header, claims, signature = "", ...more] = this.#parts;
-    const bytes = decode(signature);
-    if (more.length > 0 || bytes === undefined) return false;
-    const algorithm = algorithmOf(handler, String(this.#header.alg));
-    return subtle("verify", algorithm, SigningHandler.keyOf(handler), utf8(`${header}.${claims}`), bytes);
+    return isSigned(handler, this.#parts);
   }
 }

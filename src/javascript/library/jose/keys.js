@@ -1,5 +1,6 @@
 // Keys, and what signs JSON Web Tokens with them.
 
+import { utf8 } from "../java/bytes.js";
 import { fail } from "../java/exceptions.js";
 import { ArrayList } from "../java/collections.js";
 import { JavaObject } from "../java/object.js";
@@ -82,7 +83,7 @@ export class RsaJWK extends JavaObject {
 
   /** Returns the key as the host takes it. */
   getEncoded() {
-    return this.#jwk;
+    return utf8(JSON.stringify(this.#jwk));
   }
 }
 

@@ -27,7 +27,7 @@ const host = { ask: () => attributes, log: () => {} };
 export const globals = (script) => ({
   run(context, source) {
     const { globals, result } = CONTEXTS[context].open(INPUT, host);
-    for (const name of Object.keys(globals)) provide(script, name, globals[name]);
+    provide(script, globals);
     return result(source(), script);
   },
 });

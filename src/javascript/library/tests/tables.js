@@ -7,6 +7,7 @@
 // | `nextGeneration`   | its scripts are of the next generation                                         |
 // | `refused`          | sources that must not compile                                                  |
 
+import * as algorithms from "./algorithms.js";
 import * as collections from "./collections.js";
 import * as crypto from "./crypto.js";
 import * as exported from "./exports.js";
@@ -33,7 +34,7 @@ const java = { collections, jsonValue, packages, strings, syntax, values, variab
 const journeys = { configProvider, decision, decisionAnswered, decisionNext, decisionNextAnswered };
 
 const contexts = { exported, libraries, policy, provider, tokens };
-const others = { crypto, http, nextGeneration, tools };
+const others = { algorithms, crypto, http, nextGeneration, tools };
 
 export default Object.entries({ ...java, ...journeys, ...contexts, ...others }).map(([name, table]) => ({
   name,

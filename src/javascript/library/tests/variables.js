@@ -20,9 +20,9 @@ export default [
   ],
   [
     "what the server gives is made once, when it is read",
-    "var made = 0; provide(this, 'given', function () { made++; return {}; }); [made, given === given, made]",
+    "var made = 0; provide(this, {given() { made++; return {}; }}); [made, given === given, made]",
     [0, true, 1],
   ],
-  ["a script may replace it unread", "provide(this, 'given', function () { throw 1; }); given = 2; given", 2],
+  ["a script may replace it unread", "provide(this, {given() { throw 1; }}); given = 2; given", 2],
   ["other values stay", declared("name = new java.util.HashSet(['a']); name.size()"), 1],
 ];

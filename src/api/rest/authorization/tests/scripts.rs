@@ -111,3 +111,31 @@ async fn a_question_for_too_many_scripts_has_no_answer() {
     let reply = service.send("POST", "policies?_action=evaluate", &body).await;
     assert_eq!(reply.error(), (400, "The request causes too much work: ask for less at once"));
 }
+
+#[actix_web::test]
+async fn scripts_ask_the_policies_of_their_realm() {
+    use crate::{
+        decisions::for_scripts,
+        scripts::{http::depth, run::Runner},
+    };
+    const CONTEXT: &str = "OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER_NEXT_GEN";
+    let service = Service::with_w().await;
+    service.script(OFFICE, "POLICY_CONDITION", "authorized = environment.get('place').contains('office')").await;
+    service.policy(&scripted("r", OFFICE)).await;
+    let source = "var c1 = {claims: {sub: 'x', subject: 'c1'}};
+        function ask(subject, place) {
+            try { return String(policy.evaluate(subject, 'w', ['api://w/r'], {place: [place]})[0].actions.GRANT === true) }
+            catch (e) { return e.javaException.getMessage() }
+        }
+        ({office: ask(c1, 'office'), home: ask(c1, 'home'), nobody: ask({ssoToken: 'x'}, 'office'),
+          tree: policy.evaluateTree(c1, 'w', 'api://w/r', {place: ['office']})[0].resource})";
+    service.script(OTHER, CONTEXT, source).await;
+    let (http, realm) =
+        (actix_web::test::TestRequest::default().to_http_request(), quorate_raft::RealmPath::from("/alpha"));
+    let runner = Runner { app: &service.rig.app, realm: &realm, http: &http, policies: Some(for_scripts::evaluate) };
+    let expected = json!({"office": "true", "home": "false", "nobody": "Invalid value subject", "tree": "api://w/r"});
+    assert_eq!(runner.run(&[CONTEXT], OTHER, serde_json::Map::new()).await, Ok(expected));
+    assert_eq!(depth(&http), 0);
+    let within_policy = Runner { policies: None, ..runner };
+    assert!(within_policy.run(&[CONTEXT], OTHER, serde_json::Map::new()).await.is_err());
+}

@@ -88,9 +88,14 @@ impl Script<'_> {
     pub async fn run_with<T: DeserializeOwned>(
         &self,
         visit: &Visit<'_, '_>,
-        more: Map<String, Value>,
+        mut more: Map<String, Value>,
     ) -> Result<(T, Changes), Fault> {
         let (runner, mut input) = (visit.scene.scripts(), self.input(visit));
+        if let (Some(Value::Array(known)), Some(Value::Array(texts))) =
+            (input.get_mut(CONFIDENTIAL), more.remove(CONFIDENTIAL))
+        {
+            known.extend(texts);
+        }
         input.extend(more);
         let result = match &self.text {
             None => runner.run(self.contexts, self.id, input).await,
@@ -136,7 +141,6 @@ impl Script<'_> {
             "headers": headers,
             "parameters": parameters,
             "cookies": cookies,
-            "cookieName": scene.app.front().cookie_name,
             "existingSession": existing.map(|caller| properties::all(&caller.session)),
             CONFIDENTIAL: confidential(visit),
         });

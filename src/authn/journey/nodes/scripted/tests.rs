@@ -189,3 +189,25 @@ async fn a_script_configures_nodes_for_profiles() {
     let profile = am.profile("demo");
     assert_eq!((&profile["sn"], profile.get("mail")), (&json!(["Lie"]), None));
 }
+
+#[actix_web::test]
+async fn a_script_suspends_the_journey_and_runs_again_once() {
+    let am = Am::new().await;
+    let legacy = "var api = org.forgerock.openam.auth.node.api; outcome = 'true';
+        if (!resumedFromSuspend) action = api.Action.suspend(function (uri) {
+            sharedState.put('username', 'demo');
+            return api.SuspendedTextOutputCallback.info('Open ' + uri);
+        }).build();";
+    let next = "action.goTo('true');
+        if (!resumedFromSuspend) action.suspend('Open {0}', () => nodeState.putShared('username', 'demo'), 10);";
+    for (name, version, source) in [("Legacy", "1.0", legacy), ("Next", "2.0", next)] {
+        am.decided_by(name, version, source).await;
+        let waiting = am.start(name).await;
+        assert_eq!(types(&waiting), ["SuspendedTextOutputCallback"], "{}", waiting.text);
+        assert!(waiting.json.get("authId").is_none(), "only the link leads on");
+        let message = waiting.json["callbacks"][0]["output"][0]["value"].as_str().expect("a message");
+        let link = format!("?suspendedId={}", message.split_once("suspendedId=").expect("a link").1);
+        assert!(!token(&am.ask(&link).go().await).is_empty());
+        assert_eq!(am.ask(&link).go().await.status, 401);
+    }
+}

@@ -135,9 +135,4 @@ export default [
     { outcome: "Lee," },
   ],
   ["what goes into the audit", "outcome = 'true'; auditEntryDetail = {a: 1}", { outcome: "true", audit: { a: 1 } }],
-  [
-    "journeys are not suspended",
-    `${fr} try { fr.Action.suspend(function () {}) } catch (e) { outcome = e.message.split(":")[0] }`,
-    { outcome: "java.lang.UnsupportedOperationException" },
-  ],
 ];
