@@ -19,7 +19,7 @@ pub mod properties;
 pub mod settings;
 pub mod token;
 
-use self::settings::{OwnLimits, SessionSettings};
+use self::{properties::{AUTH_TYPE, joined_auth_types}, settings::{OwnLimits, SessionSettings}};
 use crate::{
     app::AppState,
     crypto::secrets::{HandleKind, Minted},
@@ -228,6 +228,9 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
         properties.insert(name.clone(), value.clone());
     }
     properties.extend(new.properties.iter().map(|(name, value)| text((name, value))));
+    if let (Some(before), Some(now)) = (former.and_then(|data| data.properties.get(AUTH_TYPE)), new.properties.get(AUTH_TYPE)) {
+        properties.insert(AUTH_TYPE.into(), joined_auth_types(before, now).into());
+    }
     // Later entries win, so that nothing can overwrite the server's own properties.
     let own = [
         ("AMCtxId", audit_text(process, counter)),

@@ -11,7 +11,7 @@ use super::{
     provider::Provider,
     session_reference::SessionReference,
 };
-use crate::{app::AppState, crypto::thumbprint::Thumbprint, identity::caller::Caller};
+use crate::{app::AppState, crypto::thumbprint::Thumbprint, identity::{caller::Caller, sessions::properties::AUTH_TYPE}};
 use quorate_raft::{RealmPath, Stamp, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -59,7 +59,7 @@ impl Details {
         let has = |name: &str| scope.iter().any(|scope| **scope == *name);
         let session = Some(SessionReference::of(owner));
         let property = |name: &str| owner.session.data.properties.get(name).map_or("", |value| &**value);
-        let used = property("AuthType").split('|').chain([journey(owner)]).filter(|name| !name.is_empty());
+        let used = property(AUTH_TYPE).split('|').chain([journey(owner)]).filter(|name| !name.is_empty());
         Self {
             session: session.filter(|_| has("openid")),
             ends_with: session.filter(|_| provider.tokens_end_with_session && !has("offline_access")),

@@ -23,7 +23,7 @@ pub struct OpenIdProvider {
     pub classes: Vec<(Box<str>, Box<str>)>,
     /// Classes that apply if neither the request nor the client names any.
     pub default_classes: Vec<Box<str>>,
-    /// Authentication methods (`amr`), each with the journey or module that uses it.
+    /// Authentication methods (`amr`), each with the journey, type of node or module that uses it.
     pub methods: Vec<(Box<str>, Box<str>)>,
     /// Whether the parameter `claims` is supported.
     pub claims_parameter: bool,
@@ -133,7 +133,7 @@ impl OpenIdProvider {
         }
     }
 
-    /// Returns the `amr` values of a session: those whose journey or module is in `used`.
+    /// Returns the `amr` values of a session: those whose journey, type of node or module is in `used`.
     pub fn methods_of(&self, used: &[&str]) -> Vec<Box<str>> {
         self.methods.iter().filter(|(_, by)| used.contains(&&**by)).map(|(method, _)| method.clone()).collect()
     }

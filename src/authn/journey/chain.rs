@@ -140,6 +140,7 @@ pub async fn run(scene: &Scene<'_>, journey: &mut Journey, answers: Vec<Answer>)
             principal: journey.username(),
         };
         record(scene.app, scene.realm, event);
+        journey.note_outcome(&link.module, outcome);
         if right {
             journey.level = journey.level.max(module.level);
         }

@@ -70,6 +70,7 @@ fn follow(scene: &Scene<'_>, journey: &mut Journey, outcome: &str) -> Result<(),
     let principal = journey.username();
     let node_type = place.node_type.as_str();
     record(scene.app, scene.realm, AuthenticationEvent::Node { service: name, node_type, node, outcome, principal });
+    journey.note_outcome(node_type, outcome);
     if let Some(frame) = journey.at.last_mut() {
         frame.node = next;
     }

@@ -8,6 +8,7 @@ use crate::{
     authn::providers::Request,
     state::{principal::user_key, views::Views},
 };
+use crate::identity::sessions::properties::{AUTH_TYPE, joined_auth_types};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -352,6 +353,14 @@ impl Journey {
     pub fn relies_on_hearsay(&self) -> bool {
         let is_confirmed = self.identified.is_some() && self.identified == self.confirmed;
         !self.elsewhere.accounts.is_empty() && self.subject.is_none() && !is_confirmed
+    }
+
+    /// Notes the type of a node, or the name of a module, if its outcome means success. The claim `amr` follows from these.
+    pub fn note_outcome(&mut self, name: &str, outcome: &str) {
+        if matches!(outcome, "true" | "TRUE" | "success" | "successOutcome") {
+            let passed = self.properties.entry(AUTH_TYPE.to_owned()).or_default();
+            *passed = joined_auth_types(passed, name);
+        }
     }
 
     /// Returns the user name, if known. It may not be verified yet.

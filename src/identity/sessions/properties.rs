@@ -11,7 +11,7 @@ const DEFAULTS: [&str; 24] = [
     "amlbcookie",
     "authInstant",
     "AuthLevel",
-    "AuthType",
+    AUTH_TYPE,
     "CharSet",
     "clientType",
     "FullLoginURL",
@@ -33,6 +33,9 @@ const DEFAULTS: [&str; 24] = [
     "XUSRef",
 ];
 
+/// Property with the types of the nodes and the names of the modules that the user has passed, separated by `|`.
+pub const AUTH_TYPE: &str = "AuthType";
+
 /// Further properties that cannot be set over REST.
 const INTERNAL: [&str; 2] = ["SessionHandle", "TokenRestriction"];
 
@@ -48,6 +51,14 @@ pub fn is_default(name: &str) -> bool {
 /// Whether a property cannot be set over REST.
 pub fn is_protected(name: &str) -> bool {
     is_default(name) || is_among(&INTERNAL, name)
+}
+
+/// Returns the names in both values of [`AUTH_TYPE`], each once.
+pub fn joined_auth_types(first: &str, second: &str) -> String {
+    let mut names: Vec<&str> = first.split('|').chain(second.split('|')).filter(|name| !name.is_empty()).collect();
+    names.sort_unstable();
+    names.dedup();
+    names.join("|")
 }
 
 /// Maximum length of a property name, in bytes.

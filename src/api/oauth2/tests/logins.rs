@@ -176,3 +176,12 @@ async fn pairwise_subjects_hide_the_user_from_the_client() {
     let refused = world.allow(&session, "c", "openid", &[]).await.redirected(CALLBACK);
     assert_eq!((refused["error"].as_str(), refused.get("code")), ("server_error", None));
 }
+
+#[actix_web::test]
+async fn the_token_names_the_methods_of_the_nodes_that_were_passed() {
+    let methods = json!({ "pwd": "DataStoreDecisionNode", "otp": "OathTokenVerifierNode" });
+    let world = world(json!({ "advancedOIDCConfig": { "amrMappings": methods } }), json!({})).await;
+    let passed = [("AuthType", "DataStoreDecisionNode|PageNode")];
+    let session = world.session_with("/alpha", Kind::User, "demo", &passed).await;
+    assert_eq!(world.id_token(&world.ask(&session, &[]).await).await["amr"], json!(["pwd"]));
+}

@@ -44,7 +44,11 @@ impl Page {
         let config = config.ok_or_else(|| Fault::of(format!("there is no node {node_type} {id}")))?;
         let mut inner = Visit { scene: visit.scene, journey: visit.journey, id, answers };
         // Pages cannot contain pages, so the recursion is one level deep. The compiler cannot know that.
-        Box::pin(config.visit(&mut inner)).await
+        let step = Box::pin(config.visit(&mut inner)).await?;
+        if let Step::Outcome(outcome) = &step {
+            visit.journey.note_outcome(node_type, outcome);
+        }
+        Ok(step)
     }
 
     /// Returns the outcome if the caller has chosen another provider: then the rest of the page is left empty.
