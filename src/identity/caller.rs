@@ -197,8 +197,7 @@ pub fn bound_session(app: &AppState, presented: &str) -> Option<Caller> {
     let (hash, session, kept) = match client_based::looks_like(&token) {
         true => {
             let (hash, session) = client_based::open(app, &token)?;
-            let ended = client_based::has_ended(app, &hash, &session);
-            let alive = !ended && session.created + session.data.max_life > sessions::now(app);
+            let alive = !client_based::SessionLife::of(&session).has_ended(app, &hash);
             // Sessions of the administrator are always stored in the cluster; any other token is rejected.
             (alive && !is_administrator(&session.data.subject)).then_some((hash, session, Kept::ByClient))?
         }

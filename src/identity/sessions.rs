@@ -19,13 +19,17 @@ pub mod properties;
 pub mod settings;
 pub mod token;
 
-use self::{properties::{AUTH_TYPE, joined_auth_types}, settings::{OwnLimits, SessionSettings}};
+use self::{
+    properties::{AUTH_TYPE, joined_auth_types},
+    settings::{OwnLimits, SessionSettings},
+};
 use crate::{
     app::AppState,
     crypto::secrets::{HandleKind, Minted},
     host,
     identity::caller::{self, Caller, Kept},
     state::{
+        actors::sessions::Whose,
         consensus::Unavailable,
         principal::{is_administrator, realm_dn, universal_id},
         views::Entry,
@@ -109,12 +113,21 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
     if let (Some(quota), Some(limit)) = (&mut settings.quota, OwnLimits::of(&new.entry).quota) {
         quota.limit = limit;
     }
-    let data = describe(app, &new, &settings);
+    let mut data = describe(app, &new, &settings);
+    let kept = |kept: Kept| new.upgraded.as_ref().filter(|former| former.kept == kept);
+    // Clients wait for the end of a stored copy. So its successor is stored, too, and takes them over.
+    let copy = kept(Kept::ByClient).and_then(|former| app.views().session(&former.hash));
+    for (name, value) in copy.iter().flat_map(|copy| &copy.data.properties) {
+        data.properties.entry(name.clone()).or_insert_with(|| value.clone());
+    }
+    data.properties.remove(client_based::COPY);
+    let replaces = new.upgraded.as_ref().filter(|former| former.kept == Kept::ByCluster || copy.is_some());
     let size: usize = data.properties.iter().map(|(name, value)| name.len() + value.len()).sum();
     if size > MAX_PROPERTY_BYTES {
         return Err(NotStarted::TooLarge);
     }
     if settings.client_based
+        && replaces.is_none()
         && !is_administrator(&new.subject)
         && let Some(token) = kept_by_client(app, &data).await?
     {
@@ -127,12 +140,11 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         app.audit().client_session_started(&data);
         return Ok(Started { token });
     }
-    let kept = |kept: Kept| new.upgraded.as_ref().filter(|former| former.kept == kept);
     let minted = Minted::new(HandleKind::Session, 0);
     let command = StartSession {
         hash: minted.hash(),
         quota: settings.quota.filter(|_| new.subject.kind == Kind::User),
-        replaces: kept(Kept::ByCluster).map(|former| former.hash),
+        replaces: replaces.map(|former| former.hash),
         data: Arc::new(data),
     };
     match app.propose(Command::StartSession(command)).await? {
@@ -162,7 +174,7 @@ async fn kept_by_client(app: &AppState, data: &SessionData) -> Result<Option<Str
 pub async fn end(app: &AppState, owner: &Caller) -> Result<bool, Unavailable> {
     let until = match owner.kept {
         Kept::ByCluster => None,
-        Kept::ByClient => Some(client_based::ending(owner.hash, &owner.session).until),
+        Kept::ByClient => Some(client_based::SessionLife::of(&owner.session).remembered_until()),
     };
     let ended = end_by_key(app, owner.hash, until).await?;
     if ended && owner.kept == Kept::ByClient {
@@ -176,10 +188,19 @@ pub async fn end(app: &AppState, owner: &Caller) -> Result<bool, Unavailable> {
 /// # Errors
 /// As [`end`].
 pub async fn end_by_key(app: &AppState, hash: TokenHash, until: Option<Stamp>) -> Result<bool, Unavailable> {
-    let command = match until {
-        None => Command::DestroySession(DestroySession(hash)),
-        Some(until) => Command::BlacklistJti(BlacklistJti { jti: hash, until }),
+    let destroy = Command::DestroySession(DestroySession(hash));
+    let Some(until) = until.or_else(|| client_based::original_until(app, &hash)) else {
+        return commit(app, destroy).await;
     };
+    commit(app, Command::BlacklistJti(BlacklistJti { jti: hash, until })).await?;
+    if app.views().session(&hash).is_some() {
+        commit(app, destroy).await?;
+    }
+    Ok(true)
+}
+
+/// Writes a command to the log. Returns false if it names a session that does not exist.
+async fn commit(app: &AppState, command: Command) -> Result<bool, Unavailable> {
     match app.propose(command).await? {
         Outcome::Refused(Refusal::UnknownSession) => Ok(false),
         Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded),
@@ -193,15 +214,34 @@ pub async fn end_by_key(app: &AppState, hash: TokenHash, until: Option<Stamp>) -
 /// # Errors
 /// Without a decision, some sessions may still be valid.
 pub async fn end_all(app: &AppState, subject: &DocumentKey) -> Result<(), Unavailable> {
-    let done = |outcome: Outcome| match outcome {
-        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded),
-        Outcome::Refused(_) => Err(Unavailable::Unknown),
-        Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(()),
-    };
-    done(app.propose(Command::DestroySessionsOf(DestroySessionsOf(subject.clone()))).await?)?;
-    // The previous entry has advanced log time, so every earlier session started at or before this time.
-    let mark = app.views().log_time();
-    done(app.propose(Command::BlacklistJti(client_based::ending_all(subject, mark))).await?)
+    commit(app, Command::DestroySessionsOf(DestroySessionsOf(subject.clone()))).await?;
+    end_client_based(app, subject).await
+}
+
+/// Ends the client-based sessions of a subject. Call this after an entry that has advanced log time: then every earlier
+/// session started at or before that time.
+async fn end_client_based(app: &AppState, subject: &DocumentKey) -> Result<(), Unavailable> {
+    commit(app, Command::BlacklistJti(client_based::ending_all(subject, app.views().log_time()))).await.map(drop)
+}
+
+/// Ends all sessions of a subject but that of `owner`, server-side and client-based.
+///
+/// # Errors
+/// Without a decision, or with too many sessions for one call, some may still be valid.
+pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailable> {
+    const AT_ONCE: usize = 1000;
+    let subject = &owner.session.data.subject;
+    if owner.kept == Kept::ByClient {
+        client_based::end_others(app, owner).await?;
+    } else {
+        app.propose(Command::Tick).await?;
+        end_client_based(app, subject).await?;
+    }
+    let stored = app.sessions_of(Whose::Subject(subject.clone()), AT_ONCE).await?;
+    for (hash, _) in stored.iter().filter(|(hash, _)| *hash != owner.hash) {
+        end_by_key(app, *hash, None).await?;
+    }
+    if stored.len() < AT_ONCE { Ok(()) } else { Err(Unavailable::Overloaded) }
 }
 
 /// Returns the current time for checks outside of the log: the later of log time, which stands still while the log is
@@ -228,7 +268,9 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
         properties.insert(name.clone(), value.clone());
     }
     properties.extend(new.properties.iter().map(|(name, value)| text((name, value))));
-    if let (Some(before), Some(now)) = (former.and_then(|data| data.properties.get(AUTH_TYPE)), new.properties.get(AUTH_TYPE)) {
+    if let (Some(before), Some(now)) =
+        (former.and_then(|data| data.properties.get(AUTH_TYPE)), new.properties.get(AUTH_TYPE))
+    {
         properties.insert(AUTH_TYPE.into(), joined_auth_types(before, now).into());
     }
     // Later entries win, so that nothing can overwrite the server's own properties.

@@ -23,6 +23,8 @@ pub struct Account<'a> {
     pub mail: String,
     /// Valid sessions, the newest first.
     pub sessions: Vec<Session>,
+    /// Whether there may be client-based sessions, which the cluster cannot list.
+    pub has_unlisted_sessions: bool,
     /// Second factors.
     pub devices: Vec<Device>,
     /// Applications with access.

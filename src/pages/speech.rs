@@ -277,6 +277,7 @@ texts! {
     ThisSession "this-session"
     SessionFacts "session-facts"
     End "end"
+    EndAllOthers "end-all-others"
     EndOthers "end-others"
     SecondFactors "second-factors"
     NoDevices "no-devices"

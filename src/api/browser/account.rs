@@ -27,8 +27,8 @@ use crate::{
     crest::{self, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version},
     crypto::secrets,
     identity::{
-        caller::{self, Caller, Role},
-        sessions::{self, properties},
+        caller::{self, Caller, Kept, Role},
+        sessions::{self, properties, settings::SessionSettings},
     },
     pages::{
         account::{Account, Application, Device, Session},
@@ -45,7 +45,7 @@ use quorate_raft::TokenHash;
 use serde_json::{Value, json};
 use std::{cell::Cell, sync::Arc};
 
-/// Most sessions that are shown and ended at once.
+/// Most sessions that are shown.
 const MAX_SESSIONS: usize = 100;
 
 /// Parameter that tells the page which change has succeeded.
@@ -256,8 +256,8 @@ impl Mine {
                 }));
                 Users.action(&call, Some(self.user()), "changePassword", &content).await?;
             }
-            Change::Session => self.end(|session| session == id).await?,
-            Change::Sessions => self.end(|_| true).await?,
+            Change::Session => self.end(id).await?,
+            Change::Sessions => sessions::end_others(call.app, &self.caller).await?,
             Change::Device => {
                 users::confirm(&call, current).await?;
                 match self.devices(OATH_DEVICES).delete(&call, id, &Match::Any).await {
@@ -292,10 +292,10 @@ impl Mine {
         Ok(all)
     }
 
-    /// Ends the user's other sessions that `is_meant` selects by their names.
-    async fn end(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), Error> {
+    /// Ends the user's other session with this name.
+    async fn end(&self, id: &str) -> Result<(), Error> {
         for (hash, _) in self.sessions().await?.iter().skip(1) {
-            if is_meant(&session_id(hash)) {
+            if session_id(hash) == id {
                 sessions::end_by_key(&self.visit.app, *hash, None).await?;
             }
         }
@@ -379,6 +379,8 @@ impl Mine {
             name: first("cn"),
             mail: first("mail"),
             sessions: self.sessions().await?.iter().map(session).collect(),
+            has_unlisted_sessions: self.caller.kept == Kept::ByClient
+                || SessionSettings::of(app, self.caller.realm()).client_based,
             devices: self.factors().await?,
             applications,
             codes,

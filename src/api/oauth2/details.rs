@@ -11,7 +11,11 @@ use super::{
     provider::Provider,
     session_reference::SessionReference,
 };
-use crate::{app::AppState, crypto::thumbprint::Thumbprint, identity::{caller::Caller, sessions::properties::AUTH_TYPE}};
+use crate::{
+    app::AppState,
+    crypto::thumbprint::Thumbprint,
+    identity::{caller::Caller, sessions::properties::AUTH_TYPE},
+};
 use quorate_raft::{RealmPath, Stamp, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -7,7 +7,7 @@
 //! | Back-Channel Logout §2.6 | the same token has the same `jti`, however often sent  | [`Notice`]     |
 //!
 //! A session keeps the clients that got an ID token in it, as properties. So whichever node sees the session end knows
-//! whom to tell, however long ago that was.
+//! whom to tell, however long ago that was. A client-based session gets a stored copy for this.
 
 use super::{
     authenticate, client_based,
@@ -19,7 +19,10 @@ use super::{
 use crate::{
     app::AppState,
     crypto::secrets,
-    identity::caller::{Caller, Kept},
+    identity::{
+        caller::{Caller, Kept},
+        sessions::client_based::store_copy,
+    },
     state::{actors::sessions::Whose, consensus::Unavailable, views::EndedSession},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -57,13 +60,16 @@ pub async fn remember(
     address: Option<&Address>,
     issuer: &str,
 ) -> Result<()> {
-    // The end of a client-based session changes no session in the cluster, so nobody would notice it.
-    if address.is_none() || owner.kept == Kept::ByClient {
+    if address.is_none() {
         return Ok(());
+    }
+    if owner.kept == Kept::ByClient {
+        store_copy(app, owner).await?;
     }
     let name = format!("{PROPERTY}{client}");
     let known = format!("{} {issuer}", SessionReference::of(owner).sid(client));
-    if owner.session.data.properties.get(&*name).is_some_and(|value| **value == *known) {
+    let stored = app.views().session(&owner.hash);
+    if stored.as_ref().and_then(|session| session.data.properties.get(&*name)).is_some_and(|value| **value == *known) {
         return Ok(());
     }
     let changes = BTreeMap::from([(Arc::from(name), Some(Arc::from(known)))]);

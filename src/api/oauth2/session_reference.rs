@@ -14,7 +14,7 @@ use crate::{
     },
     identity::{
         caller::{Caller, Kept},
-        sessions::{self, client_based},
+        sessions::{self, client_based::SessionLife},
     },
     state::consensus::Unavailable,
 };
@@ -34,33 +34,39 @@ const LABEL: &str = "session references";
 pub struct SessionReference {
     /// Key of the session in replicated state.
     hash: TokenHash,
-    /// For a client-based session: until when its end must be remembered.
-    until: Option<Stamp>,
+    /// Facts about a client-based session.
+    life: Option<SessionLife>,
 }
 
 impl SessionReference {
     /// Returns the reference to the caller's session.
     pub fn of(caller: &Caller) -> Self {
-        let until = match caller.kept {
-            Kept::ByCluster => None,
-            Kept::ByClient => Some(client_based::ending(caller.hash, &caller.session).until),
-        };
-        Self { hash: caller.hash, until }
+        Self { hash: caller.hash, life: (caller.kept == Kept::ByClient).then(|| SessionLife::of(&caller.session)) }
     }
 
     fn to_bytes(self) -> Vec<u8> {
         let mut bytes = self.hash.0.to_vec();
-        bytes.extend(self.until.into_iter().flat_map(|until| until.0.to_be_bytes()));
+        if let Some(SessionLife { created, expires, subject }) = self.life {
+            bytes.extend([expires.0.to_be_bytes(), created.0.to_be_bytes()].concat());
+            bytes.extend(subject.0);
+        }
         bytes
     }
 
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (hash, rest) = bytes.split_first_chunk::<32>()?;
-        let until = match rest {
-            [] => None,
-            rest => Some(Stamp(u64::from_be_bytes(rest.try_into().ok()?))),
+        let stamp = |at: usize| rest.get(at..)?.first_chunk::<8>().map(|bytes| Stamp(u64::from_be_bytes(*bytes)));
+        let life = match rest.len() {
+            0 => None,
+            // References of earlier builds have only the end.
+            8 | 48 => Some(SessionLife {
+                expires: stamp(0)?,
+                created: stamp(8).unwrap_or_default(),
+                subject: TokenHash(rest.last_chunk::<32>().copied().unwrap_or_default()),
+            }),
+            _ => return None,
         };
-        Some(Self { hash: TokenHash(*hash), until })
+        Some(Self { hash: TokenHash(*hash), life })
     }
 
     /// Returns the claim `sid` for a client. Different clients get different values.
@@ -91,9 +97,9 @@ impl SessionReference {
 
     /// Whether the session has not ended, according to the local views.
     pub fn is_live(&self, app: &AppState) -> bool {
-        match self.until {
+        match self.life {
             None => app.views().session(&self.hash).is_some(),
-            Some(until) => until > app.views().now() && !app.views().blacklist.pin().contains_key(&self.hash),
+            Some(life) => !life.has_ended(app, &self.hash),
         }
     }
 
@@ -102,7 +108,7 @@ impl SessionReference {
     /// # Errors
     /// Without a decision, the session may still be valid.
     pub async fn end(&self, app: &AppState) -> Result<bool, Unavailable> {
-        sessions::end_by_key(app, self.hash, self.until).await
+        sessions::end_by_key(app, self.hash, self.life.map(SessionLife::remembered_until)).await
     }
 }
 
@@ -130,8 +136,8 @@ mod tests {
     async fn a_reference_is_readable_for_the_cluster_alone() {
         let (app, _) = testing::app().await;
         let ring = app.ring().expect("keys");
-        for until in [None, Some(Stamp(7))] {
-            let reference = SessionReference { hash: TokenHash([5; 32]), until };
+        for life in [None, Some(SessionLife { created: Stamp(3), expires: Stamp(7), subject: TokenHash([9; 32]) })] {
+            let reference = SessionReference { hash: TokenHash([5; 32]), life };
             let text = reference.seal(&ring).expect("seals");
             assert_eq!(SessionReference::open(&ring, &text), Some(reference));
             assert_eq!(SessionReference::open(&ring, &text[..text.len() - 2]), None);

@@ -6,6 +6,7 @@ mod authorization_details;
 mod authorize;
 mod backchannel;
 mod certificates;
+mod client_based_sessions;
 mod client_secret;
 mod code;
 mod device;

@@ -13,6 +13,7 @@ use super::{
     details::Details,
     device::{self, Wishes},
     error::{Code, Error, Result},
+    logout_token,
     provider::{PROVIDER, Provider},
     scope_policy,
 };
@@ -111,6 +112,9 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let allows = decision.eq_ignore_ascii_case("allow");
     let scope = verdict.with_owner();
     let details = Details::by(&provider, &caller, &scope).to_text()?;
+    if allows && scope.iter().any(|scope| **scope == *"openid") {
+        logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
+    }
     let authorization = allows.then(|| authorize(&caller, &device, wishes, scope, details));
     if !device::decide(app, hash, &device, authorization).await? {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));

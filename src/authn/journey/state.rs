@@ -6,9 +6,9 @@
 use super::{callback::Asked, persistent::Wish};
 use crate::{
     authn::providers::Request,
+    identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
     state::{principal::user_key, views::Views},
 };
-use crate::identity::sessions::properties::{AUTH_TYPE, joined_auth_types};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

@@ -8,12 +8,13 @@
 //! | RFC 7519 §11.2 | signed, then encrypted                             | [`seal`], [`open`]                            |
 //! | RFC 8725 §3.12 | no other token is accepted as a session            | `typ` in the claims; separate key             |
 //! | AM             | amAdmin always has a server-side session           | [`super::start`], [`crate::identity::caller`] |
-//! | G3             | logout and the fence of the subject end it at once | [`has_ended`], [`crate::identity::caller`]    |
+//! | G3             | logout and the fence of the subject end it at once | [`SessionLife`], [`crate::identity::caller`]  |
 //! | AM             | ending all sessions of a subject includes it       | [`ending_all`]                                |
 //!
 //! The signature uses the cluster's `HS256` key. The encryption key is derived from it, so both rotate together. A
 //! session that does not fit into a cookie is stored in the cluster instead.
 
+use super::commit;
 use crate::{
     app::AppState,
     crypto::{
@@ -21,12 +22,17 @@ use crate::{
         secrets::{self, HandleKind},
     },
     host,
+    identity::caller::Caller,
+    state::consensus::Unavailable,
 };
 use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_raft::{DocumentKey, Session, SessionData, Span, Stamp, TokenHash, blacklist::BlacklistJti};
+use quorate_raft::{
+    Command, DocumentKey, Session, SessionData, Span, Stamp, TokenHash, blacklist::BlacklistJti,
+    sessions::CreateSession,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
@@ -40,6 +46,9 @@ const MAX_LIFE: Span = Span::from_secs(400 * 24 * 60 * 60);
 
 /// Time that the end of a session is remembered beyond its expiry. Allows for clock differences.
 const PURGE_DELAY: Span = Span::from_secs(300);
+
+/// Property that marks the stored copy of a session: see [`store_copy`].
+pub(super) const COPY: &str = "am.protected.clientBasedUntil";
 
 /// `typ` of the claims.
 const TYP: &str = "session";
@@ -88,9 +97,39 @@ pub fn open(app: &AppState, token: &str) -> Option<(TokenHash, Arc<Session>)> {
     (claims.typ == TYP).then(|| (secrets::hash(HandleKind::Session, &claims.jti), Arc::new(session)))
 }
 
-/// Returns the blacklist entry that ends a session. It is kept until the session would have expired anyway.
-pub fn ending(hash: TokenHash, session: &Session) -> BlacklistJti {
-    BlacklistJti { jti: hash, until: session.created + session.data.max_life + PURGE_DELAY }
+/// Facts about a client-based session that tell whether it has ended, without its token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SessionLife {
+    /// Start, in log time.
+    pub created: Stamp,
+    /// End of its lifetime.
+    pub expires: Stamp,
+    /// Blacklist key for ending all sessions of its subject.
+    pub subject: TokenHash,
+}
+
+impl SessionLife {
+    /// Returns the facts about a session.
+    pub fn of(session: &Session) -> Self {
+        let (created, data) = (session.created, &session.data);
+        Self { created, expires: created + data.max_life, subject: all_of(&data.subject) }
+    }
+
+    /// Returns the time until which an early end of the session must be remembered.
+    pub fn remembered_until(self) -> Stamp {
+        self.expires + PURGE_DELAY
+    }
+
+    /// Whether the session with this key has expired or was ended: alone, with all of its subject, or by another one.
+    pub fn has_ended(self, app: &AppState, hash: &TokenHash) -> bool {
+        let view = app.views().blacklist.pin();
+        let by_then = |until: &Stamp| self.created + MAX_LIFE <= *until;
+        let by_another = |until: &Stamp| by_then(until) && !view.contains_key(&derived("spared", hash, *until));
+        self.expires <= app.views().now()
+            || view.contains_key(hash)
+            || view.get(&self.subject).is_some_and(by_then)
+            || view.get(&others_of(&self.subject)).is_some_and(by_another)
+    }
 }
 
 /// Returns the blacklist entry that ends all sessions of a subject that started at or before `mark`.
@@ -104,11 +143,54 @@ fn all_of(DocumentKey { realm, kind, id }: &DocumentKey) -> TokenHash {
     secrets::hash(HandleKind::Session, &format!(" all of {}", json!([realm.as_str(), format!("{kind:?}"), &**id])))
 }
 
-/// Whether a session was ended, alone or together with all sessions of its subject.
-pub fn has_ended(app: &AppState, hash: &TokenHash, session: &Session) -> bool {
-    let view = app.views().blacklist.pin();
-    let by_then = |until: &Stamp| session.created + MAX_LIFE <= *until;
-    view.contains_key(hash) || view.get(&all_of(&session.data.subject)).is_some_and(by_then)
+/// Returns the blacklist key for ending all sessions of a subject but one.
+fn others_of(subject: &TokenHash) -> TokenHash {
+    derived("others of", subject, Stamp(0))
+}
+
+fn derived(purpose: &str, key: &TokenHash, at: Stamp) -> TokenHash {
+    secrets::hash(HandleKind::Session, &format!(" {purpose} {} {}", URL_SAFE_NO_PAD.encode(key.0), at.0))
+}
+
+/// Ends all client-based sessions of a subject but that of `owner`, which is one of them. A mark ends all that started
+/// before it, and spares one. Each mark is replaced once, by a session that it has not ended, so none comes back (G3).
+pub(super) async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailable> {
+    let life = SessionLife::of(&owner.session);
+    let jti = others_of(&life.subject);
+    let former = app.views().blacklist.pin().get(&jti).copied().unwrap_or_default();
+    if life.has_ended(app, &owner.hash)
+        || !app.use_up(derived("after", &jti, former), app.views().now() + PURGE_DELAY).await?
+    {
+        return Err(Unavailable::Unknown);
+    }
+    let until = (app.views().log_time() + MAX_LIFE).max(former + Span(1));
+    let spared = BlacklistJti { jti: derived("spared", &owner.hash, until), until: life.remembered_until() };
+    commit(app, Command::BlacklistJti(spared)).await?;
+    commit(app, Command::BlacklistJti(BlacklistJti { jti, until })).await.map(drop)
+}
+
+/// Stores a copy of a client-based session, unless there is one, so that all nodes notice its end. No token opens it.
+///
+/// # Errors
+/// Without a decision.
+pub async fn store_copy(app: &AppState, owner: &Caller) -> Result<(), Unavailable> {
+    if app.views().session(&owner.hash).is_some() {
+        return Ok(());
+    }
+    let life = SessionLife::of(&owner.session);
+    let left = Span(life.expires.0.saturating_sub(app.views().now().0));
+    let mut data = SessionData { max_life: left, max_idle: left, ..SessionData::clone(&owner.session.data) };
+    data.properties.insert(COPY.into(), life.remembered_until().0.to_string().into());
+    commit(app, Command::CreateSession(CreateSession { hash: owner.hash, data: Arc::new(data) })).await?;
+    if life.has_ended(app, &owner.hash) {
+        super::end_by_key(app, owner.hash, None).await?;
+    }
+    Ok(())
+}
+
+/// Returns [`SessionLife::remembered_until`] if the stored session with this key is a copy.
+pub(super) fn original_until(app: &AppState, hash: &TokenHash) -> Option<Stamp> {
+    app.views().session(hash)?.data.properties.get(COPY)?.parse().ok().map(Stamp)
 }
 
 /// Returns `<id>.*<extension>.*`. It is not used for lookups; it tells clients the type of the token.

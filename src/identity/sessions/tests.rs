@@ -265,3 +265,19 @@ async fn the_administrator_has_server_side_sessions_and_so_has_what_does_not_fit
     let token = started(&app, New { properties: much, ..new(&app, &demo("demo")) }).await;
     assert_eq!(caller::session(&app, &token).map(|caller| caller.kept), Some(Kept::ByCluster));
 }
+
+/// G3: a request that was under way when its session ended does not bring it back.
+#[actix_web::test]
+async fn a_session_that_another_has_ended_cannot_spare_itself() {
+    let (app, _alone) = world(&client_based()).await;
+    let tokens = [started(&app, new(&app, &demo("demo"))).await, started(&app, new(&app, &demo("demo"))).await];
+    let live = || tokens.each_ref().map(|token| caller::session(&app, token));
+    let [first, second] = live().map(|caller| caller.expect("live"));
+    for _ in 0..2 {
+        assert_eq!(end_others(&app, &first).await, Ok(()));
+        assert!(end_others(&app, &second).await.is_err());
+        assert_eq!(live().map(|caller| caller.is_some()), [true, false]);
+    }
+    end_all(&app, &demo("demo")).await.expect("ends");
+    assert!(live().iter().all(Option::is_none));
+}

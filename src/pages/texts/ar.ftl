@@ -156,6 +156,7 @@ sessions = أين سجلت الدخول
 this-session = هذا المتصفح
 session-facts = من { $from }، آخر استخدام { $used }
 end = إنهاء
+end-all-others = إنهاء جميع الجلسات الأخرى
 end-others = { $count ->
     [one] إنهاء جلسة أخرى واحدة
     [two] إنهاء جلستين أخريين

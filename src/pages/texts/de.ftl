@@ -152,6 +152,7 @@ sessions = Wo Sie angemeldet sind
 this-session = dieser Browser
 session-facts = Von { $from }, zuletzt benutzt { $used }
 end = Beenden
+end-all-others = Alle anderen Sitzungen beenden
 end-others = { $count ->
     [one] Eine andere Sitzung beenden
    *[other] { $count } andere Sitzungen beenden

@@ -152,6 +152,7 @@ sessions = Where you are signed in
 this-session = this browser
 session-facts = From { $from }, last used { $used }
 end = End
+end-all-others = End all other sessions
 end-others = { $count ->
     [one] End one other session
    *[other] End { $count } other sessions

@@ -152,6 +152,7 @@ sessions = Dónde ha iniciado sesión
 this-session = este navegador
 session-facts = Desde { $from }, último uso { $used }
 end = Terminar
+end-all-others = Cerrar todas las demás sesiones
 end-others = { $count ->
     [one] Terminar otra sesión
    *[other] Terminar otras { $count } sesiones

@@ -152,6 +152,7 @@ sessions = Où vous êtes connecté
 this-session = ce navigateur
 session-facts = Depuis { $from }, dernière utilisation { $used }
 end = Terminer
+end-all-others = Fermer toutes les autres sessions
 end-others = { $count ->
     [one] Terminer une autre session
    *[other] Terminer { $count } autres sessions

@@ -146,3 +146,18 @@ async fn people_withdraw_the_access_of_applications() {
     page.assert_says("has no access any more");
     page.assert_says("No application has access");
 }
+
+#[actix_web::test]
+async fn people_end_their_other_client_based_sessions() {
+    let am = Am::new().await;
+    am.put(quorate_raft::Kind::Service, "authentication", &json!({"general": {"statelessSessionsEnabled": true}}))
+        .await;
+    let browsers = [(); 3].map(|()| Browser::new(&am));
+    for browser in &browsers {
+        browser.sign_in("demo").await;
+    }
+    let page = browsers[1].open(ACCOUNT).await;
+    page.assert_says("End all other sessions");
+    change(&browsers[1], &page, "sessions", &[]).await;
+    assert_eq!(browsers.each_ref().map(|browser| browser.user().is_some()), [false, true, false]);
+}

@@ -153,3 +153,18 @@ async fn guessing_codes_ends_in_a_pause() {
     }
     assert_eq!(statuses.last(), Some(&429), "{statuses:?}");
 }
+
+#[actix_web::test]
+async fn a_device_that_was_allowed_learns_of_the_logout() {
+    let world = world().await;
+    let tv = json!({ "coreOAuth2ClientConfig": { "scopes": ["read", "openid"] },
+        "advancedOAuth2ClientConfig": { "grantTypes": [GRANT] },
+        "coreOpenIDClientConfig": { "backchannel_logout_uri": "https://rp.example.com/out" } });
+    world.client("/alpha", "tv", tv).await;
+    let session = world.session("demo").await;
+    for (decision, told) in [("deny", vec![]), ("allow", vec!["tv"])] {
+        let device = start(&world, &[]).await;
+        press(&world, &session, &device, &open(&world, &session, &device).await, decision).await;
+        assert_eq!(client_based_sessions::clients_to_tell(&world, &session), told);
+    }
+}

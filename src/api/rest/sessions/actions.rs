@@ -14,7 +14,7 @@ use crate::{
     state::{principal::user_id, privileges::Endpoint},
 };
 use futures_util::future::try_join_all;
-use quorate_raft::{Command, DocumentKey, Kind, Outcome, Refusal, TokenHash, sessions::DestroySession};
+use quorate_raft::{DocumentKey, Kind};
 use serde_json::{Value, json};
 
 /// Maximum number of handles in one request.
@@ -138,21 +138,13 @@ async fn logout_by_handle(call: &Call<'_>, content: &Object) -> Result<Value, Er
             session.is_some_and(|session| may_act(call, asking, Endpoint::Configuration, &session.data.subject))
         });
         let ended = match place {
-            Some(hash) => destroy(call, hash).await?,
+            Some(hash) => sessions::end_by_key(call.app, hash, None).await?,
             None => false,
         };
         Ok::<_, Error>((handle.to_owned(), Value::Bool(ended)))
     });
     let ended = try_join_all(ending).await?;
     Ok(json!({ "result": ended.into_iter().collect::<Object>() }))
-}
-
-async fn destroy(call: &Call<'_>, hash: TokenHash) -> Result<bool, Error> {
-    match call.app.propose(Command::DestroySession(DestroySession(hash))).await? {
-        Outcome::Refused(Refusal::UnknownSession) => Ok(false),
-        Outcome::Refused(_) => Err(Error::plain(500)),
-        Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(true),
-    }
 }
 
 /// Ends all sessions of a user in the addressed realm, including client-based ones, regardless of

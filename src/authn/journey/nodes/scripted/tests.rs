@@ -218,10 +218,14 @@ async fn a_session_names_the_nodes_that_were_passed_and_no_others() {
     let source = "sharedState.put('username', 'demo'); transientState.put('password', 'wrong'); outcome = 'true'";
     am.script("Lax", DECISION, "1.0", source).await;
     let node = json!({"script": "Lax", "outcomes": ["true"]});
-    am.tree("Lax", &[
-        ("x", "ScriptedDecisionNode", node, &[("true", "check")]),
-        ("check", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "SUCCESS")]),
-    ]).await;
+    am.tree(
+        "Lax",
+        &[
+            ("x", "ScriptedDecisionNode", node, &[("true", "check")]),
+            ("check", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "SUCCESS")]),
+        ],
+    )
+    .await;
     let done = am.start("Lax").await;
     let caller = crate::identity::caller::session(&am.rig.app, done.json["tokenId"].as_str().expect("a token"));
     assert_eq!(&*caller.expect("a session").session.data.properties["AuthType"], "ScriptedDecisionNode");
