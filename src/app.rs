@@ -272,6 +272,16 @@ impl AppState {
         }
     }
 
+    /// See [`Consensus::survey`].
+    pub async fn survey(&self) -> serde_json::Value {
+        self.0.consensus.survey().await
+    }
+
+    /// See [`Consensus::ask_others`].
+    pub async fn ask_others(&self, question: serde_json::Value) -> Vec<(u64, serde_json::Value)> {
+        self.0.consensus.ask_others(question).await
+    }
+
     /// Whether a node still runs a release that cannot read refresh tokens and device codes in the log.
     pub async fn has_older_nodes(&self) -> bool {
         self.0.consensus.has_older_nodes().await

@@ -31,6 +31,7 @@ mod sample;
 #[cfg(test)]
 mod tests;
 pub mod topic;
+pub mod trail;
 
 pub use decisions::{Event as DecisionEvent, Principal, Purpose, named_set};
 pub use queue::{Full, WhenFull};

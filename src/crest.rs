@@ -97,6 +97,7 @@ pub mod cookie;
 pub mod describe;
 pub mod error;
 pub mod filter;
+mod history;
 pub mod item;
 pub mod items;
 pub mod native;
@@ -136,7 +137,7 @@ use crate::{
     text::spelling::composed,
 };
 use actix_web::HttpRequest;
-use quorate_raft::{Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
 use std::{cell::Cell, sync::Arc};
 
 /// Location of a resource type.
@@ -222,7 +223,8 @@ impl Call<'_> {
     ///
     /// # Errors
     /// As [`write`](Self::write).
-    pub async fn write_all(&self, writes: Vec<Write>) -> Result<Seq, WriteError> {
+    pub async fn write_all(&self, mut writes: Vec<Write>) -> Result<Seq, WriteError> {
+        history::amend(self, &mut writes);
         let revisions = self.app.write(writes).await?;
         let revision = revisions.first().copied().ok_or(WriteError::Unavailable(Unavailable::Unknown))?;
         self.written.set(Some(revision));
@@ -304,6 +306,11 @@ pub trait Resource: 'static {
     /// 401 or 403.
     fn permit(&self, call: &Call<'_>, id: Option<&str>, verb: &Verb) -> Result<(), Error> {
         call.permits(self.endpoint(), verb)
+    }
+
+    /// Returns the document of a resource whose earlier versions are kept, for `_action=history`.
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        None
     }
 
     /// Whether unauthenticated callers may use the resource. Then operations in the top-level realm run without a read

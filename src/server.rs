@@ -4,6 +4,7 @@ pub mod bootstrap;
 pub mod cli;
 pub mod config;
 pub mod http;
+mod inquiries;
 pub mod node;
 pub mod notices;
 pub mod operate;

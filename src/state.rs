@@ -5,6 +5,7 @@ pub mod actors;
 pub mod attributes;
 pub mod consensus;
 pub mod groups;
+pub mod history;
 pub mod inheritance;
 pub mod layers;
 pub mod principal;

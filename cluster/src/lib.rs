@@ -22,6 +22,7 @@ pub mod backup;
 mod clocks;
 mod followers;
 pub mod health;
+mod inquiry;
 mod membership;
 mod network;
 mod peers;
@@ -69,7 +70,7 @@ use std::{
     future::Future,
     io,
     net::SocketAddr,
-    sync::{Arc, Mutex, PoisonError, RwLock},
+    sync::{Arc, Mutex, OnceLock, PoisonError, RwLock},
     time::Duration,
 };
 use tokio::{
@@ -141,6 +142,7 @@ pub(crate) struct Shared<O: Owners> {
     pulse: Pulse,
     clocks: clocks::Clocks,
     room: room::Room,
+    responder: OnceLock<inquiry::Responder>,
     volumes: volumes::Volumes,
     /// Locked during a membership change.
     changing: tokio::sync::Mutex<()>,
@@ -239,6 +241,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         reads: Reads::default(),
         clocks: clocks::Clocks::default(),
         room: room::Room::default(),
+        responder: OnceLock::new(),
         volumes,
         changing: tokio::sync::Mutex::default(),
         departed,

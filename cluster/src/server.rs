@@ -203,6 +203,7 @@ async fn operator<O: Owners>(shared: Arc<Shared<O>>, mut requests: Requests, ans
         let (id, request) = request.map_err(invalid)?;
         let answer = match request {
             Request::Admin(operation) => Answer::Admin(shared.admin(operation, true).await),
+            Request::Inquiry(question) => shared.respond(question).await.map_or(FAILED, Answer::Inquiry),
             Request::BackupOpen if shared.excluded().is_some() => FAILED,
             Request::BackupOpen => match shared.fresh_snapshot().await {
                 Some(snapshot) => {
@@ -282,6 +283,7 @@ impl<O: Owners> Shared<O> {
             | Request::SnapshotBegin { .. }
             | Request::SnapshotParts(_)
             | Request::SnapshotEnd
+            | Request::Inquiry(_)
             | Request::BackupOpen
             | Request::BackupParts => Answer::Refused(Refused::OutOfPlace),
         }

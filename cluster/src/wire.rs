@@ -126,6 +126,8 @@ pub enum Request {
         /// Run of the process that reported the empty directory: [`Report::run`].
         run: u128,
     },
+    /// Asks the application of a node. Builds before 0.2 close the connection, so it needs its own connection.
+    Inquiry(Blob),
 }
 
 impl Request {
@@ -147,7 +149,8 @@ impl Request {
             | Self::BackupParts
             | Self::Clock
             | Self::Volume
-            | Self::Invite { .. } => false,
+            | Self::Invite { .. }
+            | Self::Inquiry(_) => false,
         }
     }
 }
@@ -197,6 +200,8 @@ pub enum Answer {
     Clock(Stamp),
     /// To [`Request::Volume`] and [`Request::Invite`].
     Volume(Report),
+    /// To [`Request::Inquiry`].
+    Inquiry(Blob),
 }
 
 /// Reason why a well-formed message was refused.
@@ -448,6 +453,7 @@ mod tests {
             (Request::Clock, "0d"),
             (Request::Volume, "0e"),
             (Request::Invite { cluster: ClusterId(1), run: 5 }, "0f0105"),
+            (Request::Inquiry(Blob(vec![7])), "100107"),
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
             (Request::Admin(Operation::Survey), "0a07"),
         ]
@@ -502,6 +508,7 @@ mod tests {
             (Answer::Refused(Refused::Unavailable), "0d04"),
             (Answer::Clock(Stamp(6)), "0e06"),
             (Answer::Volume(report), "0f02050103020001020108010701010807"),
+            (Answer::Inquiry(Blob(vec![7])), "100107"),
             (Answer::Admin(Ok(admin::Answer::Replacing(Step::CatchingUp { lacks: 4 }))), "0800020304"),
             (
                 Answer::Admin(Ok(admin::Answer::Survey(survey))),

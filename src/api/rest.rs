@@ -12,6 +12,8 @@
 //! | `global-config/services[/…]`                                    | services of the cluster                             | [`services`]       |
 //! | `global-config/secrets/stores/…`                                | keys and their purposes                             | [`stores`]         |
 //! | `global-config/trials[/…]`                                      | the same API on a copy of the state, to try changes | [`trials`]         |
+//! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
+//! | `{realm}/realm-audit/trail`                                     | search in the audit files of all nodes              | [`trail`]          |
 //! | `{realm}/dashboard/…`                                           | applications that a console offers                  | [`dashboard`]      |
 //! | `{realm}/serverinfo/*`, `{realm}/serverinfo/version`            | server information for clients                      | [`serverinfo`]     |
 //! | `global-audit/{topic}`, `{realm}/realm-audit/{topic}`           | audit events reported by agents                     | [`audit`]          |
@@ -49,6 +51,7 @@ pub mod audit;
 pub mod authenticate;
 pub mod authentication;
 pub mod authorization;
+pub mod cluster;
 pub mod dashboard;
 pub mod descriptors;
 pub mod environment;
@@ -69,6 +72,7 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
 pub mod things;
+pub mod trail;
 pub mod trials;
 pub mod typed;
 pub mod users;
@@ -114,6 +118,9 @@ pub fn routes() -> Routes {
         })
         .below(Scope::Realm, "users/{user}/services", |ids| users::services::UserServices { user: ids.concat() })
         .resource(Scope::Realm, "groups", groups::Groups)
+        .resource(Scope::Global, "global-config/cluster", cluster::ClusterState)
+        .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
+        .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
         .resource(Scope::Realm, "token/macaroon", macaroons::Macaroons)
         .resource(Scope::Realm, "serverinfo", serverinfo::ServerInfo)

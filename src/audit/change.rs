@@ -22,7 +22,10 @@ use super::{
 };
 use crate::{
     host,
-    state::views::{EndedSession, Entry, Object, Views},
+    state::{
+        history::is_history,
+        views::{EndedSession, Entry, Object, Views},
+    },
 };
 use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, RealmPath, TokenHash,
@@ -270,7 +273,7 @@ impl Pending<'_> {
 
     fn document(&mut self, views: &Views, key: &DocumentKey, change: &DocumentChange) -> Result<(), Full> {
         let (topic, name, component) = place(key.kind);
-        if !self.topics.records(topic) {
+        if !self.topics.records(topic) || is_history(key) {
             return Ok(());
         }
         let before = views.entry(key);

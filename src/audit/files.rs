@@ -60,7 +60,7 @@ struct Files {
 }
 
 impl Directory {
-    fn file(&self, topic: Topic, number: u32) -> PathBuf {
+    pub(super) fn file(&self, topic: Topic, number: u32) -> PathBuf {
         let number = if number == 0 { String::new() } else { format!(".{number}") };
         self.path.join(format!("{}.audit.json{number}", topic.name()))
     }

@@ -216,7 +216,7 @@ pub(super) struct Line<'e> {
 }
 
 /// Formats a time in ISO 8601 with milliseconds, in UTC.
-pub(super) fn timestamp(millis: i64) -> String {
+pub fn timestamp(millis: i64) -> String {
     Timestamp::from_millisecond(millis).unwrap_or_default().strftime("%Y-%m-%dT%H:%M:%S%.3fZ").to_string()
 }
 

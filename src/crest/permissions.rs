@@ -19,14 +19,17 @@ impl Right {
     fn of_action(endpoint: Endpoint, name: &str) -> Option<Self> {
         Some(match (endpoint, name) {
             (Endpoint::Policies, "evaluate" | "evaluateTree") => Self::Evaluate,
-            (Endpoint::Policies, "explain" | "explainExchange" | "whatif") => Self::Explain,
+            (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Self::Explain,
             (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
                 Self::Modify
             }
             (Endpoint::Users, "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset") => {
                 Self::Modify
             }
-            (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "test") => Self::Modify,
+            (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "rotate" | "test") => {
+                Self::Modify
+            }
+            (Endpoint::Configuration, "rotations") => Self::Read,
             (_, "copy" | "move" | "clone") => Self::Modify,
             (
                 _,

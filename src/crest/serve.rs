@@ -1,9 +1,10 @@
 //! Calls the method of a resource for a request, and converts the result to HTTP.
 
 use super::{
-    Call, Create, Description, Error, Head, Item, Match, Object, Operation, Resource, Settings, Shape, Verb, Version,
-    body,
+    ActionDescription, Call, Create, Description, Error, Head, Item, Match, Object, Operation, Resource, Settings,
+    Shape, Verb, Version, body,
     cookie::Position,
+    history,
     item::MediaType,
     query::{Cookie, Query},
     request,
@@ -173,7 +174,13 @@ impl<R: Resource> Served for R {
     }
 
     fn describe(&self) -> Description {
-        Resource::describe(self)
+        let mut description = Resource::describe(self);
+        if self.versioned(&RealmPath::root(), "").is_some() {
+            let action = ActionDescription::new(history::ACTION, "Earlier versions, newest first; PUT one to go back");
+            let on_instance = Resource::shape(self) == Shape::Collection;
+            description.actions.push(ActionDescription { on_instance, ..action });
+        }
+        description
     }
 
     fn versions(&self) -> &[Version] {
@@ -203,9 +210,16 @@ impl<R: Resource> Served for R {
         asked: Asked<'s>,
     ) -> LocalBoxFuture<'s, Result<Answer, Error>> {
         Box::pin(async move {
+            let id = at.id.unwrap_or_default();
+            if matches!(asked.verb, Verb::Action(name, _) if name == history::ACTION)
+                && let Some(key) = self.versioned(call.realm, id)
+            {
+                self.permit(call, at.id, &Verb::Read(None))?;
+                let current = self.read(call, id).await?.whole();
+                return Ok(Answer::Result(history::list(call, &key, current).into()));
+            }
             self.permit(call, at.id, asked.verb)?;
             placed(Resource::shape(self), at, asked.verb, asked.put)?;
-            let id = at.id.unwrap_or_default();
             let shown = |item: Item| Answer::Item(call.fields.apply(item));
             let created = |item: Item| {
                 let url = url(call);
@@ -223,14 +237,14 @@ impl<R: Resource> Served for R {
                 }
                 Verb::Put(content) if !self.put_creates() => {
                     let when = &Match::Any;
-                    shown(changed(call, at, when, async || self.update(call, id, content, when).await).await?)
+                    shown(changed(self, call, at, when, async || self.update(call, id, content, when).await).await?)
                 }
                 Verb::Put(content) => match upsert(self, call, at, content).await? {
                     (item, true) => created(item),
                     (item, false) => shown(item),
                 },
                 Verb::Update(content, when) => {
-                    shown(changed(call, at, when, async || self.update(call, id, content, when).await).await?)
+                    shown(changed(self, call, at, when, async || self.update(call, id, content, when).await).await?)
                 }
                 Verb::Read(known) => {
                     let item = self.read(call, id).await?;
@@ -245,7 +259,7 @@ impl<R: Resource> Served for R {
                 }
                 Verb::Delete(when) => shown(self.delete(call, id, when).await?),
                 Verb::Patch(Ok(changes), when) => {
-                    shown(changed(call, at, when, async || self.patch(call, id, changes, when).await).await?)
+                    shown(changed(self, call, at, when, async || self.patch(call, id, changes, when).await).await?)
                 }
                 Verb::Patch(Err(error), _) => {
                     let can = Resource::describe(self).has(Operation::Patch);
@@ -265,18 +279,22 @@ impl<R: Resource> Served for R {
 
 /// Changes a resource. If the caller named no revision, the operation is repeated when another request has changed the
 /// resource in the meantime.
-async fn changed(
+async fn changed<R: Resource>(
+    resource: &R,
     call: &Call<'_>,
     at: Place<'_>,
     when: &Match,
     change: impl AsyncFn() -> Result<Item, Error>,
 ) -> Result<Item, Error> {
+    let id = at.id.unwrap_or_default();
     if *when != Match::Any {
+        history::note(resource, call, id).await;
         return change().await;
     }
     let mut retries = call.app.retries(&(call.realm, at.path, at.id));
     loop {
         retries.next().await?;
+        history::note(resource, call, id).await;
         match change().await {
             Err(error) if error.code() == 412 => {}
             changed => return changed,
@@ -301,6 +319,7 @@ async fn upsert<R: Resource>(
             Err(error) if error.code() == 412 => {}
             created => return created.map(|item| (item, true)),
         }
+        history::note(resource, call, id).await;
         match resource.update(call, id, content, &Match::Any).await {
             Err(error) if error.code() == 412 => {}
             // If something is missing repeatedly, it is not this resource but another one that the content refers to.

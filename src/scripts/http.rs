@@ -108,6 +108,11 @@ impl HttpClient {
     pub fn new(outgoing: Arc<Outgoing>, home: Home) -> Self {
         Self { outgoing, home: Rc::new(home) }
     }
+
+    /// Returns this server's application, for requests without a connection.
+    pub async fn application(&self, is_secure: bool) -> Option<home::Application> {
+        self.home.application(is_secure).await.ok().cloned()
+    }
 }
 
 /// Script that sends a request, and the HTTP request that runs the script.

@@ -43,6 +43,7 @@ pub mod home;
 pub mod listener;
 mod memory;
 mod scrape;
+mod transfer;
 pub mod transport;
 
 /// State for the health endpoints.
@@ -143,6 +144,7 @@ fn json(cfg: &mut web::ServiceConfig) {
     cfg.service(web::resource("/sessions").guard(guard::Post()).guard(is_signed).to(things::session));
     let routes = authorization::routes(rest::routes())
         .resource(Scope::Realm, "sessions", sessions::Sessions)
+        .resource(Scope::Global, "global-config/transfer", transfer::Transfer)
         .plain(Scope::Realm, "authenticate", Csrf::Checked, authenticate::handle)
         .described(descriptors::authenticate())
         .plain(Scope::Realm, "things/*", Csrf::Checked, things::handle);

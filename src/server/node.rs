@@ -1,5 +1,6 @@
 //! Implementation of [`Consensus`] in production, by this process's node of the cluster.
 
+use super::inquiries;
 use crate::{
     state::{
         actors::Actors,
@@ -11,6 +12,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use quorate_cluster::{Node, ProposeError, ReadError};
 use quorate_raft::{Command, Outcome};
+use serde_json::Value;
 use std::{
     sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
@@ -96,6 +98,14 @@ impl Consensus for Clustered {
             has_older
         }
         .boxed()
+    }
+
+    fn survey(&self) -> BoxFuture<'_, Value> {
+        inquiries::survey(&self.node).boxed()
+    }
+
+    fn ask_others(&self, question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {
+        inquiries::ask_others(&self.node, question).boxed()
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {

@@ -228,7 +228,7 @@ const fn role(role: Role) -> &'static str {
     }
 }
 
-const fn state(condition: Condition) -> &'static str {
+pub(super) const fn state(condition: Condition) -> &'static str {
     match condition {
         Condition::Healthy => "healthy",
         Condition::Lagging => "lagging",

@@ -259,6 +259,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         let scripts = HttpClient::new(outgoing.clone(), home(service, config.http, config.limits));
         backchannel::worker::run(app.clone(), Some(scripts), Rc::new(move || node.leader() == Some(id)))
     });
+    let audit = app.audit().clone();
+    node.respond_with(move |question, space| super::inquiries::respond(&audit, question, space));
     let servers = listen(config, &certificates, &app, &status, &metrics, &connections, outgoing)?;
     let sweeping = actix_web::rt::spawn({
         let connections = connections.clone();

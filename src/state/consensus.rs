@@ -6,6 +6,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_raft::{
     Batch, Command, Draft, Outcome, Owners, ProposalId, Seq, Span, Stamp, limits::DRAFT_WINDOW_MS, owners::Clock,
 };
+use serde_json::Value;
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
@@ -64,6 +65,16 @@ pub trait Consensus: Send + Sync + 'static {
     /// Whether a node may be unable to read commands that were added after release 0.1: it would stop at the first one.
     fn has_older_nodes(&self) -> BoxFuture<'_, bool> {
         async { false }.boxed()
+    }
+
+    /// Returns the state of all nodes; null if this is no node of a cluster.
+    fn survey(&self) -> BoxFuture<'_, Value> {
+        async { Value::Null }.boxed()
+    }
+
+    /// Asks the other nodes for data that is not replicated. Returns their ids and answers; null for a silent one.
+    fn ask_others(&self, _question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {
+        async { Vec::new() }.boxed()
     }
 }
 

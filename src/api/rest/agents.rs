@@ -25,6 +25,7 @@ mod lists;
 mod members;
 pub mod opaque;
 mod secret;
+mod tokens;
 
 pub use client::OAUTH2_CLIENT;
 pub use flat::IDENTITY_GATEWAY;
@@ -103,6 +104,9 @@ pub fn routes(routes: Routes) -> Routes {
     const AGENTS: &str = "realm-config/agents";
     let routes = routes
         .resource(Scope::Realm, AGENTS, AllAgents)
+        .below(Scope::Realm, "realm-config/agents/OAuth2Client/{client}/tokens", |ids| {
+            tokens::ClientTokens(ids.concat())
+        })
         .resource(Scope::Realm, "realm-config/agents/groups", AllGroups)
         .resource(Scope::Realm, "realm-config/agents/OAuth2Thing", Things)
         .resource(Scope::Realm, "realm-config/agents/IdentityGateway", Agents(&IDENTITY_GATEWAY));

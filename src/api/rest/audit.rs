@@ -1,5 +1,5 @@
 //! `global-audit/{topic}` and `realm-audit/{topic}`: receives audit events from agents and administrators. Events can
-//! only be created here; read them in the audit log files.
+//! only be created here; [`super::trail`] reads them.
 //!
 //! | caller                         | `global-audit`               | `realm-audit`      |
 //! |--------------------------------|------------------------------|--------------------|

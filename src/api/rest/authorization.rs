@@ -26,6 +26,7 @@ pub mod filter;
 mod legacy;
 mod policies;
 mod policy_sets;
+mod questions;
 pub mod regex;
 mod resource_types;
 pub mod subject_attributes;
@@ -34,6 +35,7 @@ mod tests;
 
 pub use policies::Policies;
 pub use policy_sets::PolicySets;
+pub use questions::SavedQuestions;
 pub use resource_types::ResourceTypes;
 
 use super::{Csrf, Routes, Scope, descriptors};

@@ -10,6 +10,7 @@
 //! | unknown attributes: 400; `_id`, `*-encrypted`: ignored            | [`Schema::read`]    |
 
 mod attribute;
+mod help;
 mod read;
 
 pub use attribute::{Attribute, Default, EMPTY, Form, any};

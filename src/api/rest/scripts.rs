@@ -236,6 +236,10 @@ async fn test(call: &Call<'_>, id: Option<&str>, content: &Object) -> Result<Val
 }
 
 impl Resource for Scripts {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key(realm, id))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

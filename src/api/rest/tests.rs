@@ -1,5 +1,6 @@
 //! Common rules of all resources: order of checks, errors, headers, preconditions, availability.
 
+mod administration;
 mod framework;
 mod settings;
 

@@ -45,7 +45,7 @@ impl Home {
         Self { create: Box::new(create), plain: OnceCell::new(), secure: OnceCell::new() }
     }
 
-    async fn application(&self, is_secure: bool) -> Result<&Application, Failure> {
+    pub(super) async fn application(&self, is_secure: bool) -> Result<&Application, Failure> {
         let cell = if is_secure { &self.secure } else { &self.plain };
         let create = || async { (self.create)(is_secure).await.ok_or(Failure::NoClient) };
         cell.get_or_try_init(create).await

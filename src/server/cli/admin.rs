@@ -4,6 +4,7 @@
 //! argument, which all users of the machine can read. The session ends together with the command.
 
 pub mod http;
+pub mod transport;
 
 use crate::{
     api::rest::trials::{ENDED as TRIAL_ENDED, PATH as TRIALS},
@@ -19,6 +20,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
+use transport::Transport;
 use zeroize::Zeroizing;
 
 /// Maximum length of a secret from standard input, in bytes.
@@ -158,7 +160,7 @@ impl Reply {
 
 /// Session of an administrator. Ends when dropped.
 pub struct Session {
-    http: Http,
+    http: Transport,
     base: String,
     context: String,
     cookie: String,
@@ -185,7 +187,7 @@ impl Session {
         let path = url.get(authority..).and_then(|rest| rest.find('/')).map_or(url.len(), |at| at + authority);
         let (base, context) = url.split_at(path);
         let mut session = Self {
-            http,
+            http: Transport::Remote(http),
             base: base.to_owned(),
             context: context.to_owned(),
             cookie: String::new(),
@@ -200,6 +202,20 @@ impl Session {
         session.password = password(admin).map_err(Unreachable::Password)?;
         session.log_in()?;
         Ok(session)
+    }
+
+    /// Uses the session of a caller of this server. It is neither renewed nor ended.
+    pub fn borrowed(http: Transport, base: &str, context: &str, cookie: &str, token: String) -> Self {
+        Self {
+            http,
+            base: base.to_owned(),
+            context: context.to_owned(),
+            cookie: cookie.to_owned(),
+            token,
+            user: String::new(),
+            password: Secret::new(""),
+            trial: String::new(),
+        }
     }
 
     fn log_in(&mut self) -> Result<(), Unreachable> {
@@ -273,7 +289,7 @@ impl Session {
     ) -> Result<Reply, Unreachable> {
         let reply = self.send_once(method, path, version, body)?;
         let reply = match reply.status {
-            401 if self.trial.is_empty() => {
+            401 if self.trial.is_empty() && !self.http.is_local() => {
                 self.log_in()?;
                 self.send_once(method, path, version, body)?
             }
@@ -349,7 +365,9 @@ impl Drop for Session {
             if !trial.is_empty() {
                 drop(self.send_once("DELETE", &trial, "resource=1.0", None));
             }
-            drop(self.send_once("POST", "/realms/root/sessions?_action=logout", "resource=2.0", Some(&json!({}))));
+            if !self.http.is_local() {
+                drop(self.send_once("POST", "/realms/root/sessions?_action=logout", "resource=2.0", Some(&json!({}))));
+            }
         }
     }
 }

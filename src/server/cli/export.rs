@@ -74,12 +74,33 @@ pub fn run(export: &Export) -> Exit {
 }
 
 fn perform(export: &Export) -> Result<usize, Stopped> {
-    let mut session = Session::start(&export.admin)?;
+    let begin = |meta: &Value, global: &Object| Output::begin(export.out.as_deref(), meta, global);
+    write(Session::start(&export.admin)?, &export.realms, export.users, begin)
+}
+
+/// Returns the configuration of a realm as one file, without users.
+///
+/// # Errors
+/// The reason why the export stopped.
+pub fn to_bytes(session: Session, realm: String) -> Result<Vec<u8>, String> {
+    let (sender, pieces) = std::sync::mpsc::channel::<Vec<u8>>();
+    let begin = |meta: &Value, global: &Object| Output::to_channel(sender, meta, global);
+    write(session, &[realm], false, begin).map_err(|stopped| stopped.to_string())?;
+    Ok(pieces.try_iter().flatten().collect())
+}
+
+/// Writes the `named` realms, or all, to the output that `begin` opens. Returns the number of objects.
+fn write(
+    mut session: Session,
+    named: &[String],
+    users: bool,
+    begin: impl FnOnce(&Value, &Object) -> Result<Output, Unwritable>,
+) -> Result<usize, Stopped> {
     let all = realms_of(&mut session)?;
     let paths: BTreeMap<Realm, &Value> = all.iter().filter_map(|realm| Some((path_of_realm(realm)?, realm))).collect();
-    let wanted: Vec<Realm> = match export.realms.is_empty() {
+    let wanted: Vec<Realm> = match named.is_empty() {
         true => paths.keys().cloned().collect(),
-        false => export.realms.iter().map(|realm| realm_named(realm)).collect(),
+        false => named.iter().map(|realm| realm_named(realm)).collect(),
     };
     let mut realms = Object::new();
     for realm in &wanted {
@@ -91,7 +112,7 @@ fn perform(export: &Export) -> Result<usize, Stopped> {
     if wanted.iter().any(|realm| realm == "/") {
         of_cluster(&mut session, &mut global)?;
     }
-    let mut output = Output::begin(export.out.as_deref(), &meta(&session, &wanted), &global)?;
+    let mut output = begin(&meta(&session, &wanted), &global)?;
     // Sorted by member name, the order of members in JSON.
     let mut kinds: Vec<&'static Kind> = KINDS.iter().collect();
     kinds.sort_by_key(|kind| kind.member);
@@ -99,7 +120,7 @@ fn perform(export: &Export) -> Result<usize, Stopped> {
         output.realm(&realm)?;
         let mut reader = Reader { session: &mut session, realm: &realm, output: &mut output };
         for kind in &kinds {
-            reader.kind(kind, export.users)?;
+            reader.kind(kind, users)?;
         }
     }
     Ok(output.end()?)

@@ -21,7 +21,7 @@ use super::{
     Exit,
     admin::{Admin, Session, Unreachable},
     transfer::{
-        Realm, Shape,
+        Item, Realm, Shape,
         frodo::path_of_realm,
         realm_named,
         report::{Entry, Report, Unfinished},
@@ -60,11 +60,14 @@ pub struct Import {
 
 /// Reason why nothing was imported.
 #[derive(Debug, thiserror::Error)]
-enum Stopped {
+pub enum Stopped {
+    /// The server cannot be used.
     #[error(transparent)]
     Unreachable(#[from] Unreachable),
+    /// Files have mistakes.
     #[error("{}", .0.join("\n"))]
     Unreadable(Vec<String>),
+    /// The realms are not known.
     #[error("realms cannot be listed: {0}")]
     NoRealms(String),
 }
@@ -97,20 +100,36 @@ pub fn run(import: &Import) -> Exit {
 /// Runs the import; calls `tell` with the result of each object.
 fn perform(import: &Import, tell: &mut dyn FnMut(&Entry)) -> Result<Report, Stopped> {
     let found = sources::collect(&import.files).map_err(Stopped::Unreadable)?;
-    let mut session = Session::start(&import.admin)?;
-    if import.dry_run {
+    let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
+    apply(Session::start(&import.admin)?, found, &import.realm, import.dry_run, &mut step, tell)
+}
+
+/// Imports files that were read. `step` imports one object, or leaves it out.
+///
+/// # Errors
+/// If the import cannot begin.
+pub fn apply(
+    mut session: Session,
+    found: sources::Sources,
+    realm: &str,
+    dry_run: bool,
+    step: &mut impl FnMut(&mut Work, &Item) -> Result<Option<Entry>, Unreachable>,
+    tell: &mut dyn FnMut(&Entry),
+) -> Result<Report, Stopped> {
+    if dry_run {
         session.try_out()?;
     }
     let known = realms(&mut session)?;
-    let contents = found.contents(&realm_named(&import.realm), &known).map_err(Stopped::Unreadable)?;
+    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
     let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
     let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
     let mut work = Work::new(session, realms, &contents.left);
-    let mut report = Report { dry_run: import.dry_run, ..Report::default() };
+    let mut report = Report { dry_run, ..Report::default() };
     let mut items = order::ordered(contents.items).into_iter();
     while let Some(item) = items.next() {
-        match work.persist(&item) {
-            Ok(entry) => {
+        match step(&mut work, &item) {
+            Ok(None) => {}
+            Ok(Some(entry)) => {
                 tell(&entry);
                 report.entries.push(entry);
             }

@@ -28,12 +28,15 @@ const OVERRIDES_WITHOUT_EFFECT: &[Row] = &[
     (OVERRIDES, &["evaluateScopeClass", "authorizeEndpointDataProviderClass"], NO_CLASSES),
 ];
 
+/// Returns the reason why an attribute has no effect, whatever its value.
+pub fn always_without_effect((section, name): Place) -> Option<&'static str> {
+    let mut rows = WITHOUT_EFFECT.iter().chain(OVERRIDES_WITHOUT_EFFECT);
+    rows.find(|(of, names, _)| *of == section && names.contains(&name)).map(|(.., reason)| *reason)
+}
+
 /// Returns why a value other than the default has no effect; `None` if it has one.
 pub fn without_effect(place: Place, value: &Value, replaces_provider: bool) -> Option<&'static str> {
     let (section, name) = place;
-    let listed = |rows: &'static [Row]| {
-        rows.iter().find(|(of, names, _)| *of == section && names.contains(&name)).map(|(.., reason)| *reason)
-    };
     let text = value.as_str().unwrap_or_default();
     match (section, name) {
         (ADVANCED, "grantTypes") => {
@@ -57,7 +60,6 @@ pub fn without_effect(place: Place, value: &Value, replaces_provider: bool) -> O
             (!is_fine).then_some("requests can be encrypted only with the algorithms that metadata lists")
         }
         (OVERRIDES, _) if !replaces_provider => None,
-        (OVERRIDES, _) => listed(OVERRIDES_WITHOUT_EFFECT),
-        _ => listed(WITHOUT_EFFECT),
+        _ => always_without_effect(place),
     }
 }

@@ -151,7 +151,7 @@ impl Resource for Groups {
                 self.strip(&mut template);
                 Ok(Value::Object(template).into())
             }
-            (None, "schema") => Ok(self.0.schema.json_schema().into()),
+            (None, "schema") => Ok(self.0.schema.explained(super::effects::always_without_effect).into()),
             (None, "getType") => Ok(self.0.marker().into()),
             (Some(_), "nextdescendents") => Ok(json!({"result": []}).into()),
             _ => Err(Error::unsupported_action(name)),

@@ -20,7 +20,7 @@ use crate::{
         views::{Entry, Row, Views},
     },
 };
-use quorate_raft::{DocumentKey, Precondition, Refusal, Write, documents::Change};
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal, Write, documents::Change};
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -323,6 +323,10 @@ fn inherit(stored: &mut Object, inherited: &[Place]) {
 }
 
 impl Resource for Agents {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(DocumentKey::new(realm, self.0.kind, id))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }
@@ -373,7 +377,7 @@ impl Resource for Agents {
     async fn action(&self, _: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
             (None, "template") => Ok(Value::Object(self.0.schema.template()).into()),
-            (None, "schema") => Ok(self.0.schema.json_schema().into()),
+            (None, "schema") => Ok(self.0.schema.explained(super::effects::always_without_effect).into()),
             (None, "getType") => Ok(self.0.marker().into()),
             // An agent has no subresources.
             (Some(_), "nextdescendents") => Ok(json!({"result": []}).into()),

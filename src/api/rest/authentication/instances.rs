@@ -25,7 +25,7 @@ use crate::{
     state::principal::is_name,
 };
 use actix_web::HttpResponse;
-use quorate_raft::{DocumentKey, Kind, Precondition, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
 use serde_json::{Value, json};
 
 /// Maximum size of a stored configuration, in bytes of JSON.
@@ -242,6 +242,10 @@ impl OfType {
 }
 
 impl Resource for OfType {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(DocumentKey::new(realm, self.family.kind, &format!("{}/{id}", self.name)))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

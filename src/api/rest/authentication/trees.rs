@@ -18,7 +18,7 @@ use crate::{
     crest::{Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version},
     state::principal::is_name,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::{Value, json};
 
 /// Id of the static node for success.
@@ -278,6 +278,10 @@ async fn all(call: &Call<'_>) -> Result<Vec<Item>, Error> {
 }
 
 impl Resource for Trees {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(DocumentKey::new(realm, Kind::Tree, id))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

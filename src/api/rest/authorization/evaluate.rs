@@ -11,7 +11,7 @@
 //! | `whatif`: decisions by policies in the body             | [`whatif`]   |
 //! | decide on a state not older than a given revision       | [`at_least`] |
 
-use super::{now, policies, policy_sets, resource_types};
+use super::{now, policies, policy_sets, questions, resource_types};
 use crate::{
     api::uma::{policies as shares, store::UmaStore},
     app::rules::TooMany,
@@ -183,6 +183,33 @@ pub async fn whatif(call: &Call<'_>, content: &Object) -> Result<Returned, Error
         true => rows(call, question.explain(&resources).await?.iter().map(Explanation::to_json)),
         false => rows(call, question.try_out(&resources).await?.iter().map(|decision| decision.row(true))),
     })
+}
+
+/// Asks the saved questions of a policy set: as it is, and with the policies in the body. Counts as one dry run.
+///
+/// # Errors
+/// As [`whatif`].
+pub async fn check(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
+    count_dry_run(call)?;
+    let name = content.get("application").and_then(Value::as_str).ok_or_else(|| invalid("application"))?;
+    let mut sets = vec![("allowed", policy_set(call, name)?)];
+    if content.contains_key("policies") {
+        sets.push(("allowedAfter", Arc::new(tried(call, content, name, true).await?)));
+    }
+    let mut result = Vec::new();
+    for saved in questions::saved(call, name).0 {
+        let mut shown = json!(saved);
+        for (member, set) in &sets {
+            let Evaluate { resources, subject, environment, .. } = saved.request()?;
+            let asked = Asked { call, set: set.clone(), who: who(call, subject)?, name: name.to_owned(), environment };
+            let question = asked.question(Purpose::WhatIf);
+            let decisions = question.try_out(&resources).await?;
+            let row = json!(decisions.first().map(|decision| decision.row(false)));
+            shown[*member] = Value::Bool(row["actions"][saved.action.as_str()].as_bool() == Some(true));
+        }
+        result.push(shown);
+    }
+    Ok(json!({"result": result}).into())
 }
 
 /// Builds the policy set as it would be if the content of the body were stored.

@@ -195,6 +195,10 @@ fn body(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
 }
 
 impl Resource for Policies {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key(realm, id))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }
@@ -222,6 +226,7 @@ impl Resource for Policies {
             .action(evaluate("explain", "Decides, and says why"))
             .action(evaluate("explainExchange", "Says whether a token exchange would be allowed, and why"))
             .action(evaluate("whatif", "Decides by a policy set that is not stored"))
+            .action(ActionDescription::new("check", "Asks the saved questions of `application`, also with `policies`"))
             .action(ActionDescription::new("copy", "Copies the policies of a set"))
             .action(ActionDescription::new("move", "Moves the policies of a set"))
             .action(ActionDescription::new("copy", "Copies a policy").on_instance())
@@ -316,6 +321,7 @@ impl Resource for Policies {
             (None, "evaluateTree") => evaluate::evaluate_tree(call, content).await,
             (None, "explain") => evaluate::explain(call, content).await,
             (None, "explainExchange") => super::explain_exchange::explain(call, content).await,
+            (None, "check") => evaluate::check(call, content).await,
             (None, "whatif") => evaluate::whatif(call, content).await,
             (Some(id), "copy" | "move") if has_copy => {
                 copy::one(call, id, name == "move", content).await.map(Returned::from)

@@ -8,7 +8,7 @@
 //! | PUT replaces; no rename; delete only when empty | every operation    |
 //! | AM's error texts; three for a missing set       | every operation    |
 
-use super::{created, filter, insists, legacy, modified, object, resource_types};
+use super::{created, filter, insists, legacy, modified, object, questions, resource_types};
 use crate::{
     app::{WriteError, delete, put},
     crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Version},
@@ -66,6 +66,10 @@ fn named<'c>(content: &'c Object, url: Option<&'c str>) -> &'c str {
 }
 
 impl Resource for PolicySets {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key_in(realm, id))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }
@@ -145,7 +149,10 @@ impl Resource for PolicySets {
         let unknown = || Error::from(policy::Error::PolicySetUnknownOnDelete(id.to_owned()));
         let (former, revision) = find(call, id).ok_or_else(unknown)?;
         let when = insists(given, id, &former.audit, revision)?;
-        match call.write(delete(key_in(call.realm, id), when)).await {
+        let saved = Some(questions::key(call.realm, id)).filter(|key| call.app.views().entry(key).is_some());
+        let mut writes: Vec<Write> = saved.into_iter().map(|key| delete(key, Precondition::Any)).collect();
+        writes.push(delete(key_in(call.realm, id), when));
+        match call.write_all(writes).await {
             Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
             Err(WriteError::Refused(Refusal::Missing(_))) => Err(unknown()),
             Err(WriteError::Refused(Refusal::Referenced { .. })) => Err(policy::Error::PolicySetNotEmpty.into()),

@@ -102,6 +102,10 @@ fn item(stored: &ResourceType) -> Item {
 }
 
 impl Resource for ResourceTypes {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(DocumentKey::new(realm, Kind::ResourceType, id))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Collection
     }

@@ -623,12 +623,17 @@ pub fn effect(service: &str, section: &str, name: &str) -> Option<Effect> {
     EFFECTS.iter().find(is_it).map(|row| row.effect)
 }
 
-/// Warns the caller of attributes that are only stored.
-pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, stored: &Object) {
-    let why = |(section, name): Place, _: &Value| match effect(service, section, name) {
+/// Returns the reason why an attribute is only stored.
+pub fn only_kept(service: &str, (section, name): Place) -> Option<&'static str> {
+    match effect(service, section, name) {
         Some(Kept(reason)) => Some(reason),
         Some(Honoured(_)) | None => None,
-    };
+    }
+}
+
+/// Warns the caller of attributes that are only stored.
+pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, stored: &Object) {
+    let why = |place: Place, _: &Value| only_kept(service, place);
     warnings::of_settings(call.request, schema, content, stored, why);
     if service == PROVIDER {
         let document = Value::Object(stored.clone());

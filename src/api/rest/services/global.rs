@@ -10,7 +10,7 @@ use crate::{
     app::put,
     crest::{Call, Description, Error, Item, Match, Object, Resource, Returned, Shape, unchanged},
 };
-use quorate_raft::{Precondition, Seq};
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
 use serde_json::{Value, json};
 
 /// Service of the cluster.
@@ -74,11 +74,11 @@ impl GlobalService {
     }
 
     fn json_schema(&self) -> Value {
-        let mut schema = self.0.global.json_schema();
+        let mut schema = self.0.global.explained(|place| effects::only_kept(self.0.id, place));
         let realm = self.0.realm.as_ref().filter(|_| self.0.defaults == Defaults::Apart);
         if let (Some(realm), Some(properties)) = (realm, schema["properties"].as_object_mut()) {
             let order = properties.len();
-            let mut defaults = realm.json_schema();
+            let mut defaults = realm.explained(|place| effects::only_kept(self.0.id, place));
             defaults["title"] = json!("Realm Defaults");
             defaults["propertyOrder"] = json!(order);
             properties.insert(DEFAULTS.into(), defaults);
@@ -88,6 +88,10 @@ impl GlobalService {
 }
 
 impl Resource for GlobalService {
+    fn versioned(&self, _: &RealmPath, _: &str) -> Option<DocumentKey> {
+        Some(self.0.global_key())
+    }
+
     fn shape(&self) -> Shape {
         Shape::Singleton
     }

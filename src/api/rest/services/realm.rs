@@ -17,7 +17,7 @@ use crate::{
         Version, unchanged,
     },
 };
-use quorate_raft::{Precondition, Seq};
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
 use serde_json::{Value, json};
 
 pub(super) const EXISTS: &str = "Unable to save config: Service already exists";
@@ -70,6 +70,10 @@ impl RealmService {
 }
 
 impl Resource for RealmService {
+    fn versioned(&self, realm: &RealmPath, _: &str) -> Option<DocumentKey> {
+        Some(self.service.realm_key(realm))
+    }
+
     fn shape(&self) -> Shape {
         Shape::Singleton
     }
@@ -140,7 +144,7 @@ impl Resource for RealmService {
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match name {
             "template" => Ok(Value::Object(self.schema.service(&self.defaults(call))).into()),
-            "schema" => Ok(self.schema.json_schema().into()),
+            "schema" => Ok(self.schema.explained(|place| effects::only_kept(self.service.id, place)).into()),
             "getType" => Ok(self.service.marker().into()),
             "getAllTypes" | "getCreatableTypes" => {
                 let types: Vec<Value> = self.instances().map(|kind| kind.marker()).collect();

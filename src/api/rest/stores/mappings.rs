@@ -5,7 +5,8 @@ use crate::{
     api::rest::agents::{fits, tag},
     app::{AppState, WriteError, put},
     crest::{
-        Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, pointer::Names,
+        ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
+        Shape, Totals, pointer::Names,
     },
     crypto::keys::{
         KeyError, RemapError,
@@ -206,6 +207,13 @@ impl Resource for LabelMappings {
         Shape::Collection
     }
 
+    fn describe(&self) -> Description {
+        Description::of(Shape::Collection)
+            .configuration()
+            .action(ActionDescription::new("rotate", "Plans the change to a new key").on_instance())
+            .action(ActionDescription::new("rotations", "Planned steps of all rotations"))
+    }
+
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         let text = |name: &str| create.content.get(name).and_then(Value::as_str);
         let id = create.id.or_else(|| text("secretId")).or_else(|| text("_id"));
@@ -263,6 +271,12 @@ impl Resource for LabelMappings {
                         "type": "array", "items": {"type": "string"}, "exampleValue": ""},
                 }})
                 .into())
+            }
+            (None, "rotations") => {
+                let shown =
+                    |step: Step| json!({"secretId": step.label, "at": step.at.unix_secs(), "aliases": step.aliases});
+                let steps: Vec<Value> = planned(ring(call)?.json()).into_iter().map(shown).collect();
+                Ok(json!({"result": steps}).into())
             }
             (Some(id), "rotate") => Ok(rotate(call, id, content).await?.into()),
             (Some(_), "nextdescendents") => Ok(json!({"result": []}).into()),

@@ -49,7 +49,7 @@ pub struct Http {
     open: Option<Box<dyn Connection>>,
 }
 
-trait Connection: BufRead + Write {}
+trait Connection: BufRead + Write + Send {}
 
 struct Wire<S: Read>(BufReader<S>);
 
@@ -79,7 +79,7 @@ impl<S: Read + Write> Write for Wire<S> {
     }
 }
 
-impl<S: Read + Write> Connection for Wire<S> {}
+impl<S: Read + Write + Send> Connection for Wire<S> {}
 
 /// HTTP response.
 #[derive(Debug)]

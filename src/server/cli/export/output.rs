@@ -14,6 +14,7 @@ use std::{
     io::{self, BufWriter, Stdout, Write},
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
+    sync::mpsc::Sender,
 };
 use tempfile::NamedTempFile;
 
@@ -43,6 +44,7 @@ enum Target {
     Stdout(Stdout),
     /// Temporary file until it is complete. Only its owner can read it.
     File(NamedTempFile),
+    Channel(Sender<Vec<u8>>),
 }
 
 impl Write for Target {
@@ -50,6 +52,7 @@ impl Write for Target {
         match self {
             Self::Stdout(out) => out.write(bytes),
             Self::File(file) => file.write(bytes),
+            Self::Channel(sender) => sender.send(bytes.to_vec()).map(|()| bytes.len()).map_err(io::Error::other),
         }
     }
 
@@ -57,6 +60,7 @@ impl Write for Target {
         match self {
             Self::Stdout(out) => out.flush(),
             Self::File(file) => file.flush(),
+            Self::Channel(_) => Ok(()),
         }
     }
 }
@@ -73,6 +77,15 @@ impl Output {
             true => whole(&path, meta, global),
             false => separate(&path, meta, global),
         };
+        Self::of(begun, path, global)
+    }
+
+    /// Begins one file whose pieces are sent to a channel.
+    pub fn to_channel(sender: Sender<Vec<u8>>, meta: &Value, global: &Object) -> Result<Self, Unwritable> {
+        Self::of(opened(Target::Channel(sender), meta, global), PathBuf::new(), global)
+    }
+
+    fn of(begun: io::Result<Form>, path: PathBuf, global: &Object) -> Result<Self, Unwritable> {
         match begun {
             Ok(form) => {
                 let count = global.values().filter_map(Value::as_object).map(Object::len).sum();
@@ -143,7 +156,7 @@ impl Output {
         let done = match form {
             Form::Separate { .. } => Ok(()),
             Form::Whole(json) => json.end().and_then(|target| match target {
-                Target::Stdout(_) => Ok(()),
+                Target::Stdout(_) | Target::Channel(_) => Ok(()),
                 Target::File(file) => file.persist(&path).map(drop).map_err(|error| error.error),
             }),
         };
@@ -156,6 +169,10 @@ fn whole(path: &Path, meta: &Value, global: &Object) -> io::Result<Form> {
         true => Target::Stdout(io::stdout()),
         false => Target::File(NamedTempFile::new_in(directory_of(path)?)?),
     };
+    opened(target, meta, global)
+}
+
+fn opened(target: Target, meta: &Value, global: &Object) -> io::Result<Form> {
     let mut json = Json::begin(target)?;
     json.put("meta", meta)?;
     json.put("global", global)?;

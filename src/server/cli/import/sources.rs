@@ -12,7 +12,7 @@ use crate::{
     },
 };
 use std::{
-    collections::{HashMap, hash_map::Entry},
+    collections::{BTreeMap, HashMap, hash_map::Entry},
     fs, io,
     path::{Path, PathBuf},
 };
@@ -36,6 +36,8 @@ struct Source {
 pub struct Sources {
     files: Vec<Source>,
     left: Vec<Left>,
+    /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
+    uploaded: Option<BTreeMap<String, String>>,
 }
 
 /// Reads files; those in directories are sorted by name.
@@ -55,10 +57,13 @@ pub fn collect(named: &[PathBuf]) -> Result<Sources, Vec<String>> {
 }
 
 fn read(path: &Path) -> Result<Object, String> {
-    let text = file::read(path, MAX_FILE).map_err(|error| error.to_string())?;
-    match microservices::read(&text) {
+    parsed(&file::read(path, MAX_FILE).map_err(|error| error.to_string())?)
+}
+
+fn parsed(text: &str) -> Result<Object, String> {
+    match microservices::read(text) {
         Some(object) => Ok(object),
-        None => transfer::parse(&text).map_err(|error| error.to_string()),
+        None => transfer::parse(text).map_err(|error| error.to_string()),
     }
 }
 
@@ -68,6 +73,19 @@ fn left(path: &Path, broken: bool, why: impl ToString) -> Left {
 }
 
 impl Sources {
+    /// Reads texts by file name. Those that end with `.js` are scripts that the others refer to.
+    ///
+    /// # Errors
+    /// The mistake in the first file that is no export.
+    pub fn uploaded(texts: BTreeMap<String, String>) -> Result<Self, String> {
+        let mut files = Vec::new();
+        for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js")) {
+            let object = parsed(text).map_err(|error| format!("{name}: {error}"))?;
+            files.push(Source { path: PathBuf::from(name), named: true, object });
+        }
+        Ok(Self { files, left: Vec::new(), uploaded: Some(texts) })
+    }
+
     fn directory(&mut self, directory: &Path, depth: usize) -> io::Result<()> {
         if depth > MAX_DEPTH {
             return Err(io::Error::other(format!("{} is more than {MAX_DEPTH} levels deep", directory.display())));
@@ -106,7 +124,7 @@ impl Sources {
                 Ok(contents) => {
                     left_out.extend(contents.left);
                     for item in contents.items {
-                        match with_text(item, &path) {
+                        match with_text(item, &path, self.uploaded.as_ref()) {
                             Ok(item) => items.push((item, path.clone())),
                             Err(missing) => left_out.push(missing),
                         }
@@ -135,12 +153,16 @@ fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Place
 }
 
 /// Adds the text of a script, which frodo may have written to a separate file near `file`.
-fn with_text(mut item: Item, file: &Path) -> Result<Item, Left> {
+fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, String>>) -> Result<Item, Left> {
     let text = item.body.get("script").filter(|_| ["script", "nodeTypes"].contains(&item.kind.member));
     let Some(name) = text.and_then(scripts::file_of).map(str::to_owned) else {
         return Ok(item);
     };
-    match beside(file, &name) {
+    let found = match uploaded {
+        Some(texts) => texts.get(&name).cloned().ok_or_else(|| io::Error::other("send it with the export")),
+        None => beside(file, &name),
+    };
+    match found {
         Ok(text) => {
             let text = if item.kind.member == "script" { scripts::of_file(&text) } else { text.into() };
             item.body.insert("script".into(), text);

@@ -85,6 +85,15 @@ impl Work {
         }
     }
 
+    /// Returns the server's version of an object; null if it has none.
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn stored(&mut self, item: &Item) -> Result<Value, Unreachable> {
+        let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+        Ok(if reply.is_ok() { reply.json } else { Value::Null })
+    }
+
     fn item(&mut self, mut item: Item) -> Result<Entry, Unreachable> {
         if item.kind.shape == Shape::Realm {
             return self.realm(&item);

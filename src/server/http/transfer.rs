@@ -1,0 +1,168 @@
+//! `global-config/transfer`: `quorate import` and `quorate export` as actions. AM has no such API.
+//!
+//! The code of the commands runs on a thread of its own, and sends its requests to this worker's application with the
+//! caller's session. So each of them is permitted, checked and recorded as if the caller had sent it.
+
+use crate::{
+    crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb},
+    identity::{base_url::BaseUrl, caller, origin::transaction::TransactionId},
+    scripts::http::{HttpClient, home::Application},
+    server::cli::{
+        admin::{
+            Session, Unreachable,
+            http::Answer,
+            transport::{LocalRequest, Transport},
+        },
+        export,
+        import::{self, sources::Sources, work::Work},
+        transfer::{
+            Item,
+            report::{Entry, Verdict},
+        },
+    },
+};
+use actix_http::{
+    Payload,
+    header::{CONTENT_LENGTH, HeaderName, HeaderValue},
+};
+use actix_service::Service;
+use actix_web::{HttpMessage, HttpRequest, body::to_bytes, rt, web};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::sync::{Semaphore, mpsc};
+
+/// Limit of concurrent imports and exports.
+static TRANSFERS: Semaphore = Semaphore::const_new(2);
+
+/// Headers that tell where the caller is, and by which name it calls this server.
+const OF_CALLER: [&str; 5] = ["host", "forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto"];
+
+/// Import and export of configuration.
+pub struct Transfer;
+
+/// Body of the actions.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+struct Order {
+    /// Realm to export, or of files that name none.
+    realm: String,
+    /// Texts of files by name.
+    files: BTreeMap<String, String>,
+    dry_run: bool,
+    /// Paths of objects to leave out.
+    skip: BTreeSet<String>,
+}
+
+/// Imports files. Returns the report, with the path of each object, and both versions of those that change.
+fn imported(session: Session, order: Order) -> Result<Value, String> {
+    let Order { realm, files, dry_run, skip } = order;
+    let mut details: Vec<Value> = Vec::new();
+    let mut step = |work: &mut Work, item: &Item| -> Result<Option<Entry>, Unreachable> {
+        let path = item.path();
+        if skip.contains(&path) {
+            return Ok(None);
+        }
+        let before = work.stored(item)?;
+        let entry = work.persist(item)?;
+        details.push(if entry.verdict == Verdict::Updated {
+            let after = work.stored(item)?;
+            json!({"path": path, "before": before, "after": after})
+        } else {
+            json!({"path": path})
+        });
+        Ok(Some(entry))
+    };
+    let report = import::apply(session, Sources::uploaded(files)?, &realm, dry_run, &mut step, &mut |_: &Entry| {});
+    let mut report = report.map_err(|stopped| stopped.to_string())?.to_json();
+    for (entry, detail) in report["objects"].as_array_mut().into_iter().flatten().zip(details) {
+        if let (Some(entry), Value::Object(detail)) = (entry.as_object_mut(), detail) {
+            entry.extend(detail);
+        }
+    }
+    Ok(report)
+}
+
+/// Answers a request of the commands, as a part of the request `outer`.
+async fn answer(application: &Application, outer: &HttpRequest, request: &LocalRequest) -> Option<Answer> {
+    let body = if request.body.is_empty() { Payload::None } else { Payload::from(request.body.clone()) };
+    let mut message: actix_http::Request = actix_http::Request::with_payload(body);
+    let head = message.head_mut();
+    head.method = request.method.parse().ok()?;
+    head.uri = request.target.parse().ok()?;
+    head.peer_addr = outer.peer_addr();
+    head.headers.insert(CONTENT_LENGTH, request.body.len().into());
+    for name in OF_CALLER {
+        for value in outer.headers().get_all(name) {
+            head.headers.append(HeaderName::from_static(name), value.clone());
+        }
+    }
+    if let Some(authority) = outer.uri().authority() {
+        head.headers.insert(HeaderName::from_static("host"), HeaderValue::from_str(authority.as_str()).ok()?);
+    }
+    for (name, value) in &request.headers {
+        head.headers.insert(HeaderName::from_bytes(name.as_bytes()).ok()?, HeaderValue::from_str(value).ok()?);
+    }
+    message.extensions_mut().insert(TransactionId::of(outer));
+    let response = application.call(message).await.unwrap_or_else(|response| response);
+    let status = response.status().as_u16();
+    let body = to_bytes(response.into_body()).await.ok()?;
+    Some(Answer { status, body: body.to_vec(), warnings: Vec::new() })
+}
+
+/// Returns the caller's session for the commands. Its requests are answered until it is dropped, even if the caller has
+/// gone: an import does not stop halfway.
+async fn session(call: &Call<'_>) -> Option<Session> {
+    let outer = call.request.clone();
+    let application = outer.app_data::<HttpClient>()?.application(outer.app_config().secure()).await?;
+    let (sender, mut requests) = mpsc::channel::<LocalRequest>(1);
+    rt::spawn(async move {
+        while let Some(request) = requests.recv().await {
+            let answered = answer(&application, &outer, &request).await;
+            let refused = Answer { status: 400, body: Vec::new(), warnings: Vec::new() };
+            drop(request.reply.send(answered.unwrap_or(refused)));
+        }
+    });
+    let (front, token) = (call.app.front(), caller::presented_token(call.app, call.request)?);
+    let url = BaseUrl::in_realm(call.app, call.realm, call.request).deployment();
+    let base = url.strip_suffix(front.context_path.as_str()).unwrap_or(url.as_str());
+    Some(Session::borrowed(Transport::Local(sender), base, &front.context_path, &front.cookie_name, token))
+}
+
+impl Resource for Transfer {
+    fn shape(&self) -> Shape {
+        Shape::Singleton
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(Shape::Singleton)
+            .titled("Import and export", "Configuration in the formats of frodo and Amster")
+            .can([])
+            .action(ActionDescription::new("import", "Imports `files` (texts by name); takes realm, dryRun and skip"))
+            .action(ActionDescription::new("export", "The configuration of `realm`, without users and secrets"))
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
+        call.administrator()
+    }
+
+    async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        let imports = match name {
+            "import" => true,
+            "export" => false,
+            _ => return Err(Error::no_action(name)),
+        };
+        let order: Order = serde_json::from_value(Value::Object(content.clone()))
+            .map_err(|_| Error::bad_request("Send realm, files (texts by name), dryRun and skip, and nothing else"))?;
+        let permit = TRANSFERS.try_acquire().map_err(|_| Error::too_many_requests(5))?;
+        let session = session(call).await.ok_or_else(Error::unsupported)?;
+        let done = web::block(move || -> Result<Vec<u8>, String> {
+            let _permit = permit;
+            match imports {
+                true => imported(session, order).map(|report| report.to_string().into_bytes()),
+                false => export::to_bytes(session, order.realm),
+            }
+        });
+        done.await.map_err(|_| Error::plain(500))?.map(Returned::Text).map_err(Error::bad_request)
+    }
+}

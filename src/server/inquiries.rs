@@ -1,0 +1,55 @@
+//! Data that only one node has, and that administrators read through any node: audit files, version, disk space.
+
+use super::operate;
+use crate::{
+    audit::{Audit, trail::TrailSearch},
+    state::actors::Actors,
+};
+use futures_util::future::join;
+use quorate_cluster::{Node, Operation, Role, Space, admin::Answer, survey::Outlook};
+use serde_json::{Value, json};
+
+fn facts(space: Space) -> Value {
+    json!({"version": env!("CARGO_PKG_VERSION"), "freeBytes": space.free, "neededBytes": space.needed})
+}
+
+/// Answers a question of another node. Blocks.
+pub fn respond(audit: &Audit, question: &[u8], space: Space) -> Option<Vec<u8>> {
+    let question: Value = serde_json::from_slice(question).ok()?;
+    if question == "facts" {
+        return serde_json::to_vec(&facts(space)).ok();
+    }
+    let search: TrailSearch = serde_json::from_value(question.get("trail")?.clone()).ok()?;
+    serde_json::to_vec(&audit.search(&search)).ok()
+}
+
+/// Asks all other nodes. The answer of a silent node is null.
+pub async fn ask_others(node: &Node<Actors>, question: Value) -> Vec<(u64, Value)> {
+    let answers = node.inquire(question.to_string().into_bytes()).await;
+    let parsed = |answer: Option<Vec<u8>>| serde_json::from_slice::<Value>(&answer?).ok();
+    answers.into_iter().map(|(id, answer)| (id, parsed(answer).unwrap_or_default())).collect()
+}
+
+/// Returns the state of all nodes.
+pub async fn survey(node: &Node<Actors>) -> Value {
+    let question = Value::from("facts");
+    let (survey, mut told) = join(node.admin(Operation::Survey), ask_others(node, question)).await;
+    let Ok(Answer::Survey(survey)) = survey else { return Value::Null };
+    told.push((node.id(), facts(node.space())));
+    let mut nodes = Vec::new();
+    for seen in &survey.members {
+        let own = told.iter().find(|(id, own)| *id == seen.member.id && own.is_object());
+        let mut shown = own.map_or_else(|| json!({}), |(_, own)| own.clone());
+        shown["id"] = json!(seen.member.id);
+        shown["votes"] = json!(seen.member.role == Role::Voter);
+        shown["state"] = json!(operate::state(seen.condition));
+        shown["reason"] = json!(seen.reason.map(|reason| reason.label()));
+        shown["behind"] = json!(seen.lacks);
+        nodes.push(shown);
+    }
+    let may_fail = match survey.outlook() {
+        Outlook::Tolerates(count) => count,
+        Outlook::Lacks(_) => 0,
+    };
+    json!({"leader": survey.leader, "mayFail": may_fail, "nodes": nodes})
+}

@@ -1,0 +1,64 @@
+//! Earlier versions of a document, kept in a second document. They resemble each other, so they are compressed together.
+
+use super::views::{Object, Views};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
+use quorate_raft::{DocumentKey, Kind};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+const FOLDER: &str = "history/";
+
+/// Maximum number of earlier versions of a document (G8).
+const MAX_VERSIONS: usize = 10;
+
+/// Maximum size of all of them before compression, in bytes.
+const MAX_BYTES: usize = 512 << 10;
+
+/// Content of an object before a change.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct EarlierVersion {
+    /// Time of the change, in seconds since 1970.
+    pub replaced_at: u64,
+    /// Universal id of the user who made the change.
+    pub replaced_by: String,
+    /// The object as the REST API showed it.
+    pub content: Object,
+}
+
+/// Returns the key of the history of a document.
+pub fn key(of: &DocumentKey) -> DocumentKey {
+    DocumentKey::new(&of.realm, Kind::Settings, &format!("{FOLDER}{:?}/{}", of.kind, of.id))
+}
+
+/// Whether a document is the history of another one.
+pub fn is_history(key: &DocumentKey) -> bool {
+    key.kind == Kind::Settings && key.id.starts_with(FOLDER)
+}
+
+/// Returns the earlier versions of a document, newest first.
+pub fn read(views: &Views, of: &DocumentKey) -> Vec<EarlierVersion> {
+    let unpack = |body: &Value| -> Option<Vec<EarlierVersion>> {
+        let packed = STANDARD.decode(body["deflated"].as_str()?).ok()?;
+        serde_json::from_slice(&decompress_to_vec_with_limit(&packed, 2 * MAX_BYTES).ok()?).ok()
+    };
+    views.entry(&key(of)).and_then(|entry| entry.glance(unpack)).unwrap_or_default()
+}
+
+/// Returns the body of a history with one more version, without the oldest ones beyond the limits. `None` if that
+/// version alone is too large.
+pub fn extended(views: &Views, of: &DocumentKey, newest: EarlierVersion) -> Option<Value> {
+    let mut versions = read(views, of);
+    versions.insert(0, newest);
+    versions.truncate(MAX_VERSIONS);
+    while !versions.is_empty() {
+        let text = serde_json::to_vec(&versions).ok()?;
+        if text.len() <= MAX_BYTES {
+            let deflated = STANDARD.encode(compress_to_vec(&text, 3));
+            return Some(json!({"deflated": deflated}));
+        }
+        versions.pop();
+    }
+    None
+}
