@@ -23,6 +23,9 @@ macro_rules! files {
 const FILES: &[(&str, &[u8])] = files![
     "address.js",
     "api.js",
+    "audit/audit.js",
+    "audit/events.js",
+    "audit/history.js",
     "base64.js",
     "catalogue.js",
     "clients/clients.js",
@@ -31,6 +34,8 @@ const FILES: &[(&str, &[u8])] = files![
     "clients/new.js",
     "clients/settings.js",
     "clients/snippets.js",
+    "clients/tokens.js",
+    "cluster.js",
     "console.css",
     "controls.js",
     "curl.js",
@@ -47,6 +52,7 @@ const FILES: &[(&str, &[u8])] = files![
     "generated/starts.js",
     "journeys/graph.js",
     "journeys/journeys.js",
+    "keys.js",
     "list.js",
     "main.js",
     "mark.svg",
@@ -61,8 +67,11 @@ const FILES: &[(&str, &[u8])] = files![
     "policies/answer.js",
     "policies/ask.js",
     "policies/draft.js",
+    "policies/new.js",
     "policies/question.js",
+    "policies/saved.js",
     "references.js",
+    "save.js",
     "schema.js",
     "scripts/editor.js",
     "scripts/samples.js",
@@ -73,6 +82,7 @@ const FILES: &[(&str, &[u8])] = files![
     "session.js",
     "start.js",
     "tokens/token.js",
+    "transfer.js",
 ];
 
 /// Styles that the pages for people use, too.

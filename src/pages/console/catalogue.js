@@ -13,6 +13,7 @@ import { act, ask, path, query, quoted, Refused } from './api.js';
  * @property {boolean} isWritable
  * @property {boolean} isDeletable
  * @property {boolean} hasActions
+ * @property {boolean} hasHistory
  * @property {import('./schema.js').Schema | null} schema of an object, if the description has it
  * @property {Paths} paths
  */
@@ -24,6 +25,7 @@ const SCREENS = {
   'users': 'people',
   'scripts': 'scripts',
   'sessions': 'sessions',
+  'global-config/cluster': 'cluster',
   'realm-config/authentication/authenticationtrees/trees': 'journeys',
 };
 
@@ -79,6 +81,7 @@ function kindOf(paths, name) {
     isWritable: Boolean(item?.put),
     isDeletable: Boolean(isCollection ? item?.delete : remove),
     hasActions: Boolean(post),
+    hasHistory: Boolean(parameterOf(item?.post, '_action')?.schema?.enum?.includes('history')),
     schema: schema?.properties ? schema : null,
     paths,
   };

@@ -29,6 +29,19 @@ function shown(value) {
   return h('span.id.lines', typeof written === 'string' ? written : JSON.stringify(written, null, 1));
 }
 
+/** The differences as a table. @param {any} before @param {any} after */
+export function changes(before, after, titles = ['Before', 'After']) {
+  const rows = differences(before, after).map(({ path, mine, theirs }) => [named(path), shown(mine), shown(theirs)]);
+  if (!rows.length) return h('p.hint', 'Nothing differs that can be shown: secrets never are.');
+  return Object.assign(table(['Attribute', ...titles], rows), { tabIndex: 0 });
+}
+
+/** The name of a member, above those of its sections. @param {string[]} path */
+function named(path) {
+  const names = path.filter((name) => name !== 'value');
+  return [names.at(-1), names.length > 1 && h('div.hint', names.slice(0, -1).join(' › '))];
+}
+
 /** One difference as a row with two choices. @param {Difference} difference @param {any} base */
 function row({ path, mine, theirs }, base) {
   // Wrapped values are shown like others.
@@ -41,8 +54,7 @@ function row({ path, mine, theirs }, base) {
     return { input, element: h('label.tick', input, isSecret ? h('span.hint', 'a secret') : shown(value)) };
   };
   const [own, other] = [option('yours', isChanged, mine), option('theirs', !isChanged, theirs)];
-  const title = [name, names.length > 1 && h('div.hint', names.slice(0, -1).join(' › '))];
-  return { path, mine, isMine: () => own.input.checked, cells: [title, own.element, other.element] };
+  return { path, mine, isMine: () => own.input.checked, cells: [named(path), own.element, other.element] };
 }
 
 /**

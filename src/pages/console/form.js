@@ -10,11 +10,16 @@ import { isEmpty, isSame, isWrapped, plain, put, settings } from './schema.js';
 /** Forms with more settings can be searched, and fold what is not set. */
 const MANY = 12;
 
+/** Last section, for settings that the server only stores. */
+const INERT = 'Kept without effect';
+
 /** One setting with its label. @param {Setting} setting */
 function row({ path, schema, initial, standard, section }) {
   const name = path.at(-1) ?? '';
-  const title = schema.title || name;
-  const { input, read, beside } = control(schema, plain(initial), title);
+  // People type the text itself.
+  const isEncoded = name === 'valueBase64';
+  const title = isEncoded ? 'Value' : schema.title || name;
+  const { input, read, beside } = control(schema, plain(initial), isEncoded ? name : title);
   const wrong = h('span.wrong', { id: freshId(), hidden: true });
   input.id = freshId();
   input.setAttribute('aria-describedby', wrong.id);
@@ -22,8 +27,8 @@ function row({ path, schema, initial, standard, section }) {
   const untouched = read();
 
   const isInherited = isWrapped(initial) && initial.inherited;
-  const hint = isInherited ? 'From its group, until you change it' : schema.description;
-  const more = [hint && h('span.hint', hint), !hint && title !== name && h('span.hint.id', name)];
+  const hint = isInherited ? 'From its group, until you change it' : schema.noEffect ? `No effect: ${schema.noEffect}` : schema.description;
+  const more = [hint && h('span.hint', hint), !hint && title !== name && !isEncoded && h('span.hint.id', name)];
   const label = h('label', { for: input.id }, title);
   const line = schema.type === 'boolean'
     ? [h('div.tick', input, label), ...more]
@@ -32,7 +37,7 @@ function row({ path, schema, initial, standard, section }) {
     name,
     title,
     path,
-    section,
+    section: schema.noEffect ? INERT : section,
     isUnset: isEmpty(plain(initial)) && !schema.required,
     differs: initial !== undefined && !isSame(plain(initial), plain(standard)),
     field: h('div.field.setting', line, wrong),
@@ -60,7 +65,8 @@ function arrange(rows, hasDefaults) {
   const sectionOf = (/** @type {Row} */ one) => one.section || (isMany && one.isUnset ? 'Not set' : '');
   const isFirst = (/** @type {Row} */ one) => sectionOf(one) === '' || (hasDefaults && one.differs);
   const others = rows.filter((one) => !isFirst(one));
-  const folded = [...new Set(others.map(sectionOf))].map((name) => {
+  const names = [...new Set(others.map(sectionOf))].sort((a, b) => Number(a === INERT) - Number(b === INERT));
+  const folded = names.map((name) => {
     const fields = others.filter((one) => sectionOf(one) === name).map(({ field }) => field);
     return h('details', h('summary', name), h('div.settings', fields));
   });

@@ -15,6 +15,7 @@ const KEYS = { '/': 'search', '?': 'show these keys', 'Ctrl S': 'save', 'Esc': '
 
 /** The same screen in another realm: objects are not there, their list is. @param {string[]} parts */
 function inAnotherRealm([screen = '', ...rest]) {
+  if (screen === 'history') return ['audit'];
   if (screen === 'edit') return ['list', ...rest.slice(0, -1)];
   return ['list', 'new', 'settings'].includes(screen) ? [screen, ...rest] : [screen].filter(Boolean);
 }

@@ -7,6 +7,7 @@ import { fill, h } from './dom.js';
 const MENU = {
   Access: {
     'Clients': 'clients',
+    'Gateways': 'list/realm-config/agents/IdentityGatewayAgent',
     'Why? Ask a policy': 'ask',
     'Policies': 'list/policies',
     'Policy sets': 'list/applications',
@@ -24,8 +25,15 @@ const MENU = {
     'Services': 'list/realm-config/services',
     'Sign-in settings': 'settings/realm-config/authentication',
     'Variables': 'list/realm-config/environment/variables',
-    'Realms': 'list/global-config/realms',
+    'Secrets': 'list/realm-config/environment/secrets',
+    'Who did what?': 'audit',
+    'Import and export': 'transfer',
     'Everything': 'everything',
+  },
+  Cluster: {
+    'Realms': 'list/global-config/realms',
+    'Keys': 'keys',
+    'Nodes': 'cluster',
   },
 };
 

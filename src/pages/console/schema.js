@@ -6,6 +6,7 @@
  * @property {string} [type]
  * @property {string} [title]
  * @property {string} [description]
+ * @property {string} [noEffect] reason why the server only stores it
  * @property {any[]} [enum]
  * @property {string} [format]
  * @property {Schema} [items]

@@ -15,6 +15,7 @@ const TASKS = [
   ['What is this token?', 'Paste it here or into the search box: whose it is, what it may do, until when.', ['token']],
   ['Change a script', 'Check it, and run it without effects.', ['scripts']],
   ['How do people sign in?', 'The steps of each journey, and where they lead.', ['journeys']],
+  ['Who changed this?', 'The audit trail, earlier versions, and the way back to one.', ['audit']],
   ['Everything else', 'Every collection and setting that the REST API has.', ['everything']],
 ];
 

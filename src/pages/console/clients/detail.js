@@ -2,11 +2,13 @@
 // One client: how it is used, a new secret, and commands that get a token.
 import { to } from '../address.js';
 import { ask, path } from '../api.js';
+import { historyLink } from '../audit/history.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, span } from '../dom.js';
 import { newSecret, shownOnce } from '../secret.js';
 import { commands } from './commands.js';
 import { CLIENTS, state, summary } from './settings.js';
+import { tokens } from './tokens.js';
 
 /** How a client proves who it is. @type {Record<string, string>} */
 const PROOFS = {
@@ -40,6 +42,7 @@ export async function detail(id) {
   return h('section.sheet.detail', { 'aria-labelledby': 'chosen' },
     h('div.head', h('h2.id', { id: 'chosen' }, id), h('div.end',
       link('Edit', to(['edit', ...CLIENTS.split('/'), id]), 'button'),
+      historyLink(CLIENTS, id),
       !client.isPublic && button('New secret', renew),
       button('Delete', () => deleting(CLIENTS, id, data, options)))),
     said,
@@ -51,6 +54,7 @@ export async function detail(id) {
       ['Tokens live', client.lifetime > 0 ? span(client.lifetime) : 'as long as the realm says'],
       ['Consent', signsIn && consent],
     ]),
+    tokens(id),
     h('h3', 'Get a token'),
     example);
 }

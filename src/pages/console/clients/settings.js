@@ -13,7 +13,6 @@ export const GRANTS = {
   'password': 'passwords of people',
   'implicit': 'tokens in addresses (old)',
   'urn:ietf:params:oauth:grant-type:device_code': 'devices without a browser',
-  'urn:ietf:params:oauth:grant-type:saml2-bearer': 'SAML assertions',
   'urn:ietf:params:oauth:grant-type:jwt-bearer': 'signed assertions',
   'urn:ietf:params:oauth:grant-type:saml2-bearer': 'SAML assertions',
   'urn:ietf:params:oauth:grant-type:token-exchange': 'exchanging tokens',

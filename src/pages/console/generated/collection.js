@@ -68,7 +68,7 @@ export async function collection(...parts) {
         types.map((/** @type {any} */ type) => h('li', link(type.name, to(['settings', ...parts, type._id]))))));
   return {
     title: kind.title,
-    actions: kind.isCreatable && !types ? [link('New', to(['new', ...parts]), 'button main')] : [],
+    actions: kind.isCreatable && !types ? [link('New', to(name === 'policies' ? ['new-policy'] : ['new', ...parts]), 'button main')] : [],
     content: [rows.element, missing],
   };
 }

@@ -2,11 +2,12 @@
 // The form of any object, or of settings that exist once.
 import { to } from '../address.js';
 import { ask, path, Refused } from '../api.js';
+import { historyLink } from '../audit/history.js';
 import { describe, openingOf } from '../catalogue.js';
 import { deleting } from '../delete.js';
-import { choose } from '../diff.js';
 import { button, fill, h, json, link, message } from '../dom.js';
 import { form } from '../form.js';
+import { saver } from '../save.js';
 import { shape, warnings } from './shape.js';
 import { inOrder } from './starts.js';
 
@@ -51,23 +52,16 @@ async function screen(kind, id, above) {
   /** @param {any} stored */
   function editor(stored) {
     if (!isWritable) return json('Content', stored);
-    const object = found ? inOrder(name, stored) : told.template ?? {};
+    const object = last ? inOrder(name, stored) : told.template ?? {};
     return form({ ...told, object, save: (changed) => save(changed, stored) });
   }
 
-  /** @param {any} changed @param {any} base the version that was changed */
-  async function save(changed, base) {
-    try {
-      const { data, headers } = await ask(place, { method: 'PUT', body: changed, revision: base._rev, version });
-      fill(body, message('yes', 'Saved. ', warnings(headers)), editor(data));
-    } catch (error) {
-      if (!(error instanceof Refused) || error.status !== 412) throw error;
-      const theirs = (await ask(place, { version })).data;
-      const both = choose(base, changed, theirs, (merged) => save(merged, theirs));
-      fill(body, both);
-      both.focus();
-    }
-  }
+  let last = found?.data;
+  const save = saver(body, async () => (await ask(place, { version })).data, async (changed, revision) => {
+    const { data, headers } = await ask(place, { method: 'PUT', body: changed, revision, version });
+    last = data;
+    fill(body, message('yes', 'Saved. ', warnings(headers)), editor(data));
+  });
 
   const hint = link(above.title, above.address);
   if (!found) {
@@ -77,8 +71,10 @@ async function screen(kind, id, above) {
   }
   fill(body, editor(found.data));
   const title = id === undefined ? kind.title : typeof found.data.name === 'string' ? found.data.name : id;
-  const hasSecret = JSON.stringify(told.schema ?? '').includes('"format":"password"');
+  const hasSecret = name.endsWith('/secrets') || JSON.stringify(told.schema ?? '').includes('"format":"password"');
   const options = { above: above.address, hasSecret, around: said, name: title, version };
-  const remove = isDeletable && button('Delete', () => deleting(name, id, found.data, options));
-  return { title, isName: id !== undefined, hint, actions: [remove], content: [said, body] };
+  const remove = isDeletable && button('Delete', () => deleting(name, id, last, options));
+  const trail = ['users', 'groups'].includes(name) && link('History', to(['audit'], { topic: 'activity', object: id ?? '' }), 'button');
+  const actions = [kind.hasHistory ? historyLink(name, id) : trail, remove];
+  return { title, isName: id !== undefined, hint, actions, content: [said, body] };
 }

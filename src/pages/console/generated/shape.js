@@ -9,7 +9,10 @@ import { STARTS } from './starts.js';
 export async function shape(kind) {
   if (kind.name in STARTS) return { schema: null, template: null };
   const ask = (/** @type {string} */ action) => (kind.hasActions ? described(kind, action) : null);
-  const [schema, template] = await Promise.all([kind.schema ?? ask('schema'), ask('template')]);
+  // For agents and services, only the action has help texts and effects.
+  const asks = !kind.schema || /\/(agents|services)\//.test(kind.name);
+  const [told, template] = await Promise.all([asks ? ask('schema') : null, ask('template')]);
+  const schema = told ?? kind.schema;
   return { schema: kind.name === 'groups' && schema ? inWords(schema) : schema, template };
 }
 

@@ -3,6 +3,8 @@
 
 /** @type {Record<string, Record<string, any>>} */
 export const STARTS = {
+  'realm-config/environment/secrets': { valueBase64: '', description: '' },
+  'realm-config/environment/variables': { valueBase64: '', description: '', expressionType: 'string' },
   resourcetypes: { name: '', description: '', patterns: ['*://*:*/*'], actions: { GET: true } },
   applications: {
     name: '',

@@ -1,18 +1,23 @@
 // @ts-check
 // How people sign in: the steps of a journey in order, and where each outcome leads.
-import { CONTEXT, realm, to } from '../address.js';
-import { ask, path, query } from '../api.js';
+import { CONTEXT, go, realm, to } from '../address.js';
+import { act, ask, path, query } from '../api.js';
+import { historyLink } from '../audit/history.js';
 import { search } from '../catalogue.js';
-import { h, link } from '../dom.js';
+import { attempt, button, field, fill, h, link, select, submitted } from '../dom.js';
+import { warnings } from '../generated/shape.js';
 import { list } from '../list.js';
+import { notice } from '../notice.js';
+import { saver } from '../save.js';
 import { graph } from './graph.js';
 
 const TREES = 'realm-config/authentication/authenticationtrees/trees';
 const NODES = 'realm-config/authentication/authenticationtrees/nodes';
+const REFUSED = 'e301438c-0bd0-429c-ab0c-66126501069a';
 /** Every journey ends at one of these. @type {Record<string, [string, string]>} */
 const ENDS = {
   '70e691a5-1e33-4ac3-a356-e7b6d60d92e0': ['yes', 'signed in'],
-  'e301438c-0bd0-429c-ab0c-66126501069a': ['no', 'refused'],
+  [REFUSED]: ['no', 'refused'],
 };
 
 /** @typedef {{ id: string, displayName: string, nodeType: string, connections: Record<string, string> }} Step */
@@ -53,56 +58,120 @@ function inOrder(tree) {
   return { steps, lost: [...left.values()] };
 }
 
+/** Returns a random UUID. Browsers make them only over https. */
+const uuid = () => 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'
+  .replace(/x/g, () => ((crypto.getRandomValues(new Uint8Array(1))[0] ?? 0) % 16).toString(16));
+
 /** @param {string} name @returns {Promise<import('../main.js').Screen>} */
 async function journey(name) {
-  const [{ data: tree }, found] = await Promise.all([ask(path(TREES, name)), query(NODES).catch(() => null)]);
-  const { steps, lost } = inOrder(tree);
+  const read = async () => (await ask(path(TREES, name))).data;
+  const [stored, found, types] = await Promise.all([read(), query(NODES).catch(() => null), act(NODES, 'getAllTypes')]);
+  const tree = structuredClone(stored);
   const nodes = new Map((found?.result ?? []).map((node) => [node._id, node]));
-  /** Outcomes of a step by their names. @param {Step} step @returns {[string, string][]} */
-  const outcomes = ({ id, connections }) => {
-    const names = new Map((nodes.get(id)?._outcomes ?? []).map((/** @type {any} */ one) => [one.id, one.displayName]));
-    return Object.entries(connections).map(([outcome, next]) => [names.get(outcome) ?? outcome, next]);
-  };
+  /** Steps that were added, and are not stored yet. @type {Set<string>} */
+  const added = new Set();
+  const [said, body] = [h('div'), h('div.stack')];
 
-  const reached = new Set(steps.flatMap(({ connections }) => Object.values(connections)));
-  const ends = Object.entries(ENDS).filter(([id]) => reached.has(id));
-  const drawing = steps.length > 0 && graph([
-    ...steps.map((step, at) => ({ id: step.id, text: `${at + 1} ${step.displayName}`, to: outcomes(step) })),
-    ...ends.map(([id, [kind, text]]) => ({ id, text, kind, to: [] })),
-  ]);
+  /** Names of the outcomes of a step, by id. @param {Step} step @returns {[string, string][]} */
+  const outcomes = ({ id, connections }) => Object.entries({
+    ...Object.fromEntries(Object.keys(connections).map((outcome) => [outcome, outcome])),
+    ...Object.fromEntries((nodes.get(id)?._outcomes ?? []).map((/** @type {any} */ one) => [one.id, one.displayName])),
+  });
 
-  /** @param {string} id */
-  function target(id) {
-    const end = ENDS[id];
-    if (end) return h(`span.mark.${end[0]}`, end[1]);
-    const at = steps.findIndex((step) => step.id === id);
-    return at < 0 ? h('span.mark.no', 'nowhere') : link(`${at + 1} ${steps[at]?.displayName}`, `#step-${at + 1}`);
+  /** @param {string} focus id of the control that has the focus afterwards */
+  function changed(focus) {
+    form.dataset.changed = '';
+    draw();
+    document.getElementById(focus)?.focus();
   }
-  /** @param {Step} step @param {number} [at] */
-  function row(step, at) {
+
+  /** A choice of the step that comes next. @param {string} id @param {any} owner @param {string} member */
+  function target(id, owner, member, attributes = {}) {
+    const all = Object.entries(tree.nodes).map(([step, { displayName }]) => [step, displayName]);
+    const ends = Object.entries(ENDS).map(([end, [, text]]) => [end, text]);
+    const options = /** @type {[string, string][]} */ ([...(owner[member] ? [] : [['', 'nowhere']]), ...all, ...ends]);
+    const choice = select(owner[member] ?? '', options, { id, ...attributes, onchange() {
+      owner[member] = choice.value;
+      changed(id);
+    } });
+    return choice;
+  }
+
+  /** Removes a step that nobody reaches. @param {string} id */
+  function remove(id) {
+    delete tree.nodes[id];
+    added.delete(id);
+    for (const { connections } of inOrder(tree).lost) {
+      for (const outcome in connections) if (connections[outcome] === id) connections[outcome] = REFUSED;
+    }
+    changed('entry');
+  }
+
+  /** @param {Step} step @param {boolean} isLost */
+  function row(step, isLost) {
+    const { id, displayName, nodeType, connections } = step;
     // Fields of a page are nodes of their own.
-    const inside = (nodes.get(step.id)?.nodes ?? []).map((/** @type {any} */ node) => node.displayName);
-    const ways = outcomes(step).map(([outcome, next]) => h('li', h('span.tag', outcome), ' → ', target(next)));
-    return h('li.step', { id: at === undefined ? null : `step-${at + 1}` },
+    const inside = (nodes.get(id)?.nodes ?? []).map((/** @type {any} */ node) => node.displayName);
+    const ways = outcomes(step).map(([outcome, text], at) => h('li.beside', h('span.tag', text), '→',
+      target(`${id}-${at}`, connections, outcome, { 'aria-label': `After ${displayName}: ${text}` })));
+    return h('li.step',
       h('div',
-        link(step.displayName, to(['edit', ...NODES.split('/'), step.nodeType, step.id])), ' ',
-        h('span.hint', step.nodeType.replace(/Node$/, '')),
+        added.has(id) ? displayName : link(displayName, to(['edit', ...NODES.split('/'), nodeType, id])), ' ',
+        h('span.hint', nodeType.replace(/Node$/, '')), ' ',
+        isLost && button('Remove', () => remove(id), { 'aria-label': `Remove ${displayName}` }),
         inside.length > 0 && h('div.hint', `asks for: ${inside.join(', ')}`)),
       h('ul.outcomes', ways));
   }
 
+  const type = select('', types.result.map((/** @type {any} */ one) => [one._id, one.name]).sort());
+  const add = attempt(said, async () => {
+    const [id, nodeType, displayName] = [uuid(), type.value, type.selectedOptions[0]?.text];
+    const settings = await act(`${NODES}/${nodeType}`, 'template');
+    const _outcomes = await act(`${NODES}/${nodeType}`, 'listOutcomes', settings);
+    nodes.set(id, { settings, _outcomes });
+    added.add(id);
+    const connections = Object.fromEntries(_outcomes.map((/** @type {any} */ one) => [one.id, REFUSED]));
+    tree.nodes[id] = { displayName, nodeType, connections };
+    changed(`${id}-0`);
+  });
+
+  function draw() {
+    const { steps, lost } = inOrder(tree);
+    const reached = new Set(steps.flatMap(({ connections }) => Object.values(connections)));
+    /** @param {Step} step @returns {[string, string][]} */
+    const arrows = (step) => outcomes(step).map(([outcome, text]) => [text, step.connections[outcome] ?? '']);
+    const drawing = steps.length > 0 && graph([
+      ...steps.map((step, at) => ({ id: step.id, text: `${at + 1} ${step.displayName}`, to: arrows(step) })),
+      ...Object.entries(ENDS).filter(([id]) => reached.has(id)).map(([id, [kind, text]]) => ({ id, text, kind, to: [] })),
+    ]);
+    fill(body,
+      h('div.sheet.drawing', { tabindex: 0, role: 'img', 'aria-label': 'Drawing of the steps below' }, drawing),
+      h('section.sheet', { 'aria-label': 'Steps' }, h('ol.steps', steps.map((step) => row(step, false)))),
+      lost.length > 0 && h('section.sheet.detail', h('h2', 'Nobody gets here'), h('ul.steps', lost.map((step) => row(step, true)))),
+      h('div.sheet.ask', field('First step', target('entry', tree, 'entryNodeId')), field('New step', type),
+        button('Add', add), h('button.main', 'Save')));
+  }
+
+  const write = saver(said, read, async (content, revision) => {
+    const { headers } = await ask(path(TREES, name), { method: 'PUT', body: content, revision });
+    delete form.dataset.changed;
+    fill(said);
+    notice('Saved. ', warnings(headers));
+    go(location.href);
+  });
+  const save = attempt(said, async () => {
+    for (const id of added) await ask(path(`${NODES}/${tree.nodes[id].nodeType}`, id), { method: 'PUT', body: nodes.get(id).settings });
+    await write(tree, stored);
+  });
+  const form = h('form', { onsubmit: submitted(save) }, body);
+  draw();
+
   const login = { realm: realm(), service: name, ForceAuth: 'true', goto: `${CONTEXT}/account` };
-  const address = `${CONTEXT}/UI/Login?${new URLSearchParams(login)}`;
-  const trial = h('a.button', { target: '_blank', href: address }, 'Try it');
-  const unreachable = h('ul.steps', lost.map((step) => row(step)));
+  const trial = h('a.button', { target: '_blank', href: `${CONTEXT}/UI/Login?${new URLSearchParams(login)}` }, 'Try it');
   return {
     title: name,
     hint: link('Journeys', to(['journeys'])),
-    actions: [trial, link('Edit', to(['edit', ...TREES.split('/'), name]), 'button')],
-    content: [
-      h('div.sheet.drawing', { tabindex: 0, role: 'img', 'aria-label': 'Drawing of the steps below' }, drawing),
-      h('section.sheet', { 'aria-label': 'Steps' }, h('ol.steps', steps.map((step, at) => row(step, at)))),
-      lost.length > 0 && h('section.sheet.detail', h('h2', 'Nobody gets here'), unreachable),
-    ],
+    actions: [trial, historyLink(TREES, name), link('Edit', to(['edit', ...TREES.split('/'), name]), 'button')],
+    content: [form, said],
   };
 }

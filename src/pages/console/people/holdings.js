@@ -57,7 +57,7 @@ export async function applications(name) {
   return section('Connected applications', 'No application holds a token for this account.', all.map((one) => ({
     collection: `${below(name)}/oauth2/applications`,
     id: one._id,
-    text: [h('b', one.name ?? one._id), ' ', ...scopes(one), h('div.hint', `until ${moment(one.expiryDateTime)}`)],
+    text: [h('b', one.name ?? one._id), ' ', ...scopes(one), one.expiryDateTime && h('div.hint', `until ${moment(one.expiryDateTime)}`)],
     verb: 'Withdraw',
     done: `${one._id} holds nothing of ${name} any more`,
   })));

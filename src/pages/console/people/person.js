@@ -2,6 +2,7 @@
 // One person, with everything that help desks are asked for.
 import { to } from '../address.js';
 import { ask, path } from '../api.js';
+import { events } from '../audit/events.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, message, moment } from '../dom.js';
 import { newSecret, shownOnce } from '../secret.js';
@@ -64,14 +65,16 @@ export async function person(name) {
   show();
 
   const [second, held, sessions] = others;
+  const failures = events('Refused sign-ins', { topics: ['authentication'], person: name, result: 'FAILED' }, 'None is recorded.');
   return {
     title: now.username ?? name,
     isName: true,
     hint: link('People', to(['people'])),
     actions: [
       link('Edit', to(['edit', 'users', name]), 'button'),
+      link('History', to(['audit'], { topic: 'activity', object: name }), 'button'),
       button('Delete', () => deleting('users', name, now, { above: to(['people']), hasSecret: true, around: said })),
     ],
-    content: [said, h('div.two', h('div.stack', about, second), h('div.stack', sessions, held))],
+    content: [said, h('div.two', h('div.stack', about, second), h('div.stack', sessions, held)), failures],
   };
 }

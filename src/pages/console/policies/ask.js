@@ -2,10 +2,11 @@
 // Who may do this, why, and what would a change do? The question is part of the address, so it can be kept and sent.
 import { keep, parameter, to } from '../address.js';
 import { act, query } from '../api.js';
-import { attempt, field, fill, h, link, select, submitted } from '../dom.js';
-import { explained } from './answer.js';
+import { attempt, button, field, fill, h, link, select, submitted } from '../dom.js';
+import { explained, isAllowed } from './answer.js';
 import { draft } from './draft.js';
 import { ASKERS, environment, subject } from './question.js';
+import { showSaved, store } from './saved.js';
 
 /** Policy sets that every realm has. */
 const SHIPPED = ['iPlanetAMWebAgentService', 'oauth2Scopes', 'sunAMDelegationService'];
@@ -30,6 +31,9 @@ export async function ask() {
   const now = h('section.sheet', { 'aria-label': 'As it is now', 'aria-live': 'polite' });
   const then = h('section.sheet', { 'aria-label': 'With your change', 'aria-live': 'polite' });
   const both = h('div.two', { hidden: true }, now, then);
+  const saved = h('div');
+  const check = attempt(saved, () => showSaved(saved, set.value));
+  set.addEventListener('change', check);
 
   /** Shows the actions, and an example of a resource, that the types of the set know. */
   function offer() {
@@ -62,11 +66,17 @@ export async function ask() {
       const options = { policy, question, action: action.value, client: letsIn ? client : '', before };
       attempt(then, () => draft(then, options))();
     };
-    fill(now, explained('As it is now', before, action.value, { client, change }));
+    const claims = question.subject?.claims;
+    const kept = { claims, resource: told.what.trim(), action: told.action, environment: question.environment };
+    const save = attempt(saved, () => store(told.set, { ...kept, expected: isAllowed(before, told.action) }, true).then(check));
+    fill(now, explained('As it is now', before, action.value, { client, change }),
+      claims && h('div.detail', button('Keep this question and answer', save)));
+    await check();
   });
 
   offer();
   if (what.value) answer();
+  else if (set.value) check();
   const form = h('form.sheet.ask', { onsubmit: submitted(answer) },
     field('Policy set', set),
     h('div.field', h('span.label', 'Who asks'), h('div.pair', asker, who)),
@@ -78,6 +88,6 @@ export async function ask() {
     title: 'Why is this allowed, or refused?',
     hint: 'The address holds your question: keep it, or send it to somebody.',
     actions: [link('All policies', to(['list', 'policies']), 'button')],
-    content: [form, both],
+    content: [form, both, saved],
   };
 }

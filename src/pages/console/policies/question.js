@@ -25,6 +25,9 @@ export function subject(kind, text) {
   }
 }
 
+/** The subject of a policy that is for one client or person. @param {string} id */
+export const named = (id) => ({ type: 'JwtClaim', claimName: 'subject', claimValue: id });
+
 /** Reads `ip=10.0.0.7 device=phone`. @param {string} text */
 export function environment(text) {
   /** @type {Record<string, string[]>} */

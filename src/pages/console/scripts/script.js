@@ -2,10 +2,12 @@
 // One script: checked while it is written, and run with made-up data.
 import { go, to } from '../address.js';
 import { act, ask, path, query } from '../api.js';
+import { historyLink } from '../audit/history.js';
 import { decoded, encoded } from '../base64.js';
 import { deleting } from '../delete.js';
 import { attempt, button, field, fill, h, json, link, select, submitted } from '../dom.js';
 import { notice } from '../notice.js';
+import { saver } from '../save.js';
 import { editor } from './editor.js';
 import { samples } from './samples.js';
 
@@ -41,7 +43,10 @@ function outcome({ success, result, error, log, requests, milliseconds }) {
 /** @param {string} id `new` for one that is not stored yet @returns {Promise<import('../main.js').Screen>} */
 export async function script(id) {
   const isNew = id === 'new';
-  const stored = isNew ? NEW : (await ask(path('scripts', id))).data;
+  // A plain read of a script has no revision.
+  const read = async () => (await ask(path('scripts', id), { query: { _action: 'history' }, body: {} })).data.current;
+  const readable = (/** @type {any} */ one) => ({ ...one, script: decoded(one.script) });
+  const stored = isNew ? NEW : await read();
   const known = isNew ? await query(CONTEXTS).catch(() => null) : null;
   const contexts = (known?.result ?? [{ _id: stored.context }]).map(({ _id }) => _id).sort();
   let last = stored;
@@ -74,6 +79,18 @@ export async function script(id) {
     source.mark(first?.line ?? 0);
   }
 
+  const both = h('div');
+  const write = saver(both, () => read().then(readable), async (changed, revision) => {
+    const body = { ...changed, script: encoded(changed.script) };
+    const { data, headers } = await ask(path('scripts', id), { method: 'PUT', body, revision });
+    last = { ...data, _rev: headers.get('X-Quorate-Revision') };
+    delete form.dataset.changed;
+    fill(said, h('span.mark.yes', 'Saved'));
+    if (!both.hasChildNodes()) return;
+    fill(both);
+    notice('Saved.');
+    go(location.href);
+  });
   const save = attempt(said, async () => {
     const { _id, _rev, ...others } = last;
     const body = { ...others, name: name.value.trim(), context: context.value, script: encoded(source.text()) };
@@ -83,13 +100,7 @@ export async function script(id) {
       notice(`${created.name} is created.`);
       return go(to(['scripts', created._id]));
     }
-    // Scripts have no revision that a change could be held against, so the stored text is compared.
-    const now = (await ask(path('scripts', id))).data;
-    const question = 'Somebody changed this script while you were editing it. Replace their version with yours?';
-    if (now.script !== last.script && !confirm(question)) return;
-    last = (await ask(path('scripts', id), { method: 'PUT', body })).data;
-    delete form.dataset.changed;
-    fill(said, h('span.mark.yes', 'Saved'));
+    await write(readable(body), readable(last));
   });
 
   const tryOut = attempt(run, async () => {
@@ -115,7 +126,7 @@ export async function script(id) {
   return {
     title: isNew ? 'New script' : stored.name,
     hint: link('Scripts', to(['scripts'])),
-    actions: [!isNew && !stored.default && button('Delete', remove)],
-    content: [form],
+    actions: [!isNew && historyLink('scripts', id), !isNew && !stored.default && button('Delete', remove)],
+    content: [both, form],
   };
 }

@@ -1,0 +1,23 @@
+// @ts-check
+// The tokens that a client holds, and the button that ends them.
+import { ask, path } from '../api.js';
+import { attempt, button, fill, h, message } from '../dom.js';
+import { CLIENTS } from './settings.js';
+
+/** @param {string} id */
+export function tokens(id) {
+  const place = `${path(CLIENTS, id)}/tokens`;
+  const [held, said] = [h('div'), h('div')];
+  const count = attempt(held, async () => {
+    const { data } = await ask(place);
+    fill(held, `Access tokens: ${data.accessTokens}. Refresh tokens: ${data.refreshTokens}.`);
+  });
+  const end = attempt(said, async () => {
+    const { milliseconds } = await ask(place, { method: 'DELETE' });
+    fill(said, message('yes', `All tokens of ${id} ended on all nodes, in ${milliseconds} ms. It can ask for new ones.`));
+    await count();
+  });
+  count();
+  return h('div.stack', h('div.head', h('h3', 'What it holds'), h('div.end', button('End all its tokens', end))),
+    h('div', held, h('div.hint', 'Client-based access tokens cannot be counted, but end, too.')), said);
+}
