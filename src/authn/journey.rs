@@ -237,6 +237,7 @@ async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Resul
         state: NodeState::default(),
         subject: None,
         identified: None,
+        login_name: None,
         confirmed: None,
         elsewhere: Elsewhere::default(),
         logins: 0,

@@ -21,6 +21,9 @@ pub const SESSION: &str = "session";
 /// Id of the documents with authentication settings, including those for client-based sessions.
 pub const AUTHENTICATION: &str = "authentication";
 
+/// Id of the documents with the settings of the OAuth 2.0 provider.
+pub const PROVIDER: &str = "oauth-oidc";
+
 /// Member of the cluster's document that may contain the defaults for realms.
 const DEFAULTS: &str = "defaults";
 

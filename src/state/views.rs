@@ -2,12 +2,14 @@
 //! an owner.
 
 mod devices;
+mod login_names;
 mod members;
 mod ordered;
 mod realm_names;
 mod remembered;
 
 pub use devices::Devices;
+pub use login_names::LoginNames;
 pub use members::{Members, Scalar, Values};
 pub use ordered::{Ordered, Row};
 pub use realm_names::Names;
@@ -176,6 +178,8 @@ pub struct Views {
     pub collections: HashMap<(RealmPath, Kind), Ordered>,
     /// Groups of each user.
     pub memberships: Memberships,
+    /// Users by the values with which they sign in.
+    pub login_names: LoginNames,
     /// Compiled policy sets, by realm and name.
     pub policy_sets: HashMap<(RealmPath, Arc<str>), Arc<PolicySetIndex>>,
     log_time: AtomicU64,

@@ -50,7 +50,7 @@ use std::{
 };
 
 /// Id of the provider's document.
-pub const PROVIDER: &str = "oauth-oidc";
+pub use crate::state::layers::PROVIDER;
 
 /// Value of the attribute `accessTokenProfile`.
 pub const RFC_9068: &str = "rfc9068";

@@ -2,6 +2,7 @@
 
 mod administration;
 mod framework;
+mod login_names;
 mod settings;
 
 use super::{

@@ -194,7 +194,7 @@ async fn prove(
         return Ok(false);
     }
     let before = journey.subject.take();
-    journey.state.put_shared("username", name);
+    journey.collect_username(scene.app.views(), scene.realm, &name);
     journey.state.put_transient("password", password);
     let id = journey.service.name().to_owned();
     let right = match verifier.accepts(&mut Visit { scene, journey, id: &id, answers: &[] }).await {

@@ -160,6 +160,11 @@ fn single(stored: &Value) -> Value {
     }
 }
 
+/// Whether an attribute is the name of the user.
+fn is_name(attribute: &str) -> bool {
+    [USER_NAME, "_id"].contains(&attribute)
+}
+
 /// Returns the only user whose attribute has this value, ignoring letter case; `None` if there are several. An address
 /// or telephone number can be typed by anybody, so it does not prove whose it is.
 ///
@@ -170,7 +175,7 @@ pub async fn find(scene: &Scene<'_>, attribute: &str, value: &str) -> Result<Opt
     if value.is_empty() {
         return Ok(None);
     }
-    if [USER_NAME, "_id"].contains(&attribute) {
+    if is_name(attribute) {
         let key = user_key(views, scene.realm, value);
         return Ok(views.entry(&key).map(|entry| ManagedUser { key, entry }));
     }
@@ -192,7 +197,8 @@ impl Visit<'_, '_> {
     pub fn typed_identity(&self, attribute: &str) -> Option<String> {
         let collected = collected(&self.journey.state, attribute);
         let collected = collected.as_ref().and_then(Value::as_str).map(str::to_owned);
-        collected.or_else(|| self.journey.username().map(str::to_owned))
+        let name = if is_name(attribute) { self.journey.username() } else { self.journey.typed_username() };
+        collected.or_else(|| name.map(str::to_owned))
     }
 
     /// Whether the journey knows whom it is about, or at least what the caller typed for that.

@@ -288,6 +288,9 @@ pub struct Journey {
     /// Id of the user that a node has found by what the caller typed. Nothing is proved by that.
     #[serde(default)]
     pub identified: Option<String>,
+    /// Value that the caller typed instead of a user name, and the name that it stands for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login_name: Option<(String, String)>,
     /// Id of the user whose device, mailbox or answers the caller has shown to have, without a password.
     #[serde(default)]
     pub confirmed: Option<String>,
@@ -361,6 +364,21 @@ impl Journey {
             let passed = self.properties.entry(AUTH_TYPE.to_owned()).or_default();
             *passed = joined_auth_types(passed, name);
         }
+    }
+
+    /// Records the name that the caller typed. A mail address or another login name is replaced by its user's name,
+    /// once: all later nodes, scripts and counts of failures see the same user, whatever happens to the address.
+    pub fn collect_username(&mut self, views: &Views, realm: &RealmPath, typed: &str) {
+        let owner =
+            views.login_names.owner(realm, typed).filter(|_| views.entry(&user_key(views, realm, typed)).is_none());
+        self.state.put_shared("username", owner.as_deref().unwrap_or(typed));
+        self.login_name = owner.map(|owner| (typed.to_owned(), owner.to_string()));
+    }
+
+    /// Returns the user name as the caller typed it. Unlike [`username`](Self::username), it reveals nothing.
+    pub fn typed_username(&self) -> Option<&str> {
+        let name = self.username()?;
+        Some(self.login_name.as_ref().filter(|(_, owner)| owner == name).map_or(name, |(typed, _)| typed))
     }
 
     /// Returns the user name, if known. It may not be verified yet.

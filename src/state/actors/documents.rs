@@ -1,7 +1,7 @@
 //! Owner of the documents.
 
 use super::{Freeze, Install, NextDeath, policy_sets};
-use crate::state::views::{Entry, Ordered, Views};
+use crate::state::views::{Entry, LoginNames, Ordered, Views};
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
     Documents, Kind, Outcome, RealmPath,
@@ -45,6 +45,7 @@ impl DocumentsOwner {
     fn publish(&mut self, changed: impl IntoIterator<Item = DocumentChange>) {
         let view = self.views.documents.pin();
         let mut touched = HashSet::new();
+        let mut reconfigured = false;
         for (key, document) in changed {
             let now = document.map(|document| Arc::new(Entry::new(document)));
             let former = match &now {
@@ -57,6 +58,10 @@ impl DocumentsOwner {
             if key.kind == Kind::Group {
                 self.views.memberships.follow(&key, former.as_deref(), now.as_deref());
             }
+            if key.kind == Kind::User {
+                self.views.login_names.follow(&key, former.as_deref(), now.as_deref());
+            }
+            reconfigured |= LoginNames::is_configured_by(&key);
             let place = (key.realm, key.kind);
             let collection = self.collections.entry(place.clone()).or_default();
             match key.kind {
@@ -64,6 +69,11 @@ impl DocumentsOwner {
                 _ => collection.set(&key.id, now),
             }
             touched.insert(place);
+        }
+        for (place @ (realm, kind), users) in &self.collections {
+            if *kind == Kind::User && (reconfigured || touched.contains(place)) {
+                self.views.login_names.configure(&self.views, realm, users);
+            }
         }
         // Published once for all changes; until then, readers keep the previous collections.
         let collections = self.views.collections.pin();

@@ -117,12 +117,7 @@ pub const EFFECTS: &[Row] = &[
         ],
         OF_OPENID,
     ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["authenticationAttributes"],
-        Kept("people go by the name of their document"),
-    ),
+    row(PROVIDER, "advancedOAuth2Config", &["authenticationAttributes"], Honoured("state/views/login_names.rs")),
     row(PROVIDER, "advancedOAuth2Config", &["defaultScopes"], Honoured("api/oauth2/register/rules.rs")),
     row(
         PROVIDER,

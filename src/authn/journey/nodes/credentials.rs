@@ -9,7 +9,7 @@ use crate::{
         Identities, Verdict,
         journey::{
             callback::{Callback, Validation},
-            objects::COLLECTED,
+            objects::{COLLECTED, USER_NAME},
             state::Inputs,
         },
         prove, zero_page,
@@ -58,7 +58,7 @@ impl Node for ZeroPageLogin {
         match visit.scene.credentials(&self.username_header, &self.password_header)? {
             None => Step::decided(false),
             Some(credentials) => {
-                visit.journey.state.put_shared("username", credentials.username);
+                visit.journey.collect_username(visit.scene.app.views(), visit.scene.realm, &credentials.username);
                 visit.journey.state.put_transient("password", credentials.password.as_str());
                 Step::decided(true)
             }
@@ -74,7 +74,7 @@ impl Node for UsernameCollector {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         match visit.answers.first().map(|answer| answer.text()).filter(|name| !name.is_empty()) {
             Some(name) => {
-                visit.journey.state.put_shared("username", name);
+                visit.journey.collect_username(visit.scene.app.views(), visit.scene.realm, name);
                 Step::done()
             }
             None => Step::ask(vec![Callback::name("User Name", "")]),
@@ -117,14 +117,15 @@ impl Node for ValidatedUsername {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         match visit.answers.first().filter(|answer| !answer.text().is_empty() && !answer.flag(1)) {
             Some(answer) => {
-                let state = &mut visit.journey.state;
-                state.put_shared("username", answer.text());
-                state.put_member(false, COLLECTED, &self.username_attribute, answer.text());
+                visit.journey.collect_username(visit.scene.app.views(), visit.scene.realm, answer.text());
+                let name = visit.journey.username().filter(|_| self.username_attribute == USER_NAME);
+                let value = name.unwrap_or(answer.text()).to_owned();
+                visit.journey.state.put_member(false, COLLECTED, &self.username_attribute, value.as_str());
                 Step::done()
             }
             None if self.validate_input => {
                 // What was typed stays if something else on the page was wrong.
-                let typed = visit.journey.username().unwrap_or_default();
+                let typed = visit.journey.typed_username().unwrap_or_default();
                 Step::ask(vec![Callback::validated_username("Username", typed, Validation::default())])
             }
             None => Step::ask(vec![Callback::name("User Name", "")]),
@@ -186,7 +187,10 @@ pub enum Checked {
 /// # Errors
 /// If no name or password was collected, or no decision was possible.
 pub async fn check(visit: &mut Visit<'_, '_>, identities: Identities) -> Result<Checked, Fault> {
-    let name = visit.username()?;
+    let name = match (identities, visit.journey.typed_username()) {
+        (Identities::Agents, Some(typed)) => typed.to_owned(),
+        _ => visit.username()?,
+    };
     let Some(password) = visit.journey.state.text("password").map(str::to_owned) else {
         return Err(Fault::of("no password is known yet"));
     };
