@@ -24,6 +24,8 @@ use crate::{
     host,
     state::{
         history::is_history,
+        groups::group_id,
+        principal::universal_id,
         views::{EndedSession, Entry, Object, Views},
     },
 };
@@ -145,7 +147,8 @@ const fn place(kind: Kind) -> (Topic, &'static str, Component) {
 /// Returns the object id of a document in events: the universal id for identities, otherwise realm, kind and id.
 fn object_id(key: &DocumentKey) -> String {
     match key.kind {
-        Kind::User | Kind::Group => crate::state::principal::universal_id(&key.realm, key),
+        Kind::User => universal_id(&key.realm, key),
+        Kind::Group => universal_id(&key.realm, &DocumentKey::new(&key.realm, key.kind, group_id(&key.id))),
         Kind::Realm => key.id.to_string(),
         kind => format!("{}/{kind:?}/{}", key.realm.as_str().trim_end_matches('/'), key.id),
     }

@@ -134,6 +134,14 @@ impl Error {
         Self::bad_request(format!("Data validation failed for the attribute, {label}"))
     }
 
+    /// Checks the size of an attribute's value, counted in `unit`.
+    ///
+    /// # Errors
+    /// [`invalid_value`](Self::invalid_value), with the limit.
+    pub fn at_most(label: &str, size: usize, most: usize, unit: &str) -> Result<(), Self> {
+        if size <= most { Ok(()) } else { Err(Self::invalid_value(&format!("{label}: at most {most} {unit}"))) }
+    }
+
     /// Adds machine-readable details.
     #[must_use]
     pub fn with_detail(mut self, detail: Value) -> Self {

@@ -4,10 +4,13 @@
 //! `uniqueMember` with the ids of users of the same realm, and `privileges` with the names of its privileges. It
 //! references the documents of its members, so the log ensures that members exist. Deleting a user also removes it from
 //! its groups, in the same log entry.
+//!
+//! A large group does not fit into one log entry. Its further members are in *segments*: documents of the same kind
+//! with `uniqueMember` only. A member is in exactly one document of its group.
 
 use crate::state::{
     privileges::{Privilege, Privileges},
-    views::Entry,
+    views::{Entry, Ordered, Row},
 };
 use papaya::HashMap;
 use quorate_raft::{DocumentKey, RealmPath};
@@ -23,7 +26,25 @@ pub const PRIVILEGES: &str = "privileges";
 /// Id of the group of all authenticated users of a realm. It has privileges, but no list of members.
 pub const EVERYBODY: &str = "allauthenticatedusers";
 
-/// Compiled group document.
+/// Separator of group and number in the id of a segment. No name contains it, and it sorts before all that names do.
+const SEGMENT: char = '\t';
+
+/// Returns the document id of a group's segment.
+pub fn segment_id(group: &str, number: usize) -> Arc<str> {
+    format!("{group}{SEGMENT}{number}").into()
+}
+
+/// Returns the id of the group to which a document belongs.
+pub fn group_id(document: &str) -> &str {
+    document.split_once(SEGMENT).map_or(document, |(group, _)| group)
+}
+
+/// Returns a group's own document, then its segments. `rows` are the realm's documents of this kind.
+pub fn documents<'r>(rows: &'r Ordered, group: &'r str) -> impl Iterator<Item = &'r Row> {
+    rows.since(group).take_while(move |row| group_id(&row.id) == group)
+}
+
+/// Compiled document of a group or segment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Group {
     /// Ids of the members in their normal form, sorted.
@@ -66,26 +87,23 @@ impl Memberships {
     pub(crate) fn follow(&self, key: &DocumentKey, former: Option<&Entry>, now: Option<&Entry>) {
         let members = |entry: Option<&Entry>| entry.map(|entry| Group::of(entry).members.clone()).unwrap_or_default();
         let (former, now) = (members(former), members(now));
-        let view = self.0.pin();
+        let (view, group) = (self.0.pin(), Arc::<str>::from(group_id(&key.id)));
+        // A snapshot may bring a member's new segment before it empties the old one. The group is listed twice meanwhile.
         for user in former.iter().filter(|user| now.binary_search(user).is_err()) {
             let place = (key.realm.clone(), user.clone());
-            let rest: Arc<[Arc<str>]> = view
-                .get(&place)
-                .into_iter()
-                .flat_map(|groups| groups.iter())
-                .filter(|id| **id != key.id)
-                .cloned()
-                .collect();
+            let mut rest = view.get(&place).map(|groups| groups.to_vec()).unwrap_or_default();
+            if let Ok(at) = rest.binary_search(&group) {
+                rest.remove(at);
+            }
             match rest.is_empty() {
                 true => drop(view.remove(&place)),
-                false => drop(view.insert(place, rest)),
+                false => drop(view.insert(place, rest.into())),
             }
         }
         for user in now.iter().filter(|user| former.binary_search(user).is_err()) {
             let place = (key.realm.clone(), user.clone());
-            let known = view.get(&place).into_iter().flat_map(|groups| groups.iter()).filter(|id| **id != key.id);
-            let mut groups: Vec<Arc<str>> = known.chain([&key.id]).cloned().collect();
-            groups.sort_unstable();
+            let mut groups = view.get(&place).map(|groups| groups.to_vec()).unwrap_or_default();
+            groups.insert(groups.partition_point(|known| *known < group), group.clone());
             view.insert(place, groups.into());
         }
     }
@@ -120,6 +138,16 @@ mod tests {
         assert_eq!((of("ann"), of("bob"), of("cleo")), ("".into(), "ops".into(), "ops".into()));
         views.follow(&key(&alpha, "ops"), Some(&second), None);
         assert!(views.0.pin().is_empty(), "nothing is left behind");
+    }
+
+    #[test]
+    fn a_member_that_changes_its_segment_stays_one() {
+        let (views, realm, ann) = (Memberships::default(), RealmPath::root(), group(&["ann"]));
+        let key = |number| DocumentKey::new(&realm, Kind::Group, &segment_id("ops", number));
+        views.follow(&key(2), None, Some(&ann));
+        views.follow(&key(1), None, Some(&ann));
+        views.follow(&key(2), Some(&ann), None);
+        assert_eq!(views.of(&realm, "ann").join(" "), "ops");
     }
 
     #[test]

@@ -13,22 +13,24 @@
 //! [`crate::state::groups`] describes a group's document and its effect.
 
 pub mod content;
+pub mod roster;
 
 use super::users::{not_found, of_its_version, success};
 use crate::{
-    app::{WriteError, delete, put},
+    app::{WriteError, put},
     crest::{
         Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals, Version,
         unchanged,
     },
     state::{
-        groups::{EVERYBODY, Group, MEMBERS, PRIVILEGES},
+        groups::{EVERYBODY, Group, PRIVILEGES, documents},
         principal::{is_name, user_id},
         privileges::Privileges,
     },
 };
 use content::{Changes, Listed, Stored, refused, shown};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write, documents::Change};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use roster::Roster;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -41,49 +43,39 @@ fn key(realm: &RealmPath, id: &str) -> DocumentKey {
 
 fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
     let key = key(call.realm, id);
-    let entry = call.app.views().entry(&key)?;
+    let rows = call.app.rows(call.realm, Kind::Group);
+    let entry = documents(&rows, &key.id).next()?.entry.clone();
     let body = entry.json().as_object().cloned().unwrap_or_default();
-    Some(Stored { revision: entry.document.revision, group: Group::of(&entry), key, body })
+    let (privileges, roster) = (Group::of(&entry).privileges, Roster::of(&rows, &key.id));
+    Some(Stored { revision: entry.document.revision, privileges, roster, key, body })
 }
 
-/// Returns the write that stores a group with these members. It refers to the members, so they must exist.
-fn write(key: &DocumentKey, when: Precondition, body: &mut Object, members: &[Arc<str>]) -> Write {
-    body.insert(MEMBERS.into(), members.iter().map(|id| Value::from(&**id)).collect());
-    let references =
-        members.iter().map(|id| DocumentKey { realm: key.realm.clone(), kind: Kind::User, id: id.clone() });
-    put(key.clone(), when, &Value::Object(body.clone()), references.collect(), false)
-}
-
-/// Maximum size of one log entry here, in bytes. It is well below the log's own limit (`MAX_DRAFT_BYTES`).
-const MAX_ENTRY: usize = 1 << 20;
-
-/// Estimates the size of a write in the log, in bytes.
-fn cost(write: &Write) -> usize {
-    match &write.change {
-        Change::Put { body, references, .. } => {
-            let named = references.iter().map(|key| key.realm.as_str().len() + key.id.len() + 16);
-            body.len() + named.sum::<usize>()
-        }
-        Change::Delete | Change::Keep => 256,
+/// Stores the changes of a group. If they need several log entries, those who leave go first, so that nobody ever has
+/// a privilege that is neither the old nor the new one.
+async fn store(
+    call: &Call<'_>,
+    stored: Stored,
+    when: Precondition,
+    changes: Changes<'_>,
+) -> Result<Stored, WriteError> {
+    let Stored { key, roster, body: former, .. } = stored;
+    let (mut body, privileges) = (former.clone(), changes.privileges);
+    let members = changes.apply(&mut body);
+    let kept = roster.keeping(|user| members.binary_search(user).is_ok());
+    let staying = kept.members();
+    let joining: Vec<Arc<str>> = members.into_iter().filter(|user| staying.binary_search(user).is_err()).collect();
+    // The log checks this, too, but perhaps only after some entries.
+    let mut users = joining.iter().map(|id| DocumentKey::new(call.realm, Kind::User, id));
+    if let Some(unknown) = users.find(|user| call.app.views().entry(user).is_none()) {
+        return Err(WriteError::Refused(Refusal::Dangling(unknown)));
     }
-}
-
-/// Splits writes into log entries, keeping their order. Each entry fits the limit, unless a single write exceeds it.
-pub(super) fn parts(writes: Vec<Write>) -> Vec<Vec<Write>> {
-    let mut parts: Vec<Vec<Write>> = Vec::new();
-    let mut room = 0;
-    for write in writes {
-        let cost = cost(&write);
-        match parts.last_mut() {
-            Some(part) if cost <= room => part.push(write),
-            _ => {
-                parts.push(vec![write]);
-                room = MAX_ENTRY;
-            }
-        }
-        room = room.saturating_sub(cost);
+    let next = kept.adding(&key, &joining, roster::capacity(call.app).await);
+    let mut change = roster.change(&next, &key, when, &body);
+    if !change.is_atomic() && kept.count() < roster.count() {
+        let revision = roster.change(&kept, &key, when, &former).store(call).await?;
+        change = kept.change(&next, &key, Precondition::Revision(revision), &body);
     }
-    parts
+    Ok(Stored { revision: change.store(call).await?, key, privileges, roster: next, body })
 }
 
 /// Fails with 403 if the caller does not have all of `privileges` in the realm. This applies to granting and to
@@ -96,19 +88,23 @@ fn beyond(call: &Call<'_>, privileges: Privileges) -> Result<(), Error> {
     }
 }
 
-/// Returns the writes that remove a user from all groups. They belong to the log entry that deletes the user; see
-/// [`parts`].
-pub(super) fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Write> {
-    let groups = call.app.views().groups_of(&user.realm, &user.id);
-    let without = |group: &Arc<str>| {
-        let Stored { key, revision, mut body, group } = find(call, group)?;
-        let rest: Vec<Arc<str>> = group.members.iter().filter(|id| **id != user.id).cloned().collect();
-        Some(write(&key, Precondition::Revision(revision), &mut body, &rest))
-    };
-    groups.iter().filter_map(without).collect()
+/// Returns the writes that give a group another roster.
+fn rewritten(group: &Stored, next: &Roster) -> Vec<Write> {
+    group.roster.change(next, &group.key, Precondition::Revision(group.revision), &group.body).writes()
 }
 
-/// Makes the user a member of exactly these groups, in one log entry.
+/// Returns the writes that remove a user from a group.
+fn without(group: &Stored, user: &DocumentKey) -> Vec<Write> {
+    rewritten(group, &group.roster.keeping(|member| *member != user.id))
+}
+
+/// Returns the writes that remove a user from all groups, a bundle for each; see [`roster::store_all`].
+pub(super) fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Vec<Write>> {
+    let groups = call.app.views().groups_of(&user.realm, &user.id);
+    groups.iter().filter_map(|group| Some(without(&find(call, group)?, user))).collect()
+}
+
+/// Makes the user a member of exactly these groups. If that needs several log entries, the user leaves groups first.
 ///
 /// # Errors
 /// 400 for an unknown group, 403 for a group with privileges that the caller does not have.
@@ -119,34 +115,26 @@ pub(super) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
         let mut wanted: Vec<String> = names.iter().map(|name| user_id(name)).collect();
         wanted.sort_unstable();
         wanted.dedup();
+        let capacity = roster::capacity(call.app).await;
         let now = call.app.views().groups_of(&user.realm, &user.id);
         let mut writes = Vec::new();
+        let left = now.iter().filter(|id| wanted.binary_search_by(|wanted| wanted.as_str().cmp(id)).is_err());
+        for group in left.filter_map(|id| find(call, id)) {
+            beyond(call, group.privileges)?;
+            writes.push(without(&group, user));
+        }
         for id in &wanted {
             let unknown = || Error::bad_request(format!("Identity {id} of type group not found."));
-            let Stored { key, revision, mut body, group } =
-                find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(unknown)?;
-            if let Err(at) = group.members.binary_search(&user.id) {
+            let group = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(unknown)?;
+            if !group.roster.has(&user.id) {
                 beyond(call, group.privileges)?;
-                let mut members = group.members.clone();
-                members.insert(at, user.id.clone());
-                content::check_count(&members)?;
-                writes.push(write(&key, Precondition::Revision(revision), &mut body, &members));
+                content::check_count(group.roster.count() + 1)?;
+                let next = group.roster.adding(&group.key, std::slice::from_ref(&user.id), capacity);
+                writes.push(rewritten(&group, &next));
             }
         }
-        for id in now.iter().filter(|id| !wanted.iter().any(|wanted| **wanted == ***id)) {
-            if let Some(Stored { key, revision, mut body, group }) = find(call, id) {
-                beyond(call, group.privileges)?;
-                let rest: Vec<Arc<str>> = group.members.iter().filter(|member| **member != user.id).cloned().collect();
-                writes.push(write(&key, Precondition::Revision(revision), &mut body, &rest));
-            }
-        }
-        if writes.is_empty() {
-            return Ok(());
-        }
-        let [writes] = <[Vec<Write>; 1]>::try_from(parts(writes))
-            .map_err(|_| Error::bad_request("These groups have too many members to be changed at once"))?;
-        match call.write_all(writes).await {
-            Ok(_) => return Ok(()),
+        match roster::store_all(call, writes).await {
+            Ok(()) => return Ok(()),
             Err(WriteError::Refused(Refusal::Stale { .. } | Refusal::Missing(_))) => {}
             Err(WriteError::Refused(Refusal::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),
             Err(error) => return Err(error.into()),
@@ -158,7 +146,7 @@ impl Groups {
     /// Returns the group of all authenticated users. It can be read and written without being created.
     fn everybody(&self, call: &Call<'_>) -> Item {
         let (privileges, revision) = match find(call, EVERYBODY) {
-            Some(stored) => (stored.group.privileges, stored.revision),
+            Some(stored) => (stored.privileges, stored.revision),
             None => (Privileges::NONE, Seq(0)),
         };
         let content = json!({PRIVILEGES: content::privileges(privileges)});
@@ -171,7 +159,7 @@ impl Groups {
             return Err(Error::invalid_attribute([PRIVILEGES]));
         }
         let stored = find(call, EVERYBODY);
-        let former = stored.as_ref().map_or(Privileges::NONE, |stored| stored.group.privileges);
+        let former = stored.as_ref().map_or(Privileges::NONE, |stored| stored.privileges);
         let given =
             content.get(PRIVILEGES).map(|given| content::assigned(given, former)).transpose()?.unwrap_or(former);
         beyond(call, former.without(given).and(given.without(former)))?;
@@ -221,16 +209,14 @@ impl Resource for Groups {
         let mut body = Object::new();
         body.insert("username".into(), name.into());
         body.insert("cn".into(), json!([name]));
-        let blank = Stored { key: key.clone(), revision: Seq(0), group: Arc::default(), body: body.clone() };
+        let blank = Stored { key, revision: Seq(0), privileges: Privileges::NONE, roster: Roster::default(), body };
         let changes = Changes::of(create.content, &shown(&blank, call.version).content, &blank)?;
         beyond(call, changes.privileges)?;
-        let members = changes.apply(&mut body)?;
-        let write = write(&key, Precondition::Absent, &mut body, &members);
-        let revision = call.write(write).await.map_err(|error| match refused(error) {
+        let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
             Ok(error) => error,
             Err(error) => create.refused(call, error, "Resource already exists"),
         })?;
-        Ok(shown(&Stored::written(key, revision, body, members), call.version))
+        Ok(shown(&stored, call.version))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
@@ -255,12 +241,10 @@ impl Resource for Groups {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
         // The caller must have the group's old and new privileges.
-        beyond(call, stored.group.privileges.and(changes.privileges))?;
-        let Stored { key, mut body, .. } = stored;
-        let members = changes.apply(&mut body)?;
-        let write = write(&key, when, &mut body, &members);
-        let revision = call.write(write).await.map_err(|error| refused(error).unwrap_or_else(Into::into))?;
-        Ok(shown(&Stored::written(key, revision, body, members), call.version))
+        beyond(call, stored.privileges.and(changes.privileges))?;
+        let stored =
+            store(call, stored, when, changes).await.map_err(|error| refused(error).unwrap_or_else(Into::into))?;
+        Ok(shown(&stored, call.version))
     }
 
     /// Groups can only be replaced as a whole.
@@ -273,9 +257,17 @@ impl Resource for Groups {
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
-        let stored = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(not_found)?;
-        beyond(call, stored.group.privileges)?;
-        call.write(delete(stored.key.clone(), when.precondition())).await?;
+        let mut retries = call.app.retries(&(call.realm, Kind::Group));
+        let stored = loop {
+            retries.next().await?;
+            let stored = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(not_found)?;
+            beyond(call, stored.privileges)?;
+            match call.write_all(stored.roster.deletion(&stored.key, unchanged(when, id, stored.revision)?)).await {
+                Ok(_) => break stored,
+                Err(WriteError::Refused(Refusal::Stale { .. })) => {}
+                Err(error) => return Err(error.into()),
+            }
+        };
         let item = shown(&stored, call.version);
         Ok(if call.version < Version(4, 0) { success(item) } else { item })
     }
@@ -283,7 +275,7 @@ impl Resource for Groups {
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         of_its_version(query, call.version)?;
         let rows = call.app.rows(call.realm, Kind::Group);
-        let listing = query.search(rows, Listed(call.realm.clone()), Totals::Remaining).await?;
+        let listing = query.search(rows.clone(), Listed(call.realm.clone(), rows), Totals::Remaining).await?;
         Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
     }
 

@@ -397,17 +397,10 @@ impl Resource for Users {
             unchanged(when, id, revision)?;
             removal::of_user(call.app, &key).await?;
             let mut writes = groups::leaving(call, &key);
-            writes.push(delete(key.clone(), when.precondition()));
+            writes.push(vec![delete(key.clone(), when.precondition())]);
             // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
             // entries.
-            let mut outcome = Ok(());
-            for part in groups::parts(writes) {
-                outcome = call.write_all(part).await.map(drop);
-                if outcome.is_err() {
-                    break;
-                }
-            }
-            match outcome {
+            match groups::roster::store_all(call, writes).await {
                 Ok(()) => {
                     let item = shown(&key, revision, &body);
                     return Ok(if call.version < Version(4, 0) { success(item) } else { item });

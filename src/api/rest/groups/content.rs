@@ -1,22 +1,23 @@
 //! Content of a group: how it is stored, shown and changed.
 
+use super::roster::Roster;
 use crate::{
     api::rest::users::profile::{attribute, text},
     app::WriteError,
     crest::{Error, Item, Object, Version, scan::Rows},
     state::{
-        groups::{EVERYBODY, Group, MEMBERS, PRIVILEGES},
+        groups::{EVERYBODY, MEMBERS, PRIVILEGES, group_id},
         principal::{group_dn, named_user, universal_id, user_dn},
         privileges::{Privilege, Privileges},
-        views::Row,
+        views::{Ordered, Row},
     },
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath, Refusal, Seq};
 use serde_json::{Value, json};
 use std::{borrow::Cow, sync::Arc};
 
-/// Maximum number of members of a group, because a change of a group must fit into one log entry.
-pub const MAX_MEMBERS: usize = 10_000;
+/// Maximum number of members of a group: about as many values as one request can have.
+pub const MAX_MEMBERS: usize = 250_000;
 
 /// Attributes of groups.
 const ATTRIBUTES: [&str; 8] = ["businessCategory", "cn", "description", "mail", "o", "ou", "owner", "seeAlso"];
@@ -30,19 +31,12 @@ pub struct Stored {
     pub key: DocumentKey,
     /// Revision of the document.
     pub revision: Seq,
-    /// Parsed members and privileges.
-    pub group: Arc<Group>,
+    /// Privileges of the members.
+    pub privileges: Privileges,
+    /// Members.
+    pub roster: Roster,
     /// Stored body.
     pub body: Object,
-}
-
-impl Stored {
-    /// Returns the group as it is after a write.
-    pub fn written(key: DocumentKey, revision: Seq, body: Object, members: Vec<Arc<str>>) -> Self {
-        let stored = body.get(PRIVILEGES).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
-        let privileges = stored.filter_map(Privilege::parse).collect();
-        Self { key, revision, group: Arc::new(Group { members, privileges }), body }
-    }
 }
 
 /// Returns all privileges, each with `true` if it is granted.
@@ -75,8 +69,8 @@ pub fn assigned(map: &Value, former: Privileges) -> Result<Privileges, Error> {
 ///
 /// # Errors
 /// 400 if a group cannot have so many.
-pub fn check_count(members: &[Arc<str>]) -> Result<(), Error> {
-    match members.len() <= MAX_MEMBERS {
+pub fn check_count(members: usize) -> Result<(), Error> {
+    match members <= MAX_MEMBERS {
         true => Ok(()),
         false => Err(Error::bad_request(format!("A group cannot have more than {MAX_MEMBERS} members"))),
     }
@@ -97,7 +91,7 @@ fn members(realm: &RealmPath, list: &Value) -> Result<Vec<Arc<str>>, Error> {
     let mut members = list.iter().map(one).collect::<Result<Vec<Arc<str>>, Error>>()?;
     members.sort_unstable();
     members.dedup();
-    check_count(&members)?;
+    check_count(members.len())?;
     Ok(members)
 }
 
@@ -136,8 +130,8 @@ impl<'c> Changes<'c> {
         let realm = &stored.key.realm;
         let mut changes = Self {
             username: None,
-            privileges: stored.group.privileges,
-            members: stored.group.members.clone(),
+            privileges: stored.privileges,
+            members: stored.roster.members(),
             attributes: Vec::new(),
         };
         let mut listed = false;
@@ -161,7 +155,7 @@ impl<'c> Changes<'c> {
             } else if name.eq_ignore_ascii_case("username") {
                 changes.username = Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?);
             } else if name == PRIVILEGES {
-                changes.privileges = assigned(value, stored.group.privileges)?;
+                changes.privileges = assigned(value, stored.privileges)?;
             } else if let Some(known) = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(name)) {
                 if changes.attributes.iter().any(|(other, _)| other == known) {
                     return Err(Error::invalid_value(known)); // the same attribute in two spellings
@@ -177,10 +171,7 @@ impl<'c> Changes<'c> {
     }
 
     /// Writes everything except the members into a stored body and removes empty attributes. Returns the members.
-    ///
-    /// # Errors
-    /// Currently none.
-    pub fn apply(self, body: &mut Object) -> Result<Vec<Arc<str>>, Error> {
+    pub fn apply(self, body: &mut Object) -> Vec<Arc<str>> {
         for (name, value) in self.attributes {
             match value.as_array().is_some_and(Vec::is_empty) {
                 true => drop(body.remove(name)),
@@ -188,7 +179,7 @@ impl<'c> Changes<'c> {
             }
         }
         body.insert(PRIVILEGES.into(), names(self.privileges).into());
-        Ok(self.members)
+        self.members
     }
 }
 
@@ -215,8 +206,8 @@ fn computed(key: &DocumentKey, member: &str) -> Option<Value> {
     })
 }
 
-fn directory_names(realm: &RealmPath, group: &Group) -> Value {
-    group.members.iter().map(|id| Value::from(user_dn(realm, id))).collect()
+fn directory_names(realm: &RealmPath, roster: &Roster) -> Value {
+    roster.members().iter().map(|id| Value::from(user_dn(realm, id))).collect()
 }
 
 fn item(body: &Object, revision: Seq, content: Object) -> Item {
@@ -226,20 +217,20 @@ fn item(body: &Object, revision: Seq, content: Object) -> Item {
 
 /// Formats a group for a single GET.
 pub fn shown(stored: &Stored, version: Version) -> Item {
-    let Stored { key, revision, group, body } = stored;
+    let Stored { key, revision, roster, body, .. } = stored;
     let mut content = common(key, body);
     if version < Version(4, 0) {
-        content.insert(MEMBERS.into(), directory_names(&key.realm, group));
+        content.insert(MEMBERS.into(), directory_names(&key.realm, roster));
     } else {
-        content.insert("members".into(), json!({MEMBERS: group.members}));
-        content.insert(PRIVILEGES.into(), privileges(group.privileges));
+        content.insert("members".into(), json!({MEMBERS: roster.members()}));
+        content.insert(PRIVILEGES.into(), privileges(stored.privileges));
     }
     item(body, *revision, content)
 }
 
 /// Searchable view of the groups of a realm.
 #[derive(Clone)]
-pub struct Listed(pub RealmPath);
+pub struct Listed(pub RealmPath, pub Ordered);
 
 impl Rows for Listed {
     fn is_id(&self, member: &str) -> bool {
@@ -251,7 +242,7 @@ impl Rows for Listed {
     }
 
     fn has(&self, row: &Row) -> bool {
-        &*row.id != EVERYBODY
+        &*row.id != EVERYBODY && group_id(&row.id) == &*row.id
     }
 
     fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
@@ -263,7 +254,7 @@ impl Rows for Listed {
             return Some(Cow::Owned(row.entry.document.revision.0.to_string().into()));
         }
         if member.eq_ignore_ascii_case(MEMBERS) {
-            return Some(Cow::Owned(directory_names(&self.0, &Group::of(&row.entry))));
+            return Some(Cow::Owned(directory_names(&self.0, &Roster::of(&self.1, &row.id))));
         }
         if let Some(computed) = READ_ONLY.into_iter().find(|name| name.eq_ignore_ascii_case(member)) {
             let key = DocumentKey { realm: self.0.clone(), kind: Kind::Group, id: row.id.clone() };
@@ -278,7 +269,7 @@ impl Rows for Listed {
         let empty = Object::new();
         let body = row.entry.json().as_object().unwrap_or(&empty);
         let mut content = common(&key, body);
-        content.insert(MEMBERS.into(), directory_names(&self.0, &Group::of(&row.entry)));
+        content.insert(MEMBERS.into(), directory_names(&self.0, &Roster::of(&self.1, &row.id)));
         item(body, row.entry.document.revision, content)
     }
 }

@@ -1,5 +1,8 @@
-use super::*;
-use crate::api::rest::testing::Rig;
+use super::{
+    roster::{MAX_ENTRY, cost, parts, write},
+    *,
+};
+use crate::{api::rest::testing::Rig, app::delete};
 
 const ALPHA: &str = "/realms/root/realms/alpha";
 const GROUPS: &str = "/realms/root/realms/alpha/groups";
@@ -120,9 +123,17 @@ async fn every_mistake_is_told_and_changes_nothing() {
         assert_eq!(error(&rig, "PUT", &format!("{GROUPS}/x"), body.clone()).await, expected, "{body}");
         assert_eq!(rig.get(&format!("{GROUPS}/x")).await.status, 404, "{body}");
     }
+    assert_eq!(content::check_count(content::MAX_MEMBERS), Ok(()));
     let many: Vec<String> = (0..=content::MAX_MEMBERS).map(|n| format!("u{n}")).collect();
-    let (status, text) = error(&rig, "PUT", &format!("{GROUPS}/x"), json!({"members": {"uniqueMember": many}})).await;
-    assert_eq!((status, text.as_str()), (400, "A group cannot have more than 10000 members"));
+    let full = Stored {
+        key: key(&"/alpha".into(), "x"),
+        revision: Seq(0),
+        privileges: Privileges::NONE,
+        roster: Roster::default(),
+        body: Object::new(),
+    };
+    let refusal = Changes::of(&Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full).err();
+    assert_eq!(refusal, Some(Error::bad_request("A group cannot have more than 250000 members")));
     rig.group(ALPHA, "x", &["ann"], &[]).await;
     let empty = error(&rig, "PUT", &format!("{GROUPS}/x"), json!({})).await;
     assert_eq!(empty, (400, "Illegal arguments: One or more required arguments is null or empty".into()));
@@ -263,8 +274,7 @@ async fn a_member_exists_as_long_as_it_is_one() {
     let user = DocumentKey::new(&"/alpha".into(), Kind::User, "ann");
     let refused = rig.app.write(vec![delete(user.clone(), Precondition::Present)]).await;
     assert!(matches!(refused, Err(WriteError::Refused(Refusal::Referenced { .. }))));
-    let mut body = Object::new();
-    let nobody = write(&key(&"/alpha".into(), "b"), Precondition::Absent, &mut body, &["nobody".into()]);
+    let nobody = write(&key(&"/alpha".into(), "b"), Precondition::Absent, Object::new(), &["nobody".into()]);
     assert!(matches!(rig.app.write(vec![nobody]).await, Err(WriteError::Refused(Refusal::Dangling(_)))));
     assert_eq!(groups_of(&rig, "nobody"), "", "a refused write leaves no trace");
     // Deleting a realm deletes its users and groups.
@@ -279,12 +289,12 @@ fn entries_are_bounded() {
     let alpha = RealmPath::from("/alpha");
     let with = |n: usize, members: usize| {
         let members: Vec<Arc<str>> = (0..members).map(|m| Arc::from(format!("user{m:06}"))).collect();
-        write(&key(&alpha, &format!("g{n}")), Precondition::Present, &mut Object::new(), &members)
+        write(&key(&alpha, &format!("g{n}")), Precondition::Present, Object::new(), &members)
     };
     let small: Vec<Write> = (0..200).map(|n| with(n, 10)).collect();
-    assert_eq!(parts(small.clone()), [small]);
-    let large: Vec<Write> = (0..8).map(|n| with(n, content::MAX_MEMBERS)).collect();
-    let torn = parts(large.clone());
+    assert_eq!(parts(small.chunks(1).map(<[Write]>::to_vec)), [small]);
+    let large: Vec<Write> = (0..8).map(|n| with(n, 10_000)).collect();
+    let torn = parts(large.chunks(1).map(<[Write]>::to_vec));
     assert!(torn.len() > 2 && torn.iter().all(|part| part.iter().map(cost).sum::<usize>() <= MAX_ENTRY));
     assert_eq!(torn.concat(), large);
     assert!(parts(Vec::new()).is_empty());
@@ -311,4 +321,57 @@ async fn many_join_at_once() {
         rig.send("PUT", &format!("{GROUPS}/ops"), json!({"description": [format!("{n}")]})).await.status
     });
     assert_eq!(futures_util::future::join_all(renamings).await, vec![200; 60]);
+}
+
+/// Long names make a group of a few thousand larger than a log entry.
+#[actix_web::test]
+async fn a_group_larger_than_a_log_entry_is_one_group() {
+    let (rig, alpha) = (rig().await, RealmPath::from("/alpha"));
+    let names: Vec<String> = (0..5000).map(|n| format!("{n:0240}")).collect();
+    for some in names.chunks(1000) {
+        let user = |name: &String| {
+            put(
+                DocumentKey::new(&alpha, Kind::User, name),
+                Precondition::Absent,
+                &json!({"username": name}),
+                Vec::new(),
+                false,
+            )
+        };
+        rig.app.write(some.iter().map(user).collect()).await.expect("writes");
+    }
+    let path = format!("{GROUPS}/all");
+    let set = async |members: &[String]| rig.send("PUT", &path, json!({"uniqueMember": members})).await.status;
+    let holds = async |members: &[String]| {
+        assert!(rig.get(&path).await.json["members"]["uniqueMember"] == json!(members));
+        for name in &names {
+            assert_eq!(groups_of(&rig, name), if members.binary_search(name).is_ok() { "all" } else { "" });
+        }
+    };
+    assert_eq!(set(&[&names[..4200], &["nobody".to_owned()]].concat()).await, 400);
+    assert_eq!(rig.get(&path).await.status, 404, "nothing of it was written");
+    assert_eq!(set(&names[..4200]).await, 201);
+    holds(&names[..4200]).await;
+    rig.group(ALPHA, "all-others", &["bob"], &[]).await;
+    let listed = rig.get(&format!("{GROUPS}?_queryFilter=true")).await.json;
+    assert_eq!(listed["resultCount"], 2);
+    assert_eq!(listed["result"][0]["uniqueMember"].as_array().map(Vec::len), Some(4200));
+    assert_eq!(rig.get(&format!("{path}%091")).await.status, 404, "a segment is no group");
+
+    let mut members: Vec<String> = names.iter().step_by(2).cloned().collect();
+    assert_eq!(set(&members).await, 200);
+    holds(&members).await;
+
+    // One member leaves a segment and another joins: both change the group's revision.
+    let revision = rig.get(&path).await.json["_rev"].as_str().expect("a revision").to_owned();
+    assert_eq!(rig.admin("DELETE", &format!("{ALPHA}/users/{}", members.remove(2000))).go().await.status, 200);
+    assert_eq!(rig.admin("DELETE", &path).header("If-Match", &revision).go().await.status, 412);
+    let join = rig.send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": ["all"]})).await;
+    assert_eq!(join.status, 200);
+    members.push("ann".to_owned());
+    holds(&members).await;
+
+    assert_eq!(rig.admin("DELETE", &path).go().await.status, 200);
+    assert_eq!(rig.app.rows(&alpha, Kind::Group).len(), 1);
+    assert!(members.iter().all(|name| groups_of(&rig, name).is_empty()));
 }

@@ -13,7 +13,7 @@ use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 /// Maximum number of groups in one request.
-const MAX_GROUPS: usize = 256;
+const MAX_GROUPS: usize = 10_000;
 
 /// Groups of a user.
 pub struct Memberships {
@@ -21,15 +21,16 @@ pub struct Memberships {
     pub user: String,
 }
 
-/// Makes the user `id` a member of exactly the groups that `content` names, in one log entry.
+/// Makes the user `id` a member of exactly the groups that `content` names.
 ///
 /// # Errors
 /// 400 for an unknown group; 403 for a user or group with more privileges than the caller.
 pub(super) async fn set(call: &Call<'_>, id: &str, content: &Object) -> Result<(), Error> {
     let missing = || Error::bad_request("'groups' attribute not set in JSON content.");
     let named = content.get("groups").and_then(Value::as_array).ok_or_else(missing)?;
+    Error::at_most("groups", named.len(), MAX_GROUPS, "groups")?;
     let names: Option<Vec<&str>> = named.iter().map(Value::as_str).collect();
-    let names = names.filter(|names| names.len() <= MAX_GROUPS).ok_or_else(|| Error::invalid_value("groups"))?;
+    let names = names.ok_or_else(|| Error::invalid_value("groups"))?;
     let key = find(call, id).ok_or_else(not_found)?.key;
     outranked(call, &key)?;
     groups::join(call, &key, &names).await
