@@ -73,6 +73,7 @@ pub(crate) mod testing;
 mod tests;
 pub mod things;
 pub mod trail;
+pub mod tokens;
 pub mod trials;
 pub mod typed;
 pub mod users;

@@ -269,6 +269,7 @@ pub fn service(
                 .configure(uma::configure)
                 .service(web::scope("/oauth2").configure(oauth2::configure))
                 .service(web::scope("/json").configure(json))
+                .configure(rest::tokens::configure)
                 .configure(oauth2::configure_webfinger)
                 .configure(authzen::configure)
                 .configure(microservices::configure)

@@ -169,21 +169,7 @@ fn as_issued(app: &AppState, token: &str) -> Result<Option<Active>> {
         let Some(token) = app.views().access(&hash) else {
             return Ok(None);
         };
-        let template = &token.template;
-        let stand = principals_stand(
-            app,
-            &template.realm,
-            (template.client.as_str(), template.client_fence),
-            template.owner_fence.map(|fence| (template.owner.as_str(), fence)),
-        );
-        // Few tokens have such fields, and even fewer depend on a session or on other tokens.
-        let depends = ["\"session\"", "\"origins\""].iter().any(|member| template.extra.contains(member));
-        let stand = stand
-            && (!depends || {
-                let Modification { session, origins, .. } = Modification::from_text(&template.extra);
-                is_upheld(app, &template.realm, session, &origins)
-            });
-        return Ok(stand.then_some(Active::Opaque(token)));
+        return Ok(stands(app, &token).then_some(Active::Opaque(token)));
     }
     if !client_based::looks_like_jwt(token) {
         return Ok(None);
@@ -194,6 +180,24 @@ fn as_issued(app: &AppState, token: &str) -> Result<Option<Active>> {
     let Some((session, origins)) = claims.hidden(&*app.ring()?) else { return Ok(None) };
     let stands = is_active(app, &claims) && is_upheld(app, &RealmPath::from(&*claims.realm), session, &origins);
     Ok(stands.then_some(Active::ClientBased(claims)))
+}
+
+/// Whether an opaque token that is stored and has not expired is active.
+pub fn stands(app: &AppState, token: &AccessToken) -> bool {
+    let template = &token.template;
+    let stand = principals_stand(
+        app,
+        &template.realm,
+        (template.client.as_str(), template.client_fence),
+        template.owner_fence.map(|fence| (template.owner.as_str(), fence)),
+    );
+    // Few tokens have such fields, and even fewer depend on a session or on other tokens.
+    let depends = ["\"session\"", "\"origins\""].iter().any(|member| template.extra.contains(member));
+    stand
+        && (!depends || {
+            let Modification { session, origins, .. } = Modification::from_text(&template.extra);
+            is_upheld(app, &template.realm, session, &origins)
+        })
 }
 
 /// Whether nothing has ended that a token depends on: neither its session nor the tokens that it came from.

@@ -41,6 +41,7 @@ mod scope_policy;
 mod scripts;
 mod security_profile;
 mod token;
+mod token_administration;
 mod tokeninfo;
 mod uma;
 mod userinfo;
@@ -247,6 +248,7 @@ impl World {
         let app = web::Data::new(self.app.clone());
         let service = web::scope("/am")
             .configure(more)
+            .configure(crate::api::rest::tokens::configure)
             .service(web::scope("/oauth2").configure(configure))
             .configure(crate::api::browser::configure);
         let service = init_service(App::new().app_data(app).configure(configure_root).service(service)).await;
