@@ -73,9 +73,12 @@ pub fn parse(body: &[u8]) -> Result<Option<Value>, Error> {
     }
     let mut reader = serde_json::Deserializer::from_slice(body);
     let left = Cell::new(MAX_VALUES);
-    let value = json::read(&mut reader, &left).map_err(|_| {
+    let value = json::read(&mut reader, &left).map_err(|error| {
         Error::bad_request(match left.get() {
             0 => format!("The request could not be processed because it has more than {MAX_VALUES} values"),
+            _ if json::is_too_deep(&error) => {
+                format!("The request could not be processed because it has more than {} levels", json::MAX_DEPTH)
+            }
             _ => "The request could not be processed because the provided content is not valid JSON".to_owned(),
         })
     })?;
@@ -169,8 +172,9 @@ mod tests {
         ] {
             assert_eq!(told(body), invalid, "{body}");
         }
-        assert_eq!(told(&deep(MAX_DEPTH)), invalid);
-        assert_eq!(told(&deep(100_000)), invalid);
+        let too_deep = "The request could not be processed because it has more than 64 levels";
+        assert_eq!(told(&deep(MAX_DEPTH)), too_deep);
+        assert_eq!(told(&deep(100_000)), too_deep);
         assert!(object(deep(MAX_DEPTH - 1).as_bytes()).is_ok());
         assert!(object(b"{\"a\":\"\xff\"}").is_err());
         assert!(object(b"{\"a\":\"\xed\xa0\x80\"}").is_err(), "a surrogate in UTF-8");

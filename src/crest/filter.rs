@@ -99,7 +99,10 @@ impl Filter {
     /// # Errors
     /// 400 with the same text for all syntax errors.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        let parsed = (text.len() <= MAX_FILTER_BYTES).then(|| tokens(text)).flatten().and_then(|tokens| {
+        if text.len() > MAX_FILTER_BYTES {
+            return Err(Error::bad_request(format!("A query filter has at most {MAX_FILTER_BYTES} bytes")));
+        }
+        let parsed = tokens(text).and_then(|tokens| {
             let mut parser = Parser { tokens: tokens.into_iter().peekable(), nesting: 0 };
             let filter = parser.or()?;
             parser.tokens.next().is_none().then_some(filter)

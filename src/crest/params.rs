@@ -38,7 +38,7 @@ impl Params {
         let mut params: Vec<(Cow<'static, str>, String)> = Vec::new();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             if params.len() == MAX_PARAMS {
-                return Err(Error::plain(400));
+                return Err(Error::bad_request(format!("A request has at most {MAX_PARAMS} parameters")));
             }
             let reserved = RESERVED.iter().find(|reserved| reserved.eq_ignore_ascii_case(&name));
             let name = reserved.map_or_else(|| Cow::Owned(name.into_owned()), |reserved| Cow::Borrowed(*reserved));

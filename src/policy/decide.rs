@@ -225,7 +225,10 @@ pub fn asked(set: &PolicySetIndex, resource: &str, subject: &Subject) -> Vec<Arc
 
 /// Returns the distinct resources of a request in request order, as sent and in canonical form.
 pub(crate) fn distinct<'a>(set: &PolicySetIndex, sent: &'a [String]) -> Result<Vec<(&'a str, Resource)>, Error> {
-    if sent.is_empty() || sent.len() > MAX_RESOURCES {
+    if sent.len() > MAX_RESOURCES {
+        return Err(Error::InvalidValue(format!("resources: at most {MAX_RESOURCES}")));
+    }
+    if sent.is_empty() {
         return Err(Error::invalid_value("resources"));
     }
     if let [only] = sent {

@@ -77,9 +77,10 @@ impl From<NotCanonical> for Error {
             NotCanonical::InvalidPort(port) => Error::InvalidPort(super::error::excerpt(&port)),
             NotCanonical::MixedWildcardsInUrl => Error::InvalidPort("{0}".into()),
             NotCanonical::MixedWildcards => Error::MixedWildcards,
-            NotCanonical::TooLong | NotCanonical::TooManyWildcards | NotCanonical::Regex => {
-                Error::invalid_value("resources")
+            NotCanonical::TooLong | NotCanonical::TooManyWildcards => {
+                Error::InvalidValue(format!("resources: {reason}"))
             }
+            NotCanonical::Regex => Error::invalid_value("resources"),
         }
     }
 }

@@ -16,10 +16,12 @@ use super::{
     index::Compiled,
     resource::{Fit, Pattern, Resource},
     subject::Subject,
+    trie::MAX_KEY,
 };
+use std::collections::{BTreeMap, BTreeSet};
 
-/// Maximum number of contributions to one tree. The work grows with their square.
-pub const MAX_ENTRIES: usize = 1000;
+/// Maximum number of contributions to one tree.
+pub const MAX_ENTRIES: usize = 20_000;
 
 /// Returns the row of `resource` (as sent), then one row per relevant policy pattern.
 ///
@@ -35,11 +37,11 @@ pub fn evaluate_tree(
     let asked = set.resource(resource)?;
     let scene = Scene::new(circumstances, subject, asked.canonical());
     let mut first = Decision { faults: set.unreadable().clone(), ..Decision::new(resource) };
-    let mut tree = Tree { rows: Vec::new() };
+    let mut tree = Tree::default();
     let mut budget = Budget::new(subject, circumstances.environment);
     // The resource is compared like a pattern. If it would not be a valid pattern, it has no relation to other rows.
     if let Ok(own) = Pattern::parse_for(set.comparator(), resource) {
-        tree.rows.push(Row { pattern: own, decision: Decision::new(resource) });
+        tree.push(Row { pattern: own, decision: Decision::new(resource) });
     }
     let mut left = MAX_ENTRIES;
     for policy in set.by_name() {
@@ -98,14 +100,31 @@ fn entries<'a>(
     Ok(named)
 }
 
-/// Returns the cost of comparing so many bytes. Most patterns of a tree are compared with each other.
+/// Returns the cost of comparing so many bytes.
 fn comparison(bytes: usize) -> u64 {
     u64::try_from(bytes / 64).unwrap_or(u64::MAX).saturating_add(1)
 }
 
 /// Rows with the patterns used to compare them.
+#[derive(Default)]
 struct Tree {
     rows: Vec<Row>,
+    /// Positions of the rows by their [`stem`].
+    stems: BTreeMap<Vec<u8>, Vec<usize>>,
+    /// Lengths of those stems.
+    lengths: BTreeSet<usize>,
+}
+
+/// Returns the literal beginning of a pattern, without slashes, which comparisons by level skip. Two patterns have no
+/// relation unless the stem of one begins with that of the other, or the later one has a query.
+fn stem(pattern: &Pattern) -> Vec<u8> {
+    pattern
+        .certain_prefix()
+        .bytes()
+        .take_while(|byte| *byte != b'?')
+        .filter(|byte| *byte != b'/')
+        .take(MAX_KEY)
+        .collect()
 }
 
 struct Row {
@@ -122,9 +141,30 @@ impl Row {
 }
 
 impl Tree {
+    fn push(&mut self, row: Row) {
+        let stem = stem(&row.pattern);
+        self.lengths.insert(stem.len());
+        self.stems.entry(stem).or_default().push(self.rows.len());
+        self.rows.push(row);
+    }
+
+    /// Returns the positions of the rows that may have a relation to `pattern`, in ascending order.
+    fn candidates(&self, pattern: &Pattern) -> Vec<usize> {
+        if pattern.folded().contains('?') {
+            return (0..self.rows.len()).collect();
+        }
+        let stem = stem(pattern);
+        let above = self.lengths.range(..stem.len()).filter_map(|length| self.stems.get(stem.get(..*length)?));
+        let below = self.stems.range(stem.clone()..).take_while(|(other, _)| other.starts_with(&stem));
+        let mut found: Vec<usize> = above.chain(below.map(|(_, rows)| rows)).flatten().copied().collect();
+        found.sort_unstable();
+        found
+    }
+
     fn add(&mut self, mut entry: Row, budget: &mut Budget<'_>) -> Result<(), Error> {
         let mut known = false;
-        for row in &mut self.rows {
+        for at in self.candidates(&entry.pattern) {
+            let Some(row) = self.rows.get_mut(at) else { continue };
             budget.spend(comparison(row.pattern.folded().len() + entry.pattern.folded().len()))?;
             match row.pattern.relation(&entry.pattern) {
                 Fit::Exact => {
@@ -137,8 +177,33 @@ impl Tree {
             }
         }
         if !known {
-            self.rows.push(entry);
+            self.push(entry);
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::policy::resource::Comparator;
+    use proptest::prelude::*;
+
+    const PATTERN: &str = r"(http://|https://|http\*://|\*://|api://|/|)(a|b|/|/|\*|-\*-|-|:80|:|\?){0,5}";
+
+    proptest! {
+        #[test]
+        fn no_related_row_is_passed_over(texts in prop::collection::vec(PATTERN, 60), as_urls: bool) {
+            let comparator = if as_urls { Comparator::Url } else { Comparator::Prefix };
+            let mut tree = Tree::default();
+            for pattern in texts.iter().filter_map(|text| Pattern::parse_for(comparator, text).ok()) {
+                let candidates = tree.candidates(&pattern);
+                for (at, row) in tree.rows.iter().enumerate() {
+                    let is_related = row.pattern.relation(&pattern) != Fit::No;
+                    prop_assert!(!is_related || candidates.contains(&at), "{:?} {:?}", row.pattern, pattern);
+                }
+                tree.push(Row { pattern, decision: Decision::new("") });
+            }
+        }
     }
 }

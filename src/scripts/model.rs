@@ -110,7 +110,8 @@ fn shortened(text: &str) -> String {
 impl Given {
     fn of(content: &Object) -> Result<Self, Error> {
         let name = required(content, "name", "Script name must be specified")?;
-        if name.len() > MAX_NAME_BYTES || name.chars().any(char::is_control) {
+        Error::at_most("name", name.len(), MAX_NAME_BYTES, "bytes")?;
+        if name.chars().any(char::is_control) {
             return Err(Error::bad_request("Script name must be specified"));
         }
         let source = source(content)?;
@@ -120,7 +121,10 @@ impl Given {
         let context = contexts::find(context).ok_or_else(unknown)?;
         let description = match content.get("description") {
             None | Some(Value::Null) => None,
-            Some(Value::String(text)) if text.len() <= MAX_DESCRIPTION_BYTES => Some(text.clone()),
+            Some(Value::String(text)) => {
+                Error::at_most("description", text.len(), MAX_DESCRIPTION_BYTES, "bytes")?;
+                Some(text.clone())
+            }
             Some(_) => return Err(Error::invalid_value("description")),
         };
         let version = content.get("evaluatorVersion").and_then(Value::as_str).map(str::to_owned);

@@ -3,9 +3,11 @@
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 
-/// Maximum number of values of one attribute, and maximum size of one value in bytes.
-const MAX_VALUES: usize = 256;
-const MAX_VALUE_BYTES: usize = 4096;
+/// Maximum number of values of one attribute.
+pub const MAX_VALUES: usize = 256;
+
+/// Maximum size of one value, in bytes.
+pub const MAX_VALUE_BYTES: usize = 4096;
 
 /// Maximum total size of a user's attributes, in bytes. It keeps a page of a thousand users at a reasonable size.
 pub const MAX_PROFILE_BYTES: usize = 256 << 10;

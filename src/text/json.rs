@@ -7,6 +7,13 @@ use std::{cell::Cell, fmt};
 /// Largest depth of nested arrays and objects.
 pub const MAX_DEPTH: usize = 64;
 
+const TOO_DEEP: &str = "nested deeper than";
+
+/// Whether [`read`] failed because of [`MAX_DEPTH`].
+pub fn is_too_deep(error: &serde_json::Error) -> bool {
+    error.to_string().starts_with(TOO_DEEP)
+}
+
 /// Reads a value, which has at most `left` parts. Something may follow it.
 ///
 /// # Errors
@@ -41,7 +48,7 @@ impl Strict<'_> {
         if self.depth < MAX_DEPTH {
             Ok(Self { depth: self.depth + 1, ..self })
         } else {
-            Err(E::custom("nested too deeply"))
+            Err(E::custom(format_args!("{TOO_DEEP} {MAX_DEPTH} levels")))
         }
     }
 }

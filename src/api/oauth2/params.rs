@@ -37,7 +37,9 @@ impl<'r> Params<'r> {
         let pairs = sources.iter().flat_map(|source| source.split(|byte| *byte == b'&'));
         for pair in pairs.filter(|pair| !pair.is_empty()) {
             if params.len() >= MAX_PARAMETERS || pair.len() > MAX_PARAMETER_BYTES {
-                return Err(Error::of(Code::InvalidRequest));
+                return Err(Error::invalid_request(format!(
+                    "A request has at most {MAX_PARAMETERS} parameters of {MAX_PARAMETER_BYTES} bytes each"
+                )));
             }
             let cut = pair.iter().position(|byte| *byte == b'=');
             let (name, value) = match cut.and_then(|cut| pair.split_at_checked(cut)) {
@@ -148,7 +150,11 @@ mod tests {
         let many = (0..=MAX_PARAMETERS).map(|n| format!("p{n}=1")).collect::<Vec<_>>().join("&");
         let long = format!("p={}", "x".repeat(MAX_PARAMETER_BYTES));
         let broken: [&[u8]; 6] = [b"a=%", b"a=%4", b"a=%zz", b"a=%ff", b"\xff=a", b"a=%+1"];
-        for body in broken.into_iter().chain([many.as_bytes(), long.as_bytes()]) {
+        for body in [many, long] {
+            let limit = Error::invalid_request("A request has at most 200 parameters of 65536 bytes each");
+            assert_eq!(Params::parse(&[body.as_bytes()]).expect_err("too big"), limit);
+        }
+        for body in broken {
             assert_eq!(Params::parse(&[body]).expect_err("broken"), Error::of(Code::InvalidRequest));
         }
     }

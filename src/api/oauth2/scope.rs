@@ -33,10 +33,13 @@ const MAX_ECHO_BYTES: usize = 1 << 10;
 pub fn parse(text: &str) -> Result<Vec<&str>> {
     let mut values: Vec<&str> = Vec::new();
     if text.len() > MAX_SCOPE_BYTES {
-        return Err(Error::of(Code::InvalidScope));
+        return Err(Error::new(Code::InvalidScope, format!("The scope has at most {MAX_SCOPE_BYTES} bytes")));
     }
     for value in text.split(' ') {
-        if !is_scope(value) || values.len() >= MAX_SCOPES {
+        if values.len() >= MAX_SCOPES {
+            return Err(Error::new(Code::InvalidScope, format!("The scope has at most {MAX_SCOPES} values")));
+        }
+        if !is_scope(value) {
             return Err(Error::of(Code::InvalidScope));
         }
         if !values.contains(&value) {

@@ -312,7 +312,10 @@ impl Path {
             return Ok(Self { elements: Vec::new(), levels: String::new() });
         }
         let raw: Vec<&str> = path.split('/').collect();
-        if path.len() > MAX_PATH_BYTES || raw.iter().any(|element| element.is_empty()) {
+        if path.len() > MAX_PATH_BYTES {
+            return Err(Error::bad_request(format!("A path has at most {MAX_PATH_BYTES} bytes")));
+        }
+        if raw.iter().any(|element| element.is_empty()) {
             return Err(Error::plain(400));
         }
         let elements: Vec<String> = raw
@@ -531,7 +534,7 @@ mod tests {
         for path in ["/a//users", "/users//x", "/users/%", "/users/%00", "/users/%ff"] {
             assert_eq!(find(path), Err((400, "Bad Request".into())), "{path}");
         }
-        assert_eq!(find(&format!("/users/{}", "x".repeat(5000))), Err((400, "Bad Request".into())));
+        assert_eq!(find(&format!("/users/{}", "x".repeat(5000))), Err((400, "A path has at most 4096 bytes".into())));
     }
 
     fn below(path: &str) -> Result<Vec<String>, u16> {

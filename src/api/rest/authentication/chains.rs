@@ -54,11 +54,13 @@ fn key(call: &Call<'_>, id: &str) -> DocumentKey {
 /// # Errors
 /// 400 for an invalid chain.
 pub fn checked(content: &Object) -> Result<Object, Error> {
-    let wrong = || Error::invalid_value("Authentication Chain Configuration");
+    let label = "Authentication Chain Configuration";
+    let wrong = || Error::invalid_value(label);
     let mut chain = SCHEMA.read(content, LeftOut::Default)?.stored;
     let modules = match content.get(MODULES) {
         None | Some(Value::Null) => Vec::new(),
-        Some(Value::Array(modules)) if modules.len() <= MAX_MODULES => {
+        Some(Value::Array(modules)) => {
+            Error::at_most(label, modules.len(), MAX_MODULES, "modules")?;
             modules.iter().map(module).collect::<Option<_>>().ok_or_else(wrong)?
         }
         Some(_) => return Err(wrong()),

@@ -219,9 +219,9 @@ impl OfType {
                 stored
             }
         };
-        if stored.len() > MAX_ATTRIBUTES || Value::Object(stored.clone()).to_string().len() > MAX_BYTES {
-            return Err(Error::invalid_value(self.known.map_or(&*self.name, |known| known.name)));
-        }
+        let label = self.known.map_or(&*self.name, |known| known.name);
+        Error::at_most(label, stored.len(), MAX_ATTRIBUTES, "attributes")?;
+        Error::at_most(label, Value::Object(stored.clone()).to_string().len(), MAX_BYTES, "bytes")?;
         Ok(stored)
     }
 

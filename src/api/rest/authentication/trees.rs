@@ -121,9 +121,7 @@ pub fn checked(content: &Object) -> Result<Object, Error> {
     }
     tree.insert("nodes".into(), Value::Object(nodes));
     tree.insert("staticNodes".into(), static_nodes(content.get("staticNodes"))?.into());
-    if Value::Object(tree.clone()).to_string().len() > MAX_BYTES {
-        return Err(invalid("Nodes"));
-    }
+    Error::at_most("Nodes", Value::Object(tree.clone()).to_string().len(), MAX_BYTES, "bytes")?;
     Ok(tree)
 }
 
@@ -144,13 +142,16 @@ impl Targets<'_> {
 
 fn nodes(value: Option<&Value>) -> Result<Object, Error> {
     let wrong = || invalid("Nodes");
-    let given = value.and_then(Value::as_object).filter(|nodes| nodes.len() <= MAX_NODES).ok_or_else(wrong)?;
+    let given = value.and_then(Value::as_object).ok_or_else(wrong)?;
+    Error::at_most("Nodes", given.len(), MAX_NODES, "nodes")?;
     let mut nodes = Object::new();
     for (id, node) in given {
         let is_static = [SUCCESS, FAILURE, START].contains(&id.as_str());
         if is_static || !is_name(id) || id.contains('/') {
             return Err(wrong());
         }
+        let connections = node["connections"].as_object().map_or(0, Object::len);
+        Error::at_most("Nodes", connections, MAX_CONNECTIONS, "connections of a node")?;
         nodes.insert(id.clone(), node_of_tree(node).ok_or_else(wrong)?.into());
     }
     Ok(nodes)
@@ -169,7 +170,7 @@ fn node_of_tree(value: &Value) -> Option<Object> {
         Some(connections) => connections.as_object()?.clone(),
     };
     let legal = |(outcome, target): (&String, &Value)| is_name(outcome) && target.is_string();
-    if connections.len() > MAX_CONNECTIONS || !connections.iter().all(legal) {
+    if !connections.iter().all(legal) {
         return None;
     }
     let mut node = Object::new();

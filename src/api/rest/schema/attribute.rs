@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 const MAX_INT: i64 = i32::MAX as i64;
 
 /// Maximum number of entries of a list or map.
-pub(super) const MAX_ENTRIES: usize = 1000;
+const MAX_ENTRIES: usize = 10_000;
 
 /// AM's marker for "nothing selected". It is stored and returned unchanged.
 pub use crate::scripts::contexts::EMPTY;
@@ -203,6 +203,8 @@ impl Attribute {
 
     /// Converts a client's value to the stored form; `null` means unset.
     pub(super) fn coerce(&self, value: &Value) -> Result<Value, Error> {
+        let entries = value.as_array().map(Vec::len).or_else(|| value.as_object().map(Object::len));
+        Error::at_most(self.label, entries.unwrap_or_default(), MAX_ENTRIES, "entries")?;
         let coerced = match (self.form, value) {
             (_, Value::Null) => return Ok(self.default.value()),
             (Form::Text(_) | Form::Choice(_) | Form::Unset | Form::Group, Value::String(text)) if text.is_empty() => {
@@ -219,9 +221,7 @@ impl Attribute {
             (Form::Choice(of), Value::Bool(flag)) => choose(of, &flag.to_string()),
             (Form::List(check), Value::Array(values)) => list(values, check),
             (Form::List(check), Value::String(_)) => list(std::slice::from_ref(value), check),
-            (Form::Map, Value::Object(map)) => {
-                (map.len() <= MAX_ENTRIES && map.values().all(Value::is_string)).then(|| value.clone())
-            }
+            (Form::Map, Value::Object(map)) => map.values().all(Value::is_string).then(|| value.clone()),
             _ => None,
         };
         coerced.ok_or_else(|| Error::invalid_value(self.label))
@@ -257,7 +257,7 @@ fn choose(of: &[&str], text: &str) -> Option<Value> {
 }
 
 fn list(values: &[Value], check: fn(&str) -> bool) -> Option<Value> {
-    let mut strings: Vec<Value> = Vec::new();
+    let (mut strings, mut seen) = (Vec::new(), std::collections::HashSet::new());
     for value in values.iter().filter(|value| !value.is_null()) {
         let text = match value {
             Value::String(text) => text.clone(),
@@ -268,12 +268,11 @@ fn list(values: &[Value], check: fn(&str) -> bool) -> Option<Value> {
             return None;
         }
         // A list is a set: duplicates are dropped.
-        let text = Value::String(text);
-        if !strings.contains(&text) {
-            strings.push(text);
+        if seen.insert(text.clone()) {
+            strings.push(Value::String(text));
         }
     }
-    (strings.len() <= MAX_ENTRIES).then_some(Value::Array(strings))
+    Some(Value::Array(strings))
 }
 
 /// Accepts any string.

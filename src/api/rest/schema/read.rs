@@ -1,6 +1,6 @@
 //! Reading of client input according to a schema.
 
-use super::{Attribute, Form, Schema, Section, attribute::MAX_ENTRIES};
+use super::{Attribute, Form, Schema, Section};
 use crate::{
     api::rest::identity,
     crest::{Error, Object},
@@ -12,6 +12,9 @@ const MAX_NAME_BYTES: usize = 255;
 
 /// Maximum total size of a section's unlisted attributes, in bytes.
 const MAX_OTHER_BYTES: usize = 128 * 1024;
+
+/// Maximum number of unlisted attributes.
+const MAX_OTHERS: usize = 1000;
 
 /// Handling of attributes that the client omits.
 #[derive(Clone, Copy, Debug)]
@@ -173,14 +176,13 @@ fn others(attribute: &Attribute, given: &Object, known: impl Fn(&str) -> bool) -
     let mut kept = Object::new();
     let mut bytes = 0;
     for (name, value) in given.iter().filter(|(name, _)| !is_ignored(name) && !known(name)) {
-        if name.starts_with('_') || name.len() > MAX_NAME_BYTES || kept.len() >= MAX_ENTRIES {
+        if name.starts_with('_') || name.len() > MAX_NAME_BYTES {
             return Err(invalid());
         }
         let value = without_secrets(unwrapped(value));
         bytes += name.len() + value.to_string().len();
-        if bytes > MAX_OTHER_BYTES {
-            return Err(invalid());
-        }
+        Error::at_most(attribute.label, bytes, MAX_OTHER_BYTES, "bytes")?;
+        Error::at_most(attribute.label, kept.len() + 1, MAX_OTHERS, "attributes")?;
         if !value.is_null() && !is_secret_name(name) {
             kept.insert(name.clone(), value);
         }

@@ -43,6 +43,10 @@ const READ_ONLY: &[&str] = &[CREATED, "dn", KBA, MODIFIED, "objectClass", "realm
 
 /// Converts a value to its stored form: an array of strings.
 pub fn attribute(name: &str, value: &Value) -> Result<Value, Error> {
+    let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    Error::at_most(name, values.len(), attributes::MAX_VALUES, "values")?;
+    let longest = values.iter().filter_map(Value::as_str).map(str::len).max().unwrap_or_default();
+    Error::at_most(name, longest, attributes::MAX_VALUE_BYTES, "bytes in a value")?;
     attributes::stored(name, value).ok_or_else(|| Error::invalid_value(name))
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
 /// Largest number of nodes on a page.
-const MAX_CHILDREN: usize = 32;
+pub const MAX_CHILDREN: usize = 50;
 
 const NOT_ON_PAGES: &str = "a page cannot contain a tree, nor a node that suspends the journey";
 

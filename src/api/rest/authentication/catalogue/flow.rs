@@ -6,14 +6,12 @@ use crate::{
         authentication::instances::is_type_name,
         schema::{Attribute as A, Schema, Section, any},
     },
+    authn::journey::nodes::presentation::MAX_CHILDREN,
     crest::{Error, Object},
     scripts::contexts::{CONFIG_PROVIDER_SCRIPT, TREE_DECISION_SCRIPT},
     state::principal::is_name,
 };
 use serde_json::Value;
-
-/// Maximum number of nodes on a page.
-const MAX_CHILDREN: usize = 50;
 
 /// Node types, in AM's order.
 pub const TYPES: &[ConfigType] = &[
@@ -249,7 +247,10 @@ fn page(config: &Object) -> Result<(), Error> {
     let invalid = || Error::invalid_value("Nodes");
     let children = match config.get("nodes") {
         None => return Ok(()),
-        Some(Value::Array(children)) if children.len() <= MAX_CHILDREN => children,
+        Some(Value::Array(children)) => {
+            Error::at_most("Nodes", children.len(), MAX_CHILDREN, "nodes")?;
+            children
+        }
         Some(_) => return Err(invalid()),
     };
     for child in children {
