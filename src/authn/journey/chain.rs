@@ -109,9 +109,9 @@ pub async fn run(scene: &Scene<'_>, journey: &mut Journey, answers: Vec<Answer>)
     while let Some(link) = chain.auth_chain_configuration.get(journey.links.next) {
         let module = model::module(scene.app, scene.realm, &link.module);
         let module = module.ok_or_else(|| Fault::of(format!("there is no module {}", link.module)))?;
-        let verifier = Verifier::of(scene, &module.kind, &link.module)?;
+        let verifier = Verifier::of(scene, &module.kind, &module.name)?;
         let proved = match (&verifier, given.take()) {
-            (Verifier::Provider, _) => match elsewhere(scene, journey, &link.module).await? {
+            (Verifier::Provider, _) => match elsewhere(scene, journey, &module.name).await? {
                 Ok(right) => Ok(right),
                 Err(prompt) => return Ok(asks(journey, prompt)),
             },

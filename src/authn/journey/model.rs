@@ -2,7 +2,7 @@
 
 use super::nodes::NodeConfig;
 use crate::{app::AppState, state::views::Entry};
-use quorate_raft::{Kind, RealmPath};
+use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 use std::{collections::BTreeMap, sync::Arc};
@@ -114,6 +114,8 @@ pub enum Criteria {
 /// Type and level of an authentication module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Module {
+    /// Name, as it is stored.
+    pub name: String,
     /// Module type, as in resource paths.
     pub kind: String,
     /// Authentication level of the module.
@@ -153,14 +155,26 @@ pub fn single(module: &str) -> Chain {
 }
 
 /// Module types, as in the ids of their documents.
-const MODULE_TYPES: [&str; 4] = ["datastore", "ldap", "amster", "oauth2"];
+pub(super) const MODULE_TYPES: [&str; 4] = ["datastore", "ldap", "amster", "oauth2"];
+
+/// Returns the key of a module's document. Names ignore case: AM exports `datastore` for the `DataStore` of its chains.
+pub fn module_key(app: &AppState, realm: &RealmPath, kind: &str, name: &str) -> DocumentKey {
+    let key = DocumentKey::new(realm, Kind::AuthenticationModule, &format!("{kind}/{name}"));
+    let (rows, folded) = (app.rows(realm, key.kind), key.id.to_lowercase());
+    let alike = rows.since(&folded).next().filter(|row| *row.folded == *folded && app.views().entry(&key).is_none());
+    match alike {
+        Some(row) => DocumentKey { id: row.id.clone(), ..key },
+        None => key,
+    }
+}
 
 /// Returns the module with this name.
 pub fn module(app: &AppState, realm: &RealmPath, name: &str) -> Option<Module> {
     MODULE_TYPES.into_iter().find_map(|kind| {
-        let entry = app.document(realm, Kind::AuthenticationModule, &format!("{kind}/{name}"))?;
+        let key = module_key(app, realm, kind, name);
+        let (entry, name) = (app.views().entry(&key)?, key.id.split_once('/')?.1.to_owned());
         let level = entry.json().get("authenticationLevel").and_then(Value::as_i64).unwrap_or_default();
-        Some(Module { kind: kind.to_owned(), level: i32::try_from(level).unwrap_or_default() })
+        Some(Module { name, kind: kind.to_owned(), level: i32::try_from(level).unwrap_or_default() })
     })
 }
 

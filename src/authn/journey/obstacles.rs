@@ -2,6 +2,7 @@
 //! a node.
 
 use super::{
+    model::MODULE_TYPES,
     nodes::{amster, push, runs},
     objects::is_users,
 };
@@ -34,6 +35,14 @@ pub fn of_node(node_type: &str, config: &Map<String, Value>) -> Option<String> {
     }
     let resource = text("identityResource").filter(|resource| !is_users(resource));
     resource.map(|resource| format!("it works on {resource}, and there are only users here"))
+}
+
+/// Returns the reason why a module fails where a chain reaches it.
+pub fn of_module(module_type: &str, config: &Map<String, Value>) -> Option<String> {
+    // Every realm starts with a module for Amster that has no keys, and so lets nobody in anyway.
+    let has_keys = config.get("authorizedKeys").and_then(Value::as_str).is_some_and(|keys| !keys.is_empty());
+    let fails = !MODULE_TYPES.contains(&module_type) || (module_type == "amster" && has_keys);
+    fails.then(|| format!("modules of type {module_type} are kept and do not run here"))
 }
 
 /// Returns id and type of the nodes in a tree, `{id: {"nodeType": …}}`, or on a page, `[{"_id": id, "nodeType": …}]`.

@@ -188,7 +188,7 @@ impl Reader<'_> {
             ("user" | "userGroup", _) if !users => Ok(()),
             ("trees", _) => self.journeys(kind),
             ("agent" | "agentGroup", _) => self.by_type(kind),
-            ("idp", _) => self.providers(kind),
+            ("idp" | "authenticationModules", _) => self.of_all_types(kind),
             (_, Shape::Singleton) => match self.get(kind, &kind.collection(self.realm, None))? {
                 Some(object) => Ok(self.output.only(kind, &object)?),
                 None => Ok(()),
@@ -321,8 +321,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Reads the providers at which people sign in, of all types.
-    fn providers(&mut self, kind: &'static Kind) -> Result<(), Stopped> {
+    /// Exports the objects of all types that lie below one path.
+    fn of_all_types(&mut self, kind: &'static Kind) -> Result<(), Stopped> {
         let service = kind.collection(self.realm, None);
         for object in self.descendants(kind, service.trim_end_matches('/'))? {
             if let Some(id) = id_of(kind, &object) {

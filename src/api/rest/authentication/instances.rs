@@ -18,7 +18,7 @@ use super::{
 use crate::{
     api::rest::{PlainCall, schema::LeftOut, typed, warnings},
     app::{WriteError, delete, put},
-    authn::journey::{nodes::designed, obstacles},
+    authn::journey::{model::module_key, nodes::designed, obstacles},
     crest::{
         Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version, unchanged,
     },
@@ -164,7 +164,10 @@ struct Stored {
 
 impl OfType {
     fn key(&self, call: &Call<'_>, id: &str) -> DocumentKey {
-        DocumentKey::new(call.realm, self.family.kind, &format!("{}/{id}", self.name))
+        match self.family.nodes {
+            true => DocumentKey::new(call.realm, self.family.kind, &format!("{}/{id}", self.name)),
+            false => module_key(call.app, call.realm, &self.name, id),
+        }
     }
 
     fn stored(&self, call: &Call<'_>, id: &str) -> Option<Stored> {
@@ -234,7 +237,8 @@ impl OfType {
     }
 
     fn write(&self, call: &Call<'_>, id: &str, when: Precondition, stored: &Object) -> Write {
-        if let Some(why) = obstacles::of_node(&self.name, stored).filter(|_| self.family.nodes) {
+        let obstacle = if self.family.nodes { obstacles::of_node } else { obstacles::of_module };
+        if let Some(why) = obstacle(&self.name, stored) {
             warnings::warn(call.request, why);
         }
         put(self.key(call, id), when, &Value::Object(stored.clone()), self.references(call, stored), false)

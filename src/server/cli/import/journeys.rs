@@ -16,6 +16,8 @@ pub struct Journeys {
     nodes: BTreeMap<(Realm, String), Node>,
     /// Journeys that cannot run.
     halting: BTreeSet<(Realm, String)>,
+    /// Modules that cannot run, by their names in lower case.
+    failing_modules: BTreeSet<(Realm, String)>,
 }
 
 /// Properties of a node that decide whether its journeys can run.
@@ -38,6 +40,23 @@ impl Journeys {
         let node = Node { is_missing: !is_there, fails: obstacle.is_some(), inner: listed(&item.body), tree };
         self.nodes.insert((item.realm.clone(), item.id.clone()), node);
         obstacle.filter(|_| is_there)
+    }
+
+    /// Records a module and whether it exists on the server. Returns a note for the report.
+    pub fn module(&mut self, item: &Item, is_there: bool) -> Option<String> {
+        let obstacle = obstacles::of_module(item.subtype.as_deref().unwrap_or_default(), &item.body);
+        if obstacle.is_some() || !is_there {
+            self.failing_modules.insert((item.realm.clone(), item.id.to_lowercase()));
+        }
+        obstacle.filter(|_| is_there)
+    }
+
+    /// Returns the reason why a chain cannot run to its end.
+    pub fn chain(&self, item: &Item) -> Option<String> {
+        let modules =
+            item.body.get("authChainConfiguration")?.as_array()?.iter().filter_map(|link| link["module"].as_str());
+        let failing = modules.filter(|name| self.failing_modules.contains(&(item.realm.clone(), name.to_lowercase())));
+        fails_at("modules that do not run here", failing.collect())
     }
 
     /// Returns type and id of the journey's nodes that were in no file.
@@ -84,6 +103,18 @@ mod tests {
     use super::*;
     use crate::server::cli::transfer::tests::item;
     use serde_json::json;
+
+    #[test]
+    fn chains_that_cannot_run_name_their_modules() {
+        let mut journeys = Journeys::default();
+        let mut module =
+            |name: &str| journeys.module(&item("authenticationModules", Some(name), name, json!({})), true);
+        assert_eq!(module("ldap"), None);
+        assert_eq!(module("hotp").as_deref(), Some("modules of type hotp are kept and do not run here"));
+        let links = json!({"authChainConfiguration": [{"module": "LDAP"}, {"module": "HOTP"}]});
+        let note = journeys.chain(&item("authenticationChains", None, "both", links));
+        assert_eq!(note.as_deref(), Some("it fails where it reaches modules that do not run here: HOTP"));
+    }
 
     #[test]
     fn journeys_that_cannot_run_say_where_they_fail() {

@@ -132,6 +132,8 @@ impl Work {
         let mut found = Vec::new();
         match item.kind.member {
             "nodes" => found.extend(self.journeys.node(&item, is_there)),
+            "authenticationModules" => found.extend(self.journeys.module(&item, is_there)),
+            "authenticationChains" if is_there => found.extend(self.journeys.chain(&item)),
             "trees" if is_there => {
                 for (of_type, id) in self.journeys.unseen_nodes(&item) {
                     let path = format!("{}/{}", node_path(&item.realm, &of_type), percent::encode(&id));
@@ -153,8 +155,8 @@ impl Work {
     /// Decides what to do with an object, and returns notes for the report.
     fn plan(&mut self, item: &Item) -> Result<(Plan, Vec<String>), Unreachable> {
         let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
-        // The server stores nodes of any type.
-        if reply.has_no_endpoint() && item.kind.member != "nodes" {
+        // The server stores nodes and modules of any type.
+        if reply.has_no_endpoint() && !matches!(item.kind.member, "nodes" | "authenticationModules") {
             let what = item.subtype.as_deref().unwrap_or(item.kind.name);
             return Ok((
                 Plan::Cannot(Verdict::Unsupported, format!("this server has nothing like {what}")),

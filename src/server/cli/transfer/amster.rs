@@ -24,6 +24,17 @@ pub fn is_one(object: &Object) -> bool {
     object.get("metadata").is_some_and(Value::is_object) && object.contains_key("data")
 }
 
+/// Returns the kind of an object among those that have an entity type for each of their types.
+fn kind_of_type(entity: &str, of_type: &str, data: &Object) -> Option<&'static Kind> {
+    let kinds = [
+        ("nodes", of_type.ends_with("Node") || data.contains_key("_outcomes")),
+        ("authenticationModules", entity.ends_with("Module")),
+        ("agentGroup", entity.ends_with("Groups")),
+        ("idp", of_type.ends_with("Config") && data.contains_key("authenticationIdKey")),
+    ];
+    kinds.into_iter().find(|(_, fits)| *fits).and_then(|(member, _)| Kind::of_member(member))
+}
+
 /// Reads the object of a file; `realm` is the default realm.
 ///
 /// # Errors
@@ -40,10 +51,13 @@ pub fn read(object: &Object, realm: &str) -> Result<Contents, Unreadable> {
     let of_type = data.get("_type").and_then(|of| of.get("_id")).and_then(Value::as_str);
     let mut contents = Contents::default();
     let service = SERVICES.iter().find(|(name, _)| *name == entity).map(|(_, id)| *id);
+    // All other objects of which a realm has one are services, too.
+    let is_single = data.get("_type").is_some_and(|of| of["collection"] == false);
+    let service = service.or(of_type.filter(|of_type| is_single && *of_type != "EMPTY"));
     let (kind, subtype, id) = match (Kind::of_entity(entity), service, of_type) {
         (Some(kind), ..) => (Some(kind), of_type, id),
         (None, Some(service), _) => (Kind::of_member("service"), None, service.to_owned()),
-        (None, None, Some(node)) if node.ends_with("Node") => (Kind::of_member("nodes"), Some(node), id),
+        (None, None, Some(of_type)) => (kind_of_type(entity, of_type, data), Some(of_type), id),
         _ => (None, None, id),
     };
     let global = metadata.get("realm").is_some_and(Value::is_null);
@@ -98,6 +112,8 @@ mod tests {
         for (entity, id, of_type, path) in [
             ("OAuth2Clients", "web", "OAuth2Client", "realm-config/agents/OAuth2Client/web"),
             ("OAuth2Provider", "OAuth2Provider", "oauth-oidc", "realm-config/services/oauth-oidc"),
+            ("LdapModule", "LDAP", "ldap", "realm-config/authentication/modules/ldap/LDAP"),
+            ("WebAgentGroups", "g", "WebAgent", "realm-config/agents/groups/WebAgent/g"),
             ("Policies", "p", "", "policies/p"),
             ("Applications", "s", "", "applications/s"),
             ("ResourceTypes", "t", "", "resourcetypes/t"),
@@ -114,6 +130,8 @@ mod tests {
             let [item] = &contents.items[..] else { panic!("{entity}: {contents:?}") };
             assert_eq!(item.path(), format!("/realms/root/realms/alpha/{path}"));
         }
+        let mail = file(json!("/"), "EmailService", "x", json!({"_type": {"_id": "email", "collection": false}}));
+        assert_eq!(mail.items[0].path(), "/realms/root/realm-config/services/email");
         let realm =
             file(json!(null), "Realms", "L2FscGhh", json!({"name": "alpha", "parentPath": "/", "active": true}));
         assert_eq!(realm.items[0].path(), "/global-config/realms/L2FscGhh");

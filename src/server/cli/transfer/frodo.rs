@@ -50,7 +50,6 @@ const FOREIGN: &[(&str, &str)] = &[
     ("scripttype", PART_OF_SERVICE),
     ("subjectAttributes", PART_OF_SERVICE),
     ("subjectTypes", PART_OF_SERVICE),
-    ("authenticationModules", "modules are not imported"),
     ("authenticationTreesConfiguration", "global configuration is not imported"),
     ("webhookService", "there are no webhooks here"),
     ("wsEntity", "there is no WS-Federation here"),

@@ -137,6 +137,16 @@ pub const KINDS: &[Kind] = &[
         ..BASE
     },
     Kind {
+        name: "module",
+        member: "authenticationModules",
+        file: "authenticationModules",
+        path: "realm-config/authentication/modules/{type}",
+        subtype: Subtype::OfBody,
+        ignores_case: true,
+        described: true,
+        ..BASE
+    },
+    Kind {
         name: "chain",
         member: "authenticationChains",
         file: "authenticationChains",
