@@ -24,7 +24,8 @@ use std::fmt;
 /// Request header with the API versions that the caller supports.
 pub static ACCEPT_API_VERSION: HeaderName = HeaderName::from_static("accept-api-version");
 static METHOD_OVERRIDE: HeaderName = HeaderName::from_static("x-http-method-override");
-static X_REQUESTED_WITH: HeaderName = HeaderName::from_static("x-requested-with");
+/// Header that shows that no page of another site has sent a request.
+pub static X_REQUESTED_WITH: HeaderName = HeaderName::from_static("x-requested-with");
 
 /// Operation on a resource.
 #[derive(Clone, PartialEq)]

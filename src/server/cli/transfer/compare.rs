@@ -16,6 +16,7 @@
 use super::{Kind, scripts};
 use crate::crest::Object;
 use serde_json::{Map, Value};
+use std::collections::HashSet;
 
 /// Whether a member is metadata.
 fn is_meta(name: &str) -> bool {
@@ -42,16 +43,21 @@ fn value(of: &Value) -> Option<&Value> {
     }
 }
 
+/// Whether `all` has each of `some`. Texts are looked up, because a group may have very many members.
+fn is_subset(kind: &Kind, some: &[Value], all: &[Value]) -> bool {
+    let texts: HashSet<&str> = all.iter().filter_map(Value::as_str).collect();
+    some.iter().all(|one| {
+        one.as_str().is_some_and(|text| texts.contains(text)) || all.iter().any(|other| same(kind, one, other))
+    })
+}
+
 fn same(kind: &Kind, one: &Value, other: &Value) -> bool {
     match (one, other) {
         (Value::Array(one), Value::Array(other)) => {
             let fits = |a: &Value, b: &Value| same(kind, a, b);
             match kind.ordered {
                 true => one.len() == other.len() && one.iter().zip(other).all(|(a, b)| fits(a, b)),
-                false => {
-                    one.iter().all(|a| other.iter().any(|b| fits(a, b)))
-                        && other.iter().all(|b| one.iter().any(|a| fits(a, b)))
-                }
+                false => is_subset(kind, one, other) && is_subset(kind, other, one),
             }
         }
         (Value::Object(one), Value::Object(other)) => {
