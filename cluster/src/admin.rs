@@ -127,15 +127,26 @@ pub struct Client {
 }
 
 impl Client {
+    const HELLO: Hello = Hello { cluster: None, from: None, to: None, purpose: Purpose::Operator };
+
     /// Connects to the peer port at `addr` (`HOST:PORT`).
     ///
     /// # Errors
     /// [`AdminError::Unreachable`], with the reason as text.
     pub async fn connect(addr: &str, security: &Security) -> Result<Self, AdminError> {
-        let hello = Hello { cluster: None, from: None, to: None, purpose: Purpose::Operator };
         let transport = Transport::open(security)?;
-        let opened = Connection::open(&transport, addr, hello).await;
+        let opened = Connection::open(&transport, addr, Self::HELLO).await;
         let (connection, _) = opened.map_err(|e| AdminError::Unreachable(e.to_string()))?;
+        Ok(Self { connection })
+    }
+
+    /// Connects to the node without a peer port that runs on `data_dir`.
+    ///
+    /// # Errors
+    /// [`AdminError::Unreachable`], with the reason as text.
+    pub async fn connect_local(data_dir: &std::path::Path) -> Result<Self, AdminError> {
+        let opened = Connection::over(crate::socket::dial(data_dir), Self::HELLO).await;
+        let (connection, _) = opened.map_err(|e| AdminError::Unreachable(format!("{}: {e}", data_dir.display())))?;
         Ok(Self { connection })
     }
 

@@ -31,6 +31,7 @@ pub mod read;
 mod room;
 mod server;
 pub mod settings;
+mod socket;
 mod succession;
 pub mod survey;
 pub mod tls;
@@ -253,6 +254,9 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
 
     let mut tasks = Tasks { stop: shared.stop.clone(), set: JoinSet::new() };
     tasks.forever(server::run(shared.clone(), listener));
+    if matches!(shared.settings.security, Security::Closed) {
+        tasks.forever(socket::run(shared.clone()));
+    }
     tasks.forever(propose::run(shared.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
     tasks.forever(read::run(shared.clone()));

@@ -85,11 +85,18 @@ pub(crate) struct Pending {
 impl Connection {
     /// Connects to `addr` and exchanges [`Hello`] messages.
     pub async fn open(transport: &Transport, addr: &str, hello: Hello) -> io::Result<(Self, Hello)> {
-        timeout(DIAL, Self::greet(transport, addr, hello)).await?
+        Self::over(transport.dial(addr), hello).await
     }
 
-    async fn greet(transport: &Transport, addr: &str, hello: Hello) -> io::Result<(Self, Hello)> {
-        let (reader, mut writer) = transport.dial(addr).await?;
+    /// Exchanges [`Hello`] messages on the stream that `dial` opens.
+    pub async fn over(
+        dial: impl Future<Output = io::Result<(Reader, Writer)>>,
+        hello: Hello,
+    ) -> io::Result<(Self, Hello)> {
+        timeout(DIAL, async { Self::greet(dial.await?, hello).await }).await?
+    }
+
+    async fn greet((reader, mut writer): (Reader, Writer), hello: Hello) -> io::Result<(Self, Hello)> {
         let broken = |e: WireError| io::Error::new(io::ErrorKind::InvalidData, e);
         writer.write_all(&wire::frame(0, &Request::Hello(hello)).map_err(broken)?).await?;
         writer.flush().await?;

@@ -20,9 +20,9 @@ use quorate_raft::{
     state::Part,
     store::{Snapshot, SnapshotReceiver},
 };
-use std::{io, sync::Arc, time::Duration};
+use std::{fmt::Display, io, sync::Arc, time::Duration};
 use tokio::{
-    net::{TcpListener, TcpStream},
+    net::TcpListener,
     sync::{Semaphore, mpsc},
     time::timeout,
 };
@@ -53,15 +53,31 @@ type Requests = FramedRead<Reader, Frames<Request>>;
 
 /// Accepts connections until the node stops.
 pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, listener: TcpListener) {
+    let (shared, listener) = (&shared, &listener);
+    let accept = || async move {
+        let ((stream, from), shared) = (listener.accept().await?, shared.clone());
+        Ok((async move { shared.peers.caller.transport.accept(stream).await }, from))
+    };
+    serve(shared, accept).await;
+}
+
+/// Serves the connections that `accept` yields, each as its handshake and its origin.
+pub(crate) async fn serve<O: Owners, A, H, F>(shared: &Arc<Shared<O>>, accept: impl Fn() -> A)
+where
+    A: Future<Output = io::Result<(H, F)>>,
+    H: Future<Output = io::Result<(Reader, Writer)>> + Send + 'static,
+    F: Display + Send + 'static,
+{
     let room = Arc::new(Semaphore::new(shared.settings.limits.connections));
     loop {
         let Ok(permit) = room.clone().acquire_owned().await else { return };
-        match listener.accept().await {
-            Ok((stream, from)) => {
+        match accept().await {
+            Ok((handshake, from)) => {
                 let shared = shared.clone();
                 tokio::spawn(async move {
                     let stop = shared.stop.clone();
-                    if let Some(Err(e)) = stop.run_until_cancelled(connection(shared, stream)).await {
+                    let served = async { connection(shared, handshake.await?).await };
+                    if let Some(Err(e)) = stop.run_until_cancelled(served).await {
                         tracing::debug!(%from, error = &e as &dyn std::error::Error, "peer connection ended");
                     }
                     drop(permit);
@@ -80,8 +96,7 @@ fn invalid(e: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error 
     io::Error::new(io::ErrorKind::InvalidData, e)
 }
 
-async fn connection<O: Owners>(shared: Arc<Shared<O>>, stream: TcpStream) -> io::Result<()> {
-    let (reader, writer) = shared.peers.caller.transport.accept(stream).await?;
+async fn connection<O: Owners>(shared: Arc<Shared<O>>, (reader, writer): (Reader, Writer)) -> io::Result<()> {
     let mut requests = FramedRead::new(reader, Frames::<Request>::new(MAX_HELLO));
     let (id, hello) = match timeout(GREETING, requests.next()).await? {
         Some(Ok((id, Request::Hello(hello)))) => (id, hello),

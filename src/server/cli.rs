@@ -333,6 +333,9 @@ pub struct Target {
     /// Peer port of any node
     #[arg(long, value_name = "HOST:PORT", env = "QUORATE_PEER", default_value = "127.0.0.1:8090")]
     pub peer: String,
+    /// Data directory of a running node that is alone and has no certificates; takes the place of --peer
+    #[arg(long, value_name = "DIR")]
+    pub data_dir: Option<PathBuf>,
     /// The cluster's CA (PEM)
     #[arg(long, value_name = "FILE", env = "QUORATE_PEER_TLS_CA", requires_all = ["cert", "key"])]
     pub ca: Option<PathBuf>,

@@ -57,12 +57,20 @@ fn failed(error: &dyn std::error::Error) -> Exit {
 type Outcome = Result<String, Box<dyn std::error::Error>>;
 
 async fn connect(target: &Target) -> Result<Client, AdminError> {
+    if let Some(data_dir) = &target.data_dir {
+        return Client::connect_local(data_dir).await;
+    }
     let security = match (&target.ca, &target.cert, &target.key) {
         (Some(ca), Some(cert), Some(key)) => Security::Mtls { ca: ca.clone(), cert: cert.clone(), key: key.clone() },
         // The transport rejects this unless the address is on this machine.
         _ => Security::PlaintextLoopback,
     };
-    Client::connect(&target.peer, &security).await
+    Client::connect(&target.peer, &security).await.map_err(|error| match error {
+        AdminError::Unreachable(why) if target.ca.is_none() => AdminError::Unreachable(format!(
+            "{why}; a node that is alone and has no certificates is reached by --data-dir"
+        )),
+        other => other,
+    })
 }
 
 async fn perform(command: &Cluster) -> Outcome {

@@ -1,5 +1,6 @@
 //! Black-box tests of the command line and the configuration.
 
+mod backup;
 mod certs;
 mod config;
 #[path = "../harness/mod.rs"]
