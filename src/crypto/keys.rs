@@ -403,6 +403,9 @@ impl SigningKey {
             return Err(KeyError::Missing);
         }
         match &self.key {
+            Material::Hmac(_) if algorithm != self.algorithm => {
+                Ok(hmac::sign(&derived::mac_key(self, algorithm)?, message).as_ref().to_vec())
+            }
             Material::Hmac(key) => Ok(hmac::sign(key, message).as_ref().to_vec()),
             Material::Rsa(pair, _) => {
                 let mut signature = vec![0; pair.public_modulus_len()];
@@ -419,6 +422,9 @@ impl SigningKey {
     fn fits(&self, algorithm: Algorithm, message: &[u8], signature: &[u8]) -> bool {
         match &self.key {
             _ if algorithm.of_key() != self.algorithm => false,
+            Material::Hmac(_) if algorithm != self.algorithm => {
+                derived::mac_key(self, algorithm).is_ok_and(|key| hmac::verify(&key, message, signature).is_ok())
+            }
             Material::Hmac(key) => hmac::verify(key, message, signature).is_ok(),
             Material::Rsa(pair, _) if algorithm != self.algorithm => parsed(algorithm, pair.public_key().as_ref())
                 .is_ok_and(|public| public.verify_sig(message, signature).is_ok()),

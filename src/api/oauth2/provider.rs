@@ -109,11 +109,6 @@ pub fn has_standard_tokens(advanced: Attributes<'_>) -> bool {
     advanced.text("accessTokenProfile") == Some(RFC_9068)
 }
 
-/// Returns the algorithm for client-based tokens. Only this cluster can verify an HMAC, and its keys have 256 bits.
-pub fn signing(name: &str) -> Option<Algorithm> {
-    if name.starts_with("HS") { Some(Algorithm::HS256) } else { Algorithm::parse(name) }
-}
-
 /// Clients that must send a `code_challenge`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PkceRule {
@@ -260,7 +255,7 @@ impl Provider {
                 .filter_map(|entry| entry.split('|').next().filter(|name| !name.is_empty()))
                 .map(Into::into)
                 .collect(),
-            signing: advanced.text("tokenSigningAlgorithm").map_or(Some(Algorithm::ES256), signing),
+            signing: advanced.text("tokenSigningAlgorithm").map_or(Some(Algorithm::ES256), Algorithm::parse),
             password_service: advanced.text("passwordGrantAuthService").map(Into::into),
             password_messages: advanced.flag("moduleMessageEnabledInPasswordGrant", false),
             device: device::Rules::compile(Attributes::group(document, "deviceCodeConfig")),

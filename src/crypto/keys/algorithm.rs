@@ -18,6 +18,10 @@ use serde::{Deserialize, Serialize};
 pub enum Algorithm {
     /// HMAC with SHA-256, for tokens that only this cluster verifies.
     HS256,
+    /// HMAC with SHA-384.
+    HS384,
+    /// HMAC with SHA-512.
+    HS512,
     /// RSASSA-PKCS1-v1_5 with SHA-256.
     RS256,
     /// RSASSA-PKCS1-v1_5 with SHA-384.
@@ -59,6 +63,8 @@ impl Algorithm {
     pub const fn name(self) -> &'static str {
         match self {
             Self::HS256 => "HS256",
+            Self::HS384 => "HS384",
+            Self::HS512 => "HS512",
             Self::RS256 => "RS256",
             Self::RS384 => "RS384",
             Self::RS512 => "RS512",
@@ -74,7 +80,7 @@ impl Algorithm {
 
     /// Parses the name.
     pub fn parse(name: &str) -> Option<Self> {
-        Self::parse_asymmetric(name).or((name == "HS256").then_some(Self::HS256))
+        [Self::HS256, Self::HS384, Self::HS512].into_iter().chain(Self::ASYMMETRIC).find(|known| known.name() == name)
     }
 
     /// Parses the name of an algorithm whose signatures others can verify with a published key.
@@ -82,10 +88,12 @@ impl Algorithm {
         Self::ASYMMETRIC.into_iter().find(|algorithm| algorithm.name() == name)
     }
 
-    /// Returns the algorithm under which the key is stored. One RSA key serves all six RSA algorithms.
+    /// Returns the algorithm under which the key is stored. One RSA key serves all six RSA algorithms, and one
+    /// symmetric key all three of HMAC.
     pub const fn of_key(self) -> Self {
         match self {
             Self::RS384 | Self::RS512 | Self::PS256 | Self::PS384 | Self::PS512 => Self::RS256,
+            Self::HS384 | Self::HS512 => Self::HS256,
             other => other,
         }
     }
@@ -99,14 +107,16 @@ impl Algorithm {
             Self::PS256 => &RSA_PSS_SHA256,
             Self::PS384 => &RSA_PSS_SHA384,
             Self::PS512 => &RSA_PSS_SHA512,
-            Self::HS256 | Self::ES256 | Self::ES384 | Self::ES512 | Self::EdDSA => return None,
+            Self::HS256 | Self::HS384 | Self::HS512 | Self::ES256 | Self::ES384 | Self::ES512 | Self::EdDSA => {
+                return None;
+            }
         })
     }
 
     /// Returns how signatures are verified with a public key; `None` for HMAC.
     pub(in crate::crypto) fn verification(self) -> Option<&'static dyn VerificationAlgorithm> {
         Some(match self {
-            Self::HS256 => return None,
+            Self::HS256 | Self::HS384 | Self::HS512 => return None,
             Self::RS256 => &RSA_PKCS1_2048_8192_SHA256,
             Self::RS384 => &RSA_PKCS1_2048_8192_SHA384,
             Self::RS512 => &RSA_PKCS1_2048_8192_SHA512,
@@ -136,8 +146,8 @@ impl Algorithm {
     pub fn half_hash(self, text: &str) -> String {
         let hash = match self {
             Self::HS256 | Self::RS256 | Self::PS256 | Self::ES256 => &digest::SHA256,
-            Self::RS384 | Self::PS384 | Self::ES384 => &digest::SHA384,
-            Self::RS512 | Self::PS512 | Self::ES512 | Self::EdDSA => &digest::SHA512,
+            Self::HS384 | Self::RS384 | Self::PS384 | Self::ES384 => &digest::SHA384,
+            Self::HS512 | Self::RS512 | Self::PS512 | Self::ES512 | Self::EdDSA => &digest::SHA512,
         };
         let digest = digest(hash, text.as_bytes());
         URL_SAFE_NO_PAD.encode(digest.as_ref().get(..hash.output_len() / 2).unwrap_or_default())
@@ -176,7 +186,7 @@ mod tests {
         for algorithm in Algorithm::ASYMMETRIC {
             assert_eq!(Algorithm::parse(algorithm.name()), Some(algorithm));
         }
-        for wrong in ["none", "", "rs256", "HS384", "HS512", "ES256K"] {
+        for wrong in ["none", "", "rs256", "hs384", "HS1", "ES256K"] {
             assert_eq!(Algorithm::parse(wrong), None, "{wrong}");
         }
     }

@@ -6,6 +6,7 @@ use super::{Algorithm, KeyError, Material, SigningKey, parsed};
 use crate::crypto::{jose::decryption::DecryptionKey, secrets};
 use aws_lc_rs::{
     agreement::{self, ECDH_P384, ECDH_P521},
+    hmac,
     signature::{
         ECDSA_P384_SHA384_FIXED_SIGNING, ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, EcdsaSigningAlgorithm,
         Ed25519KeyPair, KeyPair,
@@ -35,11 +36,25 @@ pub fn decryption_key(from: &SigningKey) -> Result<DecryptionKey, KeyError> {
     DecryptionKey::new(&*scalar)
 }
 
-fn key(from: &SigningKey, algorithm: Algorithm) -> Result<SigningKey, KeyError> {
+/// Returns the key for `HS384` or `HS512`, which must be at least as long as the hash (RFC 7518 §3.2).
+///
+/// # Errors
+/// [`KeyError`] for an asymmetric key.
+pub fn mac_key(from: &SigningKey, algorithm: Algorithm) -> Result<hmac::Key, KeyError> {
+    let mac = if algorithm == Algorithm::HS384 { hmac::HMAC_SHA384 } else { hmac::HMAC_SHA512 };
+    Ok(hmac::Key::new(mac, &secret(from, algorithm)?))
+}
+
+fn secret(from: &SigningKey, algorithm: Algorithm) -> Result<Zeroizing<Vec<u8>>, KeyError> {
     let mut secret = Zeroizing::new(Vec::with_capacity(96));
     for part in 0..3 {
         secret.extend_from_slice(&*from.derived(&format!("{} signing key, part {part}", algorithm.name()))?);
     }
+    Ok(secret)
+}
+
+fn key(from: &SigningKey, algorithm: Algorithm) -> Result<SigningKey, KeyError> {
+    let mut secret = secret(from, algorithm)?;
     let key = match algorithm {
         Algorithm::ES384 => ecdsa(algorithm, &ECDSA_P384_SHA384_FIXED_SIGNING, &ECDH_P384, secret.get_mut(..48), 0x7f)?,
         Algorithm::ES512 => ecdsa(algorithm, &ECDSA_P521_SHA512_FIXED_SIGNING, &ECDH_P521, secret.get_mut(..66), 0)?,

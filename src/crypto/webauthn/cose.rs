@@ -13,6 +13,8 @@ const MAX_MEMBERS: u64 = 8;
 pub const fn number(algorithm: Algorithm) -> i64 {
     match algorithm {
         Algorithm::HS256 => 5,
+        Algorithm::HS384 => 6,
+        Algorithm::HS512 => 7,
         Algorithm::ES256 => -7,
         Algorithm::EdDSA => -8,
         Algorithm::ES384 => -35,

@@ -303,12 +303,22 @@ fn jose_header(jwt: &str) -> Value {
 async fn every_configured_signature_is_one_that_we_can_make() {
     let world = World::new().await;
     world.client("/alpha", "c", json!({})).await;
-    for (configured, signed) in [("HS512", "HS256"), ("PS256", "PS256"), ("RS384", "RS384"), ("ES512", "ES512")] {
+    for configured in
+        ["HS", "RS", "PS", "ES"].iter().flat_map(|family| [256, 384, 512].map(|bits| format!("{family}{bits}")))
+    {
         let provider = json!({ "coreOAuth2Config": { "statelessTokensEnabled": true },
             "advancedOAuth2Config": { "tokenSigningAlgorithm": configured } });
         world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
         let token = world.token("c", "read").await;
-        assert_eq!(jose_header(&token)["alg"], signed, "{configured}");
+        use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+        let parts: Vec<Vec<u8>> = token.split('.').map(|part| URL_SAFE_NO_PAD.decode(part).expect("base64")).collect();
+        assert_eq!(jose_header(&token)["alg"], configured);
+        if let Some(bits) = configured.strip_prefix("HS") {
+            assert_eq!((parts[2].len() * 8).to_string(), bits);
+        }
+        let (message, _) = token.rsplit_once('.').expect("a signature");
+        let forged = format!("{message}.{}", URL_SAFE_NO_PAD.encode(vec![1; parts[2].len()]));
+        assert!(!world.is_active("c", &forged).await, "{configured}");
         assert!(world.is_active("c", &token).await, "{configured}");
     }
 }

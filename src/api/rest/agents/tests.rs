@@ -330,7 +330,8 @@ async fn writes_warn_of_what_has_no_effect() {
         "advancedOAuth2Config": {"tokenSigningAlgorithm": "PS512"}});
     let said = warnings(&rig.send("PUT", provider, body).await);
     assert!(
-        said.iter().any(|text| text.contains("evaluateScopeClass")) && said.iter().any(|text| text.contains("RS256")),
+        said.iter().any(|text| text.contains("evaluateScopeClass"))
+            && !said.iter().any(|text| text.contains("tokenSigningAlgorithm")),
         "{said:?}"
     );
     let read = rig.get(provider).await;

@@ -6,7 +6,7 @@
 use super::PROVIDER;
 use crate::{
     api::{
-        oauth2::{plugins, provider},
+        oauth2::plugins,
         rest::{
             schema::{Place, Schema},
             warnings,
@@ -636,15 +636,6 @@ pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, s
         for name in ["coreOAuth2Config", "coreOIDCConfig"] {
             warnings::of_plugins(call, name, &document[name]);
         }
-    }
-    let signing = Schema::given(stored, ("advancedOAuth2Config", "tokenSigningAlgorithm")).and_then(Value::as_str);
-    if service == PROVIDER
-        && let Some(named) = signing
-        && let Some(used) = provider::signing(named).filter(|used| used.name() != named)
-    {
-        let text =
-            format!("advancedOAuth2Config.tokenSigningAlgorithm: tokens are signed with {}, not {named}", used.name());
-        warnings::warn(call.request, text);
     }
 }
 
