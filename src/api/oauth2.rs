@@ -512,7 +512,7 @@ async fn receive(endpoint: Endpoint, http: &HttpRequest, payload: web::Payload) 
 /// `invalid_request`, with 413 if the body is too large.
 pub async fn receive_body(payload: web::Payload) -> Result<web::Bytes> {
     body::receive(payload).await.map_err(|error| match error {
-        PayloadError::Overflow => Error::too_large(),
+        PayloadError::Overflow => Error::body_too_large(),
         _ => Error::of(Code::InvalidRequest),
     })
 }

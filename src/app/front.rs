@@ -50,6 +50,8 @@ pub struct Compat {
     pub redirect_schemes_without_dot: bool,
     /// Allows `plain` code challenges.
     pub pkce_plain: bool,
+    /// Lets `tokeninfo` take the token from the query.
+    pub tokeninfo_query_token: bool,
     /// Sends logout tokens also to addresses of this machine and of the local link, and fetches keys from there.
     pub backchannel_to_loopback: bool,
 }

@@ -160,6 +160,7 @@ impl Config {
         let audit = auditing::read(reader, data_dir.as_deref());
         let encoded = reader.switch("compat.pre_encoded_passwords");
         let redirect_schemes_without_dot = reader.switch("compat.redirect_schemes_without_dot");
+        let tokeninfo_query_token = reader.switch("compat.tokeninfo_query_token");
         let pkce_plain = reader.switch("compat.pkce_plain");
         let backchannel_to_loopback = reader.switch("compat.backchannel_to_loopback");
         let scripts = Scripts::read(reader);
@@ -188,6 +189,7 @@ impl Config {
             compat: Compat {
                 redirect_schemes_without_dot: redirect_schemes_without_dot?,
                 pkce_plain: pkce_plain?,
+                tokeninfo_query_token: tokeninfo_query_token?,
                 backchannel_to_loopback: backchannel_to_loopback?,
             },
             scripts: scripts?,

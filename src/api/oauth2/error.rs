@@ -326,6 +326,12 @@ impl Error {
         Self { head: Head::TooLarge, ..Self::invalid_request("The request is too large.") }
     }
 
+    /// Error for a body that exceeds its configured limit.
+    pub fn body_too_large() -> Self {
+        let says = "The request is too large: limits.form_bytes is the limit of forms, limits.json_bytes that of JSON.";
+        Self { head: Head::TooLarge, ..Self::invalid_request(says) }
+    }
+
     /// Error for an attempt that was not decided: 429 with the time to wait, otherwise 503.
     pub fn undecided(status: u16, retry_after: Option<u32>) -> Self {
         let seconds = retry_after.unwrap_or(1);

@@ -3,7 +3,7 @@
 //! | rule                                                             | implemented in                  |
 //! |------------------------------------------------------------------|---------------------------------|
 //! | the token is sent in the header; in header and query is an error | [`answer`]                      |
-//! | a token in the query only is refused                             | [`answer`]                      |
+//! | a token in the query needs `compat.tokeninfo_query_token`        | [`answer`]                      |
 //! | the request's realm need not be the token's realm                | [`holder::find`]                |
 //! | opaque token: a fixed set of members; client-based: every claim  | `members`                       |
 //! | one member per scope, with the owner's attribute of that name    | `attribute`                     |
@@ -44,12 +44,13 @@ const PUBLIC_ATTRIBUTES: [&str; 10] = [
 /// # Errors `invalid_token`, or `invalid_request` for a token in two places.
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let app = request.app;
-    let in_query = request.params.get("access_token").is_some();
+    let in_query = request.params.get("access_token");
     let presented = bearer::from_header(request.http);
-    if presented.is_some() && in_query {
+    if presented.is_some() && in_query.is_some() {
         return Err(Error::invalid_request("Access Token cannot be provided in both query and header"));
     }
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
+    let presented = presented.or(in_query.filter(|_| app.front().compat.tokeninfo_query_token));
     let presented = presented.ok_or_else(|| Error::no_bearer(&request.realm))?;
     let token = holder::find(app, request.http, presented).await?.ok_or_else(invalid)?;
     let facts = token.facts();

@@ -272,6 +272,13 @@ pub const SETTINGS: &[Setting] = &[
         "whether `code_challenge_method=plain` is allowed, which is also meant where a client names no method",
     ),
     setting(
+        "compat.tokeninfo_query_token",
+        Switch,
+        Some("false"),
+        None,
+        "whether `tokeninfo` takes `?access_token=`, which leaves tokens in the logs of proxies",
+    ),
+    setting(
         "compat.backchannel_to_loopback",
         Switch,
         Some("false"),

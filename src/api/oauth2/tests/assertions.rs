@@ -269,3 +269,21 @@ async fn a_script_says_which_issuers_are_trusted() {
     }
     assert_eq!(fetches.load(Ordering::Relaxed), 1);
 }
+
+#[actix_web::test]
+async fn the_long_path_of_the_top_level_realm_is_its_audience_only() {
+    let world = World::new().await;
+    let audience = json!({"aud": "https://am.example.com:8443/am/oauth2/realms/root/access_token"});
+    for (realm, base, is_accepted) in [("/", "/am/oauth2/realms/root", true), ("/alpha", ALPHA, false)] {
+        world.client(realm, "c", with_keys(&[jwk(&world, Algorithm::ES256)])).await;
+        let jwt = signed(&world, Algorithm::ES256, &merged(claims("c", "x"), &audience));
+        let asked = [
+            ("grant_type", "client_credentials"),
+            ("scope", "read"),
+            ("client_assertion_type", TYPE),
+            ("client_assertion", &jwt),
+        ];
+        let reply = world.send(post(&format!("{base}/access_token"), &asked)).await;
+        assert_eq!(reply.status == 200, is_accepted, "{}", reply.body);
+    }
+}

@@ -71,3 +71,13 @@ async fn what_is_not_presented_properly_is_invalid() {
     world.app.write(vec![crate::app::delete(client, Precondition::Any)]).await.expect("deletes");
     assert_eq!(info(&world, &token).await.error(), invalid);
 }
+
+#[actix_web::test]
+async fn a_switch_allows_the_token_in_the_query() {
+    let mut front = testing::front();
+    front.compat.tokeninfo_query_token = true;
+    let world = World::with_front(front).await;
+    world.client("/alpha", "c", json!({})).await;
+    let uri = format!("/am/oauth2/tokeninfo?access_token={}", world.token("c", "read").await);
+    assert_eq!(world.get(&uri).await.json()["client_id"], "c");
+}
