@@ -296,3 +296,25 @@ async fn journeys_for_self_service_are_taken_over_whole() {
         assert_eq!(told.get(&format!("/ journey {journey}")), Some(&expected), "{told:?}");
     }
 }
+
+/// Exports of AM have a placeholder among the aliases of the top-level realm, and the names of modules in lower case.
+#[actix_web::test]
+async fn a_placeholder_holds_up_its_own_object_only() {
+    let cluster = Cluster::of(1).await;
+    let module = |name: &str| json!({"_id": name, "_type": {"_id": name}, "authenticationLevel": 3});
+    let export = json!({
+        "global": {"realm": {"Lw": {"name": "/", "parentPath": "", "active": true, "aliases": ["&{fqdn}"]}}},
+        "realm": {"root": {"authenticationModules": {"datastore": module("datastore"), "hotp": module("hotp")}}},
+    });
+    let file = tempfile::NamedTempFile::with_suffix(".json").expect("a file");
+    fs::write(file.path(), export.to_string()).expect("written");
+    let verdicts = |more: &[&str]| {
+        let told =
+            report(&run(&cluster, 0, &[&["import", "--json", file.path().to_str().expect("text")], more].concat()));
+        ["/ realm Lw", "/ datastore datastore", "/ hotp hotp"].map(|object| told[object].0.clone())
+    };
+    assert_eq!(verdicts(&[]), ["failed", "updated", "created"]);
+    assert_eq!(verdicts(&["--set", "fqdn=sso.example.com"]), ["updated", "unchanged", "unchanged"]);
+    let exported: Value = serde_json::from_slice(&run(&cluster, 0, &["export"]).stdout).expect("JSON");
+    assert_eq!(exported["realm"]["root"]["authenticationModules"]["DataStore"]["authenticationLevel"], 3);
+}

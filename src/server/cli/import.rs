@@ -23,7 +23,7 @@ use super::{
     transfer::{
         Item, Realm, Shape,
         frodo::path_of_realm,
-        realm_named,
+        placeholders, realm_named,
         report::{Entry, Report, Unfinished},
     },
 };
@@ -47,6 +47,9 @@ pub struct Import {
     /// Realm of files that name none
     #[arg(long, value_name = "REALM", default_value = "/")]
     pub realm: String,
+    /// Value for the placeholder &{NAME} in the files; may be repeated
+    #[arg(long = "set", value_name = "NAME=VALUE", value_parser = placeholders::assignment)]
+    pub values: Vec<(String, String)>,
     /// Report what would be done, and write nothing
     #[arg(long)]
     pub dry_run: bool,

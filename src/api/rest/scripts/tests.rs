@@ -515,3 +515,11 @@ async fn contexts_and_their_engines() {
     assert_eq!(tree["evaluatorVersions"], json!({"JAVASCRIPT": ["1.0", "2.0"]}));
     assert_eq!(rig.get("/realms/root/realms/alpha/contexts/KITCHEN").await.status, 404);
 }
+
+#[actix_web::test]
+async fn an_id_may_lack_its_last_digit() {
+    let rig = Rig::new().await;
+    let path = "/realms/root/scripts/11111111-1111-4111-8111-11111111111";
+    assert_eq!(rig.send("PUT", path, script("Short", "1")).await.status, 201);
+    assert_eq!(rig.get(path).await.json["name"], "Short");
+}

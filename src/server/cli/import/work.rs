@@ -8,6 +8,7 @@
 
 use super::journeys::Journeys;
 use crate::{
+    api::rest::authentication::secrets::sounds_secret,
     crest::Object,
     server::cli::{
         admin::{Patience, Reply, Session, Unreachable},
@@ -157,7 +158,8 @@ impl Work {
         let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
         // The server stores nodes and modules of any type.
         if reply.has_no_endpoint() && !matches!(item.kind.member, "nodes" | "authenticationModules") {
-            let what = item.subtype.as_deref().unwrap_or(item.kind.name);
+            let name = if item.kind.shape == Shape::Service { &item.id } else { item.kind.name };
+            let what = item.subtype.as_deref().unwrap_or(name);
             return Ok((
                 Plan::Cannot(Verdict::Unsupported, format!("this server has nothing like {what}")),
                 Vec::new(),
@@ -279,7 +281,10 @@ impl Work {
                 let kept = reply.json.as_object().cloned().unwrap_or_default();
                 let described = self.described(item)?;
                 let found = Difference::of(item.kind, &body, &kept, &described);
-                notes.extend(found.differs.iter().map(|name| format!("{name} is kept in another form")));
+                notes.extend(found.differs.iter().map(|name| match sounds_secret(name) {
+                    true => format!("{name} is a secret that cannot be compared: each import writes it"),
+                    false => format!("{name} is kept in another form"),
+                }));
                 notes.extend(found.notes());
                 return Ok(Ok(()));
             }
@@ -313,7 +318,23 @@ impl Work {
             true => Verdict::Updated,
             false => Verdict::Created,
         };
-        self.underway.get_or_insert(verdict);
+        let refusal = match placeholders_in(item) {
+            Some(why) => Some(why),
+            None => {
+                self.underway.get_or_insert(verdict);
+                self.write_realm(item, exists)?
+            }
+        };
+        let Some(why) = refusal else { return Ok(shown(verdict, Vec::new())) };
+        // The objects of a realm that exists go in, even if its aliases do not.
+        if !exists {
+            self.realms.remove(&path);
+        }
+        Ok(shown(Verdict::Failed, vec![why]))
+    }
+
+    /// Writes a realm. Returns the reason if the server rejects it.
+    fn write_realm(&mut self, item: &Item, exists: bool) -> Result<Option<String>, Unreachable> {
         let body = Some(Value::Object(item.body.clone()));
         let reply = match exists {
             true => self.session.send("PUT", &item.path(), item.kind.version, body.as_ref())?,
@@ -321,13 +342,7 @@ impl Work {
                 self.session.send("POST", "/global-config/realms?_action=create", item.kind.version, body.as_ref())?
             }
         };
-        match reply.is_ok() {
-            true => Ok(shown(verdict, Vec::new())),
-            false => {
-                self.realms.remove(&path);
-                Ok(shown(Verdict::Failed, vec![reply.message()]))
-            }
-        }
+        Ok((!reply.is_ok()).then(|| reply.message()))
     }
 }
 
@@ -345,6 +360,7 @@ fn has_script(session: &mut Session, realm: &str, id: &str) -> Result<bool, Unre
 /// Returns the reason why an object cannot be written, if it contains placeholders instead of real values.
 fn placeholders_in(item: &Item) -> Option<String> {
     placeholders::refusal(&item.body.values().flat_map(placeholders::in_value).collect())
+        .map(|why| format!("{why}, or give them with --set NAME=VALUE"))
 }
 
 /// Returns what to do about a secret that the server does not have.

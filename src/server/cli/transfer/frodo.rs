@@ -321,6 +321,12 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, Left> {
             }
         }
         "service" if item.id == uma::settings::SERVICE => services::uma::group(&mut item.body),
+        "nodeTypes" => {
+            let lines = item.body.get("script").filter(|script| script.is_array());
+            if let Some(text) = lines.and_then(scripts::to_api).as_ref().and_then(scripts::text) {
+                item.body.insert("script".into(), text.into());
+            }
+        }
         "userGroup" => with_members(&mut item),
         "emailTemplate" => {
             // The identity manager has the kind in its ids.
@@ -447,11 +453,12 @@ mod tests {
 
     #[test]
     fn journeys_bring_their_node_types() {
-        let own = json!({"x-1": {"_id": "x-1", "serviceName": "x", "displayName": "X", "script": "outcome = 'a'"}});
+        let own = json!({"x-1": {"_id": "x-1", "serviceName": "x", "displayName": "X", "script": ["a", "b"]}});
         let tree = json!({"tree": {"_id": "J", "nodes": {}}, "nodes": {}, "nodeTypes": own});
         let contents = contents(json!({"trees": {"J": tree}}));
         assert_eq!(told(&contents), ["/ nodeType x-1", "/alpha journey J"]);
         assert_eq!(contents.items[0].path(), "/node-designer/node-type/x-1");
+        assert_eq!(contents.items[0].body["script"], "a\nb");
     }
 
     #[test]

@@ -29,6 +29,40 @@ pub fn in_value(value: &Value) -> BTreeSet<&str> {
     }
 }
 
+/// Parses `NAME=VALUE` of the command line.
+///
+/// # Errors
+/// If there is no `=`.
+pub fn assignment(text: &str) -> Result<(String, String), &'static str> {
+    text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("write it as NAME=VALUE")
+}
+
+/// Replaces the placeholders that have a value in `given`, or else a default of their own.
+pub fn fill(value: &mut Value, given: &[(String, String)]) {
+    match value {
+        Value::String(text) => {
+            for placeholder in in_text(&text.clone()) {
+                let inner = placeholder.trim_start_matches("&{").trim_end_matches('}');
+                let (name, default) =
+                    inner.split_once('|').map_or((inner, None), |(name, default)| (name, Some(default)));
+                let own = given.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.as_str());
+                *text = text.replace(placeholder, own.or(default).unwrap_or(placeholder));
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| fill(item, given)),
+        Value::Object(members) => {
+            members.values_mut().for_each(|member| fill(member, given));
+            // A placeholder may be wrapped in its type: `{"$int": "&{port}"}`.
+            let text = |of_type: &str| members.get(of_type).and_then(Value::as_str).filter(|_| members.len() == 1);
+            let parsed = text("$bool").or(text("$int")).and_then(|text| text.parse::<Value>().ok());
+            if let Some(plain) = parsed.or_else(|| text("$string").map(Value::from)) {
+                *value = plain;
+            }
+        }
+        _ => {}
+    }
+}
+
 /// Returns the error message for placeholders; `None` if there are none.
 pub fn refusal(found: &BTreeSet<&str>) -> Option<String> {
     const SHOWN: usize = 10;
@@ -41,6 +75,13 @@ pub fn refusal(found: &BTreeSet<&str>) -> Option<String> {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn placeholders_get_the_given_value_or_their_default() {
+        let mut body = json!({"a": ["&{scheme|https}://&{fqdn|x}/&{other}"], "b": {"$int": "&{port|25}"}});
+        fill(&mut body, &[assignment("fqdn=a=b").expect("valid")]);
+        assert_eq!(body, json!({"a": ["https://a=b/&{other}"], "b": 25}));
+    }
 
     #[test]
     fn placeholders_are_named_once() {
