@@ -31,7 +31,7 @@ use crate::{
 use content::{Changes, Listed, Stored, refused, shown};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
 use roster::Roster;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::sync::Arc;
 
 /// The resource `groups`.

@@ -258,8 +258,8 @@ impl Resource for Scripts {
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
         let fresh = uuid::Uuid::new_v4().to_string();
         let id = create.id.unwrap_or(&fresh);
-        // AM ships a script whose id lacks its last digit.
-        if [id, &format!("{id}0")].iter().all(|id| uuid::Uuid::try_parse(id).is_err()) {
+        // The id of one shipped script lacks a digit, as in AM.
+        if uuid::Uuid::try_parse(id).is_err() && built_in::find(id).is_none() {
             return Err(Error::bad_request("The ID of a script is a UUID"));
         }
         let exists = format!("Script with UUID {id} already exists in realm {}", call.realm);

@@ -3,6 +3,7 @@ use super::{
     *,
 };
 use crate::{api::rest::testing::Rig, app::delete};
+use serde_json::Value;
 
 const ALPHA: &str = "/realms/root/realms/alpha";
 const GROUPS: &str = "/realms/root/realms/alpha/groups";

@@ -279,3 +279,13 @@ async fn delegated_administrators_have_what_is_below() {
     }
     assert_eq!(send(&boss, "DELETE", &sub, json!({})).await.status, 200);
 }
+
+#[actix_web::test]
+async fn a_put_without_a_condition_creates_the_realm_that_it_describes() {
+    let (rig, path) = (Rig::new().await, "/global-config/realms/L2FscGhh");
+    let realm = |name: &str| json!({"_id": "L2FscGhh", "name": name, "parentPath": "/", "active": true, "aliases": []});
+    assert_eq!(rig.send("PUT", path, realm("beta")).await.status, 404);
+    assert_eq!(rig.admin("PUT", path).header("If-Match", "*").json(&realm("alpha")).await.status, 404);
+    assert_eq!(rig.send("PUT", path, realm("alpha")).await.status, 200);
+    assert_eq!(rig.get(path).await.json["name"], "alpha");
+}

@@ -517,9 +517,11 @@ async fn contexts_and_their_engines() {
 }
 
 #[actix_web::test]
-async fn an_id_may_lack_its_last_digit() {
+async fn the_shipped_script_whose_id_is_no_uuid_can_be_changed() {
     let rig = Rig::new().await;
-    let path = "/realms/root/scripts/11111111-1111-4111-8111-11111111111";
-    assert_eq!(rig.send("PUT", path, script("Short", "1")).await.status, 201);
+    let path = "/realms/root/scripts/58c824ae-84ed-4724-82cd-db128fc3f6c";
+    let mut changed = rig.get(path).await.json;
+    changed["name"] = json!("Short");
+    assert_eq!(rig.send("PUT", path, changed).await.status, 200);
     assert_eq!(rig.get(path).await.json["name"], "Short");
 }
