@@ -72,8 +72,8 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
 pub mod things;
-pub mod trail;
 pub mod tokens;
+pub mod trail;
 pub mod trials;
 pub mod typed;
 pub mod users;

@@ -23,8 +23,8 @@ use super::{
 use crate::{
     host,
     state::{
-        history::is_history,
         groups::group_id,
+        history::is_history,
         principal::universal_id,
         views::{EndedSession, Entry, Object, Views},
     },

@@ -102,7 +102,8 @@ pub fn run(import: &Import) -> Exit {
 
 /// Runs the import; calls `tell` with the result of each object.
 fn perform(import: &Import, tell: &mut dyn FnMut(&Entry)) -> Result<Report, Stopped> {
-    let found = sources::collect(&import.files).map_err(Stopped::Unreadable)?;
+    let mut found = sources::collect(&import.files).map_err(Stopped::Unreadable)?;
+    found.values.clone_from(&import.values);
     let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
     apply(Session::start(&import.admin)?, found, &import.realm, import.dry_run, &mut step, tell)
 }

@@ -36,6 +36,8 @@ struct Source {
 pub struct Sources {
     files: Vec<Source>,
     left: Vec<Left>,
+    /// Values of placeholders, by name.
+    pub values: Vec<(String, String)>,
     /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
     uploaded: Option<BTreeMap<String, String>>,
 }
@@ -83,7 +85,7 @@ impl Sources {
             let object = parsed(text).map_err(|error| format!("{name}: {error}"))?;
             files.push(Source { path: PathBuf::from(name), named: true, object });
         }
-        Ok(Self { files, left: Vec::new(), uploaded: Some(texts) })
+        Ok(Self { files, left: Vec::new(), values: Vec::new(), uploaded: Some(texts) })
     }
 
     fn directory(&mut self, directory: &Path, depth: usize) -> io::Result<()> {
@@ -123,7 +125,8 @@ impl Sources {
             match transfer::read(&object, &place_of(&path, &object, realm, &known), &known) {
                 Ok(contents) => {
                     left_out.extend(contents.left);
-                    for item in contents.items {
+                    for mut item in contents.items {
+                        item.body.values_mut().for_each(|value| transfer::placeholders::fill(value, &self.values));
                         match with_text(item, &path, self.uploaded.as_ref()) {
                             Ok(item) => items.push((item, path.clone())),
                             Err(missing) => left_out.push(missing),

@@ -41,13 +41,15 @@ pub fn assignment(text: &str) -> Result<(String, String), &'static str> {
 pub fn fill(value: &mut Value, given: &[(String, String)]) {
     match value {
         Value::String(text) => {
-            for placeholder in in_text(&text.clone()) {
+            let filled = |piece: &str| {
+                let Some(placeholder) = in_text(piece).pop_first() else { return piece.to_owned() };
                 let inner = placeholder.trim_start_matches("&{").trim_end_matches('}');
                 let (name, default) =
                     inner.split_once('|').map_or((inner, None), |(name, default)| (name, Some(default)));
                 let own = given.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.as_str());
-                *text = text.replace(placeholder, own.or(default).unwrap_or(placeholder));
-            }
+                piece.replace(placeholder, own.or(default).unwrap_or(placeholder))
+            };
+            *text = text.split_inclusive('}').map(filled).collect();
         }
         Value::Array(items) => items.iter_mut().for_each(|item| fill(item, given)),
         Value::Object(members) => {
