@@ -15,10 +15,11 @@ mod stored;
 
 use super::{Routes, Scope, mount, users::outranked};
 use crate::{
+    api::oauth2::macaroon,
     app::AppState,
     crest::{
         Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
-        Verb, Version, filter::Filter, query::Select, request::X_REQUESTED_WITH,
+        Verb, filter::Filter, query::Select, request::X_REQUESTED_WITH,
     },
     state::{consensus::Unavailable, principal::user_id},
     text::locales::Locales,
@@ -86,7 +87,8 @@ impl Selection {
 
 /// Returns an active token that is open to the caller.
 fn find(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
-    let token = StoredToken::find(call.app, id).ok_or_else(|| Error::new(404, "Token Not Found"))?;
+    let id = macaroon::to_revoke(call.app, id).map_err(|_| Error::plain(500))?;
+    let token = StoredToken::find(call.app, &id).ok_or_else(|| Error::new(404, "Token Not Found"))?;
     let caller = call.signed_in()?;
     let is_own = token.user(call.app).is_some_and(|user| user == caller.session.data.subject);
     if is_own || caller.administers(token.realm()) { Ok(token) } else { Err(Error::plain(401)) }
@@ -102,10 +104,6 @@ fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
 impl Resource for Tokens {
     fn shape(&self) -> Shape {
         Shape::Collection
-    }
-
-    fn versions(&self) -> &[Version] {
-        &[Version(1, 0)]
     }
 
     fn cache_control(&self) -> &'static str {
