@@ -110,6 +110,7 @@ async fn race_proof(cluster: &Outside, signer: &Signer, proof: &str, copies: Ran
         let fields =
             [("grant_type", "client_credentials"), ("client_assertion_type", TYPE), ("client_assertion", &assertion)];
         let request = client.post(cluster.url(n % 3, "/oauth2/access_token")).header("DPoP", proof).form(&fields);
+        let request = request.timeout(Duration::from_secs(60));
         let answer = request.send().await.ok().filter(|answer| answer.status() != StatusCode::SERVICE_UNAVAILABLE)?;
         answer.json::<Value>().await.ok()
     };

@@ -160,7 +160,7 @@ fn mtls_aliases(request: &Request<'_>, issuer: &str) -> Option<Value> {
 pub fn keys(request: &Request<'_>) -> Result<HttpResponse> {
     let ring = request.app.ring()?;
     let all = Provider::of(request.app, &request.realm).openid.all_key_algorithms;
-    let keys: Vec<_> = ring.published().chain(ring.published_derived()).flat_map(|key| entries(key, all)).collect();
+    let keys: Vec<_> = ring.published().chain(ring.published_others()).flat_map(|key| entries(key, all)).collect();
     Ok(answer::metadata(request.http, &json!({ "keys": keys })))
 }
 

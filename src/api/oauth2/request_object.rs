@@ -224,10 +224,11 @@ impl Object<'_> {
         if ["request", "request_uri"].iter().any(|name| claims.contains_key(*name)) {
             return Err(refused("it refers to another one"));
         }
-        if rules.is_alone {
+        let response_type = request.params.get("response_type");
+        // A pushed object needs no parameters beside it (RFC 9126 §3).
+        if rules.is_alone || response_type.is_none() && request.reference.is_some_and(|it| it.is_pushed()) {
             return Ok(());
         }
-        let response_type = request.params.get("response_type");
         let response_type = response_type.ok_or_else(|| Error::invalid_request("Missing parameter, response_type"))?;
         if is("response_type", response_type) {
             Ok(())

@@ -222,7 +222,7 @@ impl Ring {
 
     /// Returns the public keys that are published beside the [stored signing keys](Self::published): the derived ones,
     /// and the active ones for encryption.
-    pub fn published_derived(&self) -> impl Iterator<Item = Value> {
+    pub fn published_others(&self) -> impl Iterator<Item = Value> {
         let active = self.decryption.first().into_iter().chain(self.rsa_decryption.first());
         self.derived.iter().filter_map(SigningKey::jwk).chain(active.map(DecryptionKey::jwk))
     }

@@ -5,11 +5,12 @@ use super::{
     *,
 };
 use crate::{
-    app::front::Compat,
+    app::{front::Compat, web_client::WebClient},
     crypto::{
         jose::{KeySet, Signed},
         keys::Algorithm,
     },
+    text::reach::Reach,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
@@ -213,10 +214,12 @@ async fn published_keys_count_only_in_a_set_of_bounded_size() {
 async fn keys_are_not_fetched_from_this_machine_however_it_is_spelled() {
     let world = World::new().await;
     let (url, asked) = publish(vec![json!({ "keys": [jwk(&world, Algorithm::ES256)] }).to_string()]).await;
+    assert_eq!(with_keys_at(&world, &url).await, 400, "without TLS");
+    // The client of a real node: that of these tests reaches everything.
+    let client = WebClient::new(rustls::RootCertStore::empty(), Reach::Outside, "out of reach");
     for host in ["127.0.0.1", "127.1", "2130706433", "0x7f.0.0.1", "0177.0.0.1", "[::ffff:127.0.0.1]"] {
-        for scheme in ["http", "https"] {
-            let url = url.replace("http://127.0.0.1", &format!("{scheme}://{host}"));
-            assert_eq!((with_keys_at(&world, &url).await, asked.load(Ordering::Relaxed)), (400, 0), "{url}");
-        }
+        let url: reqwest::Url = url.replace("127.0.0.1", host).parse().expect("a URL");
+        assert_eq!(client.fetch(url.as_str(), "*/*", 4096).await.err().as_deref(), Some("out of reach"), "{host}");
     }
+    assert_eq!(asked.load(Ordering::Relaxed), 0);
 }

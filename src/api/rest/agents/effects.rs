@@ -1,10 +1,7 @@
 //! Attributes of OAuth 2.0 clients that are stored but have no effect, or not the expected one. Writes return warnings
 //! for them.
 
-use crate::{
-    api::{oauth2::grant_type::GrantType, rest::schema::Place},
-    crypto::jose::encryption::Wrapping,
-};
+use crate::{api::rest::schema::Place, crypto::jose::encryption::Wrapping};
 use serde_json::Value;
 
 const ADVANCED: &str = "advancedOAuth2ClientConfig";
@@ -39,11 +36,6 @@ pub fn without_effect(place: Place, value: &Value, replaces_provider: bool) -> O
     let (section, name) = place;
     let text = value.as_str().unwrap_or_default();
     match (section, name) {
-        (ADVANCED, "grantTypes") => {
-            let served = |name: &Value| name.as_str().and_then(GrantType::parse).is_some();
-            let all = value.as_array().is_none_or(|names| names.iter().all(served));
-            (!all).then_some("the server does not know some of these grant types")
-        }
         (
             SIGNING,
             "idTokenEncryptionAlgorithm"

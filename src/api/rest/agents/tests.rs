@@ -298,10 +298,6 @@ async fn writes_warn_of_what_has_no_effect() {
     for (body, says) in [
         (json!({"signEncOAuth2ClientConfig": {"idTokenEncryptionAlgorithm": "A192KW"}}), "responses are encrypted"),
         (json!({"signEncOAuth2ClientConfig": {"requestParameterEncryptedAlg": "A192KW"}}), "requests can be encrypted"),
-        (
-            json!({"advancedOAuth2ClientConfig": {"grantTypes": ["urn:ietf:params:oauth:grant-type:uma-ticket"]}}),
-            "grant types",
-        ),
         (json!({"coreOAuth2ClientConfig": {"redirectionUris": ["http://app.example.com/cb"]}}), "in cleartext"),
         (
             json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "evaluateScopeClass": "a.B"}}),

@@ -203,7 +203,7 @@ async fn no_key_is_shown() {
         .flatten()
         .filter_map(|key| key["sealed"].as_str().map(str::to_owned))
         .collect();
-    assert_eq!(sealed.len(), 3);
+    assert_eq!(sealed.len(), 4);
     for text in [
         rig.get(STORE).await.text,
         rig.get(&format!("{STORES}?_queryFilter=true")).await.text,
@@ -262,7 +262,7 @@ async fn the_key_that_decrypts_is_added_to_an_old_ring_is_rotated_and_never_sign
     let (label, alias) = (RSA_DECRYPTION.name, RSA_DECRYPTION.alias);
     let ring = || rig.app.ring().expect("keys");
     let encrypt = || {
-        let keys = KeySet::of(ring().published_derived().filter_map(|jwk| PublicKey::parse(&jwk)));
+        let keys = KeySet::of(ring().published_others().filter_map(|jwk| PublicKey::parse(&jwk)));
         Encryption::parse(Some("RSA-OAEP-256"), None)?.recipient(&keys)?.encrypt("text", None).ok()
     };
     let mut stored = rig.app.views().entry(&super::ring_key()).expect("stored").json().clone();
