@@ -111,6 +111,13 @@ fn decoded(part: &str) -> Option<Vec<u8>> {
     URL_SAFE_NO_PAD.decode(part).ok()
 }
 
+impl Encryption {
+    /// Returns the encryption that the header of a compact JWE names.
+    pub fn of_jwe(jwe: &str) -> Option<Self> {
+        Encrypted::parse(jwe).map(|encrypted| encrypted.how)
+    }
+}
+
 impl<'j> Encrypted<'j> {
     pub(super) fn parse(jwe: &'j str) -> Option<Self> {
         let (protected, rest) = jwe.split_once('.').filter(|_| jwe.len() <= MAX_BYTES)?;

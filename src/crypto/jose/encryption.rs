@@ -106,13 +106,6 @@ impl Encryption {
         [self.wrapping.name(), self.content.name()]
     }
 
-    /// Returns the encryption that the header of a compact JWE names.
-    pub fn of_jwe(jwe: &str) -> Option<Self> {
-        let header = URL_SAFE_NO_PAD.decode(jwe.split('.').next()?).ok()?;
-        let header = crate::text::json::object(&header, super::MAX_VALUES)?;
-        Self::parse(Some(header.get("alg")?.as_str()?), Some(header.get("enc")?.as_str()?))
-    }
-
     /// Whether the key that both sides know is that of the content.
     pub(super) fn is_direct(self) -> bool {
         matches!(self.wrapping, Wrapping::Agreed | Wrapping::Shared)

@@ -47,7 +47,12 @@ impl Backend for RegoModule {
 
     async fn terms(&self, exchange: &Exchange<'_>) -> Result<Terms, Error> {
         let answer = self.run(exchange.app, exchange.http, Input::Full.document(exchange.wanted)).await;
-        let answer = answer.map_err(|failure| Error::Undecided(failure.to_string()))?;
+        let answer = answer.map_err(|failure| match failure {
+            Failure::Crashed => Error::Undecided(
+                "the module in Rego ended its process: look for recursion and very large values".into(),
+            ),
+            failure => Error::Undecided(failure.to_string()),
+        })?;
         Terms::merge(&Rule::parse_all(answer.get("result"))?)
     }
 }

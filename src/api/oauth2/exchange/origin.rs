@@ -83,17 +83,20 @@ impl Origin {
     /// Whether the token is not revoked, and client and owner are still the ones of that time. Whoever came from it does
     /// not live longer, so its expiry needs no check.
     pub fn is_live(&self, app: &AppState, realm: &RealmPath) -> bool {
+        let client = (self.client.as_str(), self.client_fence);
+        let owner = self.owner.as_ref().map(|(name, fence)| (name.as_str(), *fence));
+        !self.is_revoked(app) && active::principals_stand(app, realm, client, owner)
+    }
+
+    /// Whether the token or its session has ended, whatever the documents of client and owner say.
+    pub fn is_revoked(&self, app: &AppState) -> bool {
         let views = app.views();
         let stands = match &self.token {
             Revocable::Opaque(hash) => views.access(hash).is_some(),
             Revocable::ClientBased(jti, grant) => !views.is_revoked(jti, grant),
             Revocable::Id(grant) => !views.revoked.pin().contains_key(grant),
         };
-        let client = (self.client.as_str(), self.client_fence);
-        let owner = self.owner.as_ref().map(|(name, fence)| (name.as_str(), *fence));
-        stands
-            && self.session.is_none_or(|session| session.is_live(app))
-            && active::principals_stand(app, realm, client, owner)
+        !stands || self.session.is_some_and(|session| !session.is_live(app))
     }
 }
 

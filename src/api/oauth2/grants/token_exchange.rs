@@ -64,8 +64,9 @@ async fn answer(asked: &mut TokenRequest<'_>, record: &ExchangeRecord) -> Result
     }
     let mut response = Exchange { asked, wanted, subject: &subject, record }.issue(scope, exchanged).await?;
     let mut origins = actor.iter().flat_map(|actor| &actor.origins).chain(&subject.origins);
-    if request.reads == Reads::ToBeConfirmed && !origins.all(|origin| origin.is_live(request.app, &request.realm)) {
-        // The token has ended before the log entry: the caller handles the request again, and refuses it.
+    if request.reads == Reads::ToBeConfirmed && origins.any(|origin| origin.is_revoked(request.app)) {
+        // The token has ended before the log entry: the caller handles the request again, and refuses it. It also
+        // does so after any change of a client or user.
         return Err(Error::of(Code::ServerError));
     }
     response.issued_token_type = Some(wanted.name());

@@ -341,11 +341,15 @@ async fn an_exchange_is_at_most_one_log_entry() {
 #[actix_web::test]
 async fn response_attributes_become_the_claim_may_act() {
     let world = services(json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "oauth2Scopes"}})).await;
+    let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
+    let set =
+        json!({"name": "oauth2Scopes", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": [scopes]});
+    world.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
     let says = async |grant: bool| {
         let attribute =
             |name: &str, value: &str| json!({"type": "Static", "propertyName": name, "propertyValues": [value]});
         let policy = json!({"name": "deputy", "applicationName": "oauth2Scopes", "resources": ["portal"],
-            "resourceTypeUuid": "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b", "actionValues": {"GRANT": grant},
+            "resourceTypeUuid": scopes, "actionValues": {"GRANT": grant},
             "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"},
             "resourceAttributes": [attribute("mayActClients", "stock"), attribute("mayActSubjects", "bob")]});
         world.write("/alpha", Kind::Policy, "deputy", policy).await;

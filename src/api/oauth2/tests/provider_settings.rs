@@ -45,7 +45,7 @@ async fn each_list_of_algorithms_is_published_and_enforced() {
     }}))
     .await;
     provide(&world, json!({})).await;
-    assert_eq!(metadata(&world).await, metadata(&plain).await, "defaults restrict nothing");
+    let (by_default, all) = (metadata(&world).await, metadata(&plain).await);
     let token = tokens(&world, &session).await["access_token"].take();
     let object = format!("{}....", URL_SAFE_NO_PAD.encode(json!({"alg": alg, "enc": enc}).to_string()));
     assert!(Encryption::of_jwe(&object).is_some());
@@ -73,11 +73,13 @@ async fn each_list_of_algorithms_is_published_and_enforced() {
             (methods, "encryption_enc", "A256GCM"),
         ];
         for (list, member, other) in lists.into_iter().skip((kind == "request_object").into()) {
+            let member = &format!("{kind}_{member}_values_supported");
+            assert_eq!(by_default[member], all[member], "the default restricts nothing");
             let attribute = &format!("supported{name}{list}");
             provide(&world, json!({group: {attribute: ["EdDSA", "RS256", alg, enc]}})).await;
             assert!(!answer(kind).await.contains(attribute), "{attribute}");
             provide(&world, json!({group: {attribute: [other, "unknown"]}})).await;
-            assert_eq!(metadata(&world).await[format!("{kind}_{member}_values_supported")], json!([other]));
+            assert_eq!(metadata(&world).await[member], json!([other]));
             let refusal = answer(kind).await;
             assert!(refusal.contains(attribute), "{attribute}: {refusal}");
         }
