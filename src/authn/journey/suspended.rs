@@ -127,7 +127,8 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
         return Err(Fault::of(format!("the state of the journey is larger than {MAX_STATE_BYTES} bytes")));
     }
     let state = encrypt(&key(app, realm, &id)?, state)?;
-    let suspend = Suspend { hash, state: state.into_bytes().into(), life: life(scene, minutes) };
+    let life = life(scene, minutes);
+    let suspend = Suspend { hash, state: state.into_bytes().into(), life };
     let Some(Link { settings, template, to, claimed, mut object }) = link else {
         return store_for_script(scene, suspend).await.map(|()| prompt);
     };
@@ -149,7 +150,7 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
         return Ok(prompt);
     };
     match app.propose(Command::Suspend(suspend)).await? {
-        Outcome::Issued { .. } => mail::outbox::post(app, realm, to, text).await?,
+        Outcome::Issued { .. } => mail::outbox::post_expiring(app, realm, to, text, life).await?,
         // An error would tell that there is an account.
         Outcome::Refused(Refusal::Full) => {
             tracing::error!(%realm, "a link was not sent: too many journeys are suspended")

@@ -46,6 +46,8 @@ struct Mail {
     to: String,
     text: Text,
     posted: Stamp,
+    /// Time at which it is given up.
+    expires: Stamp,
 }
 
 /// Stores a mail, with one entry of the log, and sends it in the background. A mail that cannot be stored gets one
@@ -54,7 +56,22 @@ struct Mail {
 /// # Errors
 /// Without quorum.
 pub async fn post(app: &AppState, realm: &RealmPath, to: String, text: Text) -> Result<(), Unavailable> {
-    let mail = Mail { realm: realm.clone(), to, text, posted: app.views().now() };
+    post_expiring(app, realm, to, text, GIVE_UP_AFTER).await
+}
+
+/// Like [`post`], for a mail that is of no use after `life`.
+///
+/// # Errors
+/// Without quorum.
+pub async fn post_expiring(
+    app: &AppState,
+    realm: &RealmPath,
+    to: String,
+    text: Text,
+    life: Span,
+) -> Result<(), Unavailable> {
+    let posted = app.views().now();
+    let mail = Mail { realm: realm.clone(), to, text, posted, expires: posted + life.min(GIVE_UP_AFTER) };
     let (stored, sender) = (mail.store(app).await?, app.clone());
     app.mailer().in_background(async move {
         mail.attempt(&sender, stored).await;
@@ -87,7 +104,7 @@ async fn retry(app: &AppState, now: Stamp) {
         // A busy server makes a node store the mail again, so the pause doubles with each refusal.
         let pause = Span(record.suspended.0.saturating_sub(mail.posted.0).max(ROUND.0));
         let is_due = record.suspended + pause <= now && !away.borrow().contains(&mail.realm);
-        if mail.posted + GIVE_UP_AFTER <= now {
+        if mail.expires <= now {
             if take(app, Some(hash)).await {
                 tracing::error!(realm = %mail.realm, "a mail was not sent: the mail server was away or busy too long");
             }
@@ -122,7 +139,7 @@ impl Mail {
         }
         let hash = Minted::new(HandleKind::Journey, 0).hash();
         // The record outlasts the mail, so that the leader can report the loss.
-        let life = Span(2 * GIVE_UP_AFTER.0);
+        let life = Span((self.expires + Span::from_secs(60)).0.saturating_sub(app.views().now().0));
         // One entry in any case: callers hide whether there is a mail by writing one, too.
         let command = state.map(|state| Command::Suspend(Suspend { hash, state: state.into_bytes().into(), life }));
         Ok(matches!(app.propose(command.unwrap_or(Command::Tick)).await?, Outcome::Issued { .. }).then_some(hash))

@@ -104,6 +104,7 @@ async fn links_expire() {
         };
         ask(&am, "demo").await;
         ask(&am, "demo").await;
+        office.letter(2).await;
         forward(minutes - 1).await;
         // The time of the journey begins anew.
         let step = follow(&am, &id(&office.letter(1).await)).await;
