@@ -68,7 +68,10 @@ fn same(kind: &Kind, one: &Value, other: &Value) -> bool {
                 match (value(a), value(b)) {
                     (None, None) => true,
                     (Some(a), Some(b)) => same(kind, a, b),
-                    _ => false,
+                    // Older exports of journeys have no positions of nodes.
+                    (Some(only), None) | (None, Some(only)) => {
+                        one.contains_key("nodeType") && matches!(name.as_str(), "x" | "y") && *only == 0
+                    }
                 }
             })
         }
@@ -248,6 +251,14 @@ mod tests {
 
     fn differs(member: &str, wanted: Value, current: Value) -> Vec<String> {
         Difference::of(kind(member), &object(wanted), &object(current), &Described::default()).differs
+    }
+
+    #[test]
+    fn a_node_without_a_position_stands_at_the_origin() {
+        let old = json!({"nodes": {"n": {"nodeType": "PageNode"}}});
+        let at = |x: u32| json!({"nodes": {"n": {"nodeType": "PageNode", "x": x, "y": 0}}});
+        assert_eq!(differs("trees", old.clone(), at(0)), [""; 0]);
+        assert_eq!(differs("trees", old, at(7)), ["nodes/n"]);
     }
 
     #[test]
