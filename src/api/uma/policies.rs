@@ -25,7 +25,10 @@ use crate::{
     state::{actors::policy_sets::set_id, consensus::Unavailable, principal::universal_id},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// Beginning of the names of resources in policies.
 const SCHEME: &str = "uma://";
@@ -64,17 +67,20 @@ impl<'r> ShareRules<'r> {
         self.resharing || user == resource.owner
     }
 
-    /// Returns the pairs of user and scope that a chain of shares reaches from the owner. Each pair is visited once.
+    /// Returns the pairs of user and scope that a chain of shares reaches from the owner. Cycles do no harm.
     fn reached<'p>(&self, resource: &'p ProtectedResource) -> BTreeSet<(&'p str, &'p str)> {
         let in_force = |share: &&Share| self.may_share(resource, &share.by) && share.applies(self.now, self.client);
-        let shares: Vec<&Share> = resource.shares.iter().filter(in_force).collect();
+        let mut given: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+        for share in resource.shares.iter().filter(in_force) {
+            for scope in self.counted(&share.scopes) {
+                given.entry((share.by.as_str(), scope)).or_default().push(share.with.as_str());
+            }
+        }
         let mut open: Vec<_> = self.counted(&resource.scopes).map(|scope| (&*resource.owner, scope)).collect();
         let mut reached = BTreeSet::new();
         while let Some((user, scope)) = open.pop() {
-            if reached.insert((user, scope)) {
-                let passes = |share: &&Share| share.by == user && self.counted(&share.scopes).any(|it| it == scope);
-                open.extend(shares.iter().copied().filter(passes).map(|share| (&*share.with, scope)));
-            }
+            reached.insert((user, scope));
+            open.extend(given.remove(&(user, scope)).into_iter().flatten().map(|with| (with, scope)));
         }
         reached
     }
