@@ -37,6 +37,10 @@ const QUEUE: Duration = Duration::from_secs(5);
 /// its own, so that scripts that wait for others cannot take all of them.
 const PLACES: usize = 32;
 
+/// Longest times for which a script keeps its turn: in a process that is ready, and in one that has to start.
+const TURN: Duration = Duration::from_millis(10);
+const FIRST_TURN: Duration = Duration::from_millis(150);
+
 /// Stack of a thread that runs scripts, bytes.
 const THREAD_STACK: usize = 4 << 20;
 
@@ -57,6 +61,9 @@ struct Inner {
     launch: Launch,
     idle: Mutex<Vec<Worker>>,
     places: [Semaphore; MAX_DEPTH],
+    /// Two for each processor. A script keeps one until its first message, so short scripts share a few processes whose
+    /// memory is in the caches. Only scripts that wait or take long cause more processes.
+    turns: Semaphore,
 }
 
 /// A worker that is doing nothing.
@@ -106,7 +113,8 @@ impl Engine {
     /// Creates the engine. No process starts before the first script.
     pub fn new(launch: Launch) -> Self {
         let places = std::array::from_fn(|depth| Semaphore::new(PLACES >> depth));
-        Self(Arc::new(Inner { launch, idle: Mutex::default(), places }))
+        let turns = Semaphore::new(2 * thread::available_parallelism().map_or(1, usize::from));
+        Self(Arc::new(Inner { launch, idle: Mutex::default(), places, turns }))
     }
 
     /// Runs a script. Returns its result.
@@ -138,13 +146,20 @@ impl Engine {
         let places = self.0.places.get(job.depth).ok_or(Failure::TooDeep)?;
         let _place = timeout(QUEUE, places.acquire()).await.ok().and_then(Result::ok).ok_or(Failure::Busy)?;
         let unavailable = |error: io::Error| Failure::Unavailable(error.to_string());
-        let worker = match self.idle() {
-            Some(worker) => worker,
-            None => Worker::start(self.0.launch).map_err(unavailable)?,
+        let turn = self.0.turns.acquire().await.map_err(|_| Failure::Busy)?;
+        let (worker, longest) = match self.idle() {
+            Some(worker) => (worker, TURN),
+            None => (Worker::start(self.0.launch).map_err(unavailable)?, FIRST_TURN),
         };
         // Dropped in the middle of a run, the worker ends: it would answer a question of the next one.
         let mut socket = UnixStream::from_std(worker.socket).map_err(unavailable)?;
-        let ended = match timeout(job.limits.time + GRACE, talk(&mut socket, kind, job, host)).await {
+        let run = async {
+            send(&mut socket, kind, job).await?;
+            let _ = timeout(longest, socket.readable()).await;
+            drop(turn);
+            talk(&mut socket, host).await
+        };
+        let ended = match timeout(job.limits.time + GRACE, run).await {
             Ok(Ok(Ended { result, is_last: true })) => return result,
             Ok(Ok(Ended { result, .. })) => result,
             Ok(Err(error)) => {
@@ -197,11 +212,15 @@ struct Ended {
     is_last: bool,
 }
 
-/// Gives a script to a worker, and answers its questions until it ends.
-async fn talk(socket: &mut UnixStream, kind: Kind, job: &Job<'_>, host: &impl Host) -> io::Result<Ended> {
+/// Gives a script to a worker.
+async fn send(socket: &mut UnixStream, kind: Kind, job: &Job<'_>) -> io::Result<()> {
     let input = job.input.to_string();
     let limits = serde_json::to_string(&job.limits)?;
-    socket.write_all(&Message::encode(kind, &[job.context, &job.source, &input, &limits])?).await?;
+    socket.write_all(&Message::encode(kind, &[job.context, &job.source, &input, &limits])?).await
+}
+
+/// Answers the questions of a script until it ends.
+async fn talk(socket: &mut UnixStream, host: &impl Host) -> io::Result<Ended> {
     loop {
         let message = receive(socket).await?;
         let ended = |result| Ok(Ended { result, is_last: message.part(1) == wire::LAST });
