@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     app::AppState,
-    crypto::secrets::{self, HandleKind},
+    crypto::secrets,
     identity::{
         base_url::BaseUrl,
         caller::{self, Caller},
@@ -61,7 +61,7 @@ pub fn is_authentic(request: &Request<'_>, token: Option<&str>) -> Option<Origin
     if secrets::equal(csrf.as_bytes(), token.as_bytes()) {
         return Some(Origin::Headless);
     }
-    let session = secrets::hash(HandleKind::Session, token);
+    let session = caller::session(request.app, token)?.hash;
     decision(&session, &asked(request)).is_proved(request.app, csrf).then_some(Origin::Page)
 }
 
