@@ -105,11 +105,11 @@ pub fn unwrap<'t>(app: &AppState, http: &HttpRequest, text: &'t str) -> Result<O
     Ok(caveats.map(|caveats| Unwrapped { token: token.into(), caveats, heirs }))
 }
 
-/// Returns the token inside `text`, for its revocation or administration. It must not give access to anything.
+/// Returns the token that the revocation of `text` ends. Caveats do not matter for that.
 ///
 /// # Errors
 /// `server_error` if this node has no usable keys.
-pub fn without_caveats<'t>(app: &AppState, text: &'t str) -> Result<Cow<'t, str>> {
+pub fn to_revoke<'t>(app: &AppState, text: &'t str) -> Result<Cow<'t, str>> {
     let inner = Macaroon::parse(text).map(|macaroon| verified(app, &macaroon)).transpose()?.flatten();
     Ok(inner.map_or(text.into(), |(token, _)| token.into()))
 }

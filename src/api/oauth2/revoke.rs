@@ -47,7 +47,7 @@ struct Empty {}
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
-    let token = &*macaroon::without_caveats(request.app, token)?;
+    let token = &*macaroon::to_revoke(request.app, token)?;
     if let Some(token) = RefreshToken::parse(token) {
         refresh_token(request, &client, &token).await?;
     } else if client_based::looks_like_jwt(token) {

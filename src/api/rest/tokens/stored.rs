@@ -4,9 +4,7 @@
 //! credential anywhere.
 
 use crate::{
-    api::oauth2::{
-        active, client::Client, client_based::audit_tracking_id, exchange::behind, macaroon, refresh::REFRESH_TOKEN,
-    },
+    api::oauth2::{active, client::Client, client_based::audit_tracking_id, exchange::behind, refresh::REFRESH_TOKEN},
     app::AppState,
     crest::{Error, Object},
     crypto::{
@@ -38,7 +36,6 @@ impl StoredToken {
     /// Returns the active token that `id` is or refers to.
     pub fn find(app: &AppState, id: &str) -> Option<Self> {
         let views = app.views();
-        let id = &*macaroon::without_caveats(app, id).ok()?;
         let found = if let Some(reference) = id.strip_prefix(REFERENCE) {
             let hash = TokenHash(URL_SAFE_NO_PAD.decode(reference).ok()?.try_into().ok()?);
             views.access(&hash).map(Self::Access).or_else(|| Some(Self::Refresh(hash, views.refresh(&hash)?)))?
