@@ -113,7 +113,7 @@ async fn what_others_export_is_imported_once_and_comes_back() {
         ("/imp-ort script 11111111-1111-4111-8111-111111111111", "unsupported", Value::Null, "Groovy"),
         ("/imp-ort saml 1 in all", "unsupported", Value::Null, "SAML"),
         ("/imp-ort/inner OAuth2Client from-amster", "created", json!("exact"), ""),
-        ("/imp-ort/inner LdapModule LDAP", "unsupported", Value::Null, "nothing like it"),
+        ("/imp-ort/inner ldap LDAP", "created", json!("exact"), ""),
     ] {
         let found = done.get(object).unwrap_or_else(|| panic!("{object}: {done:#?}"));
         assert_eq!((found.0.as_str(), &found.1), (verdict, &fidelity), "{object}: {}", found.2);

@@ -191,8 +191,11 @@ mod tests {
     #[test]
     fn scope_is_bounded() {
         let many = (0..300).map(|n| format!("s{n}")).collect::<Vec<_>>().join(" ");
-        assert_eq!(resolved(Some(&many), json!({})), Err("invalid_scope: Unknown/invalid scope(s)".into()));
-        assert_eq!(resolved(Some(&"x".repeat(9000)), json!({})), Err("invalid_scope: Unknown/invalid scope(s)".into()));
+        assert_eq!(resolved(Some(&many), json!({})), Err("invalid_scope: The scope has at most 256 values".into()));
+        assert_eq!(
+            resolved(Some(&"x".repeat(9000)), json!({})),
+            Err("invalid_scope: The scope has at most 8192 bytes".into())
+        );
         assert_eq!(resolved(Some(&"x".repeat(2000)), json!({})), Err("invalid_scope: Unknown/invalid scope(s)".into()));
     }
 }

@@ -434,9 +434,10 @@ impl Resource for Realms {
             return update_top_level(call, id, content, when).await;
         }
         let entry = call.app.document(&RealmPath::root(), Kind::Realm, path.as_str());
-        // frodo imports realms by PUT alone.
+        // frodo imports realms by PUT alone, as it has exported them.
+        let is_export = content.get("_id").is_some_and(|own| own == id);
         let describes_it = || Fields::of(content).is_ok_and(|fields| child(&fields.parent, &fields.name) == path);
-        if entry.is_none() && !call.request.headers().contains_key("If-Match") && describes_it() {
+        if entry.is_none() && is_export && !call.request.headers().contains_key("If-Match") && describes_it() {
             return self.create(call, Create { id: None, content }).await;
         }
         let entry = entry.ok_or_else(|| unreadable(path.as_str()))?;

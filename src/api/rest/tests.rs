@@ -111,11 +111,12 @@ async fn hostile_bodies_change_nothing() {
     for body in [
         "{\"username\":\"a\",\"username\":\"demo\",\"userpassword\":\"correct horse\"}".to_owned(),
         "{\"username\":\"de\\u0000mo\",\"userpassword\":\"correct horse\"}".to_owned(),
-        format!("{{\"cn\":{}{}}}", "[".repeat(10_000), "]".repeat(10_000)),
         "{\"username\"".to_owned(),
     ] {
         assert_eq!(send(body).await.error(), (400, invalid));
     }
+    let deep = send(format!("{{\"cn\":{}{}}}", "[".repeat(10_000), "]".repeat(10_000))).await;
+    assert_eq!(deep.error(), (400, "The request could not be processed because it has more than 64 levels"));
     let large = format!("{{\"username\":\"demo\",\"cn\":\"{}\"}}", "x".repeat(1 << 20));
     assert_eq!(send(large).await.error(), (413, "Request Entity Too Large: limits.json_bytes is the limit"));
     let listed = rig.get("/realms/root/users?_queryFilter=true").await;

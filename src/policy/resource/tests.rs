@@ -206,7 +206,7 @@ fn what_has_no_canonical_form_is_told_as_the_reference_tells_it() {
     assert_eq!(told("https://h/*/-*-"), "Invalid port {0}");
     assert_eq!(told("api://h/*/-*-"), "Same rule cannot have both types of wildcards.");
     assert_eq!(told("*-*-*"), "Same rule cannot have both types of wildcards.");
-    assert_eq!(told(&"a".repeat(MAX_LENGTH + 1)), "Invalid value resources");
+    assert_eq!(told(&"a".repeat(MAX_LENGTH + 1)), "Invalid value resources: longer than 4096 bytes");
     let port_does_not_fit = format!("http://{}", "h".repeat(MAX_LENGTH - 8));
     assert_eq!(canonical(&port_does_not_fit), Err(NotCanonical::TooLong));
     assert_eq!(Pattern::parse(&"*".repeat(MAX_WILDCARDS + 1)), Err(NotCanonical::TooManyWildcards));

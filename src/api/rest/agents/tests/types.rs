@@ -203,7 +203,7 @@ async fn what_an_agent_cannot_be_is_refused() {
         ("WebAgent/x", json!({"globalWebAgentConfig": []}), "Global"),
         ("WebAgent/x", json!({"globalWebAgentConfig": {"status": "Gone"}}), "Status"),
         ("WebAgent/x", json!({"ssoWebAgentConfig": {"_verifier": "x"}}), "SSO"),
-        ("WebAgent/x", json!({"ssoWebAgentConfig": {"a": "x".repeat(200_000)}}), "SSO"),
+        ("WebAgent/x", json!({"ssoWebAgentConfig": {"a": "x".repeat(200_000)}}), "SSO: at most 131072 bytes"),
         ("SharedAgent/x", json!({"_verifier": "x"}), "Agent Profiles allowed to Read"),
         ("SharedAgent/x", json!({"_inherited": {"": ["status"]}}), "Agent Profiles allowed to Read"),
     ] {

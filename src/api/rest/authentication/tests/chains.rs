@@ -49,11 +49,13 @@ async fn what_is_no_chain_is_refused() {
         json!([{"module": "", "criteria": "REQUIRED"}]),
         json!([{"module": "DataStore", "criteria": "REQUIRED", "options": {"a": 1}}]),
         json!([{"module": "DataStore", "criteria": "REQUIRED", "isAdmin": true}]),
-        (0..51).map(|_| json!({"module": "DataStore", "criteria": "REQUIRED"})).collect(),
     ] {
         let reply = rig.send("PUT", &path, json!({"authChainConfiguration": modules})).await;
         assert_eq!(reply.error(), (400, label), "{modules}");
     }
+    let many = vec![json!({"module": "DataStore", "criteria": "REQUIRED"}); 51];
+    let reply = rig.send("PUT", &path, json!({"authChainConfiguration": many})).await;
+    assert_eq!(reply.error(), (400, format!("{label}: at most 50 modules").as_str()));
     assert_eq!(rig.send("PUT", &path, json!({"x": 1})).await.error(), (400, "Invalid attribute specified."));
     assert_eq!(stored(&rig, Kind::Chain, "bad"), None);
     let chains = format!("{BASE}/chains");

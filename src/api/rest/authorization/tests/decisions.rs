@@ -590,7 +590,7 @@ async fn hostile_questions() {
     service.policy(&policy("r")).await;
     let many: Vec<String> = (0..10_001).map(|n| format!("api://w/{n}")).collect();
     let body = json!({"resources": many, "application": "w", "subject": claims("c1")});
-    assert_eq!(service.evaluate(&body).await.error(), (400, "Invalid value resources"));
+    assert_eq!(service.evaluate(&body).await.error(), (400, "Invalid value resources: at most 10000"));
     let stars = "*a".repeat(2000);
     let wild = with(policy("wild"), "resources", json!([format!("api://w/{stars}")]));
     let stored = service.send("POST", "policies?_action=create", &wild).await;
