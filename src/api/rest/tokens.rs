@@ -87,7 +87,7 @@ impl Selection {
 
 /// Returns an active token that is open to the caller.
 fn find(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
-    let id = macaroon::without_caveats(call.app, id).map_err(|_| Error::plain(500))?;
+    let id = macaroon::to_revoke(call.app, id).map_err(|_| Error::plain(500))?;
     let token = StoredToken::find(call.app, &id).ok_or_else(|| Error::new(404, "Token Not Found"))?;
     let caller = call.signed_in()?;
     let is_own = token.user(call.app).is_some_and(|user| user == caller.session.data.subject);
