@@ -181,7 +181,8 @@ async fn issue(
         settings: settings.revision,
         permissions: assessed.into_iter().map(granted).collect(),
     };
-    let mut response = party.issue(asked, asked.settings.access_ttl, (rpt::FIELD, json!(rpt))).await?;
+    let mut response =
+        party.issue(asked, asked.settings.access_ttl.min(rpt::MAX_LIFE), (rpt::FIELD, json!(rpt))).await?;
     if ticket.gathered.as_ref().is_some_and(|gathered| gathered.persists) {
         let pct = party.issue(asked, settings.pct_ttl, (PCT, true.into())).await?;
         response.more.insert("pct".to_owned(), pct.access_token.into());

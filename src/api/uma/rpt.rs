@@ -21,6 +21,9 @@ use uuid::Uuid;
 /// Field of the stored token that has the [`Rpt`].
 pub const FIELD: &str = "rpt";
 
+/// Longest life of an RPT. A revocation by its ticket is kept that long, whatever the settings are by then (G3).
+pub const MAX_LIFE: Span = Span::from_secs(24 * 3600);
+
 /// Scopes of one resource in an RPT.
 #[derive(Serialize, Deserialize)]
 pub struct GrantedPermission {
@@ -50,7 +53,7 @@ fn blacklist_key(ticket: Uuid, client: &str) -> TokenHash {
 
 /// Revokes the RPT that the client got, or is about to get, for a ticket (Grant §5.5).
 pub(super) async fn revoke(asked: &TokenRequest<'_>, ticket: Uuid) -> Result<()> {
-    let until = now(asked.http.app) + asked.settings.access_ttl + Span(DRAFT_WINDOW_MS);
+    let until = now(asked.http.app) + MAX_LIFE + Span(DRAFT_WINDOW_MS);
     let jti = blacklist_key(ticket, asked.client.id.as_str());
     match asked.http.app.propose(Command::BlacklistJti(BlacklistJti { jti, until })).await? {
         Outcome::Refused(refusal) => Err(refusal.into()),

@@ -22,7 +22,7 @@ use crate::{
     },
 };
 use quorate_raft::{Command, Kind, Outcome, TokenHash, journeys::Suspend};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// Most checkpoints of one journey.
 const MAX_CHECKPOINTS: usize = 8;
@@ -77,7 +77,7 @@ async fn conclude(job: &Job, request: &BackchannelRequest, identity: &Identified
     if key.kind != Kind::User || key.realm != *request.realm() || *key.id != *request.contents.user {
         return fail(app, request, "the journey must authenticate the user whom the client has named").await;
     }
-    let name = entry.json().get("username").and_then(Value::as_str).unwrap_or(&key.id);
+    let name = entry.user_name(&key.id);
     let approver = Approver { name, level: *level, at: app.views().now(), session: None };
     match approver.allow(app, &job.http, request).await {
         Err(error) if !error.is_unavailable() => fail(app, request, error.says()).await,

@@ -145,3 +145,22 @@ async fn caveats_narrow_rpts_and_pats() {
     clinic.pat = narrowed(clinic.tokens("mira", "Archive", "uma_protection").await.member("access_token"));
     assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.status, 403);
 }
+
+#[actix_web::test]
+async fn g3_a_shorter_lifetime_of_tokens_brings_no_revoked_rpt_back() {
+    let clinic = Clinic::new().await;
+    let set_lifetime = async |seconds: u64| {
+        let provider = json!({"coreOAuth2Config": {"accessTokenLifetime": seconds}});
+        clinic.world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    };
+    set_lifetime(1_000_000).await;
+    let ticket = clinic.ticket(&["read"]).await;
+    let reply = clinic.redeem("mira", &ticket, "").await;
+    let rpt = reply.member("access_token");
+    assert_eq!(reply.json()["expires_in"], 86_400);
+    set_lifetime(60).await;
+    assert_eq!(clinic.opens(&rpt).await, "read");
+    assert_eq!(clinic.redeem("mira", &ticket, "").await.error().1, "invalid_grant");
+    clinic.world.wait(1800).await;
+    assert_eq!(clinic.opens(&rpt).await, "");
+}
