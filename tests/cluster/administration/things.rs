@@ -183,6 +183,12 @@ pub const THINGS: &[Thing] = &[
         "/termsVersion",
         |n| json!({ "termsVersion": text(n) }),
     ),
+    put(
+        "/json/realms/root/realm-config/services/oauth-oidc/scriptedJwtIssuers/race",
+        V1,
+        "/script",
+        |n| json!({ "script": text(n) }),
+    ),
     put("/json/realms/root/realm-config/services/email", V1, "/subject", |n| json!({ "subject": text(n) })),
     put(
         "/json/realms/root/realm-config/services/email/smtpTransports/race",
