@@ -514,3 +514,15 @@ async fn realms_have_other_providers() {
         assert_eq!(all.json["resultCount"], i32::from(of_type == "googleConfig"), "{of_type}");
     }
 }
+
+#[actix_web::test]
+async fn scripted_issuers_are_kept_below_the_provider() {
+    let rig = rig().await;
+    let path = format!("{PROVIDER}/scriptedJwtIssuers/things");
+    assert_eq!(rig.send("PUT", &path, json!({"script": "s"})).await.status, 201);
+    let below = rig.send("POST", &format!("{PROVIDER}?_action=nextdescendents"), json!({})).await;
+    let first = &below.json["result"][0];
+    assert_eq!((&first["_id"], &first["script"]), (&json!("things"), &json!("s")));
+    assert_eq!(rig.admin("DELETE", &path).go().await.status, 200);
+    assert_eq!(rig.get(&path).await.status, 404);
+}
