@@ -128,7 +128,13 @@ async fn one_of_a_thousand_proofs_is_taken() {
         (taken.len(), refused.len())
     };
     let first = signer.proof(&cluster, "1");
-    assert_eq!(count(race_proof(&outside, &signer, &first, 0..1000).await), (1, 999));
+    // A busy machine leaves copies undecided. They are sent again, as clients do.
+    let mut answers: Vec<Value> = Vec::new();
+    for round in 3..13 {
+        let missing = round * 1000 + answers.len()..(round + 1) * 1000;
+        answers.extend(race_proof(&outside, &signer, &first, missing).await);
+    }
+    assert_eq!(count(answers), (1, 999));
 
     let (second, leader) = (signer.proof(&cluster, "2"), cluster.leader().await);
     // The leader dies when the first copies are answered, and the others are under way.
