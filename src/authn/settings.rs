@@ -10,6 +10,9 @@ use quorate_raft::RealmPath;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
+/// Name by which a request asks for the service of administrators, whatever the default for everybody else is.
+pub const ADMIN_SERVICE: &str = "adminconsoleservice";
+
 /// Authentication settings that this server uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
@@ -34,11 +37,13 @@ pub struct Settings {
 pub struct Core {
     /// Default tree or chain, used if the request names none; `[Empty]` for no default.
     pub org_config: String,
+    /// Tree or chain for administrators, see [`ADMIN_SERVICE`].
+    pub admin_auth_module: String,
 }
 
 impl Default for Core {
     fn default() -> Self {
-        Self { org_config: "ldapService".to_owned() }
+        Self { org_config: "ldapService".to_owned(), admin_auth_module: "ldapService".to_owned() }
     }
 }
 

@@ -298,13 +298,18 @@ async fn journeys_for_self_service_are_taken_over_whole() {
 }
 
 /// Exports of AM have a placeholder among the aliases of the top-level realm, and the names of modules in lower case.
+/// They may withhold the salt, and have a default service by which `amAdmin` cannot sign in.
 #[actix_web::test]
 async fn a_placeholder_holds_up_its_own_object_only() {
     let cluster = Cluster::of(1).await;
     let module = |name: &str| json!({"_id": name, "_type": {"_id": name}, "authenticationLevel": 3});
     let export = json!({
         "global": {"realm": {"Lw": {"name": "/", "parentPath": "", "active": true, "aliases": ["&{fqdn}"]}}},
-        "realm": {"root": {"authenticationModules": {"datastore": module("datastore"), "hotp": module("hotp")}}},
+        "realm": {"root": {
+            "authenticationModules": {"datastore": module("datastore"), "hotp": module("hotp")},
+            "authentication": {"core": {"orgConfig": "Agent"}},
+            "service": {"oauth-oidc": {"advancedOAuth2Config": {"hashSalt": null}}},
+        }},
     });
     let file = tempfile::NamedTempFile::with_suffix(".json").expect("a file");
     fs::write(file.path(), export.to_string()).expect("written");
@@ -317,4 +322,5 @@ async fn a_placeholder_holds_up_its_own_object_only() {
     assert_eq!(verdicts(&["--set", "fqdn=sso.example.com"]), ["updated", "unchanged", "unchanged"]);
     let exported: Value = serde_json::from_slice(&run(&cluster, 0, &["export"]).stdout).expect("JSON");
     assert_eq!(exported["realm"]["root"]["authenticationModules"]["DataStore"]["authenticationLevel"], 3);
+    assert!(exported["realm"]["root"]["service"]["oauth-oidc"]["advancedOAuth2Config"]["hashSalt"].is_string());
 }

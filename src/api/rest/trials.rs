@@ -25,8 +25,17 @@ pub const PATH: &str = "/global-config/trials";
 pub const ENDED: &str = "This node has no such trial.";
 
 /// First path elements of the resources that a trial supports. Logins and policy decisions are not supported.
-const CONFIGURED: [&str; 8] =
-    ["applications", "global-config", "groups", "policies", "realm-config", "resourcetypes", "scripts", "users"];
+const CONFIGURED: [&str; 9] = [
+    "applications",
+    "global-config",
+    "groups",
+    "node-designer",
+    "policies",
+    "realm-config",
+    "resourcetypes",
+    "scripts",
+    "users",
+];
 
 /// Supported actions: those that create or describe something.
 const ACTIONS: [&str; 7] =
@@ -158,6 +167,8 @@ mod tests {
         assert_eq!(rig.get(ann).await.status, 404, "nobody else sees it");
         assert_eq!(rig.get("/global-config/realms?_queryFilter=true").await.json["resultCount"], 2);
         assert_eq!(rig.send("PUT", ann, user).await.status, 201);
+
+        assert_eq!(rig.get(&format!("{trial}/node-designer/node-type?_queryFilter=true")).await.status, 200);
 
         // Logins, decisions and deletions are not supported.
         for (method, path) in [

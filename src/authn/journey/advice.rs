@@ -274,6 +274,9 @@ impl Wanted {
     async fn one(&self, scene: &Scene<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
         match self {
             Self::Default => service(scene, &scene.settings.core.org_config, confirming),
+            Self::Service(name) if name == crate::authn::settings::ADMIN_SERVICE => {
+                service(scene, &scene.settings.core.admin_auth_module, confirming)
+            }
             Self::Service(name) => service(scene, name, confirming),
             Self::Module(_) if !scene.settings.security.module_based_auth_enabled => {
                 Err(Failure::plain(Code::ModulesNotAllowed))

@@ -8,7 +8,9 @@ pub mod transport;
 
 use crate::{
     api::rest::trials::{ENDED as TRIAL_ENDED, PATH as TRIALS},
+    authn::settings::ADMIN_SERVICE,
     server::config::Secret,
+    state::principal::ADMINISTRATOR,
 };
 use clap::Args;
 use http::{Http, Trust};
@@ -225,7 +227,15 @@ impl Session {
             ("X-OpenAM-Password", password.expose()),
             ("Accept-API-Version", "protocol=1.0,resource=2.0"),
         ];
-        let login = self.ask("POST", "/json/realms/root/authenticate", &headers, Some(&json!({})))?;
+        let mut ask = |query: &str| {
+            self.ask("POST", &format!("/json/realms/root/authenticate{query}"), &headers, Some(&json!({})))
+        };
+        // The realm's default may be a directory, which does not know `amAdmin`. Release 0.1 has only the default.
+        let own = format!("?authIndexType=service&authIndexValue={ADMIN_SERVICE}");
+        let login = match user.eq_ignore_ascii_case(ADMINISTRATOR).then(|| ask(&own)).transpose()? {
+            Some(login) if login.status != 400 => login,
+            _ => ask("")?,
+        };
         match login.json.get("tokenId").and_then(Value::as_str).filter(|token| !token.is_empty()) {
             Some(token) => {
                 self.token = token.to_owned();

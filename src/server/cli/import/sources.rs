@@ -133,7 +133,7 @@ impl Sources {
                         }
                     }
                 }
-                Err(_) if path.to_string_lossy().ends_with(".properties.server.json") => {
+                Err(_) if !named && path.to_string_lossy().ends_with(".properties.server.json") => {
                     left_out.push(left(&path, false, "nodes are configured by their own settings"));
                 }
                 Err(error) if named => bad.push(format!("{}: {error}", path.display())),

@@ -75,11 +75,11 @@ pub fn read(object: &Object, realm: &str) -> Result<Contents, Unreadable> {
                 Err(left) => contents.left.push(left),
             }
         }
-        Some(_) => {
+        _ if global => {
             let why = "global configuration is not imported".to_owned();
             contents.left.push(Left { realm: "/".into(), what: entity.to_owned(), id, why, broken: false });
         }
-        None => {
+        _ => {
             let why = "there is nothing like it here".to_owned();
             contents.left.push(Left { realm, what: entity.to_owned(), id, why, broken: false });
         }

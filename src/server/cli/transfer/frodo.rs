@@ -327,6 +327,12 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, Left> {
                 item.body.insert("script".into(), text.into());
             }
         }
+        "service" => {
+            // A salt that the export withholds must not erase the server's, from which pairwise subjects are made.
+            if let Some(Value::Object(advanced)) = item.body.get_mut("advancedOAuth2Config") {
+                advanced.retain(|name, value| name != "hashSalt" || !value.is_null());
+            }
+        }
         "userGroup" => with_members(&mut item),
         "emailTemplate" => {
             // The identity manager has the kind in its ids.
