@@ -1,17 +1,17 @@
 // The administration console: what people come for, in how many steps, and what it must never do.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { promisify } from 'node:util';
+import { asClient, at, says, signedIn } from './person.js';
 import { ADMIN, PASSWORD, signIn, world } from './world.js';
 
 const axe = await readFile(new URL('./node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
 const CLIENTS = '/realm-config/agents/OAuth2Client';
-const here = (path) => new URL(path, import.meta.url).pathname;
-/** What the compiler says of the types, while the browser is busy. */
-const mistakes = promisify(execFile)(process.execPath, [here('./node_modules/typescript/bin/tsc'), '-p', here('.')])
-  .then(({ stdout }) => stdout, ({ stdout, message }) => stdout || message);
+const writeStock = () => am.put('/policies/write-stock', {
+  applicationName: 'stock', resourceTypeUuid: 'stock', resources: ['api://stock/write'],
+  actionValues: { GRANT: true }, active: true,
+  subject: { type: 'JwtClaim', claimName: 'subject', claimValue: 'batch' },
+}, '2.1');
 let am;
 let administrator;
 before(async () => {
@@ -23,29 +23,14 @@ before(async () => {
   await am.put('/resourcetypes/stock', { name: 'Stock', patterns: ['api://stock/*'], actions: { GRANT: true } });
   const set = { applicationType: 'iPlanetAMWebAgentService', resourceTypeUuids: ['stock'] };
   await am.put('/applications/stock', set, '2.1');
-  await am.put('/policies/write-stock', {
-    applicationName: 'stock', resourceTypeUuid: 'stock', resources: ['api://stock/write'],
-    actionValues: { GRANT: true }, active: true,
-    subject: { type: 'JwtClaim', claimName: 'subject', claimValue: 'batch' },
-  }, '2.1');
-  administrator = signedIn('', 'amAdmin', ADMIN).then((page) => page.context().storageState());
+  await writeStock();
+  administrator = signedIn(am, '', 'amAdmin', ADMIN).then((page) => page.context().storageState());
 });
 after(() => am.close());
-
-/** Opens a screen after a login, which comes back to it. */
-async function signedIn(screen, name, password) {
-  const page = await am.page();
-  await page.goto(`${am.base}/am/console${screen}`);
-  await signIn(page, name, password);
-  await page.locator('h1').waitFor();
-  return page;
-}
 
 /** Opens a screen as the administrator, who signs in once. */
 async function open(screen = '', options = {}) {
   const page = await am.page({ storageState: await administrator, ...options });
-  page.requests = [];
-  page.on('request', (request) => page.requests.push(request));
   await page.goto(`${am.base}/am/console${screen}`);
   await page.locator('h1').waitFor();
   return page;
@@ -67,25 +52,6 @@ const go = (page, ...screens) => page.evaluate(async (addresses) => {
   return refused;
 }, screens);
 
-/** Somebody at the start page, whose clicks and fields are counted. */
-function at(page) {
-  const step = async (work) => { person.steps++; await work; };
-  const person = {
-    steps: 0,
-    click: (name, role = 'button') =>
-      step(page.getByRole(role, { name, exact: typeof name === 'string' }).first().click()),
-    menu: (name) => step(page.getByRole('navigation').getByRole('link', { name, exact: true }).click()),
-    fill: (name, text) => step(page.getByLabel(name, { exact: true }).first().fill(text)),
-    async find(text) {
-      await step(page.getByRole('combobox', { name: 'Find anything' }).fill(text));
-      await step(page.keyboard.press('Enter'));
-    },
-  };
-  return person;
-}
-
-const says = (page, text) => page.getByText(text).first().waitFor();
-
 /** A login from another browser. */
 async function session(name) {
   const headers = { 'X-OpenAM-Username': name, 'X-OpenAM-Password': PASSWORD, 'Accept-API-Version': 'resource=2.1' };
@@ -98,61 +64,110 @@ async function isValid(tokenId) {
   return (await (await fetch(`${am.base}/am/json/sessions?_action=validate`, request)).json()).valid;
 }
 
-/** What people come for: the most steps it may take, the way, and how they know that it worked. */
+const read = async (page, path) => (await page.request.get(`${am.base}/am/json${path}`)).json();
+const scopesOf = async (page, id) => (await read(page, `${CLIENTS}/${id}`)).coreOAuth2ClientConfig?.scopes.value;
+const oauth2 = (endpoint, id, form, secret = 'secret') => asClient(`${am.base}/am/oauth2/${endpoint}`, id, secret, form);
+const GRANT = { grant_type: 'client_credentials', scope: 'read' };
+const service = (id) => am.put(`${CLIENTS}/${id}`, {
+  coreOAuth2ClientConfig: { userpassword: 'secret', scopes: ['read'] },
+  advancedOAuth2ClientConfig: { grantTypes: ['client_credentials'] },
+});
+/** An export of frodo with clients and their scopes. */
+function exported(clients) {
+  const entries = Object.entries(clients).map(([_id, scopes]) => [_id, { _id, coreOAuth2ClientConfig: { scopes } }]);
+  const buffer = Buffer.from(JSON.stringify({ application: Object.fromEntries(entries) }));
+  return { name: 'clients.json', mimeType: 'application/json', buffer };
+}
+
+async function askAboutShop(person) {
+  await writeStock();
+  await person.menu('Why? Ask a policy');
+  await person.fill('Who', 'shop');
+  await person.fill('With what', 'api://stock/write');
+  await person.click('Ask');
+}
+
+/** Tasks with the most steps they may take, the privilege they need, and the way. `round` makes names unique. */
 const TASKS = {
-  'register a client and get its first token': [6, async (page, person) => {
+  'register a client and get its first token': [6, 'AgentAdmin', async (page, person, round) => {
     await person.click('Register a client', 'link');
-    await person.fill('What is it called?', 'robot');
+    await person.fill('What is it called?', `robot${round}`);
     await person.fill('What may it ask for?', 'read');
     await person.click('Register');
     await person.click('Try it now');
     await says(page, 'It works: a token for 1 hour, with read.');
   }],
-  'give a client a new secret': [3, async (page, person) => {
+  'give a client a new secret': [3, 'AgentAdmin', async (page, person) => {
     await person.find('batch');
     await person.click('New secret');
     await says(page, 'it is never shown again');
+    assert.ok((await oauth2('access_token', 'batch', GRANT, await page.locator('.secret code').textContent())).access_token);
   }],
-  'see why something is refused, and what a change would do': [6, async (page, person) => {
-    await person.menu('Why? Ask a policy');
-    await person.fill('Who', 'shop');
-    await person.fill('With what', 'api://stock/write');
-    await person.click('Ask');
+  'see why something is refused': [4, 'PolicyAdmin', async (page, person) => {
+    await askAboutShop(person);
     await says(page, 'Closest: write-stock, if claims.subject were batch.');
+    await page.getByRole('button', { name: 'Keep this question and answer' }).press('Enter');
+    await says(page, 'Saved questions of stock');
+  }],
+  'change a policy without surprise': [6, 'PolicyAdmin', async (page, person) => {
+    await askAboutShop(person);
     await person.click('What if shop were let in?');
     await says(page, 'By write-stock.');
+    await says(page, 'This turns 1 of 1 saved answers.shop: GRANT api://stock/write becomes allowed');
     await person.click('Save write-stock');
     await says(page, 'write-stock is saved');
   }],
-  'end all sessions of somebody': [3, async (page, person) => {
+  'end all sessions of somebody': [3, 'RealmAdmin', async (page, person) => {
     const tokens = [await session('babs'), await session('babs')];
     await person.find('babs');
     await person.click(/^End all/);
     await says(page, /sessions of babs ended on all nodes, in \d+ ms/);
     for (const tokenId of tokens) assert.equal(await isValid(tokenId), false);
   }],
-  'tell what a token is': [2, async (page, person) => {
+  'withdraw what an application holds': [3, 'AgentAdmin', async (page, person) => {
+    await service('leaky');
+    const token = (await oauth2('access_token', 'leaky', GRANT)).access_token;
+    await person.find('leaky');
+    await says(page, 'Access tokens: 1.');
+    await person.click('End all its tokens');
+    await says(page, /ended on all nodes, in \d+ ms/);
+    await says(page, 'Access tokens: 0.');
+    assert.equal((await oauth2('introspect', 'leaky', { token })).active, false);
+  }],
+  'tell what a token is': [2, 'RealmAdmin', async (page, person) => {
     const token = await session('babs');
     await person.find(token);
     await says(page, 'A session');
     assert.ok(!page.url().includes(token) && !page.requests.some((request) => request.url().includes(token)));
   }],
-  'unlock somebody': [3, async (page, person) => {
+  'help somebody who cannot sign in': [3, 'RealmAdmin', async (page, person) => {
     await am.put('/users/carl', { username: 'carl', userpassword: PASSWORD, inetUserStatus: ['Inactive'] }, '4.1');
+    assert.equal(await session('carl'), undefined);
     await person.find('carl');
+    await says(page, /Refused: \w/);
     await person.click('Unlock');
     await says(page, 'carl can sign in again.');
     assert.ok(await session('carl'));
   }],
-  'let somebody administer a realm': [5, async (page, person) => {
-    await am.put('/groups/staff', { username: 'staff' }, '4.1');
-    await person.find('staff');
+  'let somebody administer a realm': [5, 'RealmAdmin', async (page, person, round) => {
+    await am.put(`/groups/staff${round}`, { username: `staff${round}` }, '4.1');
+    await person.find(`staff${round}`);
     await person.fill('Members', 'babs');
     await person.click('Manage clients and agents', 'checkbox');
     await person.click('Save');
     await says(page, 'Saved.');
   }],
-  'change a script': [4, async (page, person) => {
+  'change how people sign in': [5, 'RealmAdmin', async (page, person) => {
+    await am.journey('Door', { name: ['UsernameCollectorNode', {}, { outcome: 'SUCCESS' }] });
+    await person.menu('Journeys');
+    await person.click('Door', 'link');
+    await person.choose(/^After name/, 'refused');
+    await person.click('Save');
+    await says(page, 'Saved.');
+    const { nodes } = await read(page, '/realm-config/authentication/authenticationtrees/trees/Door');
+    assert.match(nodes['Door-name'].connections.outcome, /^e301438c/);
+  }],
+  'change a script': [4, 'RealmAdmin', async (page, person) => {
     await person.menu('Scripts');
     await person.click('Authentication Tree Decision Node Script', 'link');
     await person.fill('Source', 'outcome = "false";');
@@ -160,18 +175,59 @@ const TASKS = {
     await person.click('Run');
     await says(page, '"outcome": "false"');
   }],
+  'see who changed something, and undo it': [3, 'RealmAdmin', async (page, person) => {
+    await am.put(`${CLIENTS}/leaky`, { coreOAuth2ClientConfig: { scopes: ['<b>all</b>'] } });
+    await person.menu('Who did what?');
+    await person.click('leaky', 'link');
+    await says(page, 'Until amadmin changed it');
+    await says(page, '<b>all</b>');
+    await person.click('Bring back this version');
+    await says(page, 'leaky is again as it was');
+    assert.deepEqual(await scopesOf(page, 'leaky'), ['read']);
+  }],
+  'move configuration between environments': [4, 'RealmAdmin', async (page, person, round) => {
+    await person.menu('Import and export');
+    await person.upload('Files to import', exported({ leaky: ['moved'], [`fresh${round}`]: ['a'], unwanted: ['a'] }));
+    await says(page, 'The plan: 1 changed, 2 new.');
+    await page.getByRole('row', { name: /^scopes.* read moved$/ }).waitFor();
+    assert.deepEqual(await scopesOf(page, 'leaky'), ['read']);
+    await person.click(/unwanted/, 'checkbox');
+    await person.click('Import what is ticked');
+    await says(page, 'Imported: 1 changed, 1 new.');
+    assert.deepEqual([await scopesOf(page, 'leaky'), await scopesOf(page, 'unwanted')], [['moved'], undefined]);
+  }],
+  'rotate a key': [2, 'RealmAdmin', async (page, person, round) => {
+    const use = `${round ? 'ID tokens' : 'Client-based tokens'}, ES256`;
+    await person.menu('Keys');
+    await person.click(`Rotate ${use}`);
+    await page.getByRole('row', { name: new RegExp(`^${use}.*removed.*in use from`) }).waitFor();
+  }],
+  'see whether the cluster is well': [1, 'RealmAdmin', async (page, person) => {
+    await person.menu('Nodes');
+    await says(page, 'If its only node fails, nobody can sign in.');
+  }],
 };
 
-test('what people come for takes a few steps', async (context) => {
-  const page = await open();
-  for (const [name, [most, way]] of Object.entries(TASKS)) {
-    await context.test(name, async () => {
-      await go(page, '');
-      await page.evaluate(() => document.querySelectorAll('form').forEach((form) => delete form.dataset.changed));
-      const person = at(page);
-      await way(page, person);
-      assert.ok(person.steps <= most, `${person.steps} steps`);
-    });
+test('what people come for takes a few steps and one privilege, with and without a mouse', async (context) => {
+  await am.put('/users/otto', { username: 'otto', userpassword: PASSWORD }, '4.1');
+  const give = (privilege) => am.put('/groups/operators', {
+    members: { uniqueMember: ['otto'] },
+    privileges: { AgentAdmin: false, PolicyAdmin: false, RealmAdmin: false, [privilege]: true },
+  }, '4.1');
+  await give('AgentAdmin');
+  const page = await signedIn(am, '', 'otto', PASSWORD);
+  page.requests = [];
+  page.on('request', (request) => page.requests.push(request));
+  for (const [round, hasMouse] of [true, false].entries()) {
+    for (const [name, [most, privilege, way]] of Object.entries(TASKS)) {
+      await context.test(`${name}, by ${hasMouse ? 'mouse' : 'keyboard'}`, async () => {
+        await give(privilege);
+        await go(page, '');
+        const person = at(page, { hasMouse });
+        await way(page, person, round);
+        assert.ok(person.steps <= most, `${person.steps} steps`);
+      });
+    }
   }
   assert.deepEqual(page.violations, []);
 
@@ -206,6 +262,53 @@ test('two administrators lose nothing', async () => {
   await says(page, 'Saved.');
   assert.equal(await page.getByLabel('Scope(s)', { exact: true }).inputValue(), 'theirs');
   assert.equal(await page.getByLabel('Contacts').inputValue(), 'me@example.com');
+});
+
+test('two authors of a script lose nothing', async () => {
+  const script = '/scripts/5d0c7a52-0b1e-4c57-9f3a-000000000001';
+  const store = (text) => am.put(script, { name: 'Shared', language: 'JAVASCRIPT', context: 'POLICY_CONDITION', script: btoa(text) });
+  await store('// first');
+  const page = await open(script);
+  const person = at(page);
+  await person.fill('Source', '// second');
+  await Promise.all([page.waitForResponse((response) => response.request().method() === 'PUT'), person.click('Save')]);
+  await store('// theirs');
+  await person.fill('Source', '// mine');
+  await person.click('Save');
+  await says(page, '// theirs');
+  await person.click('Save this choice');
+  await says(page, 'Saved.');
+  assert.equal(atob((await read(page, script)).script), '// mine');
+  await person.click('History', 'link');
+  await says(page, '// theirs');
+});
+
+test('a journey gets a new step', async () => {
+  await am.journey('Short', { name: ['UsernameCollectorNode', {}, { outcome: 'FAILURE' }] });
+  const page = await open('/journeys/Short');
+  const person = at(page);
+  await person.choose('New step', 'Password Collector');
+  await person.click('Add');
+  await says(page, 'Nobody gets here');
+  await person.choose('First step', 'Password Collector');
+  await person.click('Remove name');
+  await person.click('Save');
+  await says(page, 'Saved.');
+  await page.goto(`${am.base}/am/UI/Login?service=Short&ForceAuth=true`);
+  await page.getByLabel('Password', { exact: true }).waitFor();
+});
+
+test('an export fits the server that made it, and an import reads no file of the server', async () => {
+  const page = await open('/transfer');
+  const person = at(page);
+  const [download] = await Promise.all([page.waitForEvent('download'), person.click('Export this realm')]);
+  assert.doesNotMatch(await readFile(await download.path(), 'utf8'), /argon2|batch secret/);
+  await person.upload('Files to import', await download.path());
+  await says(page, /The plan: \d+ the same\./);
+  // The server runs in this directory.
+  const script = { own: { _id: 'own', name: 'own', language: 'JAVASCRIPT', context: 'POLICY_CONDITION', script: 'file://person.js' } };
+  await person.upload('Files to import', { ...exported({}), buffer: Buffer.from(JSON.stringify({ script })) });
+  await says(page, 'cannot be read: send it with the export');
 });
 
 test('an ended session keeps the form', async () => {
@@ -255,13 +358,17 @@ test('people see what their rights allow, and are told what not', async () => {
   await am.put('/users/paula', { username: 'paula', userpassword: PASSWORD }, '4.1');
   const group = { username: 'policies', members: { uniqueMember: ['paula'] }, privileges: { PolicyAdmin: true } };
   await am.put('/groups/policies', group, '4.1');
-  const page = await signedIn('/clients', 'paula', PASSWORD);
+  const page = await signedIn(am, '/clients', 'paula', PASSWORD);
   await says(page, 'Your groups do not allow this');
   await go(page, '/list/policies');
   await says(page, 'write-stock');
+  assert.equal((await go(page, '/cluster', '/keys', '/audit')).filter((said) => said.includes('Your groups')).length, 3);
+  await go(page, '/transfer');
+  await at(page).click('Export this realm');
+  await says(page, 'Your groups do not allow this');
   // Whoever administers nothing has an account page.
   await am.put('/users/paul', { username: 'paul', userpassword: PASSWORD }, '4.1');
-  const other = await signedIn('', 'paul', PASSWORD);
+  const other = await signedIn(am, '', 'paul', PASSWORD);
   assert.match(other.url(), /\/am\/account$/);
 });
 
@@ -269,6 +376,7 @@ test('people see what their rights allow, and are told what not', async () => {
 const COLOURFUL = ['/clients/shop', '/ask?set=stock&who=shop&what=api://stock/write', '/journeys/Example'];
 const SCREENS = [
   '', ...COLOURFUL, '/new-client', '/people/babs', '/scripts/new', '/token', '/list/policies', `/edit${CLIENTS}/shop`,
+  '/audit', `/history${CLIENTS}?id=batch`, '/keys', '/cluster', '/new-policy', '/sessions?of=amadmin', '/new-person', '/transfer',
 ];
 
 test('axe finds nothing, light and dark, and no screen is wider than a phone', async () => {
@@ -281,6 +389,10 @@ test('axe finds nothing, light and dark, and no screen is wider than a phone', a
   };
   for (const screen of SCREENS) {
     await go(page, screen);
+    if (screen === '/transfer') {
+      await at(page).upload('Files to import', exported({ shop: ['other'] }));
+      await says(page, 'The plan');
+    }
     await look(screen, ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa']);
     if (COLOURFUL.includes(screen)) {
       await page.emulateMedia({ colorScheme: 'dark' });
@@ -294,5 +406,3 @@ test('axe finds nothing, light and dark, and no screen is wider than a phone', a
   }
   assert.deepEqual(found, []);
 });
-
-test('the types of the console fit', async () => assert.equal(await mistakes, ''));

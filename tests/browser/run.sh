@@ -14,4 +14,5 @@ if ! command -v node > /dev/null || ! command -v npm > /dev/null; then
     exit 0
 fi
 [ -d node_modules/@forgerock ] || npm install --no-audit --no-fund --silent
+node node_modules/typescript/bin/tsc -p . # types of the console
 QUORATE="$binary" CHROMIUM="$chromium" exec node --test --test-concurrency=1 ./*.test.js

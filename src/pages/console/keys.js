@@ -27,7 +27,7 @@ function life(alias, isActive, steps) {
   const made = /-(\d{10})$/.exec(alias)?.[1];
   const starts = !isActive && steps.find(({ aliases }) => aliases[0] === alias);
   const ends = steps.find(({ aliases }) => !aliases.includes(alias));
-  const dates = [['made', made], ['in use from', starts?.at], ['removed', ends?.at]].filter(([, at]) => at);
+  const dates = [['made', made], ['in use from', starts?.at], ['to be removed', ends?.at]].filter(([, at]) => at);
   return h('div', h('span.id', alias), ' ', isActive ? h('span.mark.yes', 'in use') : h('span.mark.off', 'accepted'),
     h('div.hint', dates.map(([what, at]) => `${what} ${moment(at * 1000)}`).join('; ')));
 }

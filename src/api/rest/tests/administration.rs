@@ -137,6 +137,7 @@ async fn each_needs_its_privilege() {
         assert_eq!(rig.ask(method, &path).session(&ann).go().await.status, 403, "{path}");
         rig.group("", "staff", &["ann"], &[enough]).await;
         assert_eq!(rig.ask(method, &path).session(&ann).go().await.status, status, "{path}");
+        assert_eq!(rig.admin("DELETE", "/groups/staff").go().await.status, 200);
     }
 }
 

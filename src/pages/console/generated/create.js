@@ -22,6 +22,8 @@ export async function create(...parts) {
   const { version } = kind;
   const told = await shape(kind);
   const object = STARTS[name] ?? told.template ?? (told.schema ? {} : await example(name));
+  // A realm needs its list of aliases, even an empty one.
+  if (name === 'global-config/realms') object.aliases ??= [];
   // What has a name of its own gets its id from the server.
   const isNamed = 'name' in object || Boolean(told.schema?.properties?.name);
   const id = h('input', { autocomplete: 'off', spellcheck: 'false' });

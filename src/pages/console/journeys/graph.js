@@ -49,9 +49,10 @@ export function graph(boxes) {
     const [from, end] = [at.get(id), at.get(target)];
     if (!from || !end) return '';
     const [x1, y1] = [from.x + WIDTH, from.y + ((index + 1) * HEIGHT) / (to.length + 1)];
-    const isBack = end.x <= from.x;
-    const [x2, y2] = [isBack ? end.x + WIDTH / 2 : end.x - 4, isBack ? end.y + HEIGHT + 4 : end.y + HEIGHT / 2];
-    const bend = isBack
+    // Ways back, and ways past other boxes, go around below.
+    const isAround = end.x <= from.x || (end.y === from.y && end.x > from.x + WIDTH + GAP);
+    const [x2, y2] = [isAround ? end.x + WIDTH / 2 : end.x - 4, isAround ? end.y + HEIGHT + 4 : end.y + HEIGHT / 2];
+    const bend = isAround
       ? `C${x1 + 60},${y1 + 60} ${x2},${y2 + 50} ${x2},${y2}`
       : `C${x1 + GAP / 2},${y1} ${x2 - GAP / 2},${y2} ${x2},${y2}`;
     return svg('g', {}, svg('path', { class: 'arrow', d: `M${x1},${y1} ${bend}`, 'marker-end': 'url(#tip)' }),

@@ -25,14 +25,20 @@ const text = (value) => (typeof value === 'string' ? value : JSON.stringify(valu
 function comparisons(step) {
   if (!step) return [];
   const own = (step.compared ?? []).map((/** @type {any} */ one) => ({ ...one, fits: step.answer === 'satisfied' }));
-  return [...own, ...(step.steps ?? []).flatMap(comparisons)];
+  return [...own, ...(step.children ?? []).flatMap(comparisons)];
 }
 
 /** What would have to be another value. @param {any} change @returns {string} */
 function difference(change) {
+  /** @type {any[] | undefined} */
+  const parts = change.allOf ?? change.anyOf;
+  const inner = (/** @type {any} */ one) => ((one.allOf ?? one.anyOf)?.length > 1 ? `(${difference(one)})` : difference(one));
+  if (parts) return parts.map(inner).join(change.allOf ? ' and ' : ' or ');
+  if (change.active) return 'it were switched on';
+  if (change.resource) return `the resource fitted ${change.resource.oneOf.join(', ')}`;
   const [first] = comparisons(change);
   if (!first) return change.type ?? '';
-  return `${first.of} ${change.must === 'fail' ? 'were not' : 'were'} ${text(first.wanted)}`;
+  return `${first.of} ${change.must === 'not hold' ? 'were not' : 'were'} ${text(first.wanted)}`;
 }
 
 /** @param {any} row @param {string} action */

@@ -1,0 +1,148 @@
+// The steps of docs/tour-console.md, on three nodes. With PICTURES=1 it takes the pictures of that page anew.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { after, before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { until } from './nodes.js';
+import { asClient, at, says, signedIn } from './person.js';
+import { ADMIN, PASSWORD, signIn, world } from './world.js';
+
+const file = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+const SCOPE = 'api://stock/read';
+let am;
+before(async () => {
+  am = await world({ count: 3 });
+});
+after(() => am.close());
+
+test('one API calls another, set up by mouse', async () => {
+  const page = await signedIn(am, '', 'amAdmin', ADMIN, { viewport: { width: 1000, height: 800 } });
+  const { menu, click, fill, choose } = at(page);
+  async function picture(name) {
+    if (!process.env.PICTURES) return;
+    const clip = await page.locator('main').evaluate((main) => {
+      scrollTo(0, 0);
+      const { x, y, width } = main.getBoundingClientRect();
+      const bottom = Math.max(...[...main.children].map((child) => child.getBoundingClientRect().bottom));
+      return { x, y, width, height: Math.min(bottom - y + 16, 640) };
+    });
+    await page.screenshot({ path: file(`docs/tour-console/${name}.jpg`), quality: 55, clip });
+  }
+  async function create(list, fields, more) {
+    await menu(list);
+    await click(/^New/, 'link');
+    for (const [name, text] of Object.entries(fields)) await fill(name, text);
+    await more?.();
+    await click(/^(Create|Save)$/);
+    await says(page, 'is created');
+  }
+
+  await create('Realms', { Name: 'alpha' });
+  await page.reload();
+  await choose('Realm', 'alpha');
+  await menu('Services');
+  await click(/^OAuth2 Provider/, 'link');
+  await click('Save');
+  await says(page, 'Saved.');
+  await menu('Clients');
+  await click('New client', 'link');
+  await fill('What is it called?', 'orders');
+  await picture('client');
+  await click('Register');
+  const secret = await page.locator('.secret code').textContent();
+
+  await create('Gateways', { Name: 'evaluator', Password: PASSWORD });
+  await menu('Journeys');
+  await click('AgentLogin', 'link');
+  await says(page, 'First step');
+  await picture('journey');
+  const secrets = { 'url': `${am.base}/am`, 'cookie': 'iPlanetDirectoryPro', 'gateway': 'evaluator', 'gateway-password': PASSWORD };
+  for (const [name, Value] of Object.entries(secrets)) await create('Secrets', { Name: `esv-demo-${name}`, Value });
+  const scripts = {};
+  for (const [Name, context] of [['scope', 'OAuth2 validate scope'], ['policy', 'OAuth2 access token modification']]) {
+    const Source = await readFile(file(`src/server/cli/demo/scripts/${Name}.js`), 'utf8');
+    await create('Scripts', { Name, Source }, () => choose('Runs for', context));
+    scripts[Name] = new URL(page.url()).pathname.split('/').at(-1);
+  }
+
+  await create('Resource types', { name: 'stock', patterns: 'api://stock/*', actions: '{"GRANT": true}' });
+  await create('Policy sets', { name: 'stock' }, () => choose('By name', 'stock').then(() => click('Add')));
+  await create('Policies', { 'Name': 'read', 'Resources': SCOPE, 'For whom': 'orders' }, async () => {
+    await choose('Policy set', 'stock');
+    await click('GRANT', 'checkbox');
+    await picture('policy');
+  });
+
+  await menu('Clients');
+  await click('orders', 'link');
+  await click('Edit', 'link');
+  await fill('Grant Types', 'client_credentials\nauthorization_code');
+  await page.locator('summary', { hasText: 'Core' }).click();
+  await fill('Redirection URIs', am.end.url);
+  await page.locator('summary', { hasText: 'OAuth2 Provider Overrides' }).click();
+  await click('Enable OAuth2 Provider Overrides', 'checkbox');
+  for (const [plugin, script] of [['Scope Validation', scripts.scope], ['Access Token Modification', scripts.policy]]) {
+    await choose(`${plugin} Plugin Type`, 'SCRIPTED');
+    await fill(`${plugin} Script`, script);
+  }
+  await click('Save');
+  await says(page, 'Saved.');
+  await click('History', 'link');
+  await says(page, 'Until amadmin changed it');
+  await picture('history');
+
+  const endpoints = (base) => `${base}/am/oauth2/realms/root/realms/alpha`;
+  const call = (endpoint, form, base = am.base) => asClient(`${endpoints(base)}/${endpoint}`, 'orders', secret, form);
+  async function isForStock(grant, subject) {
+    const issued = await call('access_token', grant);
+    assert.ok(issued.access_token, JSON.stringify(issued));
+    const { scope, aud, policyResult, user_id: owner } = await call('introspect', { token: issued.access_token });
+    assert.deepEqual([scope, aud, policyResult, owner], ['read', 'stock', true, subject]);
+    return issued.access_token;
+  }
+  const token = await isForStock({ grant_type: 'client_credentials', scope: SCOPE }, 'orders');
+
+  await am.put('/alpha/users/ada', { username: 'ada', userpassword: PASSWORD }, '4.1');
+  await menu('Why? Ask a policy');
+  await fill('Who', 'ada');
+  await fill('With what', SCOPE);
+  await click('Ask');
+  await says(page, 'Closest: read, if claims.subject were orders.');
+  await page.getByRole('row', { name: 'claims.subject orders ada' }).waitFor();
+  await picture('why');
+  await click('What if ada were let in?');
+  await click('Save read');
+  await says(page, 'read is saved');
+  const ada = await am.page();
+  const request = { response_type: 'code', client_id: 'orders', scope: SCOPE, redirect_uri: am.end.url };
+  await ada.goto(`${endpoints(am.base)}/authorize?${new URLSearchParams(request)}`);
+  await signIn(ada, 'ada');
+  await ada.getByRole('button', { name: 'Allow', exact: true }).click();
+  await says(ada, 'arrived');
+  const code = new URL(ada.url()).searchParams.get('code');
+  await isForStock({ grant_type: 'authorization_code', code, redirect_uri: am.end.url }, 'ada');
+
+  await menu('Clients');
+  await click('orders', 'link');
+  await click('End all its tokens');
+  await says(page, /ended on all nodes, in \d+ ms/);
+  for (const { port } of am.nodes) assert.equal((await call('introspect', { token }, `http://127.0.0.1:${port}`)).active, false);
+
+  // Each node shows the events of all.
+  for (const { port } of am.nodes) {
+    const search = { headers: { 'X-Requested-With': 'test' }, data: { topics: ['config'], object: 'orders' } };
+    const found = await (await page.request.post(`http://127.0.0.1:${port}/am/json/alpha/realm-audit/trail?_action=search`, search)).json();
+    assert.deepEqual([found.complete, ...found.result.map(({ operation }) => operation)], [true, 'UPDATE', 'UPDATE', 'CREATE']);
+  }
+  await menu('Nodes');
+  await says(page, 'It goes on if one more node fails.');
+  assert.equal(await page.getByRole('cell', { name: /GB$/ }).count(), 3);
+  await am.nodes[2].kill();
+  await until('two nodes go on', async () => (await page.request.get(`${am.base}/am/json/global-config/cluster`)).ok());
+  await click('Look again');
+  await says(page, /Node 3: unreachable.*If one more node fails, nobody can sign in/);
+  await picture('nodes');
+  await menu('Who did what?');
+  await says(page, 'Events may be missing: node 3 did not answer.');
+  assert.deepEqual(page.violations, []);
+});
