@@ -65,7 +65,7 @@ pub async fn claims(
         () if !is_for_client || claims.get("azp").is_some_and(|party| party != client) => {
             Err(wrong("is for another client"))
         }
-        () if !time("exp").flatten().is_some_and(|end| end + SKEW > now) => Err(wrong("has expired")),
+        () if time("exp").flatten().is_none_or(|end| end + SKEW <= now) => Err(wrong("has expired")),
         () if time("iat").is_none_or(|issued| issued > Some(now + SKEW)) => Err(wrong("is from the future")),
         () if nonce.is_some_and(|nonce| text("nonce") != Some(nonce)) => Err(wrong("belongs to another request")),
         () => Ok(claims),

@@ -2,7 +2,7 @@
 //! `EdDSA`. Every node derives the same ones, and clusters that were set up before these algorithms existed have them
 //! too. They rotate together with the symmetric keys. The key with which others encrypt for this server is derived as well.
 
-use super::{Algorithm, KeyError, Material, SigningKey, parsed};
+use super::{Algorithm, KeyError, Material, Purpose, SigningKey, parsed};
 use crate::crypto::{jose::decryption::DecryptionKey, secrets};
 use aws_lc_rs::{
     agreement::{self, ECDH_P384, ECDH_P521},
@@ -15,15 +15,21 @@ use aws_lc_rs::{
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use zeroize::Zeroizing;
 
-/// Algorithms with derived keys.
-const ALGORITHMS: [Algorithm; 3] = [Algorithm::ES384, Algorithm::ES512, Algorithm::EdDSA];
+/// Derived keys: purpose, algorithm, and the name that makes each differ from the others.
+const KEYS: [(Purpose, Algorithm, &str); 5] = [
+    (Purpose::OpenId, Algorithm::ES384, "ES384"),
+    (Purpose::OpenId, Algorithm::ES512, "ES512"),
+    (Purpose::OpenId, Algorithm::EdDSA, "EdDSA"),
+    (Purpose::ClientBasedTokens, Algorithm::ES384, "client-based ES384"),
+    (Purpose::ClientBasedTokens, Algorithm::ES512, "client-based ES512"),
+];
 
 /// Returns the keys that belong to a symmetric key.
 ///
 /// # Errors
 /// [`KeyError`] for an asymmetric key.
-pub fn keys(from: &SigningKey) -> Result<Vec<SigningKey>, KeyError> {
-    ALGORITHMS.into_iter().map(|algorithm| key(from, algorithm)).collect()
+pub fn keys(from: &SigningKey) -> Result<Vec<(Purpose, SigningKey)>, KeyError> {
+    KEYS.into_iter().map(|(purpose, algorithm, name)| Ok((purpose, key(from, algorithm, name)?))).collect()
 }
 
 /// Returns the decryption key that belongs to a symmetric key.
@@ -42,19 +48,19 @@ pub fn decryption_key(from: &SigningKey) -> Result<DecryptionKey, KeyError> {
 /// [`KeyError`] for an asymmetric key.
 pub fn mac_key(from: &SigningKey, algorithm: Algorithm) -> Result<hmac::Key, KeyError> {
     let mac = if algorithm == Algorithm::HS384 { hmac::HMAC_SHA384 } else { hmac::HMAC_SHA512 };
-    Ok(hmac::Key::new(mac, &secret(from, algorithm)?))
+    Ok(hmac::Key::new(mac, &secret(from, algorithm.name())?))
 }
 
-fn secret(from: &SigningKey, algorithm: Algorithm) -> Result<Zeroizing<Vec<u8>>, KeyError> {
+fn secret(from: &SigningKey, name: &str) -> Result<Zeroizing<Vec<u8>>, KeyError> {
     let mut secret = Zeroizing::new(Vec::with_capacity(96));
     for part in 0..3 {
-        secret.extend_from_slice(&*from.derived(&format!("{} signing key, part {part}", algorithm.name()))?);
+        secret.extend_from_slice(&*from.derived(&format!("{name} signing key, part {part}"))?);
     }
     Ok(secret)
 }
 
-fn key(from: &SigningKey, algorithm: Algorithm) -> Result<SigningKey, KeyError> {
-    let mut secret = secret(from, algorithm)?;
+fn key(from: &SigningKey, algorithm: Algorithm, name: &str) -> Result<SigningKey, KeyError> {
+    let mut secret = secret(from, name)?;
     let key = match algorithm {
         Algorithm::ES384 => ecdsa(algorithm, &ECDSA_P384_SHA384_FIXED_SIGNING, &ECDH_P384, secret.get_mut(..48), 0x7f)?,
         Algorithm::ES512 => ecdsa(algorithm, &ECDSA_P521_SHA512_FIXED_SIGNING, &ECDH_P521, secret.get_mut(..66), 0)?,

@@ -131,7 +131,7 @@ impl Mappings {
 pub struct Ring {
     keys: Vec<SigningKey>,
     /// Keys for tokens that are derived from the symmetric keys. Those of the active one come first.
-    derived: Vec<SigningKey>,
+    derived: Vec<(Purpose, SigningKey)>,
     /// Keys with which others encrypt for this server, derived in the same way.
     decryption: Vec<DecryptionKey>,
     /// Keys of [`RSA_DECRYPTION`], the active one first.
@@ -166,7 +166,7 @@ impl Ring {
         let refresh = derive(&keys, "refresh tokens 1").map(|key| hmac::Key::new(hmac::HMAC_SHA256, &*key));
         let mut ring = Self { keys, derived: Vec::new(), decryption: Vec::new(), rsa_decryption, refresh, mappings };
         let symmetric = || internal.into_iter().flat_map(|label| ring.keys_of(label));
-        let derived: Vec<Vec<SigningKey>> = symmetric().map(derived::keys).collect::<Result<_, _>>()?;
+        let derived: Vec<Vec<_>> = symmetric().map(derived::keys).collect::<Result<_, _>>()?;
         let decryption = symmetric().map(derived::decryption_key).collect::<Result<_, _>>()?;
         (ring.derived, ring.decryption) = (derived.into_iter().flatten().collect(), decryption);
         Ok(ring)
@@ -211,7 +211,7 @@ impl Ring {
     }
 
     fn derived_for(&self, purpose: Purpose) -> impl Iterator<Item = &SigningKey> {
-        self.derived.iter().filter(move |_| matches!(purpose, Purpose::OpenId | Purpose::ClientBasedTokens))
+        self.derived.iter().filter(move |(of, _)| *of == purpose).map(|(_, key)| key)
     }
 
     /// Returns the claims of a compact JWS signed by a key that is valid for the purpose.
@@ -224,7 +224,7 @@ impl Ring {
     /// and the active ones for encryption.
     pub fn published_others(&self) -> impl Iterator<Item = Value> {
         let active = self.decryption.first().into_iter().chain(self.rsa_decryption.first());
-        self.derived.iter().filter_map(SigningKey::jwk).chain(active.map(DecryptionKey::jwk))
+        self.derived.iter().filter_map(|(_, key)| key.jwk()).chain(active.map(DecryptionKey::jwk))
     }
 
     /// Decrypts what somebody has encrypted for this server; `None` if it is something else.

@@ -103,9 +103,9 @@ async fn keys_are_public_ones_and_can_be_cached() {
     let document = reply.json();
     let keys = document["keys"].as_array().expect("keys");
     let kinds: Vec<_> = keys.iter().map(|key| key["kty"].as_str().expect("kty")).collect();
-    assert_eq!(kinds, ["RSA", "EC", "EC", "EC", "OKP", "EC", "RSA"], "no symmetric key");
+    assert_eq!(kinds, ["RSA", "EC", "EC", "EC", "OKP", "EC", "EC", "EC", "RSA"], "no symmetric key");
     let uses: Vec<_> = keys.iter().map(|key| key["use"].as_str().expect("use")).collect();
-    assert_eq!(uses, ["sig", "sig", "sig", "sig", "sig", "enc", "enc"]);
+    assert_eq!(uses, ["sig", "sig", "sig", "sig", "sig", "sig", "sig", "enc", "enc"]);
     assert!(keys.iter().all(|key| key.get("d").is_none() && key.get("k").is_none()));
     let request = TestRequest::get().uri(&format!("{ALPHA}/connect/jwk_uri"));
     let again = world.send(request.insert_header((header::IF_NONE_MATCH, reply.header("etag")))).await;
