@@ -15,7 +15,7 @@ pub mod web_client;
 use crate::{
     app::{
         directory::Directories,
-        front::Front,
+        front::SiteSettings,
         guard::Guard,
         mail::Mailer,
         retries::{Lines, Retries},
@@ -33,7 +33,7 @@ use crate::{
     state::{
         actors::{
             Actors,
-            sessions::{ListSessions, Listed, Whose},
+            sessions::{ListSessions, Listed, SessionSelection},
         },
         consensus::{Consensus, Unavailable},
         views::{Entry, Ordered, Views},
@@ -78,7 +78,7 @@ pub struct Parts {
     /// Limits for failed attempts.
     pub guard: Guard,
     /// External appearance: base paths, hosts, cookies.
-    pub front: Front,
+    pub front: SiteSettings,
     /// First half of `auditTrackingId`.
     pub audit_process: u128,
     /// Second half of `auditTrackingId`.
@@ -128,7 +128,7 @@ impl AppState {
             passwords: passwords.blind()?,
             keys: keys.clone(),
             audit: Audit::start(Default::default(), LogFormat::Text)?,
-            rules: Rules::new(&rules::Settings { strict: rules.strict, ..Default::default() }),
+            rules: Rules::new(&rules::RuleSettings { strict: rules.strict, ..Default::default() }),
             guard: guard.clone(),
             front: front.clone(),
             audit_process: *audit_process,
@@ -232,7 +232,7 @@ impl AppState {
     }
 
     /// Returns the external appearance.
-    pub fn front(&self) -> &Front {
+    pub fn front(&self) -> &SiteSettings {
         &self.0.front
     }
 
@@ -318,7 +318,7 @@ impl AppState {
     ///
     /// # Errors
     /// [`Unavailable::Overloaded`] if the owner's mailbox is full.
-    pub async fn sessions_of(&self, whose: Whose, most: usize) -> Result<Listed, Unavailable> {
+    pub async fn sessions_of(&self, whose: SessionSelection, most: usize) -> Result<Listed, Unavailable> {
         let owner = self.0.actors.sessions();
         if !owner.connected() {
             return Err(Unavailable::NoQuorum);

@@ -49,13 +49,13 @@ use sample::Sampler;
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 /// Reserved space in the queue for all events of one command or request: either all of them are recorded, or none.
-type Room<'q> = queue::Room<'q, Vec<Event>>;
+type Room<'q> = queue::QueuePermit<'q, Vec<Event>>;
 
 /// Audit settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Settings {
+pub struct AuditSettings {
     /// Settings for policy decisions.
-    pub decisions: decisions::Settings,
+    pub decisions: decisions::DecisionLogSettings,
     /// Settings for audit topics; `None` disables them.
     pub topics: Option<TopicSettings>,
 }
@@ -102,7 +102,7 @@ pub struct Audit(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
-    decisions: decisions::Settings,
+    decisions: decisions::DecisionLogSettings,
     decided: Recorder<DecisionEvent>,
     sampler: Sampler,
     topics: Option<Topics>,
@@ -123,7 +123,7 @@ impl Audit {
     ///
     /// # Errors
     /// If a thread cannot be started or the directory is not writable.
-    pub fn start(settings: Settings, format: LogFormat) -> io::Result<Self> {
+    pub fn start(settings: AuditSettings, format: LogFormat) -> io::Result<Self> {
         Self::writing(settings, decisions::to_log(format))
     }
 
@@ -131,15 +131,15 @@ impl Audit {
     ///
     /// # Errors
     /// Same as [`start`](Self::start).
-    pub fn to(settings: Settings, mut decided: impl FnMut(DecisionEvent) + Send + 'static) -> io::Result<Self> {
+    pub fn to(settings: AuditSettings, mut decided: impl FnMut(DecisionEvent) + Send + 'static) -> io::Result<Self> {
         Self::writing(settings, move |events| events.drain(..).for_each(&mut decided))
     }
 
     fn writing(
-        settings: Settings,
+        settings: AuditSettings,
         mut decided: impl FnMut(&mut Vec<DecisionEvent>) + Send + 'static,
     ) -> io::Result<Self> {
-        let Settings { decisions, topics } = settings;
+        let AuditSettings { decisions, topics } = settings;
         let topics = match topics {
             Some(topics) if topics.directory.is_some() || topics.stdout => {
                 topics.directory.as_ref().map_or(Ok(()), Directory::prepare)?;
@@ -157,7 +157,7 @@ impl Audit {
             decided(events);
             decisions::COUNTED.add(None, "recorded", count);
         };
-        let decisions::Settings { queue, when_full, .. } = decisions;
+        let decisions::DecisionLogSettings { queue, when_full, .. } = decisions;
         let decided = Recorder::start("decisions", queue, when_full, decisions::COUNTED, write)?;
         Ok(Self(Arc::new(Inner { decisions, decided, sampler: Sampler::default(), topics })))
     }
@@ -167,7 +167,7 @@ impl Audit {
     pub(crate) fn recording(settings: TopicSettings) -> (Self, std::sync::mpsc::Receiver<serde_json::Value>) {
         let (told, heard) = std::sync::mpsc::channel();
         let topics = Topics::start(settings, |ids, redactor| tests::lines(ids, redactor, told)).expect("a thread");
-        let Self(inner) = Self::start(Settings::default(), LogFormat::Text).expect("a thread");
+        let Self(inner) = Self::start(AuditSettings::default(), LogFormat::Text).expect("a thread");
         let inner = Arc::into_inner(inner).expect("nobody else has it");
         (Self(Arc::new(Inner { topics: Some(topics), ..inner })), heard)
     }

@@ -127,7 +127,7 @@ pub use query::{Listing, Query, Totals};
 pub use request::{Head, Match, Verb};
 pub use response::Returned;
 pub use serve::{Served, serve};
-pub use settings::Settings;
+pub use settings::RestSettings;
 pub use version::{Accepted, Protocol, Version};
 
 use crate::{

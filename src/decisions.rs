@@ -3,7 +3,7 @@
 //!
 //! | topic                                                 | here                                                       |
 //! |-------------------------------------------------------|------------------------------------------------------------|
-//! | data of the evaluated subject                         | [`Who`]                                                    |
+//! | data of the evaluated subject                         | [`DecisionSubject`]                                                    |
 //! | input of conditions                                   | `session`, [`Question`]                                    |
 //! | a policy that cannot be evaluated contributes nothing | `tell`                                                     |
 //! | read your writes; side effects                        | [`Question::decide`], `effects`                            |
@@ -22,7 +22,7 @@ mod scripts;
 mod services;
 pub mod trail;
 
-use self::services::{Asked, Transactions};
+use self::services::{RequestServices, Transactions};
 
 use crate::{
     app::AppState,
@@ -43,7 +43,7 @@ use crate::{
         principal::{named_user, universal_id},
         views::Views,
     },
-    telemetry::{self, label, log::Seldom},
+    telemetry::{self, label, log::LogLimiter},
 };
 use actix_web::{HttpRequest, http::header::HeaderName};
 use metrics::{Counter, Histogram, counter, histogram};
@@ -62,12 +62,12 @@ const SERVICE: &str = "Service";
 
 /// Subject of a decision, with its session.
 #[derive(Clone, Debug, Default)]
-pub struct Who {
+pub struct DecisionSubject {
     subject: Subject,
     owner: Option<Caller>,
 }
 
-impl Who {
+impl DecisionSubject {
     /// Creates the subject of a session, with data from the session store and the user's document. `address` is the
     /// client's current address, if known; otherwise the address at login is used.
     pub fn session(app: &AppState, owner: &Caller, address: Option<IpAddr>) -> Self {
@@ -240,7 +240,7 @@ pub struct Question<'q> {
     /// Policy set.
     pub set: &'q PolicySetIndex,
     /// Subject.
-    pub who: &'q Who,
+    pub who: &'q DecisionSubject,
     /// Environment of the request.
     pub environment: &'q Environment,
     /// Kind of request.
@@ -248,12 +248,12 @@ pub struct Question<'q> {
 }
 
 impl Question<'_> {
-    fn circumstances<'a>(&'a self, asked: &'a Asked<'_>) -> Circumstances<'a> {
+    fn circumstances<'a>(&'a self, asked: &'a RequestServices<'_>) -> Circumstances<'a> {
         let told = Circumstances::new(self.realm.as_str(), self.environment, now());
         Circumstances { services: asked, ..told }
     }
 
-    fn request<'r>(&'r self, resources: &'r [String], asked: &'r Asked<'_>) -> Request<'r> {
+    fn request<'r>(&'r self, resources: &'r [String], asked: &'r RequestServices<'_>) -> Request<'r> {
         Request { resources, subject: &self.who.subject, circumstances: self.circumstances(asked) }
     }
 
@@ -264,7 +264,7 @@ impl Question<'_> {
     /// # Errors
     /// [`NoDecision`]: nothing was allowed.
     pub async fn decide(&self, resources: &[String]) -> Result<Vec<Decision>, NoDecision> {
-        let decide = |asked: &Asked<'_>| {
+        let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_and_tell(self.set, &self.request(resources, asked))?;
             Ok((decided, self.timed(start)))
@@ -293,12 +293,12 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     async fn decide_by_policy(&self, resources: &[String]) -> Result<Vec<(Decision, AttributesByPolicy)>, NoDecision> {
-        let decide = |asked: &Asked<'_>| {
+        let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_by_policy(self.set, &self.request(resources, asked))?;
             Ok((decided, self.timed(start)))
         };
-        let mut asked = Asked::new(self, Transactions::Unsupported);
+        let mut asked = RequestServices::new(self, Transactions::Unsupported);
         let (decided, duration) = self.with_scripts(&mut asked, decide).await?;
         let (decided, attributes): (Vec<_>, Vec<_>) = decided.into_iter().unzip();
         let decisions = self.told(decided, duration)?;
@@ -327,12 +327,12 @@ impl Question<'_> {
     }
 
     async fn unsettled(&self, resources: &[String], transactions: Transactions) -> Result<Vec<Decision>, NoDecision> {
-        let decide = |asked: &Asked<'_>| {
+        let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let decided = decide::decide_and_tell(self.set, &self.request(resources, asked))?;
             Ok((decided, self.timed(start)))
         };
-        let (decided, duration) = self.with_scripts(&mut Asked::new(self, transactions), decide).await?;
+        let (decided, duration) = self.with_scripts(&mut RequestServices::new(self, transactions), decide).await?;
         self.told(decided, duration)
     }
 
@@ -351,7 +351,7 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     pub async fn tree(&self, resource: &str) -> Result<Vec<Decision>, NoDecision> {
-        let decide = |asked: &Asked<'_>| {
+        let decide = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let rows = tree::evaluate_tree(self.set, resource, &self.who.subject, &self.circumstances(asked))?;
             Ok((rows, self.timed(start)))
@@ -371,12 +371,12 @@ impl Question<'_> {
     /// # Errors
     /// Same as [`decide`](Self::decide).
     pub async fn explain(&self, resources: &[String]) -> Result<Vec<Explanation>, NoDecision> {
-        let explain = |asked: &Asked<'_>| {
+        let explain = |asked: &RequestServices<'_>| {
             let start = Instant::now();
             let explanations = explain::explain(self.set, &self.request(resources, asked))?;
             Ok((explanations, self.timed(start)))
         };
-        let mut asked = Asked::new(self, Transactions::DryRun);
+        let mut asked = RequestServices::new(self, Transactions::DryRun);
         let (explanations, duration) = self.with_scripts(&mut asked, explain).await?;
         self.warn(explanations.iter().map(|explanation| &explanation.decision));
         for Explanation { decision, .. } in &explanations {
@@ -400,7 +400,7 @@ impl Question<'_> {
     /// Logs that policies could not be evaluated: one line per request, and repeated lines only rarely, so that clients
     /// cannot flood the log. Events list all of these policies.
     fn warn<'d>(&self, decisions: impl IntoIterator<Item = &'d Decision>) {
-        static TOLD: LazyLock<Seldom> = LazyLock::new(Seldom::default);
+        static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
         let mut faults = decisions.into_iter().flat_map(|decision| &decision.faults);
         if let Some((policy, fault)) = faults.next()
             && TOLD.is_due((self.realm.as_str(), self.name, policy)).is_some()

@@ -15,7 +15,7 @@ pub mod server;
 // Protocols: OAuth 2.0, OpenID Connect, AM's REST API, AuthZEN.
 pub mod api;
 
-// What people see: login, consent, errors, their account.
+// Pages for people: login, consent, errors, their account.
 pub mod pages;
 
 // How users and agents log in.
@@ -33,7 +33,7 @@ pub mod crest;
 // Who calls, in which realm, and from where.
 pub mod identity;
 
-// What request handlers share.
+// State that request handlers share.
 pub mod app;
 
 // Records of what happened.

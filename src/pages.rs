@@ -53,12 +53,12 @@ use jiff::Timestamp;
 use link::Href;
 use look::Look;
 use quorate_raft::{RealmPath, Stamp};
-use speech::{LANGUAGES, Language, Speech, Text};
+use speech::{LANGUAGES, Language, Text, Translator};
 
 /// Everything that surrounds the content of a page: language, name and address of the server.
 pub struct Frame {
     /// Language of the page.
-    pub speech: Speech,
+    pub speech: Translator,
     /// Number that allows the page's own style and script to run, and no others.
     nonce: String,
     /// Name, logo and colours of the realm.
@@ -107,7 +107,7 @@ impl Frame {
         let base = BaseUrl::in_realm(app, realm, request);
         let query = || form_urlencoded::parse(request.query_string().as_bytes());
         let chosen = query().find(|(name, _)| name == CHOICE).map(|(_, tag)| tag);
-        let speech = Speech::of(app, realm, request, &[chosen.as_deref(), locale]);
+        let speech = Translator::of(app, realm, request, &[chosen.as_deref(), locale]);
         let choice = chosen.map(|_| {
             let cookie = Cookie::build(speech::COOKIE, speech.language().tag).path("/").permanent();
             cookie.http_only(true).same_site(SameSite::Lax).secure(cookies::is_secure(app, request)).finish()

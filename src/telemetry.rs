@@ -13,7 +13,7 @@ mod passing;
 mod targets;
 
 pub use cause::Cause;
-pub use passing::Passing;
+pub use passing::GaugeSeries;
 
 /// Keys of metric labels.
 pub mod label {
@@ -37,7 +37,7 @@ pub mod label {
     pub const OWNER: &str = "owner";
 }
 
-/// What a metric is.
+/// Type of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Only grows.
@@ -308,7 +308,7 @@ pub enum Error {
     Metrics(#[from] metrics_exporter_prometheus::BuildError),
 }
 
-/// What `/metrics` answers from.
+/// Source of `/metrics`.
 #[derive(Clone, Debug)]
 pub struct Metrics(PrometheusHandle);
 
@@ -335,7 +335,7 @@ impl Metrics {
     }
 
     /// Like [`render`](Self::render), with series that are not recorded.
-    pub fn render_with(&self, passing: &[Passing]) -> String {
+    pub fn render_with(&self, passing: &[GaugeSeries]) -> String {
         self.fold();
         let mut text = self.0.render();
         passing.iter().for_each(|passing| passing.write(&mut text));

@@ -5,7 +5,7 @@ use crate::{
     app::{
         AppState, Parts,
         directory::{self, Directories},
-        front::{CookieSecure, Front},
+        front::{CookieSecure, SiteSettings},
         guard::Guard,
         mail::{self, Mailer},
         put,
@@ -19,7 +19,7 @@ use crate::{
         passwords::{Encoded, Passwords},
     },
     host,
-    identity::base_url::Settings,
+    identity::base_url::ClusterSettings,
     javascript::{Engine, Launch},
     server::bootstrap,
     state::{
@@ -75,8 +75,8 @@ impl Consensus for Alone {
 }
 
 /// External appearance in tests.
-pub(crate) fn front() -> Front {
-    Front {
+pub(crate) fn front() -> SiteSettings {
+    SiteSettings {
         context_path: "/am".into(),
         cookie_name: "iPlanetDirectoryPro".into(),
         cookie_secure: CookieSecure::Auto,
@@ -95,7 +95,7 @@ pub(crate) async fn app() -> (AppState, Arc<Alone>) {
 }
 
 /// Like [`app`], with another audit recorder and other rules for decisions.
-pub(crate) async fn app_with(audit: Audit, decisions: &rules::Settings) -> (AppState, Arc<Alone>) {
+pub(crate) async fn app_with(audit: Audit, decisions: &rules::RuleSettings) -> (AppState, Arc<Alone>) {
     app_of(audit, decisions, Guard::default(), front()).await
 }
 
@@ -105,17 +105,26 @@ pub(crate) async fn app_guarded(guard: Guard) -> (AppState, Arc<Alone>) {
 }
 
 /// Like [`app_guarded`], with another external appearance.
-pub(crate) async fn app_guarded_front(guard: Guard, front: Front) -> (AppState, Arc<Alone>) {
+pub(crate) async fn app_guarded_front(guard: Guard, front: SiteSettings) -> (AppState, Arc<Alone>) {
     let audit = Audit::start(Default::default(), LogFormat::Text).expect("a thread");
     app_of(audit, &Default::default(), guard, front).await
 }
 
 /// Like [`app_with`], with another external appearance.
-pub(crate) async fn app_that(audit: Audit, decisions: &rules::Settings, front: Front) -> (AppState, Arc<Alone>) {
+pub(crate) async fn app_that(
+    audit: Audit,
+    decisions: &rules::RuleSettings,
+    front: SiteSettings,
+) -> (AppState, Arc<Alone>) {
     app_of(audit, decisions, Guard::default(), front).await
 }
 
-async fn app_of(audit: Audit, decisions: &rules::Settings, guard: Guard, front: Front) -> (AppState, Arc<Alone>) {
+async fn app_of(
+    audit: Audit,
+    decisions: &rules::RuleSettings,
+    guard: Guard,
+    front: SiteSettings,
+) -> (AppState, Arc<Alone>) {
     let views = Arc::new(Views::default());
     let actors = Arc::new(Actors::start(&[Arbiter::current()], views.clone()).expect("one arbiter"));
     let alone = Arc::new(Alone {
@@ -148,21 +157,21 @@ async fn app_of(audit: Audit, decisions: &rules::Settings, guard: Guard, front: 
     let keys = KEYS.get_or_init(|| app.keys().generate().expect("keys"));
     let ring = DocumentKey::new(&RealmPath::root(), Kind::Keys, RING);
     app.write(vec![put(ring, Precondition::Absent, keys, Vec::new(), false)]).await.expect("is written");
-    let settings = Settings { base_url: "https://am.example.com:8443".into(), context_path: "/am".into() };
+    let settings = ClusterSettings { base_url: "https://am.example.com:8443".into(), context_path: "/am".into() };
     bootstrap::run(&app, &settings, PASSWORD).await.expect("sets up");
     (app, alone)
 }
 
 /// Settings for mail in tests: to servers on loopback, and nowhere else.
-pub(crate) fn post() -> mail::Settings {
+pub(crate) fn post() -> mail::MailerSettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
-    mail::Settings { allowed_hosts, public_hosts: false, ..Default::default() }
+    mail::MailerSettings { allowed_hosts, public_hosts: false, ..Default::default() }
 }
 
 /// Settings for directories in tests: servers on loopback, and no others.
-pub(crate) fn directories() -> directory::Settings {
+pub(crate) fn directories() -> directory::DirectorySettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
-    directory::Settings { allowed_hosts, public_hosts: false, ..Default::default() }
+    directory::DirectorySettings { allowed_hosts, public_hosts: false, ..Default::default() }
 }
 
 /// Certificate for 127.0.0.1, and a store that trusts it.

@@ -137,7 +137,7 @@ pub(crate) struct Shared<O: Owners> {
     leader: watch::Receiver<Option<u64>>,
     health: watch::Receiver<Health>,
     proposals: Proposals,
-    pen: write::Pen,
+    pen: write::WriteQueue,
     reckoning: Reckoning,
     reads: Reads,
     pulse: Pulse,

@@ -132,7 +132,7 @@ impl<O: Owners> Shared<O> {
 
     /// Whether something should have expired by now, but log time has not reached that point.
     fn is_overdue(&self) -> bool {
-        self.reckoning.is_overdue(self.reading(), self.applied.borrow().at, (self.settings.next_death)())
+        self.reckoning.is_overdue(self.reading(), self.applied.borrow().at, (self.settings.next_expiration)())
     }
 
     /// Returns the index that a node must apply before a read, if this node is the leader. Else returns the leader, if

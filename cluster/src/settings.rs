@@ -9,7 +9,7 @@ pub type Clock = Arc<dyn Fn() -> Stamp + Send + Sync>;
 /// Source of unpredictable numbers.
 pub type Random = Arc<dyn Fn() -> u128 + Send + Sync>;
 /// Returns when the next item in the replicated state expires. The leader writes the time to the log then.
-pub type NextDeath = Arc<dyn Fn() -> Option<Stamp> + Send + Sync>;
+pub type NextExpiration = Arc<dyn Fn() -> Option<Stamp> + Send + Sync>;
 
 /// Settings for [`start`](crate::start).
 #[derive(Clone)]
@@ -34,7 +34,7 @@ pub struct Settings {
     /// Random number generator of the host.
     pub random: Random,
     /// Time of the next expiration, according to the owners of the state.
-    pub next_death: NextDeath,
+    pub next_expiration: NextExpiration,
     /// Intervals and timeouts.
     pub timing: Timing,
     /// Limits in number and size.
@@ -140,7 +140,7 @@ impl Settings {
             security,
             clock,
             random,
-            next_death: Arc::new(|| None),
+            next_expiration: Arc::new(|| None),
             timing: Timing::default(),
             limits: Limits::default(),
         }

@@ -36,7 +36,7 @@ pub(crate) async fn tick<O: Owners>(shared: Arc<Shared<O>>) {
             continue;
         }
         let now = shared.reckoning.now(shared.reading(), shared.applied.borrow().at);
-        if (shared.settings.next_death)().is_some_and(|death| death <= now)
+        if (shared.settings.next_expiration)().is_some_and(|death| death <= now)
             && let Err(e) = shared.propose(Command::Tick).await
         {
             tracing::debug!(error = %e, "no tick");

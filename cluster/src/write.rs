@@ -44,7 +44,7 @@ pub(crate) struct Submission {
 
 /// Queue for the log. Its length is limited indirectly: each node limits its proposals in flight, and each connection
 /// its requests.
-pub(crate) type Pen = mpsc::UnboundedSender<Submission>;
+pub(crate) type WriteQueue = mpsc::UnboundedSender<Submission>;
 
 impl<O: Owners> Shared<O> {
     /// Writes drafts with a time stamp, if this node is the leader. `bytes` is the encoded size of `drafts`. If the

@@ -85,7 +85,7 @@ pub struct Attempts {
     now: Stamp,
     counters: Buckets<Counter>,
     // INVARIANT: the two below are derived from the counters; `restore` rebuilds them.
-    deaths: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Stamp, TokenHash)>,
     /// Sorted by importance, the least important first.
     ranks: BTreeSet<(Counter, TokenHash)>,
 }
@@ -107,7 +107,7 @@ impl Owned for Attempts {
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<AttemptChange>) {
         self.now = self.now.max(at);
-        while let Some(&(when, key)) = self.deaths.first()
+        while let Some(&(when, key)) = self.expirations.first()
             && when <= self.now
         {
             self.set(key, None, changed);
@@ -118,8 +118,8 @@ impl Owned for Attempts {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
-        self.deaths.first().map(|&(when, _)| when)
+    fn next_expiration(&self) -> Option<Stamp> {
+        self.expirations.first().map(|&(when, _)| when)
     }
 
     fn frozen(&self) -> Self {
@@ -166,7 +166,7 @@ impl Attempts {
     fn set(&mut self, key: TokenHash, counter: Option<Counter>, changed: &mut Vec<AttemptChange>) {
         let former = match counter {
             Some(counter) => {
-                self.deaths.insert((counter.until, key));
+                self.expirations.insert((counter.until, key));
                 self.ranks.insert((counter, key));
                 self.counters.insert(key, counter)
             }
@@ -177,7 +177,7 @@ impl Attempts {
         {
             self.ranks.remove(&(former, key));
             if counter.is_none_or(|counter| counter.until != former.until) {
-                self.deaths.remove(&(former.until, key));
+                self.expirations.remove(&(former.until, key));
             }
         }
         if former.is_some() || counter.is_some() {
@@ -193,8 +193,8 @@ impl Attempts {
     /// Rebuilds the counters from the contents of a snapshot.
     pub(crate) fn restore(now: Stamp, counters: impl IntoIterator<Item = (TokenHash, Counter)>) -> Self {
         let counters: Buckets<Counter> = counters.into_iter().collect();
-        let deaths = counters.iter().map(|(&key, counter)| (counter.until, key)).collect();
+        let expirations = counters.iter().map(|(&key, counter)| (counter.until, key)).collect();
         let ranks = counters.iter().map(|(&key, &counter)| (counter, key)).collect();
-        Self { now, counters, deaths, ranks }
+        Self { now, counters, expirations, ranks }
     }
 }

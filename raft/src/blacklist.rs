@@ -51,7 +51,7 @@ pub struct Blacklist {
     /// Used items: the proposal that used each, and until when the record is kept.
     spent: Buckets<(ProposalId, Stamp)>,
     // INVARIANT: the two below are derived from the ones above; `restore` rebuilds them.
-    deaths: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Stamp, TokenHash)>,
     spent_deaths: BTreeSet<(Stamp, TokenHash)>,
 }
 
@@ -71,10 +71,10 @@ impl Owned for Blacklist {
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<BlacklistChange>) {
         self.now = self.now.max(at);
-        while let Some(&(when, jti)) = self.deaths.first()
+        while let Some(&(when, jti)) = self.expirations.first()
             && when <= self.now
         {
-            self.deaths.pop_first();
+            self.expirations.pop_first();
             self.until.remove(&jti);
             changed.push((jti, None));
         }
@@ -90,9 +90,9 @@ impl Owned for Blacklist {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
-        let first = |deaths: &BTreeSet<(Stamp, TokenHash)>| deaths.first().map(|&(when, _)| when);
-        [first(&self.deaths), first(&self.spent_deaths)].into_iter().flatten().min()
+    fn next_expiration(&self) -> Option<Stamp> {
+        let first = |expirations: &BTreeSet<(Stamp, TokenHash)>| expirations.first().map(|&(when, _)| when);
+        [first(&self.expirations), first(&self.spent_deaths)].into_iter().flatten().min()
     }
 
     fn frozen(&self) -> Self {
@@ -110,10 +110,10 @@ impl Blacklist {
             return Outcome::Refused(Refusal::Full);
         }
         if let Some(known) = known {
-            self.deaths.remove(&(known, jti));
+            self.expirations.remove(&(known, jti));
         }
         self.until.insert(jti, until);
-        self.deaths.insert((until, jti));
+        self.expirations.insert((until, jti));
         changed.push((jti, Some(until)));
         Outcome::Done
     }
@@ -157,7 +157,7 @@ impl Blacklist {
         for (hash, by, forget) in spent {
             restored.spent.insert(hash, (by, forget));
         }
-        restored.deaths = restored.until.iter().map(|(&jti, &when)| (when, jti)).collect();
+        restored.expirations = restored.until.iter().map(|(&jti, &when)| (when, jti)).collect();
         restored.spent_deaths = restored.spent.iter().map(|(&hash, &(_, forget))| (forget, hash)).collect();
         restored
     }

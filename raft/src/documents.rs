@@ -166,7 +166,7 @@ pub struct Documents {
     /// Pairs of a referenced document and the document that references it.
     referenced: BTreeSet<(DocumentKey, DocumentKey)>,
     /// Time at which each answer is deleted.
-    deaths: BTreeSet<(Stamp, ProposalId)>,
+    expirations: BTreeSet<(Stamp, ProposalId)>,
 }
 
 impl Owned for Documents {
@@ -198,10 +198,10 @@ impl Owned for Documents {
 
     fn advance(&mut self, at: Stamp, _: &mut Vec<DocumentChange>) {
         self.now = self.now.max(at);
-        while let Some(&(when, id)) = self.deaths.first()
+        while let Some(&(when, id)) = self.expirations.first()
             && when <= self.now
         {
-            self.deaths.pop_first();
+            self.expirations.pop_first();
             self.answers.remove(&id);
         }
     }
@@ -210,8 +210,8 @@ impl Owned for Documents {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
-        self.deaths.first().map(|&(when, _)| when)
+    fn next_expiration(&self) -> Option<Stamp> {
+        self.expirations.first().map(|&(when, _)| when)
     }
 
     fn frozen(&self) -> Self {
@@ -221,7 +221,7 @@ impl Owned for Documents {
 
 impl Documents {
     fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
-        self.deaths.insert((forget, id));
+        self.expirations.insert((forget, id));
         self.answers.insert(id, (outcome, forget));
     }
 
@@ -424,7 +424,7 @@ impl Documents {
             targets.into_iter().map(move |target| (target, key.clone()))
         };
         self.referenced = self.iter().flat_map(references).collect();
-        self.deaths = self.answers.iter().map(|(&id, &(_, forget))| (forget, id)).collect();
+        self.expirations = self.answers.iter().map(|(&id, &(_, forget))| (forget, id)).collect();
         self
     }
 

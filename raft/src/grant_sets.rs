@@ -158,7 +158,7 @@ pub struct IssueCode {
 
 /// Token that is issued for a code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Purchase {
+pub enum NewToken {
     /// Opaque token, stored in the same log entry.
     Opaque(NewAccess),
     /// Client-based token. The node that handles the request creates the JWT; only its id is stored.
@@ -170,7 +170,7 @@ pub enum Purchase {
     },
 }
 
-impl Purchase {
+impl NewToken {
     fn hash(&self) -> TokenHash {
         match self {
             Self::Opaque(access) => access.hash,
@@ -202,7 +202,7 @@ pub struct RedeemCode {
     /// SHA-256 of `code_verifier`.
     pub verifier: Option<Challenge>,
     /// Token to issue.
-    pub purchase: Purchase,
+    pub purchase: NewToken,
 }
 
 /// Command to exchange a code for an access token and a refresh token, once.
@@ -227,7 +227,7 @@ pub struct StartGrant {
     /// Authorization by the resource owner.
     pub authorization: Arc<Authorization>,
     /// Access token to issue.
-    pub purchase: Purchase,
+    pub purchase: NewToken,
     /// Refresh token to issue.
     pub refresh: Option<NewRefresh>,
 }
@@ -272,7 +272,7 @@ pub enum Code {
         expires: Stamp,
     },
     /// The code was invalidated by a failed check (RFC 9700 §2.1.1: one attempt).
-    Burnt,
+    Invalidated,
 }
 
 /// Stored authorization code.
@@ -329,7 +329,7 @@ pub enum GrantCommand {
 
 /// Items that expire, other than live tokens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Mortal {
+enum Expiring {
     Ended(TokenHash),
     Code(TokenHash),
     Grant(GrantId),
@@ -355,7 +355,7 @@ pub struct GrantSets {
     /// First answers to refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
     answers: Buckets<(Outcome, Stamp), ProposalId>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
-    deaths: BTreeSet<(Stamp, Mortal)>,
+    expirations: BTreeSet<(Stamp, Expiring)>,
     /// Handle of each grant's refresh token.
     refresh_of: BTreeMap<GrantId, TokenHash>,
     /// Number of tokens that use each template.
@@ -404,30 +404,30 @@ impl Owned for GrantSets {
                 self.remember(token, forget);
             }
         }
-        while let Some(&(when, mortal)) = self.deaths.first()
+        while let Some(&(when, mortal)) = self.expirations.first()
             && when <= self.now
         {
-            self.deaths.pop_first();
+            self.expirations.pop_first();
             match mortal {
-                Mortal::Ended(hash) => {
+                Expiring::Ended(hash) => {
                     if let Some((token, _)) = self.ended.remove(&hash) {
                         self.release(&token.template);
                     }
                 }
-                Mortal::Code(hash) => {
+                Expiring::Code(hash) => {
                     self.codes.remove(&hash);
                     changed.push(GrantChange::Code(hash, None));
                 }
-                Mortal::Grant(grant) => {
+                Expiring::Grant(grant) => {
                     self.revoked.remove(&grant);
                     changed.push(GrantChange::Grant(grant, None));
                 }
-                Mortal::Refresh(handle) => self.remove_refresh(&handle, changed),
-                Mortal::Device(hash) => {
+                Expiring::Refresh(handle) => self.remove_refresh(&handle, changed),
+                Expiring::Device(hash) => {
                     self.devices.remove(&hash);
                     changed.push(GrantChange::Device(hash, None));
                 }
-                Mortal::Answer(id) => drop(self.answers.remove(&id)),
+                Expiring::Answer(id) => drop(self.answers.remove(&id)),
             }
         }
     }
@@ -436,8 +436,8 @@ impl Owned for GrantSets {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
-        self.deaths.first().map(|&(when, _)| when).into_iter().chain(self.access.next_death()).min()
+    fn next_expiration(&self) -> Option<Stamp> {
+        self.expirations.first().map(|&(when, _)| when).into_iter().chain(self.access.next_expiration()).min()
     }
 
     fn frozen(&self) -> Self {
@@ -482,7 +482,7 @@ impl GrantSets {
         self.make_room()?;
         let expires = self.now + ttl;
         let forget = (expires + Span(CODE_MARGIN_MS)).max(self.now + Span(DRAFT_WINDOW_MS));
-        self.deaths.insert((forget, Mortal::Code(issue.hash)));
+        self.expirations.insert((forget, Expiring::Code(issue.hash)));
         self.set_code(
             issue.hash,
             StoredCode { authorization: issue.authorization, expires, forget, state: Code::Live },
@@ -515,18 +515,18 @@ impl GrantSets {
                 self.revoke_grant(authorization.grant, *expires, changed);
                 return Err(Refusal::Replayed);
             }
-            Code::Burnt => return Err(Refusal::Replayed),
+            Code::Invalidated => return Err(Refusal::Replayed),
         }
         if let Some(refusal) = mismatch(authorization, &redeem) {
             if refusal != Refusal::MissingVerifier {
-                let burnt = StoredCode { state: Code::Burnt, ..(*stored).clone() };
+                let burnt = StoredCode { state: Code::Invalidated, ..(*stored).clone() };
                 self.set_code(redeem.code, burnt, changed);
             }
             return Err(refusal);
         }
         self.require_unused(&redeem.purchase)?;
         self.make_room()?;
-        self.deaths.remove(&(stored.forget, Mortal::Code(redeem.code)));
+        self.expirations.remove(&(stored.forget, Expiring::Code(redeem.code)));
         Ok(self.sell(redeem.code, (*stored).clone(), redeem.purchase, refresh, changed))
     }
 
@@ -554,16 +554,16 @@ impl GrantSets {
         &mut self,
         hash: TokenHash,
         code: StoredCode,
-        purchase: Purchase,
+        purchase: NewToken,
         refresh: Option<NewRefresh>,
         changed: &mut Vec<GrantChange>,
     ) -> Outcome {
         let (bought, issued, expires) = (purchase.hash(), self.now, self.now + purchase.ttl());
         let forget = expires.max(code.forget).max(self.now + Span(DRAFT_WINDOW_MS));
         let authorization = code.authorization.clone();
-        self.deaths.insert((forget, Mortal::Code(hash)));
+        self.expirations.insert((forget, Expiring::Code(hash)));
         self.set_code(hash, StoredCode { forget, state: Code::Spent { bought, issued, expires }, ..code }, changed);
-        if let Purchase::Opaque(access) = purchase {
+        if let NewToken::Opaque(access) = purchase {
             self.store_access(authorization.grant, access, changed);
         }
         if let Some(refresh) = refresh {
@@ -574,7 +574,7 @@ impl GrantSets {
 
     /// Refuses a token id that exists. Cannot happen with random ids. A revoked token must not be restored by issuing it
     /// again (G3).
-    fn require_unused(&self, purchase: &Purchase) -> Result<(), Refusal> {
+    fn require_unused(&self, purchase: &NewToken) -> Result<(), Refusal> {
         if self.issued_before(&purchase.hash()).is_some() { Err(Refusal::Replayed) } else { Ok(()) }
     }
 
@@ -599,13 +599,13 @@ impl GrantSets {
         let until = until.max(self.now + Span::from_secs(MAX_CODE_SECS));
         let until = match self.revoked.get(&grant) {
             Some(&known) => {
-                self.deaths.remove(&(known, Mortal::Grant(grant)));
+                self.expirations.remove(&(known, Expiring::Grant(grant)));
                 known.max(until)
             }
             None => until,
         };
         self.revoked.insert(grant, until);
-        self.deaths.insert((until, Mortal::Grant(grant)));
+        self.expirations.insert((until, Expiring::Grant(grant)));
         changed.push(GrantChange::Grant(grant, Some(until)));
         Outcome::Done
     }
@@ -654,7 +654,7 @@ impl GrantSets {
             return self.release(&token.template);
         }
         let hash = token.id.hash;
-        self.deaths.insert((forget, Mortal::Ended(hash)));
+        self.expirations.insert((forget, Expiring::Ended(hash)));
         self.ended.insert(hash, (token, forget));
     }
 
@@ -727,30 +727,30 @@ impl GrantSets {
     pub(crate) fn restore(contents: Contents) -> Self {
         let Contents { now, access, ended, codes, revoked, refresh, devices, answers } = contents;
         let mut restored = Self { now, ..Self::default() };
-        let mut deaths = Vec::new();
+        let mut expirations = Vec::new();
         for (hash, code) in codes {
-            deaths.push((code.forget, Mortal::Code(hash)));
+            expirations.push((code.forget, Expiring::Code(hash)));
             restored.codes.insert(hash, Arc::new(code));
         }
         let access: Vec<_> = access.into_iter().map(|token| restored.adopt(token)).collect();
         restored.access = access.into_iter().collect();
         for (token, forget) in ended {
-            deaths.push((forget, Mortal::Ended(token.id.hash)));
+            expirations.push((forget, Expiring::Ended(token.id.hash)));
             let token = restored.adopt(token);
             restored.ended.insert(token.id.hash, (token, forget));
         }
         for (grant, until) in revoked {
-            deaths.push((until, Mortal::Grant(grant)));
+            expirations.push((until, Expiring::Grant(grant)));
             restored.revoked.insert(grant, until);
         }
         for (hash, device) in devices {
-            deaths.push(restored.restore_device(hash, device));
+            expirations.push(restored.restore_device(hash, device));
         }
         for (id, outcome, forget) in answers {
-            deaths.push((forget, Mortal::Answer(id)));
+            expirations.push((forget, Expiring::Answer(id)));
             restored.answers.insert(id, (outcome, forget));
         }
-        restored.deaths = deaths.into_iter().collect();
+        restored.expirations = expirations.into_iter().collect();
         for (handle, refresh) in refresh {
             restored.index_refresh(handle, &refresh);
             restored.refresh.insert(handle, Arc::new(refresh));

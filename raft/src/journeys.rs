@@ -82,7 +82,7 @@ pub struct Journeys {
     now: Stamp,
     all: Buckets<Arc<SuspendedJourney>>,
     // INVARIANT: the two below are derived from the one above; `restore` rebuilds them.
-    deaths: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Stamp, TokenHash)>,
     bytes: usize,
 }
 
@@ -102,10 +102,10 @@ impl Owned for Journeys {
     }
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<JourneyChange>) {
-        while let Some(&(when, hash)) = self.deaths.first()
+        while let Some(&(when, hash)) = self.expirations.first()
             && when <= at
         {
-            self.deaths.pop_first();
+            self.expirations.pop_first();
             if let Some(gone) = self.all.remove(&hash) {
                 self.bytes -= gone.state.len();
             }
@@ -118,8 +118,8 @@ impl Owned for Journeys {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
-        self.deaths.first().map(|&(when, _)| when)
+    fn next_expiration(&self) -> Option<Stamp> {
+        self.expirations.first().map(|&(when, _)| when)
     }
 
     fn frozen(&self) -> Self {
@@ -149,7 +149,7 @@ impl Journeys {
             }
             None => {
                 let journey = Arc::new(SuspendedJourney { state, suspended: at, life, resumed: None });
-                self.deaths.insert((journey.forgotten(), hash));
+                self.expirations.insert((journey.forgotten(), hash));
                 self.put(hash, journey.clone(), changed);
                 journey
             }
@@ -194,7 +194,7 @@ impl Journeys {
     pub(crate) fn restore(now: Stamp, all: impl IntoIterator<Item = (TokenHash, SuspendedJourney)>) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (hash, journey) in all {
-            restored.deaths.insert((journey.forgotten(), hash));
+            restored.expirations.insert((journey.forgotten(), hash));
             restored.bytes += journey.state.len();
             restored.all.insert(hash, Arc::new(journey));
         }

@@ -34,7 +34,7 @@ pub struct ByHash(pub Arc<AccessToken>);
 
 /// Token, sorted by expiration time.
 #[derive(Clone, Debug)]
-struct ByDeath(Arc<AccessToken>);
+struct ByExpiration(Arc<AccessToken>);
 
 /// Token, sorted by its grant.
 #[derive(Clone, Debug)]
@@ -91,7 +91,7 @@ macro_rules! sorted_by {
 }
 
 sorted_by!(ByHash, |token: &AccessToken| token.id.hash);
-sorted_by!(ByDeath, |token: &AccessToken| (token.expires, token.id.hash));
+sorted_by!(ByExpiration, |token: &AccessToken| (token.expires, token.id.hash));
 sorted_by!(ByGrant, |token: &AccessToken| token.id);
 
 /// Live access tokens. See the module documentation. Iterates in the order of the hashes (G9).
@@ -99,7 +99,7 @@ sorted_by!(ByGrant, |token: &AccessToken| token.id);
 pub struct LiveTokens {
     by_hash: Buckets<(), ByHash>,
     // INVARIANT: both hold the same tokens as `by_hash`, except in a frozen copy, where they are empty.
-    by_death: BTreeSet<ByDeath>,
+    by_death: BTreeSet<ByExpiration>,
     by_grant: BTreeSet<ByGrant>,
 }
 
@@ -133,11 +133,11 @@ impl LiveTokens {
 
     /// Returns the token that expires first.
     pub fn first_to_die(&self) -> Option<&Arc<AccessToken>> {
-        self.by_death.first().map(|ByDeath(token)| token)
+        self.by_death.first().map(|ByExpiration(token)| token)
     }
 
     /// Returns the time of the next expiration.
-    pub fn next_death(&self) -> Option<Stamp> {
+    pub fn next_expiration(&self) -> Option<Stamp> {
         self.first_to_die().map(|token| token.expires)
     }
 
@@ -149,7 +149,7 @@ impl LiveTokens {
 
     /// Adds a token. It must not be in the set yet.
     pub(crate) fn insert(&mut self, token: Arc<AccessToken>) {
-        self.by_death.insert(ByDeath(token.clone()));
+        self.by_death.insert(ByExpiration(token.clone()));
         self.by_grant.insert(ByGrant(token.clone()));
         self.by_hash.insert(ByHash(token), ());
     }
@@ -157,9 +157,9 @@ impl LiveTokens {
     /// Removes and returns a token.
     pub(crate) fn remove(&mut self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
         let (ByHash(token), ()) = self.by_hash.remove_entry(hash)?;
-        let dying = ByDeath(token);
+        let dying = ByExpiration(token);
         self.by_death.remove(&dying);
-        let ByDeath(token) = dying;
+        let ByExpiration(token) = dying;
         self.by_grant.remove(&token.id);
         Some(token)
     }
@@ -176,7 +176,7 @@ impl FromIterator<Arc<AccessToken>> for LiveTokens {
     fn from_iter<I: IntoIterator<Item = Arc<AccessToken>>>(tokens: I) -> Self {
         let tokens: Vec<_> = tokens.into_iter().collect();
         Self {
-            by_death: in_order(&tokens, |token| (token.expires, token.id.hash)).map(ByDeath).collect(),
+            by_death: in_order(&tokens, |token| (token.expires, token.id.hash)).map(ByExpiration).collect(),
             by_grant: in_order(&tokens, |token| token.id).map(ByGrant).collect(),
             by_hash: in_order(&tokens, |token| token.id.hash).map(|token| (ByHash(token), ())).collect(),
         }

@@ -90,7 +90,7 @@ pub trait Owned: Default {
     fn now(&self) -> Stamp;
 
     /// Returns the time of the next expiration.
-    fn next_death(&self) -> Option<Stamp>;
+    fn next_expiration(&self) -> Option<Stamp>;
 
     /// Returns a copy for a snapshot. This is fast; derived indexes are not copied.
     fn frozen(&self) -> Self;

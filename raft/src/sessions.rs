@@ -161,7 +161,7 @@ pub struct Sessions {
     /// (R-6, ADR 9).
     answers: Buckets<(Outcome, Stamp), ProposalId>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
-    deaths: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Stamp, TokenHash)>,
     forgotten: BTreeSet<(Stamp, ProposalId)>,
     by_subject: BTreeSet<(DocumentKey, TokenHash)>,
 }
@@ -187,10 +187,10 @@ impl Owned for Sessions {
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<SessionChange>) {
         self.now = self.now.max(at);
-        while let Some(&(when, hash)) = self.deaths.first()
+        while let Some(&(when, hash)) = self.expirations.first()
             && when <= self.now
         {
-            self.deaths.pop_first();
+            self.expirations.pop_first();
             // INVARIANT: a hash is live or ended, never both, so each has one expiration.
             match self.live.remove(&hash) {
                 Some(session) => {
@@ -216,9 +216,9 @@ impl Owned for Sessions {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Stamp> {
         let forgotten = self.forgotten.first().map(|&(when, _)| when);
-        self.deaths.first().map(|&(when, _)| when).into_iter().chain(forgotten).min()
+        self.expirations.first().map(|&(when, _)| when).into_iter().chain(forgotten).min()
     }
 
     fn frozen(&self) -> Self {
@@ -400,7 +400,7 @@ impl Sessions {
         let Some(session) = self.live.remove(hash) else {
             return false;
         };
-        self.deaths.remove(&(session.expires(), *hash));
+        self.expirations.remove(&(session.expires(), *hash));
         self.by_subject.remove(&(session.data.subject.clone(), *hash));
         self.remember(*hash, session, self.now + Span(DRAFT_WINDOW_MS));
         changed.push((*hash, None));
@@ -408,16 +408,16 @@ impl Sessions {
     }
 
     fn remember(&mut self, hash: TokenHash, session: Arc<Session>, forget: Stamp) {
-        self.deaths.insert((forget, hash));
+        self.expirations.insert((forget, hash));
         self.ended.insert(hash, (session, forget));
     }
 
     fn set(&mut self, hash: TokenHash, session: Session, changed: &mut Vec<SessionChange>) {
         let session = Arc::new(session);
         if let Some(former) = self.live.insert(hash, session.clone()) {
-            self.deaths.remove(&(former.expires(), hash));
+            self.expirations.remove(&(former.expires(), hash));
         }
-        self.deaths.insert((session.expires(), hash));
+        self.expirations.insert((session.expires(), hash));
         changed.push((hash, Some(session)));
     }
 
@@ -458,17 +458,17 @@ impl Sessions {
         answers: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
     ) -> Self {
         let mut restored = Self { now, ..Self::default() };
-        let mut deaths = Vec::new();
+        let mut expirations = Vec::new();
         for (hash, session) in live {
-            deaths.push((session.expires(), hash));
+            expirations.push((session.expires(), hash));
             restored.by_subject.insert((session.data.subject.clone(), hash));
             restored.live.insert(hash, Arc::new(session));
         }
         for (hash, session, forget) in ended {
-            deaths.push((forget, hash));
+            expirations.push((forget, hash));
             restored.ended.insert(hash, (Arc::new(session), forget));
         }
-        restored.deaths = deaths.into_iter().collect();
+        restored.expirations = expirations.into_iter().collect();
         for (id, outcome, forget) in answers {
             restored.forgotten.insert((forget, id));
             restored.answers.insert(id, (outcome, forget));

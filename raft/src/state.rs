@@ -78,15 +78,15 @@ impl State {
     }
 
     /// Returns the time of the next expiration. The leader writes the time to the log then.
-    pub fn next_death(&self) -> Option<Stamp> {
-        let grants = self.grants.iter().filter_map(GrantSets::next_death);
+    pub fn next_expiration(&self) -> Option<Stamp> {
+        let grants = self.grants.iter().filter_map(GrantSets::next_expiration);
         let others = [
-            self.blacklist.next_death(),
-            self.sessions.next_death(),
-            self.attempts.next_death(),
-            self.transactions.next_death(),
-            self.journeys.next_death(),
-            self.documents.next_death(),
+            self.blacklist.next_expiration(),
+            self.sessions.next_expiration(),
+            self.attempts.next_expiration(),
+            self.transactions.next_expiration(),
+            self.journeys.next_expiration(),
+            self.documents.next_expiration(),
         ];
         grants.chain(others.into_iter().flatten()).min()
     }

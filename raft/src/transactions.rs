@@ -110,7 +110,7 @@ pub struct Transactions {
     now: Stamp,
     all: Buckets<Arc<Transaction>>,
     // INVARIANT: the two below are derived from the one above; `restore` rebuilds them.
-    deaths: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Stamp, TokenHash)>,
     /// Sorted by subject, and by age within a subject.
     by_subject: BTreeSet<(DocumentKey, Stamp, TokenHash)>,
 }
@@ -131,7 +131,7 @@ impl Owned for Transactions {
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<TransactionChange>) {
         self.now = self.now.max(at);
-        while let Some(&(when, hash)) = self.deaths.first()
+        while let Some(&(when, hash)) = self.expirations.first()
             && when <= self.now
         {
             self.remove(hash, changed);
@@ -142,8 +142,8 @@ impl Owned for Transactions {
         self.now
     }
 
-    fn next_death(&self) -> Option<Stamp> {
-        self.deaths.first().map(|&(when, _)| when)
+    fn next_expiration(&self) -> Option<Stamp> {
+        self.expirations.first().map(|&(when, _)| when)
     }
 
     fn frozen(&self) -> Self {
@@ -225,13 +225,13 @@ impl Transactions {
     }
 
     fn index(&mut self, hash: TokenHash, transaction: &Transaction) {
-        self.deaths.insert((transaction.forgotten(), hash));
+        self.expirations.insert((transaction.forgotten(), hash));
         self.by_subject.insert((transaction.data.subject.clone(), transaction.opened, hash));
     }
 
     fn remove(&mut self, hash: TokenHash, changed: &mut Vec<TransactionChange>) {
         if let Some(gone) = self.all.remove(&hash) {
-            self.deaths.remove(&(gone.forgotten(), hash));
+            self.expirations.remove(&(gone.forgotten(), hash));
             self.by_subject.remove(&(gone.data.subject.clone(), gone.opened, hash));
             changed.push((hash, None));
         }

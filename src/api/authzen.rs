@@ -33,7 +33,7 @@ use crate::{
         self, Object,
         body::{self, parse},
     },
-    decisions::{self, NoDecision, Question, Who},
+    decisions::{self, DecisionSubject, NoDecision, Question},
     identity::{
         base_url::BaseUrl,
         caller,
@@ -185,17 +185,17 @@ impl<'b> Evaluation<'b> {
         })
     }
 
-    fn who(&self, app: &AppState) -> Result<Who, Failure> {
+    fn who(&self, app: &AppState) -> Result<DecisionSubject, Failure> {
         if self.subject_type == "session" {
             let owner = caller::session(app, self.subject_id);
             let owner = owner.ok_or_else(|| Failure::bad("subject is no live session"))?;
-            return Ok(Who::session(app, &owner, None));
+            return Ok(DecisionSubject::session(app, &owner, None));
         }
         let mut claims = self.properties.cloned().unwrap_or_default();
         for (name, value) in [("sub", self.subject_id), ("subject", self.subject_id), ("type", self.subject_type)] {
             claims.insert(name.to_owned(), value.into());
         }
-        Ok(Who::claims(claims))
+        Ok(DecisionSubject::claims(claims))
     }
 
     /// Returns the decision as JSON, and whether it permits the action.

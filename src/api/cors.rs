@@ -179,13 +179,13 @@ struct Grant {
 }
 
 /// Data of a cross-origin request that CORS decides on.
-struct Asked<'a> {
+struct CorsRequest<'a> {
     origin: &'a str,
     /// Method and lower-case headers that a preflight asks for; `None` for other requests.
     wants: Option<(&'a str, Vec<String>)>,
 }
 
-impl Asked<'_> {
+impl CorsRequest<'_> {
     fn suits(&self, configuration: &Configuration) -> bool {
         let Some((method, headers)) = &self.wants else { return true };
         // Fetch §3.3.3: these methods are always allowed.
@@ -214,7 +214,7 @@ fn configurations(app: &AppState) -> Option<Configurations> {
 }
 
 /// Returns the permission for a request, if there is one, from this node's current views.
-fn granted(app: &AppState, place: &Place, request: &HttpRequest, asked: &Asked<'_>) -> Option<Grant> {
+fn granted(app: &AppState, place: &Place, request: &HttpRequest, asked: &CorsRequest<'_>) -> Option<Grant> {
     let all = configurations(app)?;
     let exact = |configuration: &&Arc<Configuration>| configuration.origins.contains(asked.origin);
     let found = all.iter().filter(exact).find(|configuration| asked.suits(configuration));
@@ -351,7 +351,7 @@ pub async fn answer<B: MessageBody + 'static>(
         request.method() == Method::OPTIONS && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
     if let (true, Some(from)) = (is_preflight, &from)
         && let Some(wants) = wants(request.headers())
-        && let Some(grant) = granted(&app, &place, request.request(), &Asked { origin: from, wants: Some(wants) })
+        && let Some(grant) = granted(&app, &place, request.request(), &CorsRequest { origin: from, wants: Some(wants) })
     {
         return Ok(request.into_response(grant.preflight()).map_into_right_body());
     }
@@ -364,7 +364,8 @@ pub async fn answer<B: MessageBody + 'static>(
     if response.headers().contains_key(header::ACCESS_CONTROL_ALLOW_ORIGIN) {
         return Ok(response.map_into_left_body());
     }
-    let grant = from.and_then(|from| granted(&app, &place, response.request(), &Asked { origin: &from, wants: None }));
+    let grant =
+        from.and_then(|from| granted(&app, &place, response.request(), &CorsRequest { origin: &from, wants: None }));
     let differs = sent_or_configured(&app, response.request());
     let headers = response.headers_mut();
     if let Some(grant) = grant {

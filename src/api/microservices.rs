@@ -9,7 +9,7 @@
 //!
 //! | rule for all paths                                                       | implemented in   |
 //! |--------------------------------------------------------------------------|------------------|
-//! | a realm has them once an administrator has created the service           | [`Settings::of`] |
+//! | a realm has them once an administrator has created the service           | [`MicroserviceSettings::of`] |
 //! | `service/…` at the root is the realm of the host, else the top-level one | `serve`          |
 //! | parameters in the query or the body; an empty body may be of any type    | `parameters`     |
 //! | secrets in the URI are refused (RFC 6749 §2.3.1)                         | `parameters`     |
@@ -39,7 +39,7 @@ use actix_web::{
     web,
 };
 use serde_json::json;
-use settings::Settings;
+use settings::MicroserviceSettings;
 
 /// Paths that answer whether a service is alive.
 const PINGS: [&str; 3] = ["authn/info/ping", "validation/info/ping", "exchange/info/ping"];
@@ -78,7 +78,7 @@ pub fn configure_root(config: &mut web::ServiceConfig) {
 
 async fn ping(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let realm = realms::find(&app, &http, &realms::InPath::Nothing, None).ok();
-    match realm.and_then(|realm| Settings::of(&app, &realm)) {
+    match realm.and_then(|realm| MicroserviceSettings::of(&app, &realm)) {
         Some(_) => http_answer::json(StatusCode::OK, &json!({"status": "ok"})),
         None => Error::of(Code::NotFound).response(None),
     }
@@ -104,7 +104,7 @@ async fn answer(app: &AppState, http: &HttpRequest, payload: web::Payload) -> Re
     let realm = realms::find(app, http, &addressed.realm, None)?;
     context::in_realm(&realm);
     provider::check(app.views(), &realm)?;
-    let settings = Settings::of(app, &realm).ok_or(Error::of(Code::NotFound))?;
+    let settings = MicroserviceSettings::of(app, &realm).ok_or(Error::of(Code::NotFound))?;
     let form = RealmForm::of(&addressed.realm);
     let request = Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
     match service {

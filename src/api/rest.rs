@@ -85,9 +85,9 @@ use crate::{
     app::AppState,
     audit::{Topic, context},
     crest::{
-        Error, Head, Params, Settings, body,
+        Error, Head, Params, RestSettings, body,
         request::{ACCEPT_API_VERSION, forgeable, is_unproven},
-        response::{self, Manner},
+        response::{self, ResponseFormat},
         serve::{self, Place, Routed},
     },
     identity::sessions::cookies,
@@ -165,12 +165,12 @@ async fn handle(
     let mut response = match answer(&app, &routes, &request, payload, &mut agent).await {
         Ok(response) => response,
         // The request failed before a resource was found, so only the query can say how to format the answer.
-        Err(error) => response::fail(&error, Manner { pretty: pretty(&request), ..Manner::default() }),
+        Err(error) => response::fail(&error, ResponseFormat { pretty: pretty(&request), ..ResponseFormat::default() }),
     };
     if agent != RESOURCE {
         response::secure(&mut response); // resources have these headers already
     }
-    if !request.headers().contains_key(&ACCEPT_API_VERSION) && Settings::of(&app).warns {
+    if !request.headers().contains_key(&ACCEPT_API_VERSION) && RestSettings::of(&app).warns {
         response::warn(&mut response, agent);
     }
     response
@@ -214,7 +214,7 @@ async fn answer(
         None => (app, path, false),
         Some(asked) => {
             check_origin(app, request).await?;
-            let trials::Asked::Within(id, path) = asked else {
+            let trials::TrialRequest::Within(id, path) = asked else {
                 *agent = PLAIN;
                 return trials::manage(app, request, &asked).await;
             };

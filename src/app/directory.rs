@@ -7,8 +7,8 @@
 //! | change a password, with the rights of its owner                              | [`Directories::change`] |
 //! | servers in order; one that fails is left alone for a while, then used again  | `pool`                  |
 //! | connections are used again                                                   | `pool`                  |
-//! | an answer or a failure within 8 seconds                                      | [`Settings`]            |
-//! | only public servers with encryption, unless the configuration names the host | [`Settings`]            |
+//! | an answer or a failure within 8 seconds                                      | [`DirectorySettings`]            |
+//! | only public servers with encryption, unless the configuration names the host | [`DirectorySettings`]            |
 //! | certificates are verified, and messages measured before they are parsed      | `wire`, `ber`           |
 //! | referrals are not followed: a password goes to the configured servers only   | `Job`                   |
 //!
@@ -34,7 +34,7 @@ const MAX_BRACKETS: usize = 64;
 
 /// Settings for directories.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct DirectorySettings {
     /// Servers that may have any address, and may be used without encryption.
     pub allowed_hosts: Vec<AllowedHost>,
     /// Whether other servers with public addresses may be used, with encryption. Administrators of realms choose them.
@@ -47,7 +47,7 @@ pub struct Settings {
     pub pause: Duration,
 }
 
-impl Default for Settings {
+impl Default for DirectorySettings {
     fn default() -> Self {
         Self {
             allowed_hosts: Vec::new(),
@@ -59,7 +59,7 @@ impl Default for Settings {
     }
 }
 
-impl Settings {
+impl DirectorySettings {
     /// Returns the addresses that a server may have; `None` if it may not be used.
     fn reach(&self, server: &Server, security: Security) -> Option<Reach> {
         match self.allowed_hosts.iter().any(|allowed| allowed.includes(&server.host, server.port)) {
@@ -154,7 +154,7 @@ pub enum Failure {
 
 /// Reason why a server has not decided.
 #[derive(Debug)]
-enum Trouble {
+enum ServerFailure {
     /// No connection, or it broke.
     Broken(String),
     /// The server cannot work now.
@@ -163,7 +163,7 @@ enum Trouble {
     Final(Failure),
 }
 
-impl Trouble {
+impl ServerFailure {
     fn not_allowed(server: &Server, security: Security) -> Self {
         let Server { host, port } = server;
         let plain = if security == Security::Plain { ", and for connections without encryption" } else { "" };
@@ -186,13 +186,13 @@ impl Trouble {
     }
 }
 
-impl From<io::Error> for Trouble {
+impl From<io::Error> for ServerFailure {
     fn from(error: io::Error) -> Self {
         Self::Broken(error.to_string())
     }
 }
 
-impl From<LdapError> for Trouble {
+impl From<LdapError> for ServerFailure {
     fn from(error: LdapError) -> Self {
         match error {
             LdapError::FilterParsing => Self::Final(Failure::Misconfigured("the search filter is not valid".into())),
@@ -216,7 +216,7 @@ trait Job: Send + Sync + 'static {
         &self,
         directory: &Directory,
         client: &mut Ldap,
-    ) -> impl Future<Output = Result<Self::Answer, Trouble>> + Send;
+    ) -> impl Future<Output = Result<Self::Answer, ServerFailure>> + Send;
 }
 
 /// Finds people by name.
@@ -224,7 +224,7 @@ struct Find(String);
 
 impl Directory {
     /// Returns the filter for people with this name.
-    fn filter(&self, name: &str) -> Result<String, Trouble> {
+    fn filter(&self, name: &str) -> Result<String, ServerFailure> {
         let name = ldap_escape(name);
         let equal: String = self.names.iter().map(|attribute| format!("({attribute}={name})")).collect();
         let filter = self.filter.as_deref().map(str::trim).filter(|filter| !filter.is_empty());
@@ -234,7 +234,7 @@ impl Directory {
             Some(filter) => format!("({filter})"),
         };
         match filter.matches('(').count() > MAX_BRACKETS {
-            true => Err(Trouble::Final(Failure::Misconfigured("the search filter is too long".into()))),
+            true => Err(ServerFailure::Final(Failure::Misconfigured("the search filter is too long".into()))),
             false => Ok(format!("(&(|{equal}){filter})")),
         }
     }
@@ -244,7 +244,7 @@ impl Job for Find {
     type Answer = Vec<Person>;
     const SEARCHES: bool = true;
 
-    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Vec<Person>, Trouble> {
+    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Vec<Person>, ServerFailure> {
         let (filter, mut people) = (directory.filter(&self.0)?, Vec::new());
         for base in &directory.bases {
             let searched = client
@@ -254,7 +254,7 @@ impl Job for Find {
             let (entries, result) = (searched.0, searched.1);
             // More people than were wanted are a result, too.
             if result.rc != 0 && !(result.rc == 4 && entries.len() > 1) {
-                return Err(Trouble::refused("a search", &result));
+                return Err(ServerFailure::refused("a search", &result));
             }
             people.extend(entries.into_iter().map(SearchEntry::construct).map(|entry| Person {
                 dn: entry.dn,
@@ -273,7 +273,7 @@ struct Verify {
 }
 
 impl Verify {
-    async fn bind(&self, directory: &Directory, client: &mut Ldap) -> Result<Verdict, Trouble> {
+    async fn bind(&self, directory: &Directory, client: &mut Ldap) -> Result<Verdict, ServerFailure> {
         // Without a name or a password, directories let everybody in as nobody.
         if self.dn.trim().is_empty() || is_nothing(&self.password) {
             return Ok(Verdict::Wrong);
@@ -294,7 +294,7 @@ impl Job for Verify {
     type Answer = Verdict;
     const SEARCHES: bool = false;
 
-    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Verdict, Trouble> {
+    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Verdict, ServerFailure> {
         self.bind(directory, client).await
     }
 }
@@ -309,7 +309,7 @@ impl Job for Change {
     type Answer = Option<Refusal>;
     const SEARCHES: bool = false;
 
-    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Option<Refusal>, Trouble> {
+    async fn run(&self, directory: &Directory, client: &mut Ldap) -> Result<Option<Refusal>, ServerFailure> {
         match self.old.bind(directory, client).await? {
             Verdict::Right(_) | Verdict::MustChange if !is_nothing(&self.new) => {}
             _ => return Ok(Some(Refusal::Weak)),
@@ -328,7 +328,7 @@ pub struct Directories(Arc<Pool>);
 
 impl Directories {
     /// Creates a client that trusts the CAs in `roots`. Connections are driven on the current runtime.
-    pub fn new(settings: Settings, roots: RootCertStore) -> Self {
+    pub fn new(settings: DirectorySettings, roots: RootCertStore) -> Self {
         // One provider for the whole process; installing it again has no effect.
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let tls = Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth()).into();

@@ -4,7 +4,7 @@ use actix_web::cookie::SameSite;
 
 /// Settings for the external appearance; fixed at startup.
 #[derive(Clone, Debug)]
-pub struct Front {
+pub struct SiteSettings {
     /// Context path: `/am`, or empty for none.
     pub context_path: String,
     /// Name of the session cookie: `iPlanetDirectoryPro`.
@@ -25,7 +25,7 @@ pub struct Front {
     pub compat: Compat,
 }
 
-impl Front {
+impl SiteSettings {
     /// Whether this server may call an address that others have chosen: by https, unless it is set up for trials.
     pub fn may_call(&self, url: &str) -> bool {
         url.starts_with("https://") || self.compat.backchannel_to_loopback

@@ -5,7 +5,7 @@
 //! | one letter, in 10 seconds at most                                               | [`Mailer::send`]          |
 //! | in the background, and finished before the node stops                           | [`Mailer::in_background`] |
 //! | a letter that the server may have is not sent again                             | [`Failure::is_temporary`] |
-//! | only public servers, unless the configuration names the host                    | [`Settings`]              |
+//! | only public servers, unless the configuration names the host                    | [`MailerSettings`]              |
 //! | certificates are verified                                                       | [`server`]                |
 //! | no line breaks in headers, limited sizes                                        | [`letter`]                |
 //! | addresses, contents and passwords never appear in the log                       | [`Failure`]               |
@@ -42,7 +42,7 @@ const MAX_CONNECTIONS: usize = 16;
 
 /// Settings for outgoing mail.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct MailerSettings {
     /// Mail servers that may have any address.
     pub allowed_hosts: Vec<AllowedHost>,
     /// Whether other servers with public addresses may be used. Administrators of realms choose them.
@@ -51,7 +51,7 @@ pub struct Settings {
     pub time: Duration,
 }
 
-impl Default for Settings {
+impl Default for MailerSettings {
     fn default() -> Self {
         Self { allowed_hosts: Vec::new(), public_hosts: true, time: Duration::from_secs(10) }
     }
@@ -130,7 +130,7 @@ impl Failure {
 pub struct Mailer(Option<Arc<Shared>>);
 
 struct Shared {
-    settings: Settings,
+    settings: MailerSettings,
     tls: TlsConnector,
     /// Places for waiting letters.
     waiting: Arc<Semaphore>,
@@ -140,7 +140,7 @@ struct Shared {
 
 impl Mailer {
     /// Creates a mailer that trusts the CAs in `roots`.
-    pub fn new(settings: Settings, roots: RootCertStore) -> Self {
+    pub fn new(settings: MailerSettings, roots: RootCertStore) -> Self {
         // One provider for the whole process; installing it again has no effect.
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let tls = Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth()).into();
@@ -238,7 +238,7 @@ impl Shared {
 
     /// Returns the addresses that a server may have; `None` if it may not be used.
     fn reach(&self, server: &Server) -> Option<Reach> {
-        let Settings { allowed_hosts, public_hosts, .. } = &self.settings;
+        let MailerSettings { allowed_hosts, public_hosts, .. } = &self.settings;
         match allowed_hosts.iter().any(|allowed| allowed.includes(&server.host, server.port)) {
             true => Some(Reach::Anywhere),
             false => public_hosts.then_some(Reach::Public),

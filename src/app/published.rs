@@ -7,7 +7,7 @@
 //! | only https, to other machines; size and time are limited     | `Published::fetch`  |
 
 use super::AppState;
-use crate::{crypto::jose::KeySet, telemetry::log::Seldom};
+use crate::{crypto::jose::KeySet, telemetry::log::LogLimiter};
 use reqwest::Url;
 use std::{
     fmt,
@@ -25,7 +25,7 @@ const STALE: Duration = Duration::from_secs(24 * 3600);
 /// Shortest time between two fetches, whatever the configuration says.
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// What documents of a type have in common.
+/// Properties of a type of document.
 #[derive(Debug)]
 pub struct Format<T> {
     /// Media types.
@@ -54,7 +54,7 @@ pub struct Published<T: 'static> {
     /// Shortest time between two fetches.
     pause: Duration,
     fetched: RwLock<Option<(Instant, Arc<T>)>>,
-    /// Time of the last fetch. Whoever fetches holds the lock, and the others wait for the result.
+    /// Time of the last fetch. The request that fetches holds the lock, and the others wait for the result.
     last_try: Mutex<Option<Instant>>,
 }
 
@@ -108,7 +108,7 @@ impl<T> Published<T> {
     }
 
     fn report(&self, cause: &str) {
-        static TOLD: LazyLock<Seldom> = LazyLock::new(Seldom::default);
+        static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
         let (host, advice) = (self.url.host_str().unwrap_or_default(), self.format.advice);
         if TOLD.is_due((host, cause, advice)).is_some() {
             tracing::warn!(host, cause, "{advice}");

@@ -6,14 +6,14 @@ pub use dry_runs::{DryRuns, TooMany};
 
 /// Configured rules for policy evaluation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct RuleSettings {
     /// See [`Rules::strict`].
     pub strict: bool,
     /// Number of `explain` and `whatif` requests per caller, node and minute.
     pub dry_runs_per_minute: u32,
 }
 
-impl Default for Settings {
+impl Default for RuleSettings {
     fn default() -> Self {
         Self { strict: false, dry_runs_per_minute: 120 }
     }
@@ -31,7 +31,7 @@ pub struct Rules {
 
 impl Rules {
     /// Creates the rules from the configuration.
-    pub fn new(settings: &Settings) -> Self {
+    pub fn new(settings: &RuleSettings) -> Self {
         Self { strict: settings.strict, dry_runs: DryRuns::new(settings.dry_runs_per_minute) }
     }
 }

@@ -121,7 +121,7 @@ fn root_cause(error: &(dyn Error + 'static)) -> String {
 struct Connector {
     tls: TlsConnector,
     reach: Reach,
-    /// What to say of a host that has no address within reach.
+    /// Message for a host that has no address within reach.
     advice: &'static str,
 }
 

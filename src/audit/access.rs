@@ -4,7 +4,7 @@
 //! |-------------------------------------------------------|-------------------|
 //! | `AM-ACCESS-ATTEMPT` before, `AM-ACCESS-OUTCOME` after | [`observe`]       |
 //! | `component` by family of endpoints                    | [`component`]     |
-//! | `request{protocol, operation, detail}`                | `Asked`           |
+//! | `request{protocol, operation, detail}`                | `AuditedOperation`           |
 //! | `http`, `client`, `server`, `response`                | `Access::members` |
 //! | redaction of secrets                                  | [`Redactor`]      |
 //!
@@ -35,7 +35,7 @@ const OUTCOME: &str = "AM-ACCESS-OUTCOME";
 
 /// Operation of a request, in terms of Common REST.
 #[derive(Clone, Debug, PartialEq)]
-struct Asked {
+struct AuditedOperation {
     protocol: Option<&'static str>,
     operation: Option<&'static str>,
     detail: Object,
@@ -51,7 +51,7 @@ pub struct Requested {
     url: String,
     parameters: Vec<(String, String)>,
     headers: Vec<(String, String)>,
-    asked: Asked,
+    asked: AuditedOperation,
 }
 
 /// Result of a request.
@@ -94,7 +94,7 @@ impl Access {
     /// Returns the members of this topic.
     pub(super) fn members(&self, _: &Redactor) -> Object {
         let Self { requested, outcome } = self;
-        let Asked { protocol, operation, detail } = &requested.asked;
+        let AuditedOperation { protocol, operation, detail } = &requested.asked;
         let mut detail = detail.clone();
         if let Some(outcome) = outcome {
             detail
@@ -176,7 +176,7 @@ fn family(element: &str) -> Option<(u8, Component)> {
     })
 }
 
-impl Asked {
+impl AuditedOperation {
     fn of(request: &ServiceRequest, component: Component, parameters: &[(String, String)]) -> Self {
         let parameter =
             |name: &str| parameters.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, v)| v);
@@ -224,7 +224,7 @@ impl Requested {
             method: bounded(request.method().as_str()),
             url: format!("{scheme}://{}{}", bounded(&host.unwrap_or_default()), redact::path(request.path())),
             headers: redactor.headers(request.headers()),
-            asked: Asked::of(request, component, &parameters),
+            asked: AuditedOperation::of(request, component, &parameters),
             parameters,
         }
     }
@@ -370,7 +370,7 @@ mod tests {
             }
             let request = request.to_srv_request();
             let component = component(request.path()).expect("recorded");
-            let asked = Asked::of(&request, component, &redactor.parameters(request.query_string()));
+            let asked = AuditedOperation::of(&request, component, &redactor.parameters(request.query_string()));
             assert_eq!((asked.protocol, asked.operation), (Some("CREST"), Some(operation)), "{method} {uri}");
             assert_eq!(asked.detail.get("action").and_then(Value::as_str), action, "{method} {uri}");
         }

@@ -10,7 +10,7 @@ use std::{net::IpAddr, sync::Arc};
 
 /// Type of event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Happened {
+pub enum EventKind {
     /// A journey began.
     TreeStarted,
     /// A node of a journey completed.
@@ -25,7 +25,7 @@ pub enum Happened {
     Logout,
 }
 
-impl Happened {
+impl EventKind {
     /// Returns the name of the event.
     pub const fn name(self) -> &'static str {
         match self {
@@ -109,7 +109,7 @@ pub enum Progress {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Authentication {
     /// Type of event.
-    pub happened: Happened,
+    pub happened: EventKind,
     /// State of the login.
     pub progress: Progress,
     /// Realm of the login.
@@ -157,7 +157,7 @@ mod tests {
     #[test]
     fn a_login_says_who_whence_and_why_not() {
         let login = |progress| Authentication {
-            happened: Happened::LoginCompleted,
+            happened: EventKind::LoginCompleted,
             progress,
             realm: "/alpha".into(),
             principal: Some("demo".into()),

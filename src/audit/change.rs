@@ -162,12 +162,12 @@ struct Draft {
     component: Component,
     realm: Arc<str>,
     change: Change,
-    about: Option<About>,
+    about: Option<SessionOwner>,
 }
 
 /// Owner of a session.
 #[derive(Debug)]
-struct About {
+struct SessionOwner {
     user_id: Arc<str>,
     tracking_id: Option<Arc<str>>,
 }
@@ -305,14 +305,14 @@ impl Pending<'_> {
     ) -> Result<(), Full> {
         let tracking_id = data.properties.get("AMCtxId").cloned();
         let object = tracking_id.as_deref().unwrap_or_default().to_owned();
-        let about = About { user_id: data.universal_id.clone(), tracking_id };
+        let about = SessionOwner { user_id: data.universal_id.clone(), tracking_id };
         self.of_sessions(name, operation, &data.realm, object, about, changed)
     }
 
     /// Adds an event for all sessions of a subject. The individual sessions are known only to the log.
     fn sessions_of(&mut self, subject: &DocumentKey) -> Result<(), Full> {
         let id = crate::state::principal::universal_id(&subject.realm, subject);
-        let about = About { user_id: id.as_str().into(), tracking_id: None };
+        let about = SessionOwner { user_id: id.as_str().into(), tracking_id: None };
         self.of_sessions(DESTROYED, Operation::Delete, &subject.realm, id, about, Vec::new())
     }
 
@@ -322,7 +322,7 @@ impl Pending<'_> {
         operation: Operation,
         realm: &RealmPath,
         object: String,
-        about: About,
+        about: SessionOwner,
         changed: Vec<String>,
     ) -> Result<(), Full> {
         if !self.topics.records(Topic::Activity) || !self.has_room(Topic::Activity)? {

@@ -2,7 +2,7 @@
 //!
 //! | topic                                 | here                                                  |
 //! |---------------------------------------|-------------------------------------------------------|
-//! | complete or a sample, per policy set  | [`Settings`], [`Share`]                               |
+//! | complete or a sample, per policy set  | [`DecisionLogSettings`], [`Share`]                               |
 //! | full queue: drop and count, or reject | [`WhenFull`], [`Audit::record`](super::Audit::record) |
 //! | metric of dropped events              | [`telemetry::DECISION_EVENTS`]                        |
 //! | contains no user names                | [`Event::subject`]                                    |
@@ -32,7 +32,7 @@ pub(super) const COUNTED: Counted = Counted(telemetry::DECISION_EVENTS);
 
 /// Settings for recording decisions.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct DecisionLogSettings {
     /// Share for policy sets without their own setting.
     pub share: Share,
     /// Share by realm and policy set, with the name in lower case.
@@ -43,13 +43,13 @@ pub struct Settings {
     pub queue: usize,
 }
 
-impl Default for Settings {
+impl Default for DecisionLogSettings {
     fn default() -> Self {
         Self { share: Share::ALL, sets: BTreeMap::new(), when_full: WhenFull::Drop, queue: 8192 }
     }
 }
 
-/// Parses `{realm}:{policy set}={share}`, as in `/alpha:oauth2Scopes=all`, for [`Settings::sets`].
+/// Parses `{realm}:{policy set}={share}`, as in `/alpha:oauth2Scopes=all`, for [`DecisionLogSettings::sets`].
 ///
 /// # Errors
 /// Description of the mistake.
@@ -64,7 +64,7 @@ pub fn named_set(text: &str) -> Result<((String, String), Share), String> {
     Ok(((realm.to_owned(), set.to_lowercase()), share))
 }
 
-impl Settings {
+impl DecisionLogSettings {
     /// Returns the share of decisions about `set` to record.
     pub(super) fn share_of(&self, realm: &RealmPath, set: &str) -> Share {
         match self.sets.is_empty() {
@@ -107,8 +107,8 @@ mod tests {
     use crate::audit::{Audit, Full};
     use std::{sync::mpsc::channel, time::Duration};
 
-    fn settings(decisions: Settings) -> crate::audit::Settings {
-        crate::audit::Settings { decisions, ..Default::default() }
+    fn settings(decisions: DecisionLogSettings) -> crate::audit::AuditSettings {
+        crate::audit::AuditSettings { decisions, ..Default::default() }
     }
 
     #[test]
@@ -124,7 +124,10 @@ mod tests {
     fn a_share_of_decisions_is_recorded_set_by_set() {
         let sets = ["/:all=all", "/:none=none"].map(|text| named_set(text).expect("a set"));
         let share = "25%".parse().expect("a share");
-        let audit = Audit::to(settings(Settings { share, sets: sets.into(), ..Settings::default() }), drop);
+        let audit = Audit::to(
+            settings(DecisionLogSettings { share, sets: sets.into(), ..DecisionLogSettings::default() }),
+            drop,
+        );
         let audit = audit.expect("a thread");
         let root = RealmPath::root();
         let count = |set: &str| (0..10_000).filter(|_| audit.wants(&root, set)).count();
@@ -139,10 +142,13 @@ mod tests {
         for (when_full, expected) in [(WhenFull::Drop, Ok(())), (WhenFull::Refuse, Err(Full))] {
             let (free, wait) = channel::<()>();
             let (told, heard) = channel();
-            let audit = Audit::to(settings(Settings { queue: 2, when_full, ..Settings::default() }), move |event| {
-                told.send(event.resource).expect("somebody listens");
-                wait.recv().unwrap_or_default();
-            })
+            let audit = Audit::to(
+                settings(DecisionLogSettings { queue: 2, when_full, ..DecisionLogSettings::default() }),
+                move |event| {
+                    told.send(event.resource).expect("somebody listens");
+                    wait.recv().unwrap_or_default();
+                },
+            )
             .expect("a thread");
             audit.record(event("a")).expect("room");
             assert_eq!(heard.recv().as_deref(), Ok("a"), "the writer holds it");
@@ -161,8 +167,9 @@ mod tests {
     #[test]
     fn the_last_events_are_written() {
         let (told, heard) = channel();
-        let audit =
-            Audit::to(settings(Settings::default()), move |event| told.send(event.resource).unwrap_or_default());
+        let audit = Audit::to(settings(DecisionLogSettings::default()), move |event| {
+            told.send(event.resource).unwrap_or_default()
+        });
         let audit = audit.expect("a thread");
         for n in 0..100 {
             audit.record(event(&n.to_string())).expect("room");

@@ -3,7 +3,7 @@
 //! | topic                                               | here                            |
 //! |-----------------------------------------------------|---------------------------------|
 //! | full queue: drop and count, or reject               | [`WhenFull`], [`Recorder`]      |
-//! | a change is rejected before it is made, never after | [`Recorder::reserve`], [`Room`] |
+//! | a change is rejected before it is made, never after | [`Recorder::reserve`], [`QueuePermit`] |
 //! | shutdown loses no recorded events                   | [`Recorder::settle`]            |
 //!
 //! Recording never blocks. It wakes the writer thread only for the first event after a pause, because waking a thread
@@ -67,12 +67,12 @@ impl<E> fmt::Debug for Recorder<E> {
 }
 
 /// Reserved space for one event. Released when dropped.
-pub(super) struct Room<'q, E> {
+pub(super) struct QueuePermit<'q, E> {
     queue: &'q Queue<E>,
     used: bool,
 }
 
-impl<E> fmt::Debug for Room<'_, E> {
+impl<E> fmt::Debug for QueuePermit<'_, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Room").finish_non_exhaustive()
     }
@@ -113,9 +113,9 @@ impl<E: Send + 'static> Recorder<E> {
     ///
     /// # Errors
     /// [`Full`], if so configured.
-    pub fn reserve(&self, topic: &'static str) -> Result<Option<Room<'_, E>>, Full> {
+    pub fn reserve(&self, topic: &'static str) -> Result<Option<QueuePermit<'_, E>>, Full> {
         match self.queue.promise() {
-            true => Ok(Some(Room { queue: &self.queue, used: false })),
+            true => Ok(Some(QueuePermit { queue: &self.queue, used: false })),
             false => self.full(Some(topic)).map(|()| None),
         }
     }
@@ -145,7 +145,7 @@ impl<E> Drop for Recorder<E> {
     }
 }
 
-impl<E> Room<'_, E> {
+impl<E> QueuePermit<'_, E> {
     /// Records the event. Never waits and never fails.
     pub fn record(mut self, event: E) {
         self.used = true;
@@ -153,7 +153,7 @@ impl<E> Room<'_, E> {
     }
 }
 
-impl<E> Drop for Room<'_, E> {
+impl<E> Drop for QueuePermit<'_, E> {
     fn drop(&mut self) {
         if !self.used {
             self.queue.lock().promised -= 1;

@@ -494,7 +494,7 @@ async fn topics_and_shares_are_obeyed() {
     let stage = Stage::with(none).await;
     stage.send(stage.admin("GET", "/json/serverinfo/*")).await;
     assert_eq!(stage.events(), [Value::Null; 0]);
-    let off = Audit::start(super::Settings::default(), crate::telemetry::log::LogFormat::Text).expect("a thread");
+    let off = Audit::start(super::AuditSettings::default(), crate::telemetry::log::LogFormat::Text).expect("a thread");
     assert!(off.topics().is_none());
 }
 

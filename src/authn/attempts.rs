@@ -28,7 +28,7 @@
 
 use crate::{
     app::{AppState, WriteError, guard::AttemptLimits},
-    authn::{lockout, settings::Settings},
+    authn::{lockout, settings::AuthenticationSettings},
     crypto::secrets,
     identity::{origin, sessions},
     state::{consensus::Unavailable, principal::is_administrator},
@@ -159,13 +159,13 @@ impl Attempt {
 /// Cache of attempts that succeeded while none of their counters had failures and nothing had to be written. Most
 /// requests come from the same callers, and looking up their counters takes a third of the time of an introspection.
 #[derive(Default)]
-struct Calm {
+struct SuccessCache {
     /// Epoch of the counters for which the cache is valid.
     epoch: u64,
     attempts: HashSet<Attempt>,
 }
 
-impl Calm {
+impl SuccessCache {
     /// Largest number of attempts cached per thread.
     const MOST: usize = 1024;
 
@@ -187,7 +187,7 @@ impl Calm {
 }
 
 thread_local! {
-    static CALM: RefCell<Calm> = RefCell::default();
+    static CALM: RefCell<SuccessCache> = RefCell::default();
 }
 
 /// Effect of a pause on an attempt.
@@ -249,7 +249,7 @@ pub fn network(address: IpAddr) -> String {
 
 /// Returns how long attempts like this one are still blocked, if they are. Pass [`AppState::barrier`] first.
 pub fn blocked(app: &AppState, attempt: &Attempt) -> Option<Span> {
-    if Calm::holds(app, attempt) {
+    if SuccessCache::holds(app, attempt) {
         return None;
     }
     match attempt.gate(app) {
@@ -305,7 +305,7 @@ fn report(attempt: &Attempt, count: &Count, of_address: bool) {
 /// # Errors
 /// [`Stopped`] means that the attempt has not succeeded.
 pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), Stopped> {
-    if Calm::holds(app, attempt) {
+    if SuccessCache::holds(app, attempt) {
         return Ok(());
     }
     let epoch = app.views().attempts_epoch();
@@ -320,7 +320,7 @@ pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), Stopped>
         if !counts.cleared().any(|count| app.views().attempts(&count.key).is_some()) {
             remember(app, attempt, &usual).await;
             if is_open {
-                Calm::note(epoch, attempt);
+                SuccessCache::note(epoch, attempt);
             }
             return Ok(());
         }
@@ -377,7 +377,7 @@ async fn decide(
     attempt: &Attempt,
     verify: impl Future<Output = Result<bool, Unavailable>>,
 ) -> Result<bool, Stopped> {
-    let pause = match Calm::holds(app, attempt) {
+    let pause = match SuccessCache::holds(app, attempt) {
         true => None,
         false => match attempt.gate(app) {
             Gate::Open(_) => None,
@@ -404,7 +404,7 @@ async fn lock_out(app: &AppState, account: &DocumentKey) -> Result<(), Unavailab
     if account.kind != Kind::User {
         return Ok(());
     }
-    let rules = Settings::of(app, &account.realm).accountlockout;
+    let rules = AuthenticationSettings::of(app, &account.realm).accountlockout;
     match lockout::failed(app, &rules, account, sessions::now(app)).await {
         Ok(_) => Ok(()),
         Err(WriteError::Unavailable(unavailable)) => Err(unavailable),

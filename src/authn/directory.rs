@@ -74,7 +74,7 @@ pub struct Checked {
     pub answer: Answer,
 }
 
-/// What a directory says of a name and a password.
+/// Verdict of a directory on a name and a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The password is correct. Holding this value is the proof.
@@ -170,7 +170,7 @@ async fn check(
     if let Some(own) = source.user_name(&person) {
         *user = user_key(app.views(), realm, own);
     }
-    // Whoever is locked here after too many failures is not locked out there as well.
+    // A user who is locked here after too many failures is not locked out there as well.
     let is_locked = |entry: &Entry| !is_active(Kind::User, entry) || lockout::is_locked(entry, host::now());
     if app.views().entry(user).is_some_and(|entry| is_locked(&entry)) {
         return Ok(Answer::Locked);

@@ -12,7 +12,7 @@
 use crate::{
     app::AppState,
     audit::{
-        authentication::{Authentication, FailureReason, Happened, Progress},
+        authentication::{Authentication, EventKind, FailureReason, Progress},
         context,
     },
 };
@@ -99,14 +99,14 @@ fn audited(realm: &RealmPath, event: AuthenticationEvent<'_>) -> Option<Authenti
         Node { service, node_type, principal, .. } => {
             // Names of node types end with `Node`, names of module types do not.
             let of_tree = node_type.ends_with("Node");
-            let happened = if of_tree { Happened::NodeCompleted } else { Happened::ModuleCompleted };
+            let happened = if of_tree { EventKind::NodeCompleted } else { EventKind::ModuleCompleted };
             (happened, Progress::Underway, service, principal)
         }
         Succeeded { service, principal, .. } => {
-            (Happened::LoginCompleted, Progress::Successful, service, Some(named(principal)))
+            (EventKind::LoginCompleted, Progress::Successful, service, Some(named(principal)))
         }
         Failed { service, principal, message } => {
-            (Happened::LoginCompleted, Progress::Failed(reason(message)), service, principal)
+            (EventKind::LoginCompleted, Progress::Failed(reason(message)), service, principal)
         }
         Fault { .. } | Locked { .. } => return None,
     };
@@ -159,8 +159,8 @@ mod tests {
             outcome: "true",
             principal: None,
         };
-        assert_eq!(of(node("DataStoreDecisionNode")).map(|event| event.happened), Some(Happened::NodeCompleted));
-        assert_eq!(of(node("DataStore")).map(|event| event.happened), Some(Happened::ModuleCompleted));
+        assert_eq!(of(node("DataStoreDecisionNode")).map(|event| event.happened), Some(EventKind::NodeCompleted));
+        assert_eq!(of(node("DataStore")).map(|event| event.happened), Some(EventKind::ModuleCompleted));
         let principal = "id=demo,ou=user,o=alpha,ou=services,ou=am-config";
         let event = of(AuthenticationEvent::Succeeded { service: "Login", principal, session: true }).expect("audited");
         assert_eq!((event.principal.as_deref(), event.user_id.as_deref()), (Some("demo"), Some(principal)));

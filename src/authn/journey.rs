@@ -50,17 +50,17 @@ mod tests;
 pub mod unattended;
 
 use self::{
-    advice::{Index, Wanted},
+    advice::{Index, RequestedService},
     auth_id::NotSealed,
     callback::{Answer, Callback, answers},
     engine::{Halt, extend},
     failure::{Code, Failure},
     finish::Success,
     nodes::{Fault, Prompt},
-    scene::{Incoming, Scene},
-    state::{Elsewhere, Journey, Links, NodeState, Page, Service},
+    scene::{Incoming, JourneyContext},
+    state::{Journey, Links, NodeState, Page, ProviderState, Service},
 };
-use super::settings::Settings;
+use super::settings::AuthenticationSettings;
 use crate::{
     app::AppState,
     crest::{Object, Params},
@@ -90,21 +90,21 @@ pub enum Reply {
     /// Authentication succeeded.
     Success(Success),
     /// The caller was already authenticated, or has confirmed a transaction. The session is unchanged.
-    Kept(Kept),
+    Kept(UnchangedSession),
     /// The confirmation of a transaction failed. The session is unchanged.
-    Unconfirmed(Kept),
+    Unconfirmed(UnchangedSession),
 }
 
 /// Unchanged session.
-pub struct Kept {
+pub struct UnchangedSession {
     /// Token of the session; empty if the realm hides it from scripts.
     pub token: String,
     /// URL to which the caller is redirected.
     pub success_url: String,
 }
 
-impl Kept {
-    fn of(scene: &Scene<'_>, journey: &Journey, caller: &Caller, token: String) -> Self {
+impl UnchangedSession {
+    fn of(scene: &JourneyContext<'_>, journey: &Journey, caller: &Caller, token: String) -> Self {
         let entry = scene.app.views().entry(&caller.session.data.subject);
         let success_url = finish::success_url(scene, journey, entry.as_deref());
         let hidden = scene.settings.trees.authentication_tree_cookie_http_only;
@@ -137,9 +137,9 @@ async fn answer(
     if !realms::standing(app.views(), realm).active {
         return Err(Failure::plain(Code::OrgInactive));
     }
-    let settings = Settings::of(app, realm);
+    let settings = AuthenticationSettings::of(app, realm);
     let now = app.views().now();
-    let scene = Scene { app, realm, request: &incoming, settings, now };
+    let scene = JourneyContext { app, realm, request: &incoming, settings, now };
     match body.get("authId").filter(|id| !id.is_null()) {
         Some(Value::String(auth_id)) => resume(&scene, auth_id, body).await,
         Some(_) => Err(Failure::bad_request("Failed to parse JWT, it is no text")),
@@ -151,7 +151,7 @@ async fn answer(
 }
 
 /// Continues a journey with the caller's answers.
-async fn resume(scene: &Scene<'_>, auth_id: &str, body: &Object) -> Result<Reply, Failure> {
+async fn resume(scene: &JourneyContext<'_>, auth_id: &str, body: &Object) -> Result<Reply, Failure> {
     let opened = auth_id::open(scene.app, scene.realm, auth_id, scene.now)?;
     let asked = &opened.journey.asked;
     let given = match asked.as_slice() {
@@ -174,7 +174,7 @@ async fn resume(scene: &Scene<'_>, auth_id: &str, body: &Object) -> Result<Reply
 }
 
 /// Continues the suspended journey to which a link belongs.
-async fn follow_link(scene: &Scene<'_>, id: &str) -> Result<Reply, Failure> {
+async fn follow_link(scene: &JourneyContext<'_>, id: &str) -> Result<Reply, Failure> {
     let mut journey = suspended::resume(scene, id).await?;
     match engine::go_on(scene, &mut journey) {
         Ok(()) => run(scene, journey, Vec::new()).await,
@@ -183,7 +183,7 @@ async fn follow_link(scene: &Scene<'_>, id: &str) -> Result<Reply, Failure> {
 }
 
 /// Returns the session that the request belongs to, and its token. With `arg=newsession`, it belongs to none.
-async fn existing(scene: &Scene<'_>, request: &HttpRequest) -> Result<Option<(Caller, String)>, Failure> {
+async fn existing(scene: &JourneyContext<'_>, request: &HttpRequest) -> Result<Option<(Caller, String)>, Failure> {
     if scene.request.params.get("arg") == Some("newsession") {
         return Ok(None);
     }
@@ -202,17 +202,17 @@ async fn existing(scene: &Scene<'_>, request: &HttpRequest) -> Result<Option<(Ca
 }
 
 /// Starts a journey, unless an existing session already satisfies the request.
-async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Result<Reply, Failure> {
+async fn begin(scene: &JourneyContext<'_>, request: &HttpRequest, body: &Object) -> Result<Reply, Failure> {
     let params = &scene.request.params;
     let Index { wanted, told } = Index::of(scene, params)?;
     let existing = existing(scene, request).await?;
     let forced = params.get("ForceAuth") == Some("true");
     let goto = scene.valid_goto(params.get("goto").or_else(|| body.get("goto").and_then(Value::as_str)));
     let (wanted, transaction) = match wanted {
-        Wanted::Transaction(id) => (confirm::wanted(scene, &id, existing.as_ref())?, Some(id)),
-        Wanted::Resource(url) => {
+        RequestedService::Transaction(id) => (confirm::wanted(scene, &id, existing.as_ref())?, Some(id)),
+        RequestedService::Resource(url) => {
             let caller = existing.as_ref().map(|(caller, _)| caller);
-            (Wanted::for_resource(scene, &url, caller).await?, None)
+            (RequestedService::for_resource(scene, &url, caller).await?, None)
         }
         other => (other, None),
     };
@@ -239,7 +239,7 @@ async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Resul
         identified: None,
         login_name: None,
         confirmed: None,
-        elsewhere: Elsewhere::default(),
+        elsewhere: ProviderState::default(),
         logins: 0,
         level: 0,
         properties: BTreeMap::new(),
@@ -263,7 +263,7 @@ async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Resul
         if let Some(id) = &journey.transaction {
             confirm::begin(scene, id, &caller).await?;
         } else if !forced && wanted.is_satisfied(&caller) && !must_run(&first) {
-            return Ok(Reply::Kept(Kept::of(scene, &journey, &caller, token)));
+            return Ok(Reply::Kept(UnchangedSession::of(scene, &journey, &caller, token)));
         }
         journey.upgrades = Some(token);
     }
@@ -285,12 +285,12 @@ async fn begin(scene: &Scene<'_>, request: &HttpRequest, body: &Object) -> Resul
 }
 
 /// Returns the time in `minutes` minutes, seconds.
-fn deadline(scene: &Scene<'_>, minutes: u64) -> u64 {
+fn deadline(scene: &JourneyContext<'_>, minutes: u64) -> u64 {
     scene.now.secs().saturating_add(minutes.saturating_mul(60))
 }
 
 /// Lets the caller choose between several suitable services.
-fn offer(scene: &Scene<'_>, mut journey: Journey, others: Vec<Service>) -> Result<Reply, Failure> {
+fn offer(scene: &JourneyContext<'_>, mut journey: Journey, others: Vec<Service>) -> Result<Reply, Failure> {
     journey.offered = std::iter::once(journey.service.clone()).chain(others).collect();
     let names: Vec<String> = journey.offered.iter().map(|service| service.name().to_owned()).collect();
     let prompt = Prompt { callbacks: vec![Callback::choice("Choose how to sign in", &names, 0)], ..Prompt::default() };
@@ -299,7 +299,7 @@ fn offer(scene: &Scene<'_>, mut journey: Journey, others: Vec<Service>) -> Resul
 }
 
 /// Starts the journey's service. `sent` contains callbacks that came without `authId`.
-async fn enter(scene: &Scene<'_>, mut journey: Journey, sent: Option<&Value>) -> Result<Reply, Failure> {
+async fn enter(scene: &JourneyContext<'_>, mut journey: Journey, sent: Option<&Value>) -> Result<Reply, Failure> {
     let Service::Tree(name) = journey.service.clone() else {
         let Some(sent) = sent else { return run(scene, journey, Vec::new()).await };
         // The caller has answered the first step of a chain without requesting it first.
@@ -325,7 +325,7 @@ async fn enter(scene: &Scene<'_>, mut journey: Journey, sent: Option<&Value>) ->
     run(scene, journey, Vec::new()).await
 }
 
-async fn run(scene: &Scene<'_>, mut journey: Journey, given: Vec<Answer>) -> Result<Reply, Failure> {
+async fn run(scene: &JourneyContext<'_>, mut journey: Journey, given: Vec<Answer>) -> Result<Reply, Failure> {
     let halt = match journey.service {
         Service::Tree(_) => engine::run(scene, &mut journey, given).await,
         Service::Chain(_) | Service::Module(_) => chain::run(scene, &mut journey, given).await,
@@ -333,7 +333,7 @@ async fn run(scene: &Scene<'_>, mut journey: Journey, given: Vec<Answer>) -> Res
     conclude(scene, journey, halt).await
 }
 
-async fn conclude(scene: &Scene<'_>, journey: Journey, halt: Result<Halt, Fault>) -> Result<Reply, Failure> {
+async fn conclude(scene: &JourneyContext<'_>, journey: Journey, halt: Result<Halt, Fault>) -> Result<Reply, Failure> {
     match halt {
         Ok(Halt::Asks(prompt)) => ask(scene, journey, prompt),
         Ok(Halt::Suspended(prompt)) => Ok(Reply::Suspended(prompt)),
@@ -350,7 +350,7 @@ async fn conclude(scene: &Scene<'_>, journey: Journey, halt: Result<Halt, Fault>
     }
 }
 
-fn ask(scene: &Scene<'_>, journey: Journey, prompt: Prompt) -> Result<Reply, Failure> {
+fn ask(scene: &JourneyContext<'_>, journey: Journey, prompt: Prompt) -> Result<Reply, Failure> {
     match auth_id::seal(scene.app, scene.realm, &journey) {
         Ok(auth_id) => {
             Ok(Reply::Step { auth_id, prompt, chain: journey.service.is_chain() && journey.offered.is_empty() })

@@ -13,14 +13,14 @@ pub mod settings;
 pub mod templates;
 
 use crate::app::mail::{Content, Failure, Letter};
-use settings::Settings;
+use settings::MailSettings;
 use templates::Text;
 
 /// Writes a letter from the realm to `to`.
 ///
 /// # Errors
 /// [`Failure::Invalid`] if an address is not valid or the text is too long.
-pub fn letter(settings: &Settings, to: &str, text: &Text) -> Result<Letter, Failure> {
+pub fn letter(settings: &MailSettings, to: &str, text: &Text) -> Result<Letter, Failure> {
     let Text { from, subject, text, is_html } = text;
     let from = from.as_deref().unwrap_or(&settings.from);
     Letter::write(Content { from, to, subject, text, is_html: *is_html })

@@ -20,7 +20,7 @@ pub const OATH_DEVICES: &str = "_oathDeviceProfiles";
 pub const WEBAUTHN_DEVICES: &str = "_webauthnDeviceProfiles";
 /// Apps on registered phones that sign with keys of their own.
 pub const BOUND_DEVICES: &str = "_boundDeviceProfiles";
-/// What devices have told about themselves.
+/// Profiles that devices have sent.
 pub const DEVICE_PROFILES: &str = "_deviceProfiles";
 
 /// Members of the user as a managed object that are no attributes, such as `preferences`.

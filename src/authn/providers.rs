@@ -34,7 +34,7 @@ use quorate_raft::{DocumentKey, Kind, RealmPath};
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use settings::{OfRealm, SERVICE, Settings};
+use settings::{OfRealm, ProviderSettings, SERVICE};
 use std::{
     sync::{Arc, PoisonError, RwLock},
     time::Duration,
@@ -65,7 +65,7 @@ impl NoProfile {
 #[derive(Debug)]
 pub struct Provider {
     /// Its settings.
-    pub settings: Settings,
+    pub settings: ProviderSettings,
     metadata: Option<Published<Metadata>>,
     /// Its public keys, with the address from which they come.
     keys: RwLock<Option<(Url, Arc<Published<KeySet>>)>>,
@@ -112,7 +112,7 @@ pub struct Answer {
     pub user: Option<String>,
 }
 
-/// What a provider says about somebody.
+/// Claims of a provider about a person.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Profile {
     /// Id there; never given to anybody else.
@@ -155,7 +155,7 @@ pub fn all(app: &AppState, realm: &RealmPath) -> Vec<Found> {
     let rows = app.rows(realm, Kind::Service);
     let found = rows.iter().filter_map(|row| {
         let name = name(&row.id)?;
-        let provider = row.entry.typed(|json| Provider::new(Settings::read(json)));
+        let provider = row.entry.typed(|json| Provider::new(ProviderSettings::read(json)));
         let key = DocumentKey::new(realm, Kind::Service, &row.id);
         let secret = settings::secret(app, &key, row.entry.json());
         provider.settings.enabled.then(|| Found { name: name.to_owned(), provider, secret })
@@ -167,7 +167,7 @@ pub fn all(app: &AppState, realm: &RealmPath) -> Vec<Found> {
 
 impl Provider {
     /// Creates a provider from its settings.
-    pub fn new(settings: Settings) -> Self {
+    pub fn new(settings: ProviderSettings) -> Self {
         let url = Url::parse(&settings.well_known).ok();
         let metadata = url.map(|url| Published::new(url, &METADATA, MAX_AGE, PAUSE));
         Self { settings, metadata, keys: RwLock::default() }
@@ -224,7 +224,7 @@ impl Provider {
         name: &str,
         default_redirect_uri: String,
     ) -> Result<(Request, String), NoProfile> {
-        let Settings { authorization_endpoint, redirect_uri, .. } = &self.settings;
+        let ProviderSettings { authorization_endpoint, redirect_uri, .. } = &self.settings;
         let endpoint = self.endpoint(app, authorization_endpoint, |metadata| &metadata.authorization_endpoint).await;
         let endpoint = endpoint.ok_or_else(|| NoProfile::of("its authorizationEndpoint is not known"))?;
         let request = Request {

@@ -16,7 +16,7 @@ pub const ADMIN_SERVICE: &str = "adminconsoleservice";
 /// Authentication settings that this server uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
-pub struct Settings {
+pub struct AuthenticationSettings {
     /// Default service.
     pub core: Core,
     /// Restrictions for callers.
@@ -26,7 +26,7 @@ pub struct Settings {
     /// Account lockout.
     pub accountlockout: Lockout,
     /// Redirects after authentication.
-    pub postauthprocess: Afterwards,
+    pub postauthprocess: PostAuthentication,
     /// Profiles of people whom another system knows.
     pub userprofile: Profiles,
 }
@@ -117,7 +117,7 @@ impl Default for Lockout {
 /// Group `postauthprocess`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Afterwards {
+pub struct PostAuthentication {
     /// URLs for redirects after success; only the first one is used.
     #[serde(deserialize_with = "texts")]
     pub login_success_url: Vec<String>,
@@ -156,7 +156,7 @@ fn texts<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<String>, D::Error> {
     })
 }
 
-impl Settings {
+impl AuthenticationSettings {
     /// Returns the settings of `realm`.
     pub fn of(app: &AppState, realm: &RealmPath) -> Self {
         let said = Layers::of(app.views(), realm, AUTHENTICATION).merged();
@@ -186,7 +186,7 @@ mod tests {
     async fn a_realm_overrides_the_cluster_and_the_cluster_the_defaults() {
         let (app, _) = testing::app().await;
         let root = RealmPath::root();
-        assert_eq!(Settings::of(&app, &root), Settings::default());
+        assert_eq!(AuthenticationSettings::of(&app, &root), AuthenticationSettings::default());
         let store = |kind, body: Value| {
             put(DocumentKey::new(&root, kind, AUTHENTICATION), Precondition::Any, &body, Vec::new(), false)
         };
@@ -202,7 +202,7 @@ mod tests {
             "security": { "moduleBasedAuthEnabled": "not a flag" },
         });
         app.write(vec![store(Kind::GlobalService, global), store(Kind::Service, own)]).await.expect("writes");
-        let settings = Settings::of(&app, &root);
+        let settings = AuthenticationSettings::of(&app, &root);
         assert_eq!(settings.core.org_config, "Own");
         assert_eq!(settings.postauthprocess.login_success_url, ["/a", "/b"]);
         assert!(settings.security.module_based_auth_enabled);

@@ -82,9 +82,9 @@ pub fn stored(keys: &[ThingKey]) -> Option<Value> {
 }
 
 /// Settings of a realm for its things.
-pub struct Settings(Layers);
+pub struct ThingSettings(Layers);
 
-impl Settings {
+impl ThingSettings {
     /// Reads the settings of a realm.
     pub fn of(app: &AppState, realm: &RealmPath) -> Self {
         Self(Layers::of(app.views(), realm, SERVICE))

@@ -2,7 +2,7 @@
 //! documents are kept, and each becomes an [`Item`] when it is written. This limits memory, and lets the HTTP worker
 //! handle other requests in between.
 
-use super::{Fields, Item, Listing, Protocol, item::Shown, pretty, response::Manner};
+use super::{Fields, Item, Listing, Protocol, item::Shown, pretty, response::ResponseFormat};
 use crate::state::views::Row;
 use actix_web::{
     body::{BodyStream, BoxBody, MessageBody},
@@ -116,7 +116,7 @@ impl Serialize for Rest<'_> {
 struct Pieces {
     items: Box<dyn Iterator<Item = Item>>,
     fields: Fields,
-    manner: Manner,
+    manner: ResponseFormat,
     names_only: bool,
     written: usize,
     /// Text after the last resource; taken when it is written.
@@ -160,7 +160,7 @@ impl Iterator for Pieces {
 }
 
 /// Serializes a query result with all six members, `result` first.
-pub(super) fn listing(mut listing: Listing, cookie: Option<&str>, fields: Fields, manner: Manner) -> BoxBody {
+pub(super) fn listing(mut listing: Listing, cookie: Option<&str>, fields: Fields, manner: ResponseFormat) -> BoxBody {
     let mut end = pretty::write(&Rest { listing: &listing, cookie }, manner.pretty);
     if let Some(brace) = end.first_mut() {
         *brace = b',';
@@ -169,12 +169,12 @@ pub(super) fn listing(mut listing: Listing, cookie: Option<&str>, fields: Fields
 }
 
 /// Serializes the resources that an action returns, with `result` as the only member.
-pub(super) fn result(items: Items, manner: Manner) -> BoxBody {
+pub(super) fn result(items: Items, manner: ResponseFormat) -> BoxBody {
     let end = if manner.pretty { b"\n}".as_slice() } else { b"}" };
-    body(items, false, Fields::All, Manner { protocol: Protocol::V2_1, ..manner }, end.into())
+    body(items, false, Fields::All, ResponseFormat { protocol: Protocol::V2_1, ..manner }, end.into())
 }
 
-fn body(items: Items, names_only: bool, fields: Fields, manner: Manner, end: Vec<u8>) -> BoxBody {
+fn body(items: Items, names_only: bool, fields: Fields, manner: ResponseFormat, end: Vec<u8>) -> BoxBody {
     let is_short = items.len() <= SHORT;
     let pieces = Pieces { items: items.into_iter(), fields, manner, names_only, written: 0, end: Some(end) };
     if is_short {
@@ -208,7 +208,7 @@ mod tests {
             .into_iter()
             .flat_map(|count| [(count, false, false), (count, true, false), (count, true, true), (count, false, true)])
         {
-            let manner = Manner { pretty, protocol: Protocol::V2_1, ..Manner::default() };
+            let manner = ResponseFormat { pretty, protocol: Protocol::V2_1, ..ResponseFormat::default() };
             let all = Listing { names_only, ..numbered(count) };
             let result = all.items.iter().map(|item| match names_only {
                 true => item.id.into(),

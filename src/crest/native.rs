@@ -3,7 +3,7 @@
 use super::{
     Operation, Shape,
     describe::{Description, Ids},
-    openapi::{Endpoint, Is},
+    openapi::{Endpoint, EndpointKind},
 };
 use serde_json::{Map, Value, json};
 
@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 pub fn document(endpoints: &[Endpoint]) -> Value {
     let mut paths = Map::new();
     for endpoint in endpoints {
-        let Is::Resource { shape, versions, description, .. } = &endpoint.is else {
+        let EndpointKind::Resource { shape, versions, description, .. } = &endpoint.is else {
             continue;
         };
         let described = resource(*shape, description);

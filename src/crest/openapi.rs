@@ -27,7 +27,7 @@ pub struct Endpoint {
     /// Part of the endpoint to describe.
     pub part: Part,
     /// Kind and description of the endpoint.
-    pub is: Is,
+    pub is: EndpointKind,
 }
 
 /// Part of an endpoint that a document describes.
@@ -40,7 +40,7 @@ pub enum Part {
 }
 
 /// Kind of an endpoint.
-pub enum Is {
+pub enum EndpointKind {
     /// A resource.
     Resource {
         /// Shape of the resource.
@@ -57,7 +57,7 @@ pub enum Is {
 }
 
 /// Information about the server for the document.
-pub struct About<'a> {
+pub struct ServerDescription<'a> {
     /// Absolute URL of `/json`.
     pub server: String,
     /// Name of the header and cookie that contain the session token.
@@ -67,7 +67,7 @@ pub struct About<'a> {
 }
 
 /// Returns the OpenAPI document.
-pub fn document(endpoints: &[Endpoint], about: &About<'_>) -> Value {
+pub fn document(endpoints: &[Endpoint], about: &ServerDescription<'_>) -> Value {
     let mut paths = Map::new();
     let mut tags = Vec::new();
     for endpoint in endpoints {
@@ -76,7 +76,7 @@ pub fn document(endpoints: &[Endpoint], about: &About<'_>) -> Value {
             tags.push(tag.clone());
         }
         match &endpoint.is {
-            Is::Resource { shape, versions, is_public, description } => {
+            EndpointKind::Resource { shape, versions, is_public, description } => {
                 let resource =
                     Described { endpoint, shape: *shape, versions, is_public: *is_public, description, about, tag };
                 if endpoint.part == Part::All {
@@ -86,7 +86,7 @@ pub fn document(endpoints: &[Endpoint], about: &About<'_>) -> Value {
                     put(&mut paths, &format!("{}/{{id}}", endpoint.path), resource.instances());
                 }
             }
-            Is::Plain(exchanges) => {
+            EndpointKind::Plain(exchanges) => {
                 for (path, entry) in plain(endpoint, exchanges, about, &tag) {
                     put(&mut paths, &path, entry);
                 }
@@ -126,7 +126,7 @@ fn put(paths: &mut Map<String, Value>, path: &str, mut entry: Map<String, Value>
 }
 
 fn tag(endpoint: &Endpoint) -> String {
-    if let Is::Resource { description, .. } = &endpoint.is
+    if let EndpointKind::Resource { description, .. } = &endpoint.is
         && !description.title.is_empty()
     {
         return description.title.clone();
@@ -142,7 +142,7 @@ fn operation_id(path: &str, verb: &str) -> String {
     format!("{}_{verb}", name.trim_matches('_'))
 }
 
-fn components(about: &About<'_>) -> Value {
+fn components(about: &ServerDescription<'_>) -> Value {
     let text = |description: &str| json!({"type": "string", "description": description});
     let query = |name: &str, description: &str, schema: Value| json!({"name": name, "in": "query", "description": description, "schema": schema});
     let parameters = json!({
@@ -217,7 +217,7 @@ struct Described<'e> {
     versions: &'e [Version],
     is_public: bool,
     description: &'e Description,
-    about: &'e About<'e>,
+    about: &'e ServerDescription<'e>,
     tag: String,
 }
 
@@ -443,7 +443,7 @@ fn any_of(mut schemas: Vec<Value>) -> Value {
 fn plain(
     endpoint: &Endpoint,
     exchanges: &[Exchange],
-    about: &About<'_>,
+    about: &ServerDescription<'_>,
     tag: &str,
 ) -> BTreeMap<String, Map<String, Value>> {
     let mut entries: BTreeMap<String, Map<String, Value>> = BTreeMap::new();

@@ -9,7 +9,7 @@
 //! | operation for method and parameters                            | [`Head::verb`]  |
 
 use super::{
-    Accepted, Error, Fields, Object, Params, Patch, Protocol, Settings,
+    Accepted, Error, Fields, Object, Params, Patch, Protocol, RestSettings,
     body::{object, optional_object},
     item::MediaType,
     query::Query,
@@ -151,7 +151,7 @@ pub struct Head {
     /// Media type, if a single field is requested in its raw form.
     pub media_type: Option<MediaType>,
     /// Settings for requests that leave something unspecified.
-    pub settings: Settings,
+    pub settings: RestSettings,
     conditions: Conditions,
     content_type: bool,
 }
@@ -164,7 +164,7 @@ struct Conditions {
 
 /// Whether the request could be a cross-site request forgery, and protection is enabled.
 pub fn forgeable(request: &HttpRequest) -> bool {
-    is_unproven(request) && Settings::for_request(request).csrf
+    is_unproven(request) && RestSettings::for_request(request).csrf
 }
 
 /// Whether the request may change something but has neither of the headers that pages of other sites cannot set.
@@ -203,7 +203,7 @@ impl Head {
         }
         let headers = request.headers();
         let method = Method::of(request)?;
-        let settings = Settings::for_request(request);
+        let settings = RestSettings::for_request(request);
         let accepted = match one(headers, &ACCEPT_API_VERSION) {
             Ok(value) => settings.accepted(value)?,
             Err(_) => return Err(Error::bad_request("Version string is in an invalid format: ")),

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 /// Format of a response.
 #[derive(Clone, Copy)]
-pub struct Manner {
+pub struct ResponseFormat {
     /// Whether it has line breaks.
     pub pretty: bool,
     /// Protocol version.
@@ -34,7 +34,7 @@ pub struct Manner {
     pub written: Option<Seq>,
 }
 
-impl Default for Manner {
+impl Default for ResponseFormat {
     fn default() -> Self {
         Self {
             pretty: false,
@@ -121,7 +121,7 @@ pub fn warn(response: &mut HttpResponse, agent: &str) {
     }
 }
 
-fn respond(status: StatusCode, manner: Manner) -> HttpResponseBuilder {
+fn respond(status: StatusCode, manner: ResponseFormat) -> HttpResponseBuilder {
     let mut response = HttpResponse::build(status);
     headers(&mut response, manner.cache_control);
     if let Some(version) = manner.version {
@@ -135,7 +135,7 @@ fn respond(status: StatusCode, manner: Manner) -> HttpResponseBuilder {
     response
 }
 
-fn json(response: HttpResponseBuilder, value: &impl Serialize, manner: Manner) -> HttpResponse {
+fn json(response: HttpResponseBuilder, value: &impl Serialize, manner: ResponseFormat) -> HttpResponse {
     json_text(response, pretty::write(value, manner.pretty))
 }
 
@@ -146,7 +146,7 @@ fn json_text(mut response: HttpResponseBuilder, text: impl MessageBody + 'static
 }
 
 /// Writes a response.
-pub fn write(answer: Answer, manner: Manner) -> HttpResponse {
+pub fn write(answer: Answer, manner: ResponseFormat) -> HttpResponse {
     let shown = |item| Shown { item, protocol: manner.protocol, id_in_v1: manner.id_in_v1 };
     let tagged = |mut response: HttpResponseBuilder, item: &Item| {
         if let Some(revision) = &item.revision {
@@ -194,7 +194,7 @@ pub fn write(answer: Answer, manner: Manner) -> HttpResponse {
 }
 
 /// Writes an error response.
-pub fn fail(error: &Error, manner: Manner) -> HttpResponse {
+pub fn fail(error: &Error, manner: ResponseFormat) -> HttpResponse {
     let status = StatusCode::from_u16(error.code()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response = respond(status, manner);
     if let Some(seconds) = error.retry_after() {

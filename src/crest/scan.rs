@@ -23,7 +23,7 @@ use super::{
     query::{Select, wildcard},
 };
 use crate::state::views::{Ordered, Row, Scalar, Values};
-use compiled::{Test, Wanted, place};
+use compiled::{ComparedValue, Test, place};
 use least::Least;
 use serde_json::Value;
 use std::{borrow::Cow, cmp::Ordering, iter};
@@ -53,7 +53,7 @@ pub async fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static)
 /// # Errors
 /// 500 if the search panics.
 pub async fn with_text(rows: Ordered, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
-    let wanted = Wanted::Text(&Operator::Equal, text.to_lowercase());
+    let wanted = ComparedValue::Text(&Operator::Equal, text.to_lowercase());
     with_member(rows, name, most, move |mut values| wanted.fits(&mut values)).await
 }
 
@@ -235,13 +235,13 @@ impl<'r> Keyed<'r> {
 }
 
 /// Sort key, prepared for many rows.
-enum By<'q> {
+enum PreparedSortKey<'q> {
     Stored(&'q str),
     Nowhere,
     Made(&'q Pointer),
 }
 
-impl<'q> By<'q> {
+impl<'q> PreparedSortKey<'q> {
     fn of(pointer: &'q Pointer, of: &impl Rows) -> Self {
         match place(pointer, of) {
             Some(Place::Stored(name)) => Self::Stored(name),
@@ -355,8 +355,8 @@ impl Query {
             let next = page.last().filter(|_| more).map(|row| Position { keys: Vec::new(), id: row.id.to_string() });
             return Ok(self.listing(shown(page, of), next, count, totals));
         }
-        let mut by = self.sort.iter().map(|key| By::of(&key.pointer, of));
-        let (lead, others) = (by.next().unwrap_or(By::Nowhere), by.collect::<Vec<_>>());
+        let mut by = self.sort.iter().map(|key| PreparedSortKey::of(&key.pointer, of));
+        let (lead, others) = (by.next().unwrap_or(PreparedSortKey::Nowhere), by.collect::<Vec<_>>());
         let after = if has_cookies { self.after()? } else { None };
         let after = after.map(|position| {
             let keys: Vec<RowKey<'_>> = position.keys.iter().cloned().map(Key::into).collect();
@@ -371,7 +371,7 @@ impl Query {
         let mut least = Least::new(end, order);
         for row in matches {
             count += 1;
-            let key = |by: &By<'_>| by.key(row, of, has_cookies);
+            let key = |by: &PreparedSortKey<'_>| by.key(row, of, has_cookies);
             let keyed = Keyed { first: key(&lead), others: others.iter().map(key).collect(), row };
             if let Some((keys, (folded, id))) = &after {
                 let order = self.order(keyed.keys(), keys);

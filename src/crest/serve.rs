@@ -1,14 +1,14 @@
 //! Calls the method of a resource for a request, and converts the result to HTTP.
 
 use super::{
-    ActionDescription, Call, Create, Description, Error, Head, Item, Match, Object, Operation, Resource, Settings,
+    ActionDescription, Call, Create, Description, Error, Head, Item, Match, Object, Operation, Resource, RestSettings,
     Shape, Verb, Version, body,
     cookie::Position,
     history,
     item::MediaType,
     query::{Cookie, Query},
     request,
-    response::{self, Answer, Manner},
+    response::{self, Answer, ResponseFormat},
 };
 use crate::{
     app::AppState,
@@ -45,14 +45,14 @@ pub trait Served: 'static {
     ///
     /// # Errors
     /// 404 if no version matches; 400 if the caller must name a version but has not.
-    fn manner(&self, head: &Head) -> Result<Manner, Error>;
+    fn manner(&self, head: &Head) -> Result<ResponseFormat, Error>;
 
     /// Runs the requested operation.
     fn run<'s>(
         &'s self,
         call: &'s Call<'s>,
         at: Place<'s>,
-        asked: Asked<'s>,
+        asked: RequestedOperation<'s>,
     ) -> LocalBoxFuture<'s, Result<Answer, Error>>;
 }
 
@@ -66,7 +66,7 @@ pub struct Place<'p> {
 }
 
 /// Requested operation and format.
-pub struct Asked<'v> {
+pub struct RequestedOperation<'v> {
     /// The operation.
     pub verb: &'v Verb,
     /// Whether the path contains the id of a new resource.
@@ -93,7 +93,7 @@ pub struct Routed<'r> {
 pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) -> HttpResponse {
     let Routed { resource, place, head, body, realm } = routed;
     context::in_realm(realm);
-    let rough = Manner { pretty: head.pretty, protocol: head.accepted.protocol, ..Manner::default() };
+    let rough = ResponseFormat { pretty: head.pretty, protocol: head.accepted.protocol, ..ResponseFormat::default() };
     let manner = match resource.manner(head) {
         Ok(manner) => manner,
         Err(error) => return response::fail(&error, rough),
@@ -106,7 +106,7 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
         let caller = session(app, request, resource.is_public()).await?;
         // The first CSRF check may have used stale settings. The read barrier has passed now, except for public resources,
         // so the check is repeated.
-        if request::is_unproven(request) && Settings::of(app).csrf {
+        if request::is_unproven(request) && RestSettings::of(app).csrf {
             return Err(Error::plain(403));
         }
         if let Verb::Query(query) = &mut verb {
@@ -124,12 +124,12 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
             pretty: head.pretty,
             written: Cell::default(),
         };
-        let asked = Asked { verb: &verb, put: head.is_put(), media_type: head.media_type.as_ref() };
+        let asked = RequestedOperation { verb: &verb, put: head.is_put(), media_type: head.media_type.as_ref() };
         let answer = resource.run(&call, place, asked).await?;
         Ok::<_, Error>((answer, call.written.get()))
     };
     match answer.await {
-        Ok((answer, written)) => response::write(answer, Manner { written, ..manner }),
+        Ok((answer, written)) => response::write(answer, ResponseFormat { written, ..manner }),
         Err(error) => response::fail(&error, manner),
     }
 }
@@ -191,9 +191,9 @@ impl<R: Resource> Served for R {
         Resource::without_body(self)
     }
 
-    fn manner(&self, head: &Head) -> Result<Manner, Error> {
+    fn manner(&self, head: &Head) -> Result<ResponseFormat, Error> {
         let version = head.settings.select(Resource::versions(self), head.accepted.resource)?;
-        Ok(Manner {
+        Ok(ResponseFormat {
             pretty: head.pretty,
             protocol: head.accepted.protocol,
             version: Some(version),
@@ -207,7 +207,7 @@ impl<R: Resource> Served for R {
         &'s self,
         call: &'s Call<'s>,
         at: Place<'s>,
-        asked: Asked<'s>,
+        asked: RequestedOperation<'s>,
     ) -> LocalBoxFuture<'s, Result<Answer, Error>> {
         Box::pin(async move {
             let id = at.id.unwrap_or_default();

@@ -4,8 +4,8 @@
 //!
 //! | attribute                | values                          | used in                       |
 //! |--------------------------|---------------------------------|-------------------------------|
-//! | `defaultVersion`         | `Latest`, `Oldest`, `None`      | [`Settings::select`]          |
-//! | `defaultProtocolVersion` | `Latest`, `Oldest`, `None`      | [`Settings::accepted`]        |
+//! | `defaultVersion`         | `Latest`, `Oldest`, `None`      | [`RestSettings::select`]          |
+//! | `defaultProtocolVersion` | `Latest`, `Oldest`, `None`      | [`RestSettings::accepted`]        |
 //! | `warningHeader`          | boolean                         | [`super::response::warn`]     |
 //! | `csrfFilterEnabled`      | boolean                         | [`super::request::forgeable`] |
 //! | `descriptionsState`      | `STATIC`, `DYNAMIC`, `DISABLED` | `rest::descriptors`           |
@@ -49,7 +49,7 @@ impl Unversioned {
 
 /// Parsed settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct RestSettings {
     /// Default version of resources.
     pub version: Unversioned,
     /// Default version of the protocol.
@@ -62,13 +62,13 @@ pub struct Settings {
     pub described: bool,
 }
 
-impl Default for Settings {
+impl Default for RestSettings {
     fn default() -> Self {
         Self { version: Unversioned::Latest, protocol: Unversioned::Latest, warns: false, csrf: true, described: true }
     }
 }
 
-impl From<&Value> for Settings {
+impl From<&Value> for RestSettings {
     fn from(stored: &Value) -> Self {
         Self {
             version: Unversioned::of(stored.get("defaultVersion")),
@@ -84,11 +84,11 @@ fn unversioned() -> Error {
     Error::bad_request("No requested version specified and behavior set to NONE.")
 }
 
-impl Settings {
+impl RestSettings {
     /// Returns the current settings from this node's views. Cached, because every request needs them.
     pub fn of(app: &AppState) -> Self {
         thread_local! {
-            static KNOWN: Remembered<Settings> = const { Remembered::new() };
+            static KNOWN: Remembered<RestSettings> = const { Remembered::new() };
         }
         let made =
             || app.views().entry(&KEY).map_or_else(Self::default, |entry| *entry.typed(|stored| Self::from(stored)));
@@ -144,7 +144,7 @@ mod tests {
             (json!({"defaultProtocolVersion": "Oldest"}), Ok(Version(3, 0)), Ok(Protocol::V1_0)),
             (json!({"defaultProtocolVersion": "None"}), Ok(Version(3, 0)), none.clone().map(|_| Protocol::V1_0)),
         ] {
-            let settings = Settings::from(&stored);
+            let settings = RestSettings::from(&stored);
             let told = |error: Error| error.message().to_owned();
             assert_eq!(settings.select(&offered, None).map_err(told), version, "{stored}");
             assert_eq!(settings.accepted(Some("resource=1.0")).map(|a| a.protocol).map_err(told), protocol, "{stored}");
@@ -157,12 +157,12 @@ mod tests {
 
     #[test]
     fn what_is_not_stored_is_as_shipped() {
-        assert_eq!(Settings::from(&json!({})), Settings::default());
-        assert_eq!(Settings::from(&json!("nonsense")), Settings::default());
-        let changed = Settings::from(&json!({
+        assert_eq!(RestSettings::from(&json!({})), RestSettings::default());
+        assert_eq!(RestSettings::from(&json!("nonsense")), RestSettings::default());
+        let changed = RestSettings::from(&json!({
             "warningHeader": true, "csrfFilterEnabled": false, "descriptionsState": "DISABLED",
         }));
-        assert_eq!(changed, Settings { warns: true, csrf: false, described: false, ..Settings::default() });
-        assert!(Settings::from(&json!({"descriptionsState": "DYNAMIC"})).described);
+        assert_eq!(changed, RestSettings { warns: true, csrf: false, described: false, ..RestSettings::default() });
+        assert!(RestSettings::from(&json!({"descriptionsState": "DYNAMIC"})).described);
     }
 }

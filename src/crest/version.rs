@@ -5,7 +5,7 @@
 //! | `protocol=M[.m],resource=M[.m]`, in any order                            | [`Accepted`]                              |
 //! | protocol 1.0, 2.0 or 2.1; otherwise 400                                  | [`Protocol`]                              |
 //! | the newest version with the same major, and at least the requested minor | [`select`]                                |
-//! | no version requested: the newest, or as configured                       | [`select`], [`Settings`](super::Settings) |
+//! | no version requested: the newest, or as configured                       | [`select`], [`Settings`](super::RestSettings) |
 
 use super::Error;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! What others have signed, and their public keys.
+//! JWTs that others have signed, and their public keys.
 //!
 //! | source            | requirement                                                    | implemented in         |
 //! |-------------------|----------------------------------------------------------------|------------------------|

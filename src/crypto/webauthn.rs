@@ -79,7 +79,7 @@ pub enum Refused {
     Signature,
 }
 
-/// What an answer must fit.
+/// Expected values in an answer.
 pub struct Expected<'e> {
     /// Challenge of this attempt.
     pub challenge: &'e [u8],

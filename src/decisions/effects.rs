@@ -9,13 +9,13 @@
 
 use super::{
     NoDecision, Question,
-    services::{Asked, Transactions},
+    services::{RequestServices, Transactions},
 };
 use crate::{
     app::AppState,
     audit::Purpose,
     identity::{
-        caller::{Caller, Kept},
+        caller::{Caller, SessionStorage},
         sessions, transactions,
     },
     policy::{
@@ -61,12 +61,12 @@ impl Question<'_> {
     /// other. Each failed attempt leaves one confirmation fewer, and there are only a few.
     pub(super) async fn settled<T>(
         &self,
-        decide: impl Fn(&Asked<'_>) -> Result<(Vec<T>, Duration), policy::Error>,
+        decide: impl Fn(&RequestServices<'_>) -> Result<(Vec<T>, Duration), policy::Error>,
     ) -> Result<(Vec<T>, Duration), NoDecision>
     where
         T: Decides,
     {
-        let mut asked = Asked::new(self, Transactions::Real);
+        let mut asked = RequestServices::new(self, Transactions::Real);
         loop {
             let (decided, duration) = self.with_scripts(&mut asked, &decide).await?;
             let effects = || decided.iter().flat_map(|decided| &decided.decision().effects);
@@ -95,7 +95,7 @@ impl Question<'_> {
 
     /// Creates the transactions that the response names. Transactions of conditions that did not affect the result are
     /// not created, because no user would confirm them.
-    async fn ask_for(&self, asked: &Asked<'_>, decided: &[impl Decides]) -> Result<(), NoDecision> {
+    async fn ask_for(&self, asked: &RequestServices<'_>, decided: &[impl Decides]) -> Result<(), NoDecision> {
         let advices = decided.iter().filter_map(|decided| decided.decision().advices.get(ADVICE));
         let ids: BTreeSet<&String> = advices.flatten().collect();
         let wanted = ids.into_iter().filter_map(|id| Some((id, asked.wanted(id)?)));
@@ -127,7 +127,7 @@ impl Question<'_> {
             _ => None,
         });
         let changes: BTreeMap<Arc<str>, Option<Arc<str>>> = moved.collect();
-        if owner.kept == Kept::ByCluster && !changes.is_empty() {
+        if owner.kept == SessionStorage::ByCluster && !changes.is_empty() {
             set(self.app, owner, changes);
         }
     }

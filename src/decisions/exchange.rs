@@ -15,8 +15,8 @@ pub mod rules;
 
 use crate::{
     app::AppState,
-    decisions::{Who, trail::PolicyTrail},
-    policy::exchange::{Error, Terms, Wanted},
+    decisions::{DecisionSubject, trail::PolicyTrail},
+    policy::exchange::{Error, RequestedExchange, Terms},
 };
 use actix_web::HttpRequest;
 use quorate_raft::RealmPath;
@@ -30,9 +30,9 @@ pub struct Exchange<'e> {
     /// Realm of the tokens.
     pub realm: &'e RealmPath,
     /// Resources and audiences that the client names, and facts about the tokens.
-    pub wanted: &'e Wanted,
+    pub wanted: &'e RequestedExchange,
     /// The subject, as the realm's own policies see it.
-    pub who: &'e Who,
+    pub who: &'e DecisionSubject,
     /// Name of the subject.
     pub subject: &'e str,
     /// Takes the names of the policies that decide.

@@ -1,6 +1,6 @@
 //! `policy.evaluate` and `policy.evaluateTree` of scripts: the REST actions, for the script's own realm.
 
-use super::{Question, Who};
+use super::{DecisionSubject, Question};
 use crate::{
     audit::Purpose,
     policy::{
@@ -28,7 +28,7 @@ async fn rows(runner: Runner<'_>, is_tree: bool, body: &Value) -> Result<Value, 
         (Evaluate::of(body)?, Purpose::Evaluate)
     };
     let who = match subject {
-        Presented::Principals { sso_token, claims } => Who::presented(app, sso_token.as_deref(), claims),
+        Presented::Principals { sso_token, claims } => DecisionSubject::presented(app, sso_token.as_deref(), claims),
         Presented::Caller => None,
     };
     let who = who.ok_or("Invalid value subject")?;

@@ -10,7 +10,7 @@
 //! | too many scripts, or too slow ones: no decision, status 400 | [`MAX_RUNS`], [`MAX_TIME`] |
 //! | no engine is free: no decision, status 503                  | `Question::run_scripts`    |
 
-use super::{NoDecision, Question, services::Asked};
+use super::{NoDecision, Question, services::RequestServices};
 use crate::{
     javascript::Failure,
     policy::{
@@ -134,8 +134,8 @@ impl Question<'_> {
     /// Decides, runs the scripts that were missing, and decides again, until none is missing.
     pub(super) async fn with_scripts<T>(
         &self,
-        asked: &mut Asked<'_>,
-        decide: impl Fn(&Asked<'_>) -> Result<T, policy::Error>,
+        asked: &mut RequestServices<'_>,
+        decide: impl Fn(&RequestServices<'_>) -> Result<T, policy::Error>,
     ) -> Result<T, NoDecision> {
         loop {
             let decided = decide(asked)?;

@@ -2,9 +2,9 @@
 //!
 //! | topic                                               | here                   |
 //! |-----------------------------------------------------|------------------------|
-//! | groups of users; other identities have none         | [`Asked::groups`]      |
-//! | a matching completed transaction, or else a new one | [`Asked::transaction`] |
-//! | the result of a script, if it has run already       | [`Asked::script`]      |
+//! | groups of users; other identities have none         | [`RequestServices::groups`]      |
+//! | a matching completed transaction, or else a new one | [`RequestServices::transaction`] |
+//! | the result of a script, if it has run already       | [`RequestServices::script`]      |
 
 use super::{Question, groups, located, scripts::Run};
 use crate::{
@@ -51,7 +51,7 @@ struct Planned {
 }
 
 /// Services for one request, with the transactions that its conditions use.
-pub struct Asked<'q> {
+pub struct RequestServices<'q> {
     question: &'q Question<'q>,
     transactions: Transactions,
     /// Completed transactions that this request has consumed.
@@ -63,7 +63,7 @@ pub struct Asked<'q> {
     input: OnceCell<Arc<str>>,
 }
 
-impl<'q> Asked<'q> {
+impl<'q> RequestServices<'q> {
     pub fn new(question: &'q Question<'q>, transactions: Transactions) -> Self {
         let (own, lost) = Default::default();
         Self { question, transactions, own, lost, planned: Mutex::default(), input: OnceCell::new() }
@@ -106,7 +106,7 @@ impl<'q> Asked<'q> {
     }
 }
 
-impl Services for Asked<'_> {
+impl Services for RequestServices<'_> {
     fn groups(&self, of: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
         let app = self.app();
         Ok(located(app.views(), of.as_str()).map(|user| groups(app, &user)).unwrap_or_default())

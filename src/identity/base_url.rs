@@ -20,7 +20,7 @@
 use crate::{
     app::AppState,
     identity::{
-        origin::outside::{self, Told},
+        origin::outside::{self, ForwardedOrigin},
         realms::{self, InPath},
     },
     state::layers::Layers,
@@ -33,7 +33,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::{Arc, LazyLock};
 
-/// Id of the document that holds [`Settings`].
+/// Id of the document that holds [`ClusterSettings`].
 pub const SETTINGS: &str = "cluster";
 
 /// Id of the realm's service.
@@ -45,7 +45,7 @@ static KEY: LazyLock<DocumentKey> = LazyLock::new(|| DocumentKey::new(&RealmPath
 /// Cluster-wide settings, written once at bootstrap.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Settings {
+pub struct ClusterSettings {
     /// Scheme, host and port, without a trailing slash and without the context path.
     pub base_url: String,
     /// Path of the API: `/am`.
@@ -54,7 +54,7 @@ pub struct Settings {
 
 /// Deployment URL: `base_url` with the context path.
 #[derive(Clone, Debug)]
-pub struct BaseUrl(Arc<Settings>);
+pub struct BaseUrl(Arc<ClusterSettings>);
 
 /// Source of a realm's base URL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +82,7 @@ impl Source {
     }
 
     /// Returns the source that a realm configures; the default is the request.
-    fn of(said: &Said) -> Option<Self> {
+    fn of(said: &BaseUrlSource) -> Option<Self> {
         match said.0.value("", "source") {
             Some(source) => source.as_str().and_then(Self::parse),
             None => Some(Self::Request),
@@ -91,9 +91,9 @@ impl Source {
 }
 
 /// Configuration of a realm's *Base URL Source*.
-struct Said(Layers);
+struct BaseUrlSource(Layers);
 
-impl Said {
+impl BaseUrlSource {
     fn of(app: &AppState, realm: &RealmPath) -> Self {
         Self(Layers::of(app.views(), realm, SERVICE))
     }
@@ -144,15 +144,14 @@ impl BaseUrl {
     /// Returns the cluster's base URL.
     pub fn of(app: &AppState) -> Self {
         let settings = app.views().entry(&KEY);
-        Self(
-            settings
-                .map_or_else(Arc::default, |entry| entry.typed(|json| Settings::deserialize(json).unwrap_or_default())),
-        )
+        Self(settings.map_or_else(Arc::default, |entry| {
+            entry.typed(|json| ClusterSettings::deserialize(json).unwrap_or_default())
+        }))
     }
 
     /// Returns the fixed base URL of `realm`, if it has one.
     pub fn fixed(app: &AppState, realm: &RealmPath) -> Option<Self> {
-        let said = Said::of(app, realm);
+        let said = BaseUrlSource::of(app, realm);
         if Source::of(&said) != Some(Source::Fixed) {
             return None;
         }
@@ -167,7 +166,7 @@ impl BaseUrl {
     /// Returns the base URL of `realm` for `request`.
     pub fn in_realm(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> Self {
         let cluster = Self::of(app);
-        let said = Said::of(app, realm);
+        let said = BaseUrlSource::of(app, realm);
         let origin = match Source::of(&said) {
             Some(Source::Fixed) => {
                 return Self::fixed(app, realm).unwrap_or_else(|| cluster.with(None, said.text("contextPath")));
@@ -223,7 +222,7 @@ impl BaseUrl {
         if cluster.issuer(realm, form) == issuer {
             return true;
         }
-        let said = Said::of(app, realm);
+        let said = BaseUrlSource::of(app, realm);
         if let Some(fixed) = Self::fixed(app, realm) {
             return fixed.issuer(realm, form) == issuer;
         }
@@ -242,7 +241,7 @@ impl BaseUrl {
         if origin.is_none() && context_path.is_none() {
             return self;
         }
-        Self(Arc::new(Settings {
+        Self(Arc::new(ClusterSettings {
             base_url: origin.unwrap_or_else(|| self.0.base_url.clone()),
             context_path: context_path.map_or_else(|| self.0.context_path.clone(), str::to_owned),
         }))
@@ -330,7 +329,7 @@ impl Named {
 impl Source {
     /// Returns scheme and host from the source in `request`, if the sender of the headers is trusted.
     fn read(self, app: &AppState, request: &HttpRequest) -> Option<Named> {
-        let named = |Told { scheme, host }: Told<'_>| Named::new(scheme?, host?);
+        let named = |ForwardedOrigin { scheme, host }: ForwardedOrigin<'_>| Named::new(scheme?, host?);
         match self {
             Self::Fixed => None,
             Self::Request => {

@@ -47,7 +47,7 @@ pub enum Role {
 
 /// Storage of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kept {
+pub enum SessionStorage {
     /// Stored in the cluster: the token is a handle.
     ByCluster,
     /// Stored by the client: the token contains the session. It has no idle timeout and cannot be changed.
@@ -74,7 +74,7 @@ pub struct CallerData {
     /// Session of the caller.
     pub session: Arc<Session>,
     /// Storage of the session.
-    pub kept: Kept,
+    pub kept: SessionStorage,
     /// Role of the caller.
     pub role: Role,
     /// Privileges from the caller's groups, for the realm of the login and realms below it; see [`Caller::may`].
@@ -199,11 +199,11 @@ pub fn bound_session(app: &AppState, presented: &str) -> Option<Caller> {
             let (hash, session) = client_based::open(app, &token)?;
             let alive = !client_based::SessionLife::of(&session).has_ended(app, &hash);
             // Sessions of the administrator are always stored in the cluster; any other token is rejected.
-            (alive && !is_administrator(&session.data.subject)).then_some((hash, session, Kept::ByClient))?
+            (alive && !is_administrator(&session.data.subject)).then_some((hash, session, SessionStorage::ByClient))?
         }
         false => {
             let Presented { hash, .. } = Presented::parse(HandleKind::Session, &token)?;
-            (hash, app.views().session(&hash)?, Kept::ByCluster)
+            (hash, app.views().session(&hash)?, SessionStorage::ByCluster)
         }
     };
     let data = &session.data;
@@ -255,7 +255,7 @@ pub fn of_token(app: &AppState, token: &str) -> Option<Caller> {
 /// often the use is recorded (`latestAccessTimeUpdateFrequency`).
 pub fn touch(app: &AppState, caller: &Caller) {
     let (now, used) = (sessions::now(app), caller.session.used);
-    if caller.kept == Kept::ByClient || now < used + TOUCH_AT_MOST {
+    if caller.kept == SessionStorage::ByClient || now < used + TOUCH_AT_MOST {
         return;
     }
     if now >= used + touch_after(app, caller.realm()) {

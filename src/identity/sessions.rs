@@ -27,9 +27,9 @@ use crate::{
     app::AppState,
     crypto::secrets::{HandleKind, Minted},
     host,
-    identity::caller::{self, Caller, Kept},
+    identity::caller::{self, Caller, SessionStorage},
     state::{
-        actors::sessions::Whose,
+        actors::sessions::SessionSelection,
         consensus::Unavailable,
         principal::{is_administrator, realm_dn, universal_id},
         views::Entry,
@@ -114,14 +114,14 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         quota.limit = limit;
     }
     let mut data = describe(app, &new, &settings);
-    let kept = |kept: Kept| new.upgraded.as_ref().filter(|former| former.kept == kept);
+    let kept = |kept: SessionStorage| new.upgraded.as_ref().filter(|former| former.kept == kept);
     // Clients wait for the end of a stored copy. So its successor is stored, too, and takes them over.
-    let copy = kept(Kept::ByClient).and_then(|former| app.views().session(&former.hash));
+    let copy = kept(SessionStorage::ByClient).and_then(|former| app.views().session(&former.hash));
     for (name, value) in copy.iter().flat_map(|copy| &copy.data.properties) {
         data.properties.entry(name.clone()).or_insert_with(|| value.clone());
     }
     data.properties.remove(client_based::COPY);
-    let replaces = new.upgraded.as_ref().filter(|former| former.kept == Kept::ByCluster || copy.is_some());
+    let replaces = new.upgraded.as_ref().filter(|former| former.kept == SessionStorage::ByCluster || copy.is_some());
     let size: usize = data.properties.iter().map(|(name, value)| name.len() + value.len()).sum();
     if size > MAX_PROPERTY_BYTES {
         return Err(NotStarted::TooLarge);
@@ -154,7 +154,7 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         Outcome::Refused(Refusal::Full) => return Err(Unavailable::Overloaded.into()),
         Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
-    if let Some(former) = kept(Kept::ByClient) {
+    if let Some(former) = kept(SessionStorage::ByClient) {
         end(app, former).await?;
     }
     Ok(Started { token: minted.reveal() })
@@ -173,11 +173,11 @@ async fn kept_by_client(app: &AppState, data: &SessionData) -> Result<Option<Str
 /// Without a decision, the session may still be valid.
 pub async fn end(app: &AppState, owner: &Caller) -> Result<bool, Unavailable> {
     let until = match owner.kept {
-        Kept::ByCluster => None,
-        Kept::ByClient => Some(client_based::SessionLife::of(&owner.session).remembered_until()),
+        SessionStorage::ByCluster => None,
+        SessionStorage::ByClient => Some(client_based::SessionLife::of(&owner.session).remembered_until()),
     };
     let ended = end_by_key(app, owner.hash, until).await?;
-    if ended && owner.kept == Kept::ByClient {
+    if ended && owner.kept == SessionStorage::ByClient {
         app.audit().client_session_ended(&owner.hash, &owner.session.data);
     }
     Ok(ended)
@@ -231,13 +231,13 @@ async fn end_client_based(app: &AppState, subject: &DocumentKey) -> Result<(), U
 pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailable> {
     const AT_ONCE: usize = 1000;
     let subject = &owner.session.data.subject;
-    if owner.kept == Kept::ByClient {
+    if owner.kept == SessionStorage::ByClient {
         client_based::end_others(app, owner).await?;
     } else {
         app.propose(Command::Tick).await?;
         end_client_based(app, subject).await?;
     }
-    let stored = app.sessions_of(Whose::Subject(subject.clone()), AT_ONCE).await?;
+    let stored = app.sessions_of(SessionSelection::Subject(subject.clone()), AT_ONCE).await?;
     for (hash, _) in stored.iter().filter(|(hash, _)| *hash != owner.hash) {
         end_by_key(app, *hash, None).await?;
     }

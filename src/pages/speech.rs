@@ -2,7 +2,7 @@
 //!
 //! | rule                                                                                  | implemented in  |
 //! |---------------------------------------------------------------------------------------|-----------------|
-//! | language: parameter, cookie, `Accept-Language`, the platform's locale, English        | [`Speech::of`]  |
+//! | language: parameter, cookie, `Accept-Language`, the platform's locale, English        | [`Translator::of`]  |
 //! | texts of the realm go before those of the catalogue; `{client}` stands for a variable | [`look::texts`] |
 //! | plural forms, and marks that keep foreign names in place in right-to-left text        | Fluent          |
 //! | every language has every text, with the same variables                                | the tests       |
@@ -55,12 +55,12 @@ impl Language {
 }
 
 /// The language of one page, and the texts that the realm replaces.
-pub struct Speech {
+pub struct Translator {
     language: &'static Language,
     own: BTreeMap<String, String>,
 }
 
-impl Speech {
+impl Translator {
     /// Chooses the language for `request`; `asked` holds the languages that its parameters name, best first.
     pub fn of(app: &AppState, realm: &RealmPath, request: &HttpRequest, asked: &[Option<&str>]) -> Self {
         let chosen = request.cookie(COOKIE);

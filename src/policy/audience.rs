@@ -17,12 +17,12 @@ pub struct Audience<'a> {
     /// Client id of the API. Its policy set has the same name.
     pub provider: &'a str,
     /// Requested scopes, without duplicates, in request order.
-    pub asked: Vec<Asked<'a>>,
+    pub asked: Vec<RequestedScope<'a>>,
 }
 
 /// One requested scope of an [`Audience`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Asked<'a> {
+pub struct RequestedScope<'a> {
     /// Full scope; the resource to evaluate.
     pub scope: &'a str,
     /// Permission to put into the token's scope when it is granted.
@@ -37,7 +37,7 @@ impl<'a> Audience<'a> {
 
     /// Returns the permissions that `decisions` grant, in request order. A scope without a decision is not granted.
     pub fn granted(&self, decisions: &[Decision]) -> Vec<&'a str> {
-        let grants = |asked: &&Asked<'_>| {
+        let grants = |asked: &&RequestedScope<'_>| {
             let mut rows = decisions.iter().filter(|decision| decision.resource == asked.scope);
             rows.any(|decision| decision.allows(GRANT))
         };
@@ -57,9 +57,9 @@ pub fn parse(scope: &str) -> Option<(&str, &str)> {
 pub fn first<'a>(scopes: &[&'a str]) -> Option<Audience<'a>> {
     let mut parsed = scopes.iter().filter_map(|scope| Some((*scope, parse(scope)?))).peekable();
     let &(_, (provider, _)) = parsed.peek()?;
-    let mut asked: Vec<Asked<'a>> = Vec::new();
+    let mut asked: Vec<RequestedScope<'a>> = Vec::new();
     for (scope, (of, permission)) in parsed {
-        let new = Asked { scope, permission };
+        let new = RequestedScope { scope, permission };
         if of == provider && !asked.contains(&new) {
             asked.push(new);
         }

@@ -16,10 +16,10 @@
 //! | authentication required by address | [`resource_env_ip`]    |
 //! | unknown condition type             | [`Condition::parse`]   |
 //! | subject without a session          | each type's `evaluate` |
-//! | cached results of equal conditions | `Scene::asked`         |
+//! | cached results of equal conditions | `ConditionInput::asked`         |
 //!
 //! Each type is a struct with three functions: `parse` validates, `members` returns the JSON members, `evaluate`
-//! decides for a `Scene`. A condition that cannot be decided is a [`Fault`], never "not satisfied".
+//! decides for a `ConditionInput`. A condition that cannot be decided is a [`Fault`], never "not satisfied".
 
 use std::{
     cell::RefCell,
@@ -122,7 +122,7 @@ impl Outcome {
 }
 
 /// Input of a condition: one resource of one request.
-pub(crate) struct Scene<'a> {
+pub(crate) struct ConditionInput<'a> {
     pub circumstances: &'a Circumstances<'a>,
     pub subject: &'a Subject,
     /// Canonical.
@@ -131,7 +131,7 @@ pub(crate) struct Scene<'a> {
     asked: RefCell<Vec<(&'a Leaf, Result<Outcome, Fault>)>>,
 }
 
-impl<'a> Scene<'a> {
+impl<'a> ConditionInput<'a> {
     pub fn new(circumstances: &'a Circumstances<'a>, subject: &'a Subject, resource: &'a str) -> Self {
         Self { circumstances, subject, resource, asked: RefCell::default() }
     }
@@ -271,7 +271,11 @@ impl Condition {
     }
 
     /// Evaluates the tree; children in the order written.
-    pub(crate) fn evaluate<'a>(&'a self, scene: &Scene<'a>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(crate) fn evaluate<'a>(
+        &'a self,
+        scene: &ConditionInput<'a>,
+        observer: &mut impl Observer,
+    ) -> Result<Outcome, Fault> {
         observer.enter(self.kind(), || self.to_json());
         let outcome = match self {
             Self::And(children) => Self::until(children, false, scene, observer),
@@ -288,7 +292,7 @@ impl Condition {
     fn until<'a>(
         children: &'a [Self],
         decisive: bool,
-        scene: &Scene<'a>,
+        scene: &ConditionInput<'a>,
         observer: &mut impl Observer,
     ) -> Result<Outcome, Fault> {
         let mut all = Outcome::plain(true);
@@ -345,7 +349,7 @@ impl Leaf {
         Value::Object(std::iter::once(kind).chain(members.as_object().cloned().unwrap_or_default()).collect())
     }
 
-    fn evaluate<'a>(&'a self, scene: &Scene<'a>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    fn evaluate<'a>(&'a self, scene: &ConditionInput<'a>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let asks = matches!(
             self,
             Self::IdmUser(_) | Self::LdapFilter(_) | Self::Membership(_) | Self::Script(_) | Self::Transaction(_)

@@ -25,7 +25,7 @@ use super::{
     Error,
     budget::Budget,
     circumstances::Effect,
-    condition::{Outcome, Scene, TTL_MAX, ValueSets},
+    condition::{ConditionInput, Outcome, TTL_MAX, ValueSets},
     fault::Fault,
     index::Compiled,
     model::{Actions, AttributeSource, Policy, ResourceAttribute},
@@ -248,7 +248,7 @@ fn decide_one<'s>(
     mut note: impl FnMut(&Policy, &Contribution<'_>),
 ) -> Result<Decided<'s>, Error> {
     let mut decision = Decision { faults: set.unreadable().clone(), ..Decision::new(sent) };
-    let scene = Scene::new(&request.circumstances, request.subject, resource.canonical());
+    let scene = ConditionInput::new(&request.circumstances, request.subject, resource.canonical());
     let mut work = 0;
     let matching = set.matching(resource, request.subject, &mut work);
     budget.spend(work)?;
@@ -266,7 +266,7 @@ fn decide_one<'s>(
 /// Evaluates an active policy whose resource matches. Returns `None` if its subject does not match.
 pub(crate) fn contribution<'a>(
     policy: &'a Compiled,
-    scene: &Scene<'a>,
+    scene: &ConditionInput<'a>,
     observer: &mut impl Observer,
 ) -> Result<Option<Contribution<'a>>, Fault> {
     let policy = &policy.policy;

@@ -20,7 +20,7 @@ use serde_json::{Map, Value};
 use super::{
     condition::scope::is_scope,
     error::excerpt,
-    members::{Members, Wrong},
+    members::{Members, WrongType},
 };
 
 pub mod attributes;
@@ -35,13 +35,13 @@ pub const MAX_NAME: usize = 2048;
 
 /// Request of a client, as far as policies see it. Never contains a token.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Wanted {
+pub struct RequestedExchange {
     resources: Vec<String>,
     audiences: Vec<String>,
     about: Map<String, Value>,
 }
 
-impl Wanted {
+impl RequestedExchange {
     /// Creates a request from the parameters `resource`, which are any text, and `audience`. `about` has further facts
     /// for back ends that use them: `client`, `realm`, `scopes`, and the claims `subject` and `actor`.
     ///
@@ -88,8 +88,8 @@ pub enum Error {
 #[error("{0}")]
 pub struct Malformed(String);
 
-impl From<Wrong> for Malformed {
-    fn from(wrong: Wrong) -> Self {
+impl From<WrongType> for Malformed {
+    fn from(wrong: WrongType) -> Self {
         Self(wrong.to_string())
     }
 }
@@ -166,14 +166,16 @@ impl Rule {
             return Err(Malformed(format!("Member '{name}' must not be null")));
         }
         let audience = members.text("audience")?.filter(|audience| !audience.trim().is_empty());
-        let audience = audience.ok_or(Wrong { member: "audience", expected: "a string that is not empty" })?.to_owned();
+        let audience =
+            audience.ok_or(WrongType { member: "audience", expected: "a string that is not empty" })?.to_owned();
 
         let scopes = members.texts("scopes")?.unwrap_or_default();
         if !scopes.iter().all(|scope| is_scope(scope)) {
-            return Err(Wrong { member: "scopes", expected: "an array of scopes" }.into());
+            return Err(WrongType { member: "scopes", expected: "an array of scopes" }.into());
         }
         let seconds = members.integer("expirationSeconds")?.map(u32::try_from).transpose();
-        let lifetime = seconds.map_err(|_| Wrong { member: "expirationSeconds", expected: "from 0 to 4294967295" })?;
+        let lifetime =
+            seconds.map_err(|_| WrongType { member: "expirationSeconds", expected: "from 0 to 4294967295" })?;
         let actors = members.texts("allowedActors")?.map(BTreeSet::from_iter);
         let claims = match members.value("additionalClaims") {
             None => Map::new(),

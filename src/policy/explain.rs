@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use super::{
     Error,
     budget::Budget,
-    condition::Scene,
+    condition::ConditionInput,
     decide::{Contribution, Decision, PolicySetIndex, Request, contribution, distinct},
     fault::Fault,
     index::Compiled,
@@ -113,7 +113,7 @@ fn explain_one(
     request: &Request<'_>,
     budget: &mut Budget<'_>,
 ) -> Result<Explanation, Error> {
-    let scene = Scene::new(&request.circumstances, request.subject, resource.canonical());
+    let scene = ConditionInput::new(&request.circumstances, request.subject, resource.canonical());
     let mut decision = Decision { faults: set.unreadable().clone(), ..Decision::new(sent) };
     let (mut deciding, mut advising) = (BTreeMap::new(), BTreeSet::new());
     let mut looked_at = BTreeMap::new();

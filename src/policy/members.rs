@@ -7,14 +7,14 @@ use super::{Error, error::excerpt};
 /// Error for a member of the wrong JSON type. Each resource has its own wording for it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("Member '{member}' must be {expected}")]
-pub(crate) struct Wrong {
+pub(crate) struct WrongType {
     pub member: &'static str,
     pub expected: &'static str,
 }
 
 /// Conversion for policies, subjects and conditions.
-impl From<Wrong> for Error {
-    fn from(wrong: Wrong) -> Self {
+impl From<WrongType> for Error {
+    fn from(wrong: WrongType) -> Self {
         Error::json(wrong.to_string())
     }
 }
@@ -24,15 +24,15 @@ impl From<Wrong> for Error {
 pub(crate) struct Members<'a>(pub &'a Map<String, Value>);
 
 impl<'a> Members<'a> {
-    pub fn of(value: &'a Value, member: &'static str) -> Result<Self, Wrong> {
-        value.as_object().map(Self).ok_or(Wrong { member, expected: "an object" })
+    pub fn of(value: &'a Value, member: &'static str) -> Result<Self, WrongType> {
+        value.as_object().map(Self).ok_or(WrongType { member, expected: "an object" })
     }
 
     pub fn value(&self, member: &str) -> Option<&'a Value> {
         self.0.get(member).filter(|value| !value.is_null())
     }
 
-    pub fn text(&self, member: &'static str) -> Result<Option<&'a str>, Wrong> {
+    pub fn text(&self, member: &'static str) -> Result<Option<&'a str>, WrongType> {
         self.typed(member, "a string", Value::as_str)
     }
 
@@ -42,20 +42,20 @@ impl<'a> Members<'a> {
         Ok(text.ok_or(Error::PropertyMissing(member))?.to_owned())
     }
 
-    pub fn boolean(&self, member: &'static str) -> Result<Option<bool>, Wrong> {
+    pub fn boolean(&self, member: &'static str) -> Result<Option<bool>, WrongType> {
         self.typed(member, "a boolean", Value::as_bool)
     }
 
-    pub fn integer(&self, member: &'static str) -> Result<Option<i64>, Wrong> {
+    pub fn integer(&self, member: &'static str) -> Result<Option<i64>, WrongType> {
         self.typed(member, "an integer", Value::as_i64)
     }
 
-    pub fn values(&self, member: &'static str) -> Result<Option<&'a [Value]>, Wrong> {
+    pub fn values(&self, member: &'static str) -> Result<Option<&'a [Value]>, WrongType> {
         self.typed(member, "an array", |value| value.as_array().map(Vec::as_slice))
     }
 
     /// Returns an array of strings without duplicates, in the order sent.
-    pub fn texts(&self, member: &'static str) -> Result<Option<Vec<String>>, Wrong> {
+    pub fn texts(&self, member: &'static str) -> Result<Option<Vec<String>>, WrongType> {
         let all = |value: &'a Value| {
             let mut seen = std::collections::HashSet::new();
             let texts: Option<Vec<&str>> = value.as_array()?.iter().map(Value::as_str).collect();
@@ -92,7 +92,7 @@ impl<'a> Members<'a> {
         member: &'static str,
         expected: &'static str,
         read: impl FnOnce(&'a Value) -> Option<T>,
-    ) -> Result<Option<T>, Wrong> {
-        self.value(member).map(|value| read(value).ok_or(Wrong { member, expected })).transpose()
+    ) -> Result<Option<T>, WrongType> {
+        self.value(member).map(|value| read(value).ok_or(WrongType { member, expected })).transpose()
     }
 }

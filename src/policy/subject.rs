@@ -20,7 +20,7 @@ use serde_json::{Map, Value, json};
 pub use super::fault::Fault;
 use super::{
     Error,
-    members::{Members, Wrong},
+    members::{Members, WrongType},
     trace::{Answer, Comparison, Observer},
 };
 
@@ -440,7 +440,7 @@ fn only_child(members: &Members<'_>, depth: usize) -> Result<SubjectTree, Error>
         (None, [child]) => child,
         (None, []) => return Err(Error::LogicalSubjectEmpty),
         _ => {
-            return Err(Wrong { member: "subject", expected: "one subject" }.into());
+            return Err(WrongType { member: "subject", expected: "one subject" }.into());
         }
     };
     SubjectTree::parse_at(child, depth + 1)

@@ -11,7 +11,7 @@
 use super::{
     Error,
     budget::Budget,
-    condition::Scene,
+    condition::ConditionInput,
     decide::{Circumstances, Decision, PolicySetIndex, contribution},
     index::Compiled,
     resource::{Fit, Pattern, Resource},
@@ -35,7 +35,7 @@ pub fn evaluate_tree(
     circumstances: &Circumstances<'_>,
 ) -> Result<Vec<Decision>, Error> {
     let asked = set.resource(resource)?;
-    let scene = Scene::new(circumstances, subject, asked.canonical());
+    let scene = ConditionInput::new(circumstances, subject, asked.canonical());
     let mut first = Decision { faults: set.unreadable().clone(), ..Decision::new(resource) };
     let mut tree = Tree::default();
     let mut budget = Budget::new(subject, circumstances.environment);
@@ -61,7 +61,7 @@ pub fn evaluate_tree(
 /// otherwise a single row without actions. Adds faults and effects to `first`.
 fn entries<'a>(
     policy: &'a Compiled,
-    scene: &Scene<'a>,
+    scene: &ConditionInput<'a>,
     resource: &Resource,
     first: &mut Decision,
     budget: &mut Budget<'_>,

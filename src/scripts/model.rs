@@ -2,7 +2,7 @@
 //!
 //! | behaviour                                                           | code                |
 //! |---------------------------------------------------------------------|---------------------|
-//! | name, script, language, context are required, checked in this order | `Given::of`         |
+//! | name, script, language, context are required, checked in this order | `SentScript::of`         |
 //! | the source is standard base64 of UTF-8                              | [`source`]          |
 //! | the server sets dates and authors; `default` is ignored             | [`Script::updated`] |
 //! | the evaluator version depends on the context and is kept            | `version`           |
@@ -56,7 +56,7 @@ pub struct Author {
 }
 
 /// Checked members that a client sent.
-struct Given {
+struct SentScript {
     name: String,
     description: Option<String>,
     source: String,
@@ -107,7 +107,7 @@ fn shortened(text: &str) -> String {
     text.chars().take(100).collect()
 }
 
-impl Given {
+impl SentScript {
     fn of(content: &Object) -> Result<Self, Error> {
         let name = required(content, "name", "Script name must be specified")?;
         Error::at_most("name", name.len(), MAX_NAME_BYTES, "bytes")?;
@@ -168,7 +168,7 @@ impl Script {
     /// # Errors
     /// 400 with AM's error text.
     pub fn created(content: &Object, by: Author) -> Result<Self, Error> {
-        let given = Given::of(content)?;
+        let given = SentScript::of(content)?;
         known(content)?;
         Ok(Self {
             evaluator_version: given.version(given.version.as_deref()),
@@ -188,7 +188,7 @@ impl Script {
     /// # Errors
     /// 400 with AM's error text.
     pub fn updated(&self, content: &Object, by: Author) -> Result<Self, Error> {
-        let given = Given::of(content)?;
+        let given = SentScript::of(content)?;
         known(content)?;
         Ok(Self {
             evaluator_version: given.version(Some(&self.evaluator_version)),

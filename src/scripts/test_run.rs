@@ -5,8 +5,8 @@
 //! |------------------------|-----------------------------------------------------|------------------|
 //! | `bindings`             | what the script finds, by the names that it uses    | `TestRun::input` |
 //! | `http`                 | responses to its HTTP requests                      | [`Response`]     |
-//! | `variables`, `secrets` | what `systemEnv` and `secrets` return               | [`Given`]        |
-//! | `libraries`            | sources for `require`; otherwise those of the realm | [`Given`]        |
+//! | `variables`, `secrets` | what `systemEnv` and `secrets` return               | [`TestInput`]        |
+//! | `libraries`            | sources for `require`; otherwise those of the realm | [`TestInput`]        |
 
 use super::{contexts::Context, identities::identity};
 use crate::javascript::{Engine, Failure, Host, Job, Level, Limits};
@@ -22,7 +22,7 @@ use std::{
 /// Bindings and answers for a test run.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Given {
+pub struct TestInput {
     /// Bindings by name. Members that are left out have simple values.
     pub bindings: Map<String, Value>,
     /// Responses to HTTP requests. The first one that fits a request answers it.
@@ -90,7 +90,7 @@ pub struct TestRun<'t> {
     /// Java classes that it may use, and those that it may not.
     pub classes: (Value, Value),
     /// Its bindings and answers.
-    pub given: &'t Given,
+    pub given: &'t TestInput,
     /// Number of scripts that wait for it.
     pub depth: usize,
     /// Returns the source of a library that is not given.
@@ -235,7 +235,7 @@ struct Answers<'t> {
 
 impl Host for Answers<'_> {
     async fn ask(&self, name: &str, input: Value) -> Result<Value, String> {
-        let Given { bindings, http, variables, secrets, libraries } = self.test.given;
+        let TestInput { bindings, http, variables, secrets, libraries } = self.test.given;
         let text = |name: &str| input.get(name).and_then(Value::as_str).unwrap_or_default();
         let identity = || bindings.get("identity").unwrap_or(&Value::Null);
         match name {

@@ -83,7 +83,7 @@ pub enum Invalid {
 
 /// Last change, and what the administrator says about the purpose.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct About {
+pub struct VariableInfo {
     /// Purpose, for people.
     pub description: String,
     /// Name of the administrator who made the last change.
@@ -92,7 +92,7 @@ pub struct About {
     pub changed: u64,
 }
 
-impl About {
+impl VariableInfo {
     /// Checks the length of the description.
     ///
     /// # Errors
@@ -110,7 +110,7 @@ pub struct Variable {
     /// Type of the value.
     pub expression: ExpressionType,
     /// Purpose and last change.
-    pub about: About,
+    pub about: VariableInfo,
 }
 
 impl Variable {
@@ -118,7 +118,7 @@ impl Variable {
     ///
     /// # Errors
     /// [`Invalid`] if a limit is exceeded, or if the value does not fit its type.
-    pub fn new(value: String, expression: ExpressionType, about: About) -> Result<Self, Invalid> {
+    pub fn new(value: String, expression: ExpressionType, about: VariableInfo) -> Result<Self, Invalid> {
         match value.len() {
             length if length > MAX_VALUE_BYTES => Err(Invalid::LongValue),
             _ if !expression.fits(&value) => Err(Invalid::Type(expression)),
@@ -139,7 +139,7 @@ pub enum Stored {
 
 impl Stored {
     /// Returns purpose and last change.
-    pub fn about_mut(&mut self) -> &mut About {
+    pub fn about_mut(&mut self) -> &mut VariableInfo {
         match self {
             Self::Variable(variable) => &mut variable.about,
             Self::Secret(secret) => &mut secret.about,

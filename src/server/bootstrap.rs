@@ -6,7 +6,7 @@ use crate::{
     api::rest::{authentication, authorization},
     app::{AppState, WriteError, put},
     crypto::keys::{KeyError, RING},
-    identity::base_url::{SETTINGS, Settings},
+    identity::base_url::{ClusterSettings, SETTINGS},
     state::{
         consensus::Unavailable,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
@@ -43,7 +43,7 @@ pub fn is_done(app: &AppState) -> bool {
 ///
 /// # Errors
 /// See [`BootstrapError`]. The call can be repeated.
-pub async fn run(app: &AppState, settings: &Settings, password: &str) -> Result<bool, BootstrapError> {
+pub async fn run(app: &AppState, settings: &ClusterSettings, password: &str) -> Result<bool, BootstrapError> {
     app.barrier().await?;
     if is_done(app) {
         return Ok(false);

@@ -53,7 +53,7 @@ use self::reader::Reader;
 pub use self::scripts::Scripts;
 pub use self::secret::{MasterKey, MasterKeySource, Secret};
 pub use self::site::Site;
-use self::source::Said;
+use self::source::MergedSettings;
 pub use self::source::{Invalid, Sources};
 pub use self::tls::{ClientTls, HttpTls, PeerTls};
 
@@ -85,7 +85,7 @@ pub struct Config {
     /// Log settings.
     pub log: Log,
     /// Audit settings.
-    pub audit: audit::Settings,
+    pub audit: audit::AuditSettings,
     /// Handling of a password hash that is sent instead of a password.
     pub encoded_passwords: Encoded,
     /// Compatibility settings for OAuth 2.0 clients that rely on AM's lenient behaviour.
@@ -97,7 +97,7 @@ pub struct Config {
     /// Settings for LDAP directories.
     pub directories: Directories,
     /// Rules for policy evaluation.
-    pub decisions: rules::Settings,
+    pub decisions: rules::RuleSettings,
     /// Timing of Raft.
     pub raft: RaftTiming,
     /// Limits for requests and connections.
@@ -112,7 +112,7 @@ impl Config {
     /// Reads and validates the configuration. Returns all mistakes if there are any.
     pub fn load(sources: &Sources) -> Result<Self, Vec<Invalid>> {
         let mut bad = Vec::new();
-        let said = Said::read(sources, &mut bad);
+        let said = MergedSettings::read(sources, &mut bad);
         let config = Self::read(&mut Reader::new(&said, &mut bad));
         match config {
             Some(config) if bad.is_empty() => Ok(config),
@@ -123,7 +123,7 @@ impl Config {
     /// Returns the effective configuration as TOML with the origin of each value, without secrets.
     pub fn print(sources: &Sources) -> Result<String, Vec<Invalid>> {
         Self::load(sources)?;
-        Ok(print::print(&Said::read(sources, &mut Vec::new())))
+        Ok(print::print(&MergedSettings::read(sources, &mut Vec::new())))
     }
 
     /// Returns the base URL for a new cluster: the configured one, or the `http` address. An address that means "all
@@ -255,10 +255,10 @@ fn master_key(reader: &mut Reader<'_>, data_dir: Option<&Path>, peers: Option<&P
     Some(MasterKeySource::KeyFile { path: data_dir.with_file_name(key_file), data_dir: data_dir.to_owned() })
 }
 
-fn decisions(reader: &mut Reader<'_>) -> Option<rules::Settings> {
+fn decisions(reader: &mut Reader<'_>) -> Option<rules::RuleSettings> {
     let strict = reader.switch("decisions.strict");
     let dry_runs = reader.number("decisions.dry_runs_per_minute", 0..=1_000_000);
-    Some(rules::Settings { strict: strict?, dry_runs_per_minute: u32::try_from(dry_runs?).ok()? })
+    Some(rules::RuleSettings { strict: strict?, dry_runs_per_minute: u32::try_from(dry_runs?).ok()? })
 }
 
 fn log(reader: &mut Reader<'_>) -> Option<Log> {

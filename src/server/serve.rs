@@ -8,7 +8,7 @@ use crate::{
     app::{
         AppState, Parts,
         directory::Directories,
-        front::{CookieSecure, Front},
+        front::{CookieSecure, SiteSettings},
         guard::{ClientCertificates, Guard},
         mail::Mailer,
         retries::Lines,
@@ -19,7 +19,7 @@ use crate::{
     authn::mail::outbox,
     crypto::{keys::KeyRing, passwords::Passwords},
     host,
-    identity::base_url::{BaseUrl, Settings},
+    identity::base_url::{BaseUrl, ClusterSettings},
     javascript::{self, Launch},
     scripts::http::{HttpClient, outgoing::Outgoing},
     server::{
@@ -196,7 +196,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
                 hosts: config.client_tls.hosts.clone(),
             },
         },
-        front: Front {
+        front: SiteSettings {
             context_path: config.site.context_path.clone(),
             cookie_name: config.site.cookie_name.clone(),
             cookie_secure: match config.site.cookie_secure {
@@ -349,7 +349,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
     );
     settings.bootstrap = found;
     let owners = actors.clone();
-    settings.next_death = Arc::new(move || owners.next_death());
+    settings.next_expiration = Arc::new(move || owners.next_expiration());
     settings.timing.heartbeat = config.raft.heartbeat;
     settings.timing.election_min = config.raft.election_min;
     settings.timing.election_max = config.raft.election_max;
@@ -428,7 +428,7 @@ fn authorities(ca: Option<&Path>) -> io::Result<RootCertStore> {
 
 /// Sets up a new cluster if this node is the leader. Returns when the setup is complete.
 async fn set_up(app: AppState, node: Node<Actors>, config: Config) {
-    let settings = Settings { base_url: config.base_url(), context_path: config.site.context_path.clone() };
+    let settings = ClusterSettings { base_url: config.base_url(), context_path: config.site.context_path.clone() };
     let mut generated = None;
     while !bootstrap::is_done(&app) {
         if node.leader() == Some(config.node_id) {

@@ -60,9 +60,9 @@ pub struct Install<S>(pub S);
 
 /// Time at which the next entry of an owner expires, for the leader's ticker; `u64::MAX` means never.
 #[derive(Clone, Default)]
-pub struct NextDeath(Arc<AtomicU64>);
+pub struct NextExpiration(Arc<AtomicU64>);
 
-impl NextDeath {
+impl NextExpiration {
     fn set(&self, next: Option<Stamp>) {
         self.0.store(next.map_or(u64::MAX, |stamp| stamp.0), Ordering::Release);
     }
@@ -82,7 +82,7 @@ pub struct Actors {
     journeys: Addr<Owner<Journeys>>,
     documents: Addr<documents::DocumentsOwner>,
     policy_sets: Addr<policy_sets::PolicySetsOwner>,
-    deaths: Vec<NextDeath>,
+    expirations: Vec<NextExpiration>,
     views: Arc<Views>,
 }
 
@@ -117,9 +117,9 @@ impl Actors {
     /// Starts all owners on the given arbiters; the shards of grant sets are distributed over them.
     pub fn start(arbiters: &[ArbiterHandle], views: Arc<Views>) -> Option<Self> {
         let first = arbiters.first()?;
-        let deaths: Vec<NextDeath> = (0..SHARDS + 6).map(|_| NextDeath::default()).collect();
-        deaths.iter().for_each(|death| death.set(None));
-        let grants = deaths
+        let expirations: Vec<NextExpiration> = (0..SHARDS + 6).map(|_| NextExpiration::default()).collect();
+        expirations.iter().for_each(|death| death.set(None));
+        let grants = expirations
             .iter()
             .take(usize::from(SHARDS))
             .zip(arbiters.iter().cycle())
@@ -128,7 +128,7 @@ impl Actors {
                 start(arbiter, move || Owner::new(views, death))
             })
             .collect();
-        let mut rest = deaths.iter().skip(usize::from(SHARDS)).cloned();
+        let mut rest = expirations.iter().skip(usize::from(SHARDS)).cloned();
         let (blacklist_death, session_death, answer_death) = (rest.next()?, rest.next()?, rest.next()?);
         let (attempts_death, transactions_death, journeys_death) = (rest.next()?, rest.next()?, rest.next()?);
         let own = || views.clone();
@@ -142,7 +142,7 @@ impl Actors {
             journeys: start(first, move || Owner::new(g, journeys_death)),
             documents: start(first, move || documents::DocumentsOwner::new(c, answer_death)),
             policy_sets: start(first, move || policy_sets::PolicySetsOwner::new(d)),
-            deaths,
+            expirations,
             views,
         })
     }
@@ -163,8 +163,8 @@ impl Actors {
     }
 
     /// Returns the time of the next expiry, at which the leader has to tick.
-    pub fn next_death(&self) -> Option<Stamp> {
-        self.deaths.iter().filter_map(NextDeath::get).min()
+    pub fn next_expiration(&self) -> Option<Stamp> {
+        self.expirations.iter().filter_map(NextExpiration::get).min()
     }
 
     /// Applies changes of documents. Changes that affect policy sets are forwarded to their owner within the same

@@ -23,7 +23,7 @@ use tracing_subscriber::{
     util::SubscriberInitExt,
 };
 
-/// What to log, and how.
+/// Filter and format of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Log {
     /// Directives of [`EnvFilter`], checked.
@@ -112,7 +112,7 @@ fn with_transaction(line: &str, format: LogFormat, id: &str) -> String {
 
 /// Events that requests cause, and that would fill the log if each request wrote a line: the same one is due once a minute.
 #[derive(Debug, Default)]
-pub struct Seldom {
+pub struct LogLimiter {
     told: Mutex<HashMap<u64, Told>>,
     hashes: RandomState,
 }
@@ -123,7 +123,7 @@ struct Told {
     since: u64,
 }
 
-impl Seldom {
+impl LogLimiter {
     const PAUSE: Duration = Duration::from_secs(60);
     /// Most different events in that time.
     const MOST: usize = 256;
@@ -170,7 +170,7 @@ mod tests {
 
     #[test]
     fn an_event_is_told_once_a_minute() {
-        let (seldom, start) = (Seldom::default(), Instant::now());
+        let (seldom, start) = (LogLimiter::default(), Instant::now());
         let after = |seconds| start + Duration::from_secs(seconds);
         assert_eq!(seldom.is_due_at(start, "a"), Some(0));
         assert_eq!(seldom.is_due_at(after(1), "a"), None);
@@ -182,10 +182,10 @@ mod tests {
 
     #[test]
     fn strangers_cannot_make_up_events_without_end() {
-        let (seldom, start) = (Seldom::default(), Instant::now());
+        let (seldom, start) = (LogLimiter::default(), Instant::now());
         let told = |at: Instant| (0..10_000).filter(|n| seldom.is_due_at(at, n).is_some()).count();
-        assert_eq!(told(start), Seldom::MOST);
-        assert_eq!(told(start + Seldom::PAUSE), Seldom::MOST);
-        assert!(seldom.told.lock().expect("no panic").len() <= Seldom::MOST);
+        assert_eq!(told(start), LogLimiter::MOST);
+        assert_eq!(told(start + LogLimiter::PAUSE), LogLimiter::MOST);
+        assert!(seldom.told.lock().expect("no panic").len() <= LogLimiter::MOST);
     }
 }

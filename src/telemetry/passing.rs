@@ -6,13 +6,13 @@ use std::fmt::Write;
 
 /// Current series of a gauge, each with one label.
 #[derive(Debug)]
-pub struct Passing {
+pub struct GaugeSeries {
     name: &'static str,
     label: &'static str,
     series: Vec<(String, f64)>,
 }
 
-impl Passing {
+impl GaugeSeries {
     /// Creates the series of a gauge from values of its label. These must not need an escape: no quote, no backslash.
     pub fn new(name: &'static str, label: &'static str, series: impl IntoIterator<Item = (String, f64)>) -> Self {
         Self { name, label, series: series.into_iter().collect() }

@@ -13,7 +13,7 @@ const FOLDERS: [(&str, &[&str]); 6] = [
     ("state", &["actors", "consensus", "views"]),
 ];
 
-/// Where all our targets begin.
+/// Prefix of all our targets.
 const OURS: &str = "quorate::";
 
 /// The target of lines that come from `module`.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use quorate::server::cli::certs::{
     Error,
-    renewal::{Which, new_ca, renew, retire_ca},
+    renewal::{RenewalSelection, new_ca, renew, retire_ca},
 };
 use quorate::server::config::tls::{certificates, outdated, private_key};
 use quorate::server::config::{Config, Sources};
@@ -188,7 +188,7 @@ fn certificates_are_renewed_under_the_same_names() {
     let (dir, pki) = pki();
     let read = |file: &str| fs::read(pki.join(file)).unwrap();
     let before = ["ca.pem", "ca.key", "node1.pem", "node1.key", "node2.pem"].map(read);
-    let month = Which::ExpiringWithin(Duration::from_secs(30 * 24 * 60 * 60));
+    let month = RenewalSelection::ExpiringWithin(Duration::from_secs(30 * 24 * 60 * 60));
     assert!(renew(&pki, &month).unwrap().is_empty(), "they are valid for two years");
     assert_eq!(["ca.pem", "ca.key", "node1.pem", "node1.key", "node2.pem"].map(read), before);
 
@@ -199,7 +199,7 @@ fn certificates_are_renewed_under_the_same_names() {
     fs::write(pki.join("www.key"), key.serialize_pem()).unwrap();
 
     copied(&pki, &dir.path().join("old"));
-    let three_years = Which::ExpiringWithin(Duration::from_secs(3 * 365 * 24 * 60 * 60));
+    let three_years = RenewalSelection::ExpiringWithin(Duration::from_secs(3 * 365 * 24 * 60 * 60));
     let renewed = renew(&pki, &three_years).unwrap();
     assert_eq!(
         renewed.iter().map(|made| made.cert.clone()).collect::<Vec<_>>(),
@@ -215,10 +215,10 @@ fn certificates_are_renewed_under_the_same_names() {
     talk(&pki, &dir.path().join("old"));
 
     let named = ["node2".to_owned()];
-    assert_eq!(renew(&pki, &Which::Named(&named)).unwrap().len(), 1);
+    assert_eq!(renew(&pki, &RenewalSelection::Named(&named)).unwrap().len(), 1);
     assert_eq!(read("node1.pem"), cert, "another node's");
     for name in ["node9", "ca", "../pki/node1"] {
-        let refused = renew(&pki, &Which::Named(&[name.to_owned()]));
+        let refused = renew(&pki, &RenewalSelection::Named(&[name.to_owned()]));
         assert!(matches!(refused, Err(Error::NoCertificate(_))), "{name}: {refused:?}");
     }
 }
@@ -230,7 +230,7 @@ fn a_ca_is_replaced_in_steps_that_overlap() {
     type Step = (&'static str, fn(&Path));
     let steps: [Step; 3] = [
         ("new-ca", |pki| drop(new_ca(pki).unwrap())),
-        ("renew", |pki| assert_eq!(renew(pki, &Which::All).unwrap().len(), 2)),
+        ("renew", |pki| assert_eq!(renew(pki, &RenewalSelection::All).unwrap().len(), 2)),
         ("retire-ca", |pki| assert_eq!(retire_ca(pki).unwrap(), 1)),
     ];
     let start = dir.path().join("start");
@@ -421,7 +421,7 @@ fn renewed_certificates_are_used_without_a_restart() {
     let (mut open, first) = node.until("the port answers", |_| connected(&pki, port).ok());
     assert_eq!(first, on_disk());
 
-    renew(&pki, &Which::All).unwrap();
+    renew(&pki, &RenewalSelection::All).unwrap();
     node.signal("HUP");
     node.until("the renewed certificate", |_| connected(&pki, port).ok().filter(|(_, shown)| *shown == on_disk()));
     assert!(on_disk() != first);
@@ -441,7 +441,7 @@ fn renewed_certificates_are_used_without_a_restart() {
     assert_eq!(connected(&pki, port).unwrap().1, renewed);
     assert!(!node.log().contains(&key.lines().nth(1).unwrap()[..12]), "{}", node.log());
 
-    renew(&pki, &Which::All).unwrap();
+    renew(&pki, &RenewalSelection::All).unwrap();
     node.until("the change", |_| {
         connected(&pki, port).ok().filter(|(_, shown)| *shown == on_disk() && *shown != renewed)
     });

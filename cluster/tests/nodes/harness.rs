@@ -129,7 +129,7 @@ impl Cluster {
         let owners = Arc::new(PlainOwners::default());
         let id = settings.node_id;
         let seen = owners.clone();
-        settings.next_death = Arc::new(move || seen.0.lock().expect("whole").next_death());
+        settings.next_expiration = Arc::new(move || seen.0.lock().expect("whole").next_expiration());
         let started = runtime.spawn(quorate_cluster::start(settings, owners)).await.expect("no panic");
         match started {
             Ok(node) => {

@@ -10,7 +10,7 @@
 //! Tokens belong to the shard of the person who allowed them, which is known only then. So the device's record just holds
 //! the decision, and [`StartGrant`](super::StartGrant) issues the tokens.
 
-use super::{Authorization, GrantChange, GrantSets, Mortal};
+use super::{Authorization, Expiring, GrantChange, GrantSets};
 use crate::{
     buckets::Buckets,
     command::{Outcome, Refusal},
@@ -191,7 +191,7 @@ impl GrantSets {
         let (opened, interval) = (self.now, request.interval);
         let device =
             StoredDevice { request, user_code, opened, expires, decision: Decision::Pending, polled: None, interval };
-        self.deaths.insert((device.forgotten(), Mortal::Device(hash)));
+        self.expirations.insert((device.forgotten(), Expiring::Device(hash)));
         self.put_device(hash, device, changed);
         Ok(Outcome::Issued { issued: opened, expires })
     }
@@ -202,9 +202,9 @@ impl GrantSets {
         changed.push(GrantChange::Device(hash, Some(device)));
     }
 
-    pub(super) fn restore_device(&mut self, hash: TokenHash, device: StoredDevice) -> (Stamp, Mortal) {
+    pub(super) fn restore_device(&mut self, hash: TokenHash, device: StoredDevice) -> (Stamp, Expiring) {
         let forget = device.forgotten();
         self.devices.put(hash, Arc::new(device));
-        (forget, Mortal::Device(hash))
+        (forget, Expiring::Device(hash))
     }
 }

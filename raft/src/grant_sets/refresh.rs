@@ -10,7 +10,7 @@
 //! seen a token of this grant. So every other secret than the current one is an old one, and old tokens need no records:
 //! the state has one record for each grant, however often it is refreshed (G8).
 
-use super::{Authorization, GrantChange, GrantSets, Mortal, Purchase};
+use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken};
 use crate::{
     command::{Outcome, Refusal},
     ids::{ClientId, GrantId, ProposalId, RealmPath},
@@ -68,7 +68,7 @@ pub struct Refresh {
     /// Time for which the former token still works after it was replaced.
     pub grace: Span,
     /// Access token to issue.
-    pub purchase: Purchase,
+    pub purchase: NewToken,
 }
 
 impl GrantSets {
@@ -89,13 +89,13 @@ impl GrantSets {
         if self.answers.len() >= MAX_ANSWERS {
             return Err(Refusal::Full);
         }
-        let is_opaque = matches!(refresh.purchase, Purchase::Opaque(_));
+        let is_opaque = matches!(refresh.purchase, NewToken::Opaque(_));
         let outcome = self.refresh_once(refresh, changed).unwrap_or_else(Outcome::Refused);
         if is_opaque && matches!(outcome, Outcome::Issued { .. }) {
             return Ok(outcome);
         }
         let forget = self.now + Span(DRAFT_WINDOW_MS);
-        self.deaths.insert((forget, Mortal::Answer(id)));
+        self.expirations.insert((forget, Expiring::Answer(id)));
         self.answers.insert(id, (outcome.clone(), forget));
         Ok(outcome)
     }
@@ -129,7 +129,7 @@ impl GrantSets {
             next.expires = ttl.map(|ttl| self.now + ttl);
         }
         self.put_refresh(refresh.handle, next, changed);
-        if let Purchase::Opaque(access) = refresh.purchase {
+        if let NewToken::Opaque(access) = refresh.purchase {
             self.store_access(authorization.grant, access, changed);
         }
         Ok(Outcome::Issued { issued: self.now, expires })
@@ -166,14 +166,14 @@ impl GrantSets {
     pub(super) fn index_refresh(&mut self, handle: TokenHash, refresh: &StoredRefresh) {
         self.refresh_of.insert(refresh.authorization.grant, handle);
         if let Some(expires) = refresh.expires {
-            self.deaths.insert((expires, Mortal::Refresh(handle)));
+            self.expirations.insert((expires, Expiring::Refresh(handle)));
         }
     }
 
     fn forget_refresh(&mut self, handle: &TokenHash, refresh: &StoredRefresh) {
         self.refresh_of.remove(&refresh.authorization.grant);
         if let Some(expires) = refresh.expires {
-            self.deaths.remove(&(expires, Mortal::Refresh(*handle)));
+            self.expirations.remove(&(expires, Expiring::Refresh(*handle)));
         }
     }
 

@@ -13,7 +13,7 @@ use quorate_raft::{
     codec,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
     grant_sets::{
-        Authorization, IssueAccess, IssueCode, NewAccess, Purchase, RedeemCode, RedeemWithRefresh, RevokeAccess,
+        Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, RedeemWithRefresh, RevokeAccess,
         RevokeGrant, StartGrant, Template,
         devices::{Device, DeviceRequest, DeviceStep},
         refresh::{NewRefresh, Refresh},
@@ -299,7 +299,7 @@ fn authorization() -> Arc<Authorization> {
     })
 }
 
-fn redeem(purchase: Purchase) -> RedeemCode {
+fn redeem(purchase: NewToken) -> RedeemCode {
     RedeemCode {
         hint: 12,
         code: hash(13),
@@ -355,7 +355,7 @@ fn commands() -> Vec<Command> {
         Command::Tick,
         Command::IssueAccess(IssueAccess { hint: 12, grant: GrantId([14; 20]), access: access(15) }),
         Command::IssueCode(IssueCode { hint: 12, hash: hash(13), authorization: authorization(), ttl: Span(60_000) }),
-        Command::RedeemCode(redeem(Purchase::Opaque(access(16)))),
+        Command::RedeemCode(redeem(NewToken::Opaque(access(16)))),
         Command::RevokeAccess(RevokeAccess {
             hint: 12,
             hash: hash(15),
@@ -394,7 +394,7 @@ fn commands() -> Vec<Command> {
         }),
         Command::Transact(Transact { hash: hash(31), step: Step::Open(transaction()) }),
         Command::RedeemWithRefresh(RedeemWithRefresh {
-            redeem: redeem(Purchase::Opaque(access(37))),
+            redeem: redeem(NewToken::Opaque(access(37))),
             refresh: refresh(38),
         }),
         Command::StartGrant(StartGrant {
@@ -402,7 +402,7 @@ fn commands() -> Vec<Command> {
             once: hash(39),
             memory: Span(40_000),
             authorization: authorization(),
-            purchase: Purchase::Opaque(access(41)),
+            purchase: NewToken::Opaque(access(41)),
             refresh: Some(refresh(42)),
         }),
         Command::Refresh(Refresh {
@@ -413,7 +413,7 @@ fn commands() -> Vec<Command> {
             client: ClientId::from("c"),
             next: Some((hash(44), Some(Span(45_000)))),
             grace: Span(46_000),
-            purchase: Purchase::ClientBased { jti: hash(47), ttl: Span(48_000) },
+            purchase: NewToken::ClientBased { jti: hash(47), ttl: Span(48_000) },
         }),
         Command::Device(Device { hint: 12, hash: hash(49), step: DeviceStep::Open(hash(50), device()) }),
         Command::Suspend(Suspend { hash: hash(51), state: vec![52, 53].into(), life: Span(54_000) }),
@@ -445,10 +445,10 @@ fn device_steps() -> Vec<(&'static str, DeviceStep)> {
     ]
 }
 
-fn purchases() -> Vec<(&'static str, Purchase)> {
+fn purchases() -> Vec<(&'static str, NewToken)> {
     vec![
-        ("opaque", Purchase::Opaque(access(16))),
-        ("client_based", Purchase::ClientBased { jti: hash(22), ttl: Span(23_000) }),
+        ("opaque", NewToken::Opaque(access(16))),
+        ("client_based", NewToken::ClientBased { jti: hash(22), ttl: Span(23_000) }),
     ]
 }
 

@@ -25,7 +25,7 @@ use quorate_raft::{
     Batch, Command, DocumentKey, Draft, Kind, Outcome, ProposalId, RealmPath, Refusal, Span, Stamp, State, TokenHash,
     attempts::Counter,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
-    grant_sets::{Purchase, RedeemCode, RedeemWithRefresh, StartGrant, devices::DeviceStep, refresh::Refresh},
+    grant_sets::{NewToken, RedeemCode, RedeemWithRefresh, StartGrant, devices::DeviceStep, refresh::Refresh},
     journeys::{Resume, Suspend},
     limits::{DRAFT_WINDOW_MS, MAX_ATTEMPTS, MAX_JOURNEY_BYTES, MAX_JOURNEYS_BYTES, MAX_TRANSACTIONS_OF},
     sessions::{DestroySession, DestroySessionsOf, Exceeded, Quota, TouchSession},
@@ -74,8 +74,8 @@ fn grant_command() -> impl Strategy<Value = Command> {
             |(code, buyer, realm, client, redirect, pkce, ttl)| {
                 let name = bought(code, buyer);
                 let purchase = match buyer {
-                    0 => Purchase::ClientBased { jti: words::hash(&name), ttl },
-                    _ => Purchase::Opaque(words::new_access(&name, &realm, client, "demo", ttl)),
+                    0 => NewToken::ClientBased { jti: words::hash(&name), ttl },
+                    _ => NewToken::Opaque(words::new_access(&name, &realm, client, "demo", ttl)),
                 };
                 words::redeem(&format!("c{code}"), &realm, client, redirect, pkce, purchase)
             }
@@ -90,8 +90,8 @@ fn grant_command() -> impl Strategy<Value = Command> {
 /// Commands about refresh tokens and devices: two grants, whose tokens are replaced up to three times.
 fn refresh_command() -> impl Strategy<Value = Command> {
     let purchase = |name: String, client: &str, ttl| match ttl {
-        Span(0..30_000) => Purchase::ClientBased { jti: words::hash(&name), ttl },
-        _ => Purchase::Opaque(words::new_access(&name, &words::alpha(), client, "demo", ttl)),
+        Span(0..30_000) => NewToken::ClientBased { jti: words::hash(&name), ttl },
+        _ => NewToken::Opaque(words::new_access(&name, &words::alpha(), client, "demo", ttl)),
     };
     let token = (0..2u8, 0..3u8).prop_map(|(family, count)| format!("r{family}.{count}"));
     prop_oneof![
@@ -281,13 +281,13 @@ fn only_copies(mut log: Log) -> Log {
             Command::IssueCode(issue) => issue.hash,
             Command::Transact(Transact { hash, step: Step::Open(_) }) => *hash,
             Command::Suspend(suspend) => suspend.hash,
-            Command::RedeemCode(RedeemCode { purchase: Purchase::Opaque(access), .. })
+            Command::RedeemCode(RedeemCode { purchase: NewToken::Opaque(access), .. })
             | Command::RedeemWithRefresh(RedeemWithRefresh {
-                redeem: RedeemCode { purchase: Purchase::Opaque(access), .. },
+                redeem: RedeemCode { purchase: NewToken::Opaque(access), .. },
                 ..
             })
-            | Command::StartGrant(StartGrant { purchase: Purchase::Opaque(access), .. })
-            | Command::Refresh(Refresh { purchase: Purchase::Opaque(access), .. }) => access.hash,
+            | Command::StartGrant(StartGrant { purchase: NewToken::Opaque(access), .. })
+            | Command::Refresh(Refresh { purchase: NewToken::Opaque(access), .. }) => access.hash,
             _ => continue,
         };
         *draft = makers.entry(made).or_insert_with(|| draft.clone()).clone();
@@ -340,9 +340,9 @@ proptest! {
             replica.apply(batch);
         }
         // The leader writes the time when the next item expires, so this must also remove everything.
-        while let Some(at) = replica.state.next_death() {
+        while let Some(at) = replica.state.next_expiration() {
             replica.apply(tick(at));
-            prop_assert_ne!(replica.state.next_death(), Some(at), "it was due, and is still there");
+            prop_assert_ne!(replica.state.next_expiration(), Some(at), "it was due, and is still there");
         }
         let end = replica.clock.now();
         let mut fresh = Replica::default();
@@ -378,7 +378,7 @@ proptest! {
             now = now + Span(later);
             let name = bought(0, buyer);
             let access = words::new_access(&name, &words::alpha(), client, "demo", Span::from_secs(3600));
-            let redeem = words::redeem("c", &words::alpha(), client, None, verifier, Purchase::Opaque(access));
+            let redeem = words::redeem("c", &words::alpha(), client, None, verifier, NewToken::Opaque(access));
             let outcome = once(&mut replica, now, redeem);
             if let Outcome::Issued { issued, .. } = outcome {
                 prop_assert_eq!(client, "web");
@@ -405,7 +405,7 @@ proptest! {
         let once = |replica: &mut Replica, at: Stamp, id, command| {
             replica.apply(Batch { at, drafts: vec![Draft { id: ProposalId(id), deadline: at + Span(1), command }] }).remove(0)
         };
-        let access = |name: String| Purchase::Opaque(words::new_access(&name, &words::alpha(), "web", "demo", hour));
+        let access = |name: String| NewToken::Opaque(words::new_access(&name, &words::alpha(), "web", "demo", hour));
         let authorization = words::authorization("g", &words::alpha(), "web", None, None);
         let start = words::start_grant("k", authorization, access("a".into()), Some(words::new_refresh("r", day)));
         once(&mut replica, Stamp(0), 0, start);

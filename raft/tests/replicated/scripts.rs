@@ -36,7 +36,7 @@ use crate::support::{replica::Replica, words};
 use quorate_raft::{
     Batch, Command, DocumentKey, Draft, Kind, Outcome, ProposalId, RealmPath, Refusal, Seq, Span, Stamp, State,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
-    grant_sets::{Purchase, devices::DeviceStep},
+    grant_sets::{NewToken, devices::DeviceStep},
     journeys::Resume,
     limits::DRAFT_WINDOW_MS,
     sessions::{DestroySession, DestroySessionsOf, Exceeded, Quota, TouchSession},
@@ -270,8 +270,8 @@ fn command(words: &[&str]) -> Option<Command> {
     let purchase = || {
         let (bought, ttl) = (rest.iter().skip_while(|word| **word != "->").nth(1)?, span("ttl", 3600));
         Some(match bought.strip_prefix("jwt:") {
-            Some(jti) => Purchase::ClientBased { jti: words::hash(jti), ttl },
-            None => Purchase::Opaque(words::new_access(bought, &realm, whose, "demo", ttl)),
+            Some(jti) => NewToken::ClientBased { jti: words::hash(jti), ttl },
+            None => NewToken::Opaque(words::new_access(bought, &realm, whose, "demo", ttl)),
         })
     };
     Some(match *verb {

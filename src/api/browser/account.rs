@@ -27,7 +27,7 @@ use crate::{
     crest::{self, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version},
     crypto::secrets,
     identity::{
-        caller::{self, Caller, Kept, Role},
+        caller::{self, Caller, Role, SessionStorage},
         sessions::{self, properties, settings::SessionSettings},
     },
     pages::{
@@ -36,7 +36,7 @@ use crate::{
         moment,
         speech::Text,
     },
-    state::actors::sessions::Whose,
+    state::actors::sessions::SessionSelection,
     text::locales::Locales,
 };
 use actix_web::{HttpMessage, HttpRequest, HttpResponse, http::StatusCode, web};
@@ -53,7 +53,7 @@ const DONE: &str = "done";
 
 /// Shows the page.
 pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    let mine = match Mine::of(app, http).await {
+    let mine = match AccountVisit::of(app, http).await {
         Ok(mine) => mine,
         Err(page) => return page,
     };
@@ -63,7 +63,7 @@ pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 
 /// Makes a change.
 pub async fn change(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
-    let mine = match Mine::of(app, http).await {
+    let mine = match AccountVisit::of(app, http).await {
         Ok(mine) => mine,
         Err(page) => return page,
     };
@@ -157,13 +157,13 @@ fn session_id(hash: &TokenHash) -> String {
 }
 
 /// Somebody who is signed in.
-struct Mine {
+struct AccountVisit {
     visit: Visit,
     caller: Caller,
     params: Params,
 }
 
-impl Mine {
+impl AccountVisit {
     /// Recognizes the user. `Err` leads to the login.
     async fn of(app: web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
         let visit = Visit::of(app, http).await?;
@@ -284,7 +284,7 @@ impl Mine {
 
     /// Returns the user's sessions: this one, then the others, the newest first.
     async fn sessions(&self) -> Result<Vec<(TokenHash, Arc<quorate_raft::Session>)>, Error> {
-        let whose = Whose::Subject(self.caller.session.data.subject.clone());
+        let whose = SessionSelection::Subject(self.caller.session.data.subject.clone());
         let mut all = self.visit.app.sessions_of(whose, MAX_SESSIONS).await?;
         all.retain(|(hash, _)| *hash != self.caller.hash);
         all.sort_by_key(|(_, session)| std::cmp::Reverse(session.created));
@@ -379,7 +379,7 @@ impl Mine {
             name: first("cn"),
             mail: first("mail"),
             sessions: self.sessions().await?.iter().map(session).collect(),
-            has_unlisted_sessions: self.caller.kept == Kept::ByClient
+            has_unlisted_sessions: self.caller.kept == SessionStorage::ByClient
                 || SessionSettings::of(app, self.caller.realm()).client_based,
             devices: self.factors().await?,
             applications,

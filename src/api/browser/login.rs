@@ -21,8 +21,8 @@ use crate::{
     },
     app::AppState,
     authn::journey::{
-        self, Kept, Reply, auth_id,
-        callback::{Asked, Kind, Purpose, filled},
+        self, Reply, UnchangedSession, auth_id,
+        callback::{Kind, Purpose, SentCallback, filled},
         failure::Failure,
         finish::Success,
         nodes::{Prompt, providers::NOT_SIGNED_IN},
@@ -251,7 +251,7 @@ impl Login {
     }
 
     /// Sends the answers of a form, as an SDK would.
-    async fn send(&self, auth_id: &str, asked: &[Asked], form: &Fields) -> Result<Reply, Failure> {
+    async fn send(&self, auth_id: &str, asked: &[SentCallback], form: &Fields) -> Result<Reply, Failure> {
         let mut body = Object::new();
         body.insert("authId".into(), auth_id.into());
         body.insert("callbacks".into(), filled(asked, |name| form.get(name)));
@@ -268,7 +268,7 @@ impl Login {
         }
         match self.ask(&Object::new()).await {
             Ok(Reply::Step { auth_id, prompt, .. }) if form.get("asked") == Some(&questions(&prompt)) => {
-                let asked: Vec<Asked> = prompt.callbacks.iter().map(|callback| callback.asked()).collect();
+                let asked: Vec<SentCallback> = prompt.callbacks.iter().map(|callback| callback.asked()).collect();
                 let reply = self.send(&auth_id, &asked, form).await;
                 self.react(reply, None, form).await
             }
@@ -308,9 +308,8 @@ impl Login {
             },
             Reply::Suspended(prompt) => self.suspended(&prompt),
             Reply::Success(success) => self.succeeded(success).await,
-            Reply::Kept(Kept { success_url, .. }) | Reply::Unconfirmed(Kept { success_url, .. }) => {
-                self.visit.leave(&success_url)
-            }
+            Reply::Kept(UnchangedSession { success_url, .. })
+            | Reply::Unconfirmed(UnchangedSession { success_url, .. }) => self.visit.leave(&success_url),
         }
     }
 

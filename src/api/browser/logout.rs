@@ -19,7 +19,7 @@ use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
 
 /// Asks whether to sign out.
 pub async fn ask(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    match Leaving::of(app, http).await {
+    match LogoutVisit::of(app, http).await {
         Ok(leaving) => leaving.ask(),
         Err(page) => page,
     }
@@ -27,12 +27,12 @@ pub async fn ask(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 
 /// Ends the session.
 pub async fn end(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
-    let leaving = match Leaving::of(app, http).await {
+    let leaving = match LogoutVisit::of(app, http).await {
         Ok(leaving) => leaving,
         Err(page) => return page,
     };
     let form = Fields::receive(payload).await;
-    let Leaving { visit, caller } = &leaving;
+    let LogoutVisit { visit, caller } = &leaving;
     if !decision(caller).is_proved(&visit.app, form.get("csrf").unwrap_or_default()) {
         return leaving.ask();
     }
@@ -63,12 +63,12 @@ fn signed_out(visit: &Visit) -> HttpResponse {
 }
 
 /// Somebody who is signed in and may want to leave.
-struct Leaving {
+struct LogoutVisit {
     visit: Visit,
     caller: Caller,
 }
 
-impl Leaving {
+impl LogoutVisit {
     /// Recognizes the session. `Err` is the answer for whoever has none. Their cookies stay: a browser may have left them
     /// out, because another site has sent it here.
     async fn of(app: web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {

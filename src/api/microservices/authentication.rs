@@ -1,7 +1,7 @@
 //! `service/access_token`: a client gets a token for itself (RFC 6749 §4.4), a signed JWT whose claims have the spellings of
 //! two times: `cid` and `client_id`, `scp` and `scope`.
 
-use super::settings::Settings;
+use super::settings::MicroserviceSettings;
 use crate::{
     api::oauth2::{
         Request,
@@ -26,7 +26,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
-pub async fn answer(request: &Request<'_>, settings: &Settings) -> Result<HttpResponse> {
+pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     let (app, realm) = (request.app, &request.realm);
     match request.params.get("grant_type") {
         Some(name) if name == GrantType::ClientCredentials.name() => {}
@@ -76,9 +76,14 @@ pub async fn answer(request: &Request<'_>, settings: &Settings) -> Result<HttpRe
 }
 
 /// Returns the settings for tokens that resource servers verify themselves.
-pub fn signed(provider: &Provider, settings: provider::Settings) -> provider::Settings {
+pub fn signed(provider: &Provider, settings: provider::TokenSettings) -> provider::TokenSettings {
     let algorithm = provider.signing.unwrap_or(Algorithm::ES256);
-    provider::Settings { format: Format::ClientBased(Some(algorithm)), encrypted: false, compressed: false, ..settings }
+    provider::TokenSettings {
+        format: Format::ClientBased(Some(algorithm)),
+        encrypted: false,
+        compressed: false,
+        ..settings
+    }
 }
 
 /// Returns the claims that are there under an older name, too.

@@ -13,7 +13,7 @@
 use super::{
     authentication::{signed, spellings},
     authorized,
-    settings::Settings,
+    settings::MicroserviceSettings,
 };
 use crate::{
     api::oauth2::{
@@ -33,9 +33,9 @@ use crate::{
         scope as scopes,
     },
     crypto::secrets,
-    decisions::{Who, exchange::Exchange},
+    decisions::{DecisionSubject, exchange::Exchange},
     identity::caller,
-    policy::exchange::{self as policy, Wanted},
+    policy::exchange::{self as policy, RequestedExchange},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_raft::Span;
@@ -51,7 +51,7 @@ const JWT: [&str; 2] = ["urn:ietf:params:oauth:token-type:jwt", "jwt"];
 /// Token that a client presents, with what policies see of it.
 struct Shown {
     token: Presented,
-    who: Who,
+    who: DecisionSubject,
     claims: Map<String, Value>,
 }
 
@@ -59,7 +59,7 @@ struct Shown {
 ///
 /// # Errors
 /// One text for all refusals; the log has the reason.
-pub async fn answer(request: &Request<'_>, settings: &Settings) -> Result<HttpResponse> {
+pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     let app = request.app;
     let own = authorized(request, &settings.exchange_scope).await?;
     if app.has_older_nodes().await {
@@ -99,7 +99,7 @@ pub struct AllowedToken {
 /// As [`answer`].
 pub async fn decide(
     request: &Request<'_>,
-    settings: &Settings,
+    settings: &MicroserviceSettings,
     (client, scope): (&str, &[Arc<str>]),
     record: &ExchangeRecord,
 ) -> Result<AllowedToken> {
@@ -128,7 +128,7 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
             Map::from_iter([("sub".to_owned(), json!(caller.name())), ("realm".to_owned(), json!(realm.as_str()))]);
         return Ok(Some(Ok(Shown {
             token: Presented::of_session(&caller),
-            who: Who::session(app, &caller, None),
+            who: DecisionSubject::session(app, &caller, None),
             claims,
         })));
     }
@@ -146,13 +146,13 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
         let claims = id_token::verified(app, realm, token).ok_or(ENDED);
         claims.and_then(|claims| Ok((Presented::of_id_token(request, claims.clone())?, claims)))
     };
-    Ok(Some(read.map(|(token, claims)| Shown { token, who: Who::claims(claims.clone()), claims })))
+    Ok(Some(read.map(|(token, claims)| Shown { token, who: DecisionSubject::claims(claims.clone()), claims })))
 }
 
 /// An exchange whose tokens are valid.
 struct Exchanger<'e> {
     request: &'e Request<'e>,
-    settings: &'e Settings,
+    settings: &'e MicroserviceSettings,
     client: &'e str,
     record: &'e ExchangeRecord,
     subject: &'e Shown,
@@ -174,8 +174,8 @@ impl Exchanger<'_> {
             ("subject".to_owned(), Value::Object(subject.claims.clone())),
             ("actor".to_owned(), actor.map_or(Value::Null, |actor| Value::Object(actor.claims.clone()))),
         ]);
-        let wanted =
-            Wanted::new(resources, audiences, about).map_err(|wrong| Error::invalid_request(wrong.to_string()))?;
+        let wanted = RequestedExchange::new(resources, audiences, about)
+            .map_err(|wrong| Error::invalid_request(wrong.to_string()))?;
         let exchange = Exchange {
             app: request.app,
             http: request.http,
@@ -268,7 +268,7 @@ impl AllowedToken {
     async fn issue(
         self,
         request: &Request<'_>,
-        settings: &Settings,
+        settings: &MicroserviceSettings,
         client: &AuthenticatedClient,
         cnf: Option<Confirmation>,
     ) -> Result<issue::TokenResponse> {

@@ -133,12 +133,12 @@ fn policies(own: Attributes<'_>) -> Policies {
 
 /// Whether a realm's service issues tokens under this name.
 pub fn has_issued(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
-    Settings::of(app, realm).is_some_and(|settings| settings.issuer.as_deref() == Some(issuer))
+    MicroserviceSettings::of(app, realm).is_some_and(|settings| settings.issuer.as_deref() == Some(issuer))
 }
 
 /// Settings of a realm.
 #[derive(Debug)]
-pub struct Settings {
+pub struct MicroserviceSettings {
     /// Issuer of the tokens; `None` for the realm's.
     pub issuer: Option<Arc<str>>,
     /// Audiences of tokens that clients get for themselves, before the client itself.
@@ -155,7 +155,7 @@ pub struct Settings {
     pub policies: Policies,
 }
 
-impl Settings {
+impl MicroserviceSettings {
     fn compile(document: &Value) -> Self {
         let own = Attributes::of(document);
         let names = |name: &str| own.list(name).unwrap_or_default();

@@ -1,6 +1,6 @@
 //! `service/introspect`: what a token says (RFC 7662 in shape). Resource servers ask with a token of their own.
 
-use super::{authorized, settings::Settings};
+use super::{authorized, settings::MicroserviceSettings};
 use crate::{
     api::oauth2::{
         Request,
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 ///
 /// # Errors
 /// See RFC 6750 §3.1, and a missing `token`.
-pub async fn answer(request: &Request<'_>, settings: &Settings) -> Result<HttpResponse> {
+pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     authorized(request, &settings.introspect_scope).await?;
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let told = told(request, token)?.unwrap_or_else(|| json!({"active": false}));

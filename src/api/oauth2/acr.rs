@@ -2,11 +2,11 @@
 //!
 //! | source             | requirement                                                   | implemented in    |
 //! |--------------------|---------------------------------------------------------------|-------------------|
-//! | OIDC Core §5.5.1.1 | `claims`, then `acr_values`, then the defaults                | [`Wanted::of`]    |
-//! | AM                 | `loaMapping` maps classes to journeys; the first match counts | [`Wanted::judge`] |
-//! | AM                 | another journey was used: log in with the requested one       | [`Wanted::judge`] |
-//! | OIDC Core §5.5.1.1 | an essential class that cannot be reached is an error         | [`Wanted::judge`] |
-//! | AM                 | `acr` is the class that was reached, or `0`                   | [`Wanted::judge`] |
+//! | OIDC Core §5.5.1.1 | `claims`, then `acr_values`, then the defaults                | [`RequestedClasses::of`]    |
+//! | AM                 | `loaMapping` maps classes to journeys; the first match counts | [`RequestedClasses::judge`] |
+//! | AM                 | another journey was used: log in with the requested one       | [`RequestedClasses::judge`] |
+//! | OIDC Core §5.5.1.1 | an essential class that cannot be reached is an error         | [`RequestedClasses::judge`] |
+//! | AM                 | `acr` is the class that was reached, or `0`                   | [`RequestedClasses::judge`] |
 
 use super::{claims::Classes, client::Client, provider::Provider};
 
@@ -15,7 +15,7 @@ const NOT_REACHED: &str = "0";
 
 /// Classes that a request asks for, best first.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted(Classes);
+pub struct RequestedClasses(Classes);
 
 /// Login that the resource owner has completed.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ pub enum Verdict {
     Impossible,
 }
 
-impl Wanted {
+impl RequestedClasses {
     /// Returns the classes that apply to a request; `None` if nobody asks for any.
     pub fn of(
         requested: Option<Classes>,
@@ -94,14 +94,15 @@ mod tests {
             "loaMapping": { "gold": "Strong", "bronze": "Simple" }, "defaultACR": ["bronze"] } }));
         let client =
             |defaults: &[&str]| Client::compile(&json!({ "coreOpenIDClientConfig": { "defaultAcrValues": defaults } }));
-        let judge = |wanted: &Wanted, journey: &str, is_fresh: bool| {
+        let judge = |wanted: &RequestedClasses, journey: &str, is_fresh: bool| {
             let login = (!journey.is_empty()).then_some(Login { journey, is_fresh });
             wanted.judge(&provider, login)
         };
         let reached = |class: &str| Verdict::Reached(class.to_owned());
         let log_in = |journey: &str| Verdict::LogIn(journey.to_owned());
 
-        let voluntary = Wanted::of(None, Some("platinum gold bronze"), &client(&["x"]), &provider).expect("some");
+        let voluntary =
+            RequestedClasses::of(None, Some("platinum gold bronze"), &client(&["x"]), &provider).expect("some");
         assert_eq!(judge(&voluntary, "", false), log_in("Strong"));
         assert_eq!(judge(&voluntary, "Simple", false), log_in("Strong"));
         assert_eq!(judge(&voluntary, "Strong", false), reached("gold"));
@@ -109,17 +110,18 @@ mod tests {
 
         let classes =
             |values: &[&str]| Classes { values: values.iter().map(|v| (*v).to_owned()).collect(), essential: true };
-        let essential = Wanted::of(Some(classes(&["gold"])), Some("bronze"), &client(&[]), &provider).expect("some");
+        let essential =
+            RequestedClasses::of(Some(classes(&["gold"])), Some("bronze"), &client(&[]), &provider).expect("some");
         assert_eq!(judge(&essential, "Strong", false), log_in("Strong"), "essential classes need a new login");
         assert_eq!(judge(&essential, "Strong", true), reached("gold"));
         assert_eq!(judge(&essential, "Simple", true), Verdict::Impossible);
-        let unknown = Wanted::of(Some(classes(&["x"])), None, &client(&[]), &provider).expect("some");
+        let unknown = RequestedClasses::of(Some(classes(&["x"])), None, &client(&[]), &provider).expect("some");
         assert_eq!(judge(&unknown, "Strong", true), Verdict::Impossible);
 
-        let of_client = Wanted::of(None, None, &client(&["nope"]), &provider).expect("some");
+        let of_client = RequestedClasses::of(None, None, &client(&["nope"]), &provider).expect("some");
         assert_eq!(judge(&of_client, "Simple", false), reached("0"));
-        let of_provider = Wanted::of(None, None, &client(&[]), &provider).expect("some");
+        let of_provider = RequestedClasses::of(None, None, &client(&[]), &provider).expect("some");
         assert_eq!(judge(&of_provider, "Simple", false), reached("bronze"));
-        assert_eq!(Wanted::of(None, None, &client(&[]), &Provider::compile(&json!(null))), None);
+        assert_eq!(RequestedClasses::of(None, None, &client(&[]), &Provider::compile(&json!(null))), None);
     }
 }

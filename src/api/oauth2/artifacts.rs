@@ -11,7 +11,7 @@
 
 use super::{
     authenticate::AuthenticatedClient,
-    authorize::{Asked, Checked, Failure},
+    authorize::{AuthorizeRequest, Checked, Failure},
     check_session,
     details::{self, Details},
     error::{Error, unexpected},
@@ -64,7 +64,7 @@ type Result<T> = std::result::Result<T, Failure>;
 ///
 /// # Errors
 /// See RFC 6749 §4.1.2.1 and §4.2.2.1. Artifacts issued before the error never leave the server.
-pub async fn issue(asked: &Asked<'_>, checked: &Checked<'_>, granted: Granted<'_>) -> Result<Artifacts> {
+pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted: Granted<'_>) -> Result<Artifacts> {
     let app = asked.request.app;
     let authorization = Arc::new(authorization(asked, checked, &granted)?);
     let client =
@@ -121,7 +121,7 @@ pub async fn issue(asked: &Asked<'_>, checked: &Checked<'_>, granted: Granted<'_
     Ok(artifacts)
 }
 
-fn authorization(asked: &Asked<'_>, checked: &Checked<'_>, granted: &Granted<'_>) -> Result<Authorization> {
+fn authorization(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted: &Granted<'_>) -> Result<Authorization> {
     let owner = granted.owner;
     let key = asked.request.params.get("dpop_jkt").map(|key| Thumbprint::try_from(key.to_owned()));
     let known = Details {
@@ -160,7 +160,7 @@ fn authorization(asked: &Asked<'_>, checked: &Checked<'_>, granted: &Granted<'_>
 }
 
 /// Issues the code. Returns it with the time of issue.
-async fn code(asked: &Asked<'_>, authorization: &Arc<Authorization>) -> Result<(String, Stamp)> {
+async fn code(asked: &AuthorizeRequest<'_>, authorization: &Arc<Authorization>) -> Result<(String, Stamp)> {
     let Authorization { realm, client, owner, .. } = &**authorization;
     let minted = Minted::new(HandleKind::Code, secrets::grant_set_hint(realm, client, owner));
     let issue = IssueCode {
@@ -175,7 +175,7 @@ async fn code(asked: &Asked<'_>, authorization: &Arc<Authorization>) -> Result<(
 
 /// Issues the access token. Returns it with the time of issue.
 async fn access_token(
-    asked: &Asked<'_>,
+    asked: &AuthorizeRequest<'_>,
     client: &AuthenticatedClient,
     authorization: &Authorization,
 ) -> Result<(TokenResponse, Stamp)> {
@@ -220,7 +220,7 @@ impl Artifacts {
     }
 
     /// Returns the parameters of the response, in the order in which they are sent.
-    pub fn parameters<'a>(&'a self, asked: &'a Asked<'_>) -> Vec<(&'a str, Option<&'a str>)> {
+    pub fn parameters<'a>(&'a self, asked: &'a AuthorizeRequest<'_>) -> Vec<(&'a str, Option<&'a str>)> {
         let token = self.access.as_ref().map(|(token, _)| token);
         vec![
             ("access_token", token.map(|token| &*token.access_token)),

@@ -21,7 +21,7 @@ use super::{
 use crate::{
     app::AppState,
     audit::Purpose,
-    decisions::{NoDecision, Question, Who},
+    decisions::{DecisionSubject, NoDecision, Question},
     policy::{audience, circumstances::Environment},
     state::{actors::policy_sets::set_id, consensus::Unavailable, views::Entry},
 };
@@ -32,7 +32,7 @@ use std::sync::Arc;
 
 /// Requester of a token.
 #[derive(Clone, Copy, Debug)]
-pub struct Asker<'a> {
+pub struct TokenRequester<'a> {
     /// Name of the resource owner, or the client's id if the client requests the token for itself.
     pub subject: &'a str,
     /// The client's id.
@@ -49,7 +49,7 @@ pub async fn modify(
     realm: &RealmPath,
     client: &Client,
     scope: Vec<Arc<str>>,
-    asker: Asker<'_>,
+    asker: TokenRequester<'_>,
 ) -> Result<(Vec<Arc<str>>, Modification)> {
     let asked: Vec<&str> = scope.iter().map(|scope| &**scope).collect();
     let Some(first) = audience::first(&asked) else {
@@ -71,7 +71,7 @@ async fn granted(
     http: &HttpRequest,
     realm: &RealmPath,
     audience: &audience::Audience<'_>,
-    asker: Asker<'_>,
+    asker: TokenRequester<'_>,
 ) -> Result<Option<Vec<Arc<str>>>> {
     let stored = app.document(realm, Kind::PolicySet, &set_id(audience.provider));
     let is_named = |entry: &Entry| entry.json().get("name").and_then(Value::as_str) == Some(audience.provider);
@@ -91,7 +91,7 @@ async fn granted(
         realm,
         name: audience.provider,
         set: &set,
-        who: &Who::claims(claims),
+        who: &DecisionSubject::claims(claims),
         environment: &Environment::new(),
         purpose: Purpose::Token,
     };
@@ -145,7 +145,7 @@ pub(super) mod tests {
         grant(&app, "/", "svc", "api://svc/write", "client", "other").await;
         grant(&app, "/", "depot", "api://depot/read", "subject", "consumer").await;
         let client = Client::compile(&json!({ "coreOAuth2ClientConfig": { "scopes": ["plain"] } }));
-        let asker = Asker { subject: "consumer", client: "consumer" };
+        let asker = TokenRequester { subject: "consumer", client: "consumer" };
         let http = TestRequest::default().to_http_request();
         for (scope, granted, aud, result) in [
             ("api://svc/read api://svc/write api://depot/read plain", "read", Some("svc"), true),

@@ -27,12 +27,12 @@ use super::{
 use crate::{
     app::AppState,
     audit::{
-        authentication::{Authentication, FailureReason, Happened, Progress},
+        authentication::{Authentication, EventKind, FailureReason, Progress},
         context, redact,
     },
     authn::attempts::{self, Attempt},
     identity::{caller::Caller, origin},
-    telemetry::log::Seldom,
+    telemetry::log::LogLimiter,
 };
 use actix_web::HttpRequest;
 use presented::{Presented, Proof};
@@ -103,7 +103,7 @@ impl AuthenticatedClient {
 /// Reason why client authentication failed. The client cannot tell the reasons apart, except for `OtherMethod` (RFC
 /// 6749 §5.2). The log and the audit record name the reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Doubt {
+enum RejectionReason {
     Unknown,
     Inactive,
     NoSecret,
@@ -119,7 +119,7 @@ enum Doubt {
     OtherMethod,
 }
 
-impl Doubt {
+impl RejectionReason {
     const fn text(self) -> &'static str {
         match self {
             Self::Unknown => "no client of this realm has this id",
@@ -174,7 +174,7 @@ pub fn report(
     client: &str,
     (reason, cause): (FailureReason, &'static str),
 ) {
-    static TOLD: LazyLock<Seldom> = LazyLock::new(Seldom::default);
+    static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
     let address = origin::address(app, http);
     if let Some(more) = TOLD.is_due((realm.as_str(), client, address, cause)) {
         let (client, address) = (redact::bounded(client), address.map(tracing::field::display));
@@ -182,7 +182,7 @@ pub fn report(
         tracing::warn!(%realm, client, address, more, "an OAuth 2.0 client was turned away: {cause}");
     }
     app.audit().authentication(Authentication {
-        happened: Happened::LoginCompleted,
+        happened: EventKind::LoginCompleted,
         progress: Progress::Failed(reason),
         realm: realm.as_str().into(),
         principal: Some(client.to_owned()),
@@ -215,13 +215,13 @@ pub async fn authenticate(
     reads: Reads,
 ) -> Result<AuthenticatedClient> {
     let presented = Presented::of(realm, http, params)?;
-    let doubted = |doubt: Doubt| {
+    let doubted = |doubt: RejectionReason| {
         // The data may have been stale. In that case the request is handled again, and only that result is reported.
         if reads == Reads::Confirmed {
             report(app, realm, http, &presented.id, (doubt.reason(), doubt.text()));
         }
         match doubt {
-            Doubt::OtherMethod => Error::other_method(realm, presented.proof.is_in_header()),
+            RejectionReason::OtherMethod => Error::other_method(realm, presented.proof.is_in_header()),
             _ => Error::unauthenticated(realm, presented.proof.is_in_header()),
         }
     };
@@ -272,32 +272,32 @@ pub async fn authenticate(
         };
         if !proved {
             return Err(doubted(match &client {
-                None => Doubt::Unknown,
-                Some((client, _)) if !client.active => Doubt::Inactive,
-                Some(_) => Doubt::WrongSecret,
+                None => RejectionReason::Unknown,
+                Some((client, _)) if !client.active => RejectionReason::Inactive,
+                Some(_) => RejectionReason::WrongSecret,
             }));
         }
     }
     let Some((client, fence)) = client else {
-        return Err(doubted(Doubt::Unknown));
+        return Err(doubted(RejectionReason::Unknown));
     };
     if !client.active {
-        return Err(doubted(Doubt::Inactive));
+        return Err(doubted(RejectionReason::Inactive));
     }
     if let Some((assertion, _)) = &assertion {
         assertion.verify(app, realm, &client).await.map_err(doubted)?;
     } else if is_certified(&client, &presented.proof) {
         certificate::verify(app, realm, http, (&key.id, &client)).await.map_err(doubted)?;
     } else if !client.public && presented.proof.secret().is_none() {
-        return Err(doubted(Doubt::NoSecret));
+        return Err(doubted(RejectionReason::NoSecret));
     }
     if !is_registered(&client, &presented.proof) {
-        return Err(doubted(Doubt::OtherMethod));
+        return Err(doubted(RejectionReason::OtherMethod));
     }
     if let Some((assertion, accepted)) = &assertion
         && !assertion.use_up(accepted, app, realm, http).await?
     {
-        return Err(doubted(Doubt::Used));
+        return Err(doubted(RejectionReason::Used));
     }
     context::client(realm, &key.id);
     let id = ClientId(key.id);

@@ -30,7 +30,7 @@
 
 use super::{
     Request,
-    acr::{self, Wanted},
+    acr::{self, RequestedClasses},
     algorithms::JwtKind,
     artifacts::{self, Granted},
     authenticate, authorization_details,
@@ -44,7 +44,7 @@ use super::{
     login::{self, Freshness, Marker},
     pkce,
     prompt::Prompt,
-    provider::{Provider, Settings},
+    provider::{Provider, TokenSettings},
     redirect::{self, ResponseMode, Target},
     remote_consent::{self, ConsentResponse},
     request_object,
@@ -76,7 +76,7 @@ const MAX_NONCE_BYTES: usize = 2048;
 const MAX_STATE_BYTES: usize = 4096;
 
 /// Authorization request whose client and redirection URI are valid.
-pub struct Asked<'r> {
+pub struct AuthorizeRequest<'r> {
     /// The HTTP request.
     pub request: &'r Request<'r>,
     /// Id of the client.
@@ -88,7 +88,7 @@ pub struct Asked<'r> {
     /// The realm's provider.
     pub provider: Arc<Provider>,
     /// Settings that apply to the client.
-    pub settings: Settings,
+    pub settings: TokenSettings,
     /// Redirection URI that gets the response.
     pub target: Target,
     /// Way in which it gets the response.
@@ -149,7 +149,7 @@ struct Decision {
 
 impl Decision {
     /// Returns the decision in a request with the session `token`, if there is one.
-    async fn of(asked: &Asked<'_>, token: Option<&str>) -> Result<Option<Self>> {
+    async fn of(asked: &AuthorizeRequest<'_>, token: Option<&str>) -> Result<Option<Self>> {
         let sent = |name| asked.request.params.get(name);
         if !asked.is_post() || ["decision", "csrf", remote_consent::RESPONSE].into_iter().find_map(sent).is_none() {
             return Ok(None);
@@ -210,7 +210,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     match request_object::resolve(request).await {
         Ok(None) => answer_resolved(request).await,
         Ok(Some(params)) => answer_resolved(&request.with(&params, &Reference::signed(request.app))).await,
-        Err(error) => match Asked::of(request).await {
+        Err(error) => match AuthorizeRequest::of(request).await {
             Ok(asked) if !error.is_unavailable() => asked.refuse(&error),
             _ => Err(error),
         },
@@ -218,7 +218,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
 }
 
 async fn answer_resolved(request: &Request<'_>) -> Result<HttpResponse> {
-    let asked = Asked::of(request).await?;
+    let asked = AuthorizeRequest::of(request).await?;
     let is_pushed = request.reference.is_some_and(Reference::is_pushed);
     if !is_pushed && (asked.client.must_push || asked.provider.pushed.is_required) {
         return Err(Error::invalid_request("Authorization requests have to be pushed: send them to the endpoint par"));
@@ -238,7 +238,7 @@ async fn answer_resolved(request: &Request<'_>) -> Result<HttpResponse> {
 /// # Errors
 /// As [`answer`], and those that it sends to the client.
 pub async fn examine(request: &Request<'_>) -> Result<()> {
-    let asked = Asked::of(request).await?;
+    let asked = AuthorizeRequest::of(request).await?;
     let checked = check(&asked).await.map_err(Failure::into_error)?;
     freshness(&asked, checked.prompt)?;
     hint(&asked).map(drop)
@@ -252,7 +252,7 @@ impl Failure {
     }
 }
 
-impl<'r> Asked<'r> {
+impl<'r> AuthorizeRequest<'r> {
     /// Reads a request up to the point from which errors can be sent to the client.
     async fn of(request: &'r Request<'r>) -> Result<Self> {
         let params = request.params;
@@ -355,7 +355,7 @@ impl<'r> Asked<'r> {
 }
 
 /// Checks everything that does not depend on the user.
-async fn check<'r>(asked: &Asked<'r>) -> std::result::Result<Checked<'r>, Failure> {
+async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Result<Checked<'r>, Failure> {
     let params = asked.request.params;
     let mode = asked.requested.filter(|mode| asked.may_use(*mode));
     let mode = mode.ok_or_else(|| Error::invalid_request("Invalid parameter: response_mode"))?;
@@ -402,7 +402,7 @@ async fn check<'r>(asked: &Asked<'r>) -> std::result::Result<Checked<'r>, Failur
     Ok(Checked { types, scope, claims, challenge, details, audience, nonce, signer, prompt })
 }
 
-async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure> {
+async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpResponse, Failure> {
     let mut checked = check(asked).await?;
     let (app, realm, params) = (asked.request.app, &asked.request.realm, asked.request.params);
     let prompt = checked.prompt;
@@ -420,7 +420,7 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
     let hint = hint(asked)?;
     let owner = session(asked, token.as_deref(), freshness, returned_after);
     let classes = checked.claims.classes.take();
-    let wanted = Wanted::of(classes, params.get("acr_values"), &asked.client, &asked.provider);
+    let wanted = RequestedClasses::of(classes, params.get("acr_values"), &asked.client, &asked.provider);
     let login = owner.as_ref().map(|owner| acr::Login {
         journey: journey(owner),
         is_fresh: was_checked || returned_after.is_some_and(|after| owner.session.created > after),
@@ -444,7 +444,7 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
 
     let address = origin::address(app, asked.request.http);
     let client = (asked.client_id, &*asked.client);
-    let who = scope_policy::Asker::Owner(&owner, address);
+    let who = scope_policy::PolicySubject::Owner(&owner, address);
     // Claims that are requested by name need the same decisions as their scope.
     let mut requested = std::mem::take(&mut checked.scope);
     let has = |scopes: &[Arc<str>], name: &str| scopes.iter().any(|scope| **scope == *name);
@@ -524,14 +524,14 @@ async fn proceed(asked: &Asked<'_>) -> std::result::Result<HttpResponse, Failure
 }
 
 /// Returns the ID token that names the expected user (`id_token_hint`).
-fn hint(asked: &Asked<'_>) -> Result<Option<Hint>> {
+fn hint(asked: &AuthorizeRequest<'_>) -> Result<Option<Hint>> {
     let Some(sent) = asked.request.params.get("id_token_hint") else { return Ok(None) };
     let hint = Hint::read(asked.request.app, &asked.request.realm, sent);
     hint.map(Some).ok_or_else(|| Error::invalid_request("Invalid parameter: id_token_hint"))
 }
 
 /// Whether this is the user whom the client expects, by `id_token_hint` or by a requested value of the claim `sub`.
-fn is_expected(asked: &Asked<'_>, hint: Option<&Hint>, subject: Option<&str>, owner: &Caller) -> bool {
+fn is_expected(asked: &AuthorizeRequest<'_>, hint: Option<&Hint>, subject: Option<&str>, owner: &Caller) -> bool {
     let Request { app, realm, .. } = asked.request;
     let is_subject =
         |expected: &str| asked.client.subject(&asked.provider, owner.name()).is_ok_and(|subject| *subject == *expected);
@@ -539,7 +539,7 @@ fn is_expected(asked: &Asked<'_>, hint: Option<&Hint>, subject: Option<&str>, ow
 }
 
 /// Determines how recent the session has to be.
-fn freshness(asked: &Asked<'_>, prompt: Prompt) -> Result<Freshness> {
+fn freshness(asked: &AuthorizeRequest<'_>, prompt: Prompt) -> Result<Freshness> {
     let max_age = match asked.request.params.get("max_age") {
         Some(sent) => Some(sent.parse::<u64>().map_err(|_| Error::invalid_request("Invalid parameter: max_age"))?),
         None => asked.client.default_max_age,
@@ -561,7 +561,7 @@ pub fn journey(owner: &Caller) -> &str {
 
 /// Returns the resource owner: a user of this realm whose session is valid and recent enough.
 fn session(
-    asked: &Asked<'_>,
+    asked: &AuthorizeRequest<'_>,
     token: Option<&str>,
     freshness: Freshness,
     returned_after: Option<Stamp>,

@@ -26,7 +26,7 @@ pub mod worker;
 
 use super::{
     Request,
-    acr::{Verdict, Wanted},
+    acr::{RequestedClasses, Verdict},
     answer as http_answer,
     authenticate::{AuthenticatedClient, authenticate},
     authorization_details,
@@ -127,7 +127,9 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
 
 /// Returns the claim `acr`, and the journey that has to succeed for it.
 fn class(params: &Params<'_>, client: &Client, provider: &Provider) -> (Option<String>, Option<String>) {
-    let Some(wanted) = Wanted::of(None, params.get("acr_values"), client, provider) else { return (None, None) };
+    let Some(wanted) = RequestedClasses::of(None, params.get("acr_values"), client, provider) else {
+        return (None, None);
+    };
     match wanted.judge(provider, None) {
         Verdict::Reached(class) => (Some(class), None),
         Verdict::LogIn(_) | Verdict::Impossible => {

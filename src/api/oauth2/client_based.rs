@@ -17,7 +17,7 @@ use super::{
     claims::Requested,
     confirmation::Confirmation,
     exchange::origin::{self, Origin},
-    provider::Settings,
+    provider::TokenSettings,
     scripts,
     session_reference::SessionReference,
 };
@@ -200,7 +200,7 @@ pub fn looks_like_jwt(token: &str) -> bool {
 pub fn sign(
     key: &SigningKey,
     algorithm: Algorithm,
-    settings: &Settings,
+    settings: &TokenSettings,
     claims: &impl Serialize,
 ) -> Result<String, KeyError> {
     match settings.compressed && !settings.encrypted {

@@ -16,7 +16,7 @@ use crate::{
         keys::{KeyError, KeyRing},
     },
     state::consensus::Unavailable,
-    telemetry::log::Seldom,
+    telemetry::log::LogLimiter,
 };
 use quorate_raft::{DocumentKey, Seq, Span, Stamp};
 use serde::{Deserialize, Serialize};
@@ -146,7 +146,7 @@ impl Secrets {
         let Some(former) = self.former(app) else { return Ok(false) };
         let fits = app.passwords().verify_client(key, revision, Some(&former.secret.verifier), sent).await?;
         if fits {
-            static TOLD: LazyLock<Seldom> = LazyLock::new(Seldom::default);
+            static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
             if TOLD.is_due((&key.realm, &key.id)).is_some() {
                 let left = former.until.unix_secs().saturating_sub(now(app).unix_secs());
                 let client = &*key.id;

@@ -114,7 +114,7 @@ impl Rules {
 
 /// Parameters of a device's request that matter when a person allows it. Stored as JSON.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Wishes {
+pub struct DeviceParameters {
     /// Requested scope.
     pub scope: Vec<Arc<str>>,
     /// OpenID Connect `nonce`.
@@ -127,7 +127,7 @@ pub struct Wishes {
     pub issuer: Arc<str>,
 }
 
-impl Wishes {
+impl DeviceParameters {
     /// Reads the stored form.
     pub fn of(request: &DeviceRequest) -> Self {
         serde_json::from_str(&request.details).unwrap_or_default()
@@ -173,7 +173,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         None => None,
     };
     let (profile, settings) = ((client.id.as_str(), &*client.client), provider.settings(&client.client));
-    let wishes = Wishes {
+    let wishes = DeviceParameters {
         scope: scope::requested(request, profile, &settings, Purpose::Authorization).await?,
         nonce: nonce.map(str::to_owned),
         challenge: challenge.map(|challenge| URL_SAFE_NO_PAD.encode(challenge.0)),

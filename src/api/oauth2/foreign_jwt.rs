@@ -48,7 +48,7 @@ pub struct Rules {
 pub struct Accepted {
     /// Time at which nobody accepts it any more.
     until: Stamp,
-    /// What tells it from others of its issuer.
+    /// Id among the JWTs of its issuer.
     id: String,
 }
 

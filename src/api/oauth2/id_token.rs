@@ -23,7 +23,7 @@ use super::{
     exchange::{behind, may_act},
     grant_type::GrantType,
     openid::SubjectType,
-    provider::{Provider, Settings},
+    provider::{Provider, TokenSettings},
     scripts,
     session_reference::SessionReference,
     signer::{self, Signer},
@@ -49,7 +49,7 @@ pub struct Draft<'d> {
     /// Id and profile of the client.
     pub client: (&'d str, &'d Client),
     /// Settings that apply to the client.
-    pub settings: &'d Settings,
+    pub settings: &'d TokenSettings,
     /// Authorization by the resource owner.
     pub authorization: &'d Authorization,
     /// The owner's document.
@@ -109,7 +109,7 @@ pub struct IdToken<'t> {
     /// Client that gets the token.
     pub client: &'t AuthenticatedClient,
     /// Settings that apply to the client.
-    pub settings: &'t Settings,
+    pub settings: &'t TokenSettings,
     /// Authorization by the resource owner.
     pub authorization: &'t Authorization,
     /// Result of [`Draft::claims`].

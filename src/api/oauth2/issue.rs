@@ -18,7 +18,7 @@ use super::{
     grant_type::GrantType,
     macaroon,
     modification::{Content, Modification},
-    provider::{Format, Provider, Settings},
+    provider::{Format, Provider, TokenSettings},
     scope,
 };
 use crate::{
@@ -30,7 +30,7 @@ use crate::{
 };
 use quorate_raft::{
     Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
-    grant_sets::{IssueAccess, NewAccess, Purchase, Template},
+    grant_sets::{IssueAccess, NewAccess, NewToken, Template},
 };
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -58,7 +58,7 @@ pub struct Grant<'g> {
     /// Client that gets the token.
     pub client: &'g AuthenticatedClient,
     /// Settings that apply to the client.
-    pub settings: &'g Settings,
+    pub settings: &'g TokenSettings,
     /// Resource owner.
     pub owner: Owner,
     /// Grant type of the request.
@@ -87,10 +87,10 @@ pub enum Prepared {
 
 impl Prepared {
     /// Returns the token data for the command that redeems an authorization code.
-    pub fn purchase(&self, ttl: Span) -> Purchase {
+    pub fn purchase(&self, ttl: Span) -> NewToken {
         match self {
-            Self::Opaque(_, access) => Purchase::Opaque(access.clone()),
-            Self::ClientBased(jti, ..) => Purchase::ClientBased { jti: jti.hash(), ttl },
+            Self::Opaque(_, access) => NewToken::Opaque(access.clone()),
+            Self::ClientBased(jti, ..) => NewToken::ClientBased { jti: jti.hash(), ttl },
         }
     }
 }

@@ -5,9 +5,9 @@
 //! |------|-------------------------------------------------------------------------|-----------------|
 //! | §2.1 | one parameter `response`: a JWT with `iss`, `aud`, `exp` and the others | [`sign`]        |
 //! | §2.3 | `query.jwt`, `fragment.jwt`, `form_post.jwt`; `jwt` takes the usual one | [`Mode::parse`] |
-//! | §3   | signed, and encrypted if the client has registered that                 | `Asked::of`     |
+//! | §3   | signed, and encrypted if the client has registered that                 | `AuthorizeRequest::of`     |
 
-use super::{authorize::Asked, error::Result, issue::now, redirect::ResponseMode, signer::Signer};
+use super::{authorize::AuthorizeRequest, error::Result, issue::now, redirect::ResponseMode, signer::Signer};
 use serde_json::{Map, Value};
 
 /// Lifetime of a signed response, seconds.
@@ -45,7 +45,7 @@ impl Mode {
 ///
 /// # Errors
 /// `server_error` if signing fails.
-pub fn sign(signer: &Signer, asked: &Asked<'_>, parameters: &[(&str, Option<&str>)]) -> Result<String> {
+pub fn sign(signer: &Signer, asked: &AuthorizeRequest<'_>, parameters: &[(&str, Option<&str>)]) -> Result<String> {
     let named = parameters.iter().filter_map(|(name, value)| Some(((*name).to_owned(), Value::from((*value)?))));
     let mut claims: Map<String, Value> = named.collect();
     claims.insert("iss".to_owned(), asked.issuer.as_str().into());

@@ -20,10 +20,10 @@ use crate::{
     app::AppState,
     crypto::secrets,
     identity::{
-        caller::{Caller, Kept},
+        caller::{Caller, SessionStorage},
         sessions::client_based::store_copy,
     },
-    state::{actors::sessions::Whose, consensus::Unavailable, views::EndedSession},
+    state::{actors::sessions::SessionSelection, consensus::Unavailable, views::EndedSession},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_raft::{Command, Outcome, RealmPath, Refusal, Session, sessions::UpdateSession};
@@ -63,7 +63,7 @@ pub async fn remember(
     if address.is_none() {
         return Ok(());
     }
-    if owner.kept == Kept::ByClient {
+    if owner.kept == SessionStorage::ByClient {
         store_copy(app, owner).await?;
     }
     let name = format!("{PROPERTY}{client}");
@@ -125,7 +125,8 @@ impl Notice {
     /// If the sessions of the user cannot be listed.
     pub async fn goes_on(&self, app: &AppState) -> std::result::Result<bool, Unavailable> {
         let name = format!("{PROPERTY}{}", self.client);
-        let others = app.sessions_of(Whose::Subject(self.ended.session.data.subject.clone()), MAX_SESSIONS).await?;
+        let others =
+            app.sessions_of(SessionSelection::Subject(self.ended.session.data.subject.clone()), MAX_SESSIONS).await?;
         let replaces =
             |session: &Session| session.created == self.ended.at && session.data.properties.contains_key(&*name);
         Ok(others.iter().any(|(_, session)| replaces(session)))

@@ -11,7 +11,7 @@
 use super::{
     Request,
     addressees::Addressees,
-    audience::{self, Asker},
+    audience::{self, TokenRequester},
     claims::Requested,
     client::Client,
     confirmation::Confirmation,
@@ -19,7 +19,7 @@ use super::{
     exchange::{may_act, origin::Origin},
     grant_type::GrantType,
     plugins::Plugin,
-    provider::Settings,
+    provider::TokenSettings,
     scripts,
     session_reference::SessionReference,
 };
@@ -79,7 +79,7 @@ pub struct Draft<'d> {
     /// Id and profile of the client.
     pub client: (&'d str, &'d Client),
     /// Settings that apply to the client.
-    pub settings: &'d Settings,
+    pub settings: &'d TokenSettings,
     /// Subject of the token.
     pub subject: &'d str,
     /// Whether the subject is a user, and not a client.
@@ -150,7 +150,7 @@ impl<'d> Draft<'d> {
         let (scope, modification) = match &self.settings.modify_access {
             Plugin::BuiltIn | Plugin::Script(_) => (self.scope, Modification::default()),
             Plugin::Policy => {
-                let asker = Asker { subject: self.subject, client: id };
+                let asker = TokenRequester { subject: self.subject, client: id };
                 audience::modify(self.request.app, self.request.http, &self.request.realm, client, self.scope, asker)
                     .await?
             }

@@ -10,7 +10,7 @@
 //! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                          |
 //! | 9126 §2.3 | errors are JSON, and never a redirect               | `oauth2::serve_path`                |
 //! | 9126 §4   | the reference at the authorization endpoint         | [`request_uri`](super::request_uri) |
-//! | 9126 §5   | provider or client require that requests are pushed | [`Rules`], `authorize::Asked::of`   |
+//! | 9126 §5   | provider or client require that requests are pushed | [`Rules`], `authorize::AuthorizeRequest::of`   |
 
 use super::{
     Request, answer as http_answer,

@@ -5,7 +5,7 @@ use super::error::{Code, Error, Result};
 /// Longest parameter value that an error message repeats, bytes.
 const MAX_ECHO_BYTES: usize = 100;
 
-/// What the server shall, or must not, ask the user.
+/// Questions that the server must, or must not, ask the user.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Prompt {
     /// Ask nothing: answer at once, with an error if necessary.

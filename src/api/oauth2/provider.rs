@@ -329,7 +329,7 @@ impl Provider {
     }
 
     /// Returns the settings that apply to `client`.
-    pub fn settings(&self, client: &Client) -> Settings {
+    pub fn settings(&self, client: &Client) -> TokenSettings {
         let overrides = client.overrides.as_ref();
         let plugin = |of: fn(&Plugins) -> Option<&Plugin>| {
             let own = overrides.and_then(|overrides| of(&overrides.plugins));
@@ -337,7 +337,7 @@ impl Provider {
         };
         let stateless = overrides.map_or(self.stateless, |overrides| overrides.stateless);
         let seconds = |own: Option<u64>, inherited| own.unwrap_or(inherited);
-        let mut settings = Settings {
+        let mut settings = TokenSettings {
             format: if stateless { Format::ClientBased(self.signing) } else { Format::Opaque },
             encrypted: overrides.map_or(self.encrypted, |overrides| overrides.encrypted),
             has_standard_tokens: self.has_standard_tokens || client.has_standard_tokens,
@@ -382,7 +382,7 @@ impl Provider {
     }
 }
 
-impl Settings {
+impl TokenSettings {
     /// Whether what the client gets by `grant_type` depends on scripts.
     pub fn run_scripts(&self, request: &Request<'_>, grant_type: GrantType) -> bool {
         let of_access_tokens = [&self.validate_scope, &self.modify_access, &self.may_act.access_token];
@@ -404,7 +404,7 @@ pub enum Format {
 
 /// Settings that result from provider and client together.
 #[derive(Clone, Debug)]
-pub struct Settings {
+pub struct TokenSettings {
     /// Format of access tokens.
     pub format: Format,
     /// Whether client-based tokens are encrypted.

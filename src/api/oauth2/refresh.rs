@@ -16,7 +16,7 @@ use super::{
     grant_type::GrantType,
     holder::Binding,
     macaroon,
-    provider::{Format, Settings},
+    provider::{Format, TokenSettings},
     token::TokenRequest,
 };
 use crate::{
@@ -61,7 +61,7 @@ pub async fn offer(asked: &TokenRequest<'_>, hint: u8) -> Option<RefreshToken> {
 }
 
 /// Returns the data of a new token for the log.
-pub fn stored(token: &RefreshToken, settings: &Settings) -> NewRefresh {
+pub fn stored(token: &RefreshToken, settings: &TokenSettings) -> NewRefresh {
     NewRefresh { handle: token.handle().hash, token: token.hash(), ttl: settings.refresh.ttl }
 }
 
@@ -98,12 +98,12 @@ struct Claims<'a> {
 ///
 /// # Errors
 /// `server_error` if this node cannot sign.
-pub fn text(app: &AppState, settings: &Settings, token: RefreshToken) -> Result<String, Error> {
+pub fn text(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Result<String, Error> {
     macaroon::wrap(app, settings.macaroons.as_ref(), formatted(app, settings, token)?)
 }
 
 /// Returns the token in its opaque or client-based form.
-fn formatted(app: &AppState, settings: &Settings, token: RefreshToken) -> Result<String, KeyError> {
+fn formatted(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Result<String, KeyError> {
     let Format::ClientBased(_) = settings.format else { return Ok(token.reveal()) };
     // Gone already: then the token is of no use in any form.
     let Some(stored) = app.views().refresh(&token.handle().hash) else { return Ok(token.reveal()) };

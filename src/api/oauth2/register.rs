@@ -33,7 +33,7 @@ use super::{
     scripts::registration::{self, Registration},
 };
 use crate::{
-    api::rest::agents::{Agents, Beside, OAUTH2_CLIENT, REGISTRATION},
+    api::rest::agents::{Agents, OAUTH2_CLIENT, REGISTRATION, ServerAdditions},
     audit::context,
     crest::{self, Call, Create, Fields, Item, Match, Object, Params, Protocol, Resource, Version},
     crypto::secrets::{self, HandleKind, Minted},
@@ -198,7 +198,7 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let item = loop {
         retries.next().await?;
         let writes = admit()?;
-        let beside = Beside { registration: Some(record(credentials.token.as_ref(), by, issued)), writes };
+        let beside = ServerAdditions { registration: Some(record(credentials.token.as_ref(), by, issued)), writes };
         match CLIENTS.create_with(&call, Create { id: Some(&id), content: &content }, beside).await {
             // Somebody else has registered in the meantime, and used up a part of the quota.
             Err(error) if error.code() == 412 => {}

@@ -13,7 +13,7 @@ pub mod service;
 
 use super::{
     Endpoint, Request, answer,
-    authorize::Asked,
+    authorize::AuthorizeRequest,
     consent,
     error::{Code, Error, Result},
     foreign_jwt::Validity,
@@ -47,7 +47,7 @@ pub const REPOSTED: &str = "consent_reposted";
 const MEMORY: Span = Span::from_secs(2 * csrf::PATIENCE);
 
 /// Returns the text to which the claim `csrf` is bound, beside the session. `id` tells consent requests apart.
-fn about(asked: &Asked<'_>, id: &str) -> String {
+fn about(asked: &AuthorizeRequest<'_>, id: &str) -> String {
     format!("{id} {}", consent::asked(asked.request))
 }
 
@@ -64,12 +64,12 @@ fn refused(reason: &str) -> Error {
 /// # Errors
 /// `server_error` if the service is not configured completely.
 pub async fn ask(
-    asked: &Asked<'_>,
+    asked: &AuthorizeRequest<'_>,
     owner: &Caller,
     (scope, details): (&[Arc<str>], &[Value]),
     can_save: bool,
 ) -> Result<HttpResponse> {
-    let Asked { request, client, provider, .. } = asked;
+    let AuthorizeRequest { request, client, provider, .. } = asked;
     let service = ConsentService::of(asked)?;
     let locales = Locales::of(request.http.headers(), consent::locale(request));
     let described = |name: &Arc<str>| (name.to_string(), consent::description(client, provider, &locales, name).into());
@@ -128,7 +128,7 @@ impl ConsentResponse {
     ///
     /// # Errors
     /// `invalid_request` with the fault.
-    pub async fn read(asked: &Asked<'_>, token: Option<&str>) -> Result<Self> {
+    pub async fn read(asked: &AuthorizeRequest<'_>, token: Option<&str>) -> Result<Self> {
         let Request { app, http, params, .. } = asked.request;
         let sent = params.get(RESPONSE).ok_or_else(|| refused("only the remote consent service takes decisions"))?;
         let owner = token.and_then(|token| caller::session(app, token));

@@ -12,7 +12,7 @@ use super::{
     error::{Code, Error, Result},
     exchange::Exchanged,
     params::Params,
-    provider::Settings,
+    provider::TokenSettings,
     token::TokenRequest,
 };
 use std::sync::Arc;
@@ -46,7 +46,12 @@ impl Parameter {
 ///
 /// # Errors
 /// `invalid_target` for a resource, and `invalid_request` for an audience, that the client may not name.
-pub fn named(params: &Params<'_>, client: &Client, settings: &Settings, by: &[Parameter]) -> Result<Vec<Arc<str>>> {
+pub fn named(
+    params: &Params<'_>,
+    client: &Client,
+    settings: &TokenSettings,
+    by: &[Parameter],
+) -> Result<Vec<Arc<str>>> {
     let mut named: Vec<Arc<str>> = Vec::new();
     for parameter in by.iter().filter(|_| !settings.ignores_audience) {
         for value in params.all(parameter.name()) {

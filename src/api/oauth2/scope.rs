@@ -12,7 +12,7 @@ use super::{
     client::Client,
     error::{Code, Error, Result},
     plugins::Plugin,
-    provider::Settings,
+    provider::TokenSettings,
     scripts::{self, scope::Purpose},
 };
 use crate::policy::audience;
@@ -63,7 +63,7 @@ pub fn is_scope(value: &str) -> bool {
 pub async fn requested(
     request: &Request<'_>,
     client: (&str, &Client),
-    settings: &Settings,
+    settings: &TokenSettings,
     purpose: Purpose,
 ) -> Result<Vec<Arc<str>>> {
     let requested = request.params.get("scope");
@@ -80,7 +80,7 @@ pub async fn requested(
 ///
 /// # Errors
 /// `invalid_scope`; `server_error` if the client is configured with a validator that is not supported.
-pub fn resolve(requested: Option<&str>, client: &Client, settings: &Settings) -> Result<Vec<Arc<str>>> {
+pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSettings) -> Result<Vec<Arc<str>>> {
     // Audience scopes need both plugins. Without the policy decision at issue time, accepting a scope would grant it.
     let by_policy = match settings.validate_scope {
         Plugin::BuiltIn | Plugin::Script(_) => false,

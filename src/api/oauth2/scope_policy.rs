@@ -3,11 +3,11 @@
 //!
 //! | topic                                                                       | implemented in                        |
 //! |-----------------------------------------------------------------------------|---------------------------------------|
-//! | switch and policy set: from the provider, or the client's override          | `Settings::scope_policy_set`          |
+//! | switch and policy set: from the provider, or the client's override          | `TokenSettings::scope_policy_set`          |
 //! | the scopes are the resources; `environment.clientId` is set                 | [`put`]                               |
 //! | so are the types of authorization details; the environment has their values | [`put_details`]                       |
-//! | subject: the resource owner's session                                       | [`Asker::Owner`]                      |
-//! | subject: the client itself, as claims                                       | [`Asker::Client`]                     |
+//! | subject: the resource owner's session                                       | [`PolicySubject::Owner`]                      |
+//! | subject: the client itself, as claims                                       | [`PolicySubject::Client`]                     |
 //! | subject of an exchanged token, with the claim `actor`                       | [`Acting`]                            |
 //! | `allowedActors` among the response attributes: who may act for the subject  | [`for_another`]                       |
 //! | `GRANT: true`: granted; `false`: dropped; otherwise undecided               | [`Verdict`]                           |
@@ -20,12 +20,12 @@ use super::{
     authorization_details::{circumstances, kind},
     client::Client,
     error::{Code, Error, Result},
-    provider::Settings,
+    provider::TokenSettings,
 };
 use crate::{
     app::AppState,
     audit::Purpose,
-    decisions::{NoDecision, Question, Who, trail::PolicyTrail},
+    decisions::{DecisionSubject, NoDecision, Question, trail::PolicyTrail},
     identity::caller::Caller,
     policy::{self, audience::GRANT, circumstances::Environment, condition::ValueSets},
 };
@@ -36,7 +36,7 @@ use std::{net::IpAddr, sync::Arc};
 
 /// Subject of the policy request.
 #[derive(Clone, Copy)]
-pub enum Asker<'a> {
+pub enum PolicySubject<'a> {
     /// The resource owner, with session and client address.
     Owner(&'a Caller, Option<IpAddr>),
     /// The client itself.
@@ -108,9 +108,9 @@ pub async fn put(
     http: &HttpRequest,
     realm: &RealmPath,
     (client_id, client): (&str, &Client),
-    settings: &Settings,
+    settings: &TokenSettings,
     scope: Vec<Arc<str>>,
-    asker: Asker<'_>,
+    asker: PolicySubject<'_>,
 ) -> Result<Verdict> {
     // Scopes that name their audience are decided by its own policies.
     let own = scope.iter().filter(|scope| client.scope(scope).is_some());
@@ -147,9 +147,9 @@ pub async fn put_details(
     http: &HttpRequest,
     realm: &RealmPath,
     client_id: &str,
-    settings: &Settings,
+    settings: &TokenSettings,
     details: Vec<Value>,
-    asker: Asker<'_>,
+    asker: PolicySubject<'_>,
 ) -> Result<DetailsVerdict> {
     if details.is_empty() {
         return Ok(DetailsVerdict::default());
@@ -171,21 +171,21 @@ async fn decide(
     http: &HttpRequest,
     realm: &RealmPath,
     client_id: &str,
-    settings: &Settings,
+    settings: &TokenSettings,
     about: Vec<(String, Environment)>,
-    asker: Asker<'_>,
+    asker: PolicySubject<'_>,
 ) -> Result<Option<Vec<Option<bool>>>> {
     let Some(name) = &settings.scope_policy_set else { return Ok(None) };
     let missing = || Error::new(Code::ServerError, "The policy set for scopes does not exist");
     let set = app.policy_set(realm, name).ok_or_else(missing)?;
     let who = match asker {
-        Asker::Owner(caller, address) => Who::session(app, caller, address),
-        Asker::Client => Who::claims(claims(client_id, client_id)),
-        Asker::User(name) => Who::claims(claims(name, client_id)),
-        Asker::Acting(Acting { subject, actor, .. }) => {
+        PolicySubject::Owner(caller, address) => DecisionSubject::session(app, caller, address),
+        PolicySubject::Client => DecisionSubject::claims(claims(client_id, client_id)),
+        PolicySubject::User(name) => DecisionSubject::claims(claims(name, client_id)),
+        PolicySubject::Acting(Acting { subject, actor, .. }) => {
             let mut claims = claims(subject, client_id);
             claims.insert("actor".to_owned(), actor.into());
-            Who::claims(claims)
+            DecisionSubject::claims(claims)
         }
     };
     let mut verdicts = Vec::with_capacity(about.len());
@@ -195,7 +195,7 @@ async fn decide(
         let question = Question { app, http, realm, name, set: &set, who: &who, environment, purpose };
         // One request per resource: one that is not valid must not affect the others.
         let decided = match asker {
-            Asker::Acting(Acting { trail, .. }) => {
+            PolicySubject::Acting(Acting { trail, .. }) => {
                 let decided = trail.decide(question, &resource).await;
                 decided.map(|decided| decided.into_iter().map(|(decision, _)| decision).collect())
             }
@@ -203,7 +203,7 @@ async fn decide(
         };
         let said = match decided {
             Ok(decisions) => decisions.first().and_then(|decision| match asker {
-                Asker::Acting(acting) if !acting.is_permitted(&decision.attributes) => Some(false),
+                PolicySubject::Acting(acting) if !acting.is_permitted(&decision.attributes) => Some(false),
                 _ => decision.actions.get(GRANT).copied(),
             }),
             // Too many scripts, or too slow ones: this is no answer, and must not count as one.
@@ -216,7 +216,7 @@ async fn decide(
         };
         verdicts.push(match asker {
             // What only a policy can allow is not allowed by silence.
-            Asker::Acting(acting) if acting.needs_permission => Some(said == Some(true)),
+            PolicySubject::Acting(acting) if acting.needs_permission => Some(said == Some(true)),
             _ => said,
         });
     }
@@ -239,9 +239,9 @@ pub async fn without_consent(
     http: &HttpRequest,
     realm: &RealmPath,
     (client_id, client): (&str, &Client),
-    settings: &Settings,
+    settings: &TokenSettings,
     scope: Vec<Arc<str>>,
-    asker: Asker<'_>,
+    asker: PolicySubject<'_>,
 ) -> Result<Vec<Arc<str>>> {
     if settings.scope_policy_set.is_none() {
         return Ok(scope);
@@ -264,7 +264,7 @@ pub async fn for_another(
     http: &HttpRequest,
     realm: &RealmPath,
     client: (&str, &Client),
-    settings: &Settings,
+    settings: &TokenSettings,
     mut scope: Vec<Arc<str>>,
     acting: Acting<'_>,
 ) -> Result<Vec<Arc<str>>> {
@@ -272,7 +272,7 @@ pub async fn for_another(
         // The policies of an audience do not say who may act.
         scope.retain(|scope| client.1.scope(scope).is_some());
     }
-    without_consent(app, http, realm, client, settings, scope, Asker::Acting(acting)).await
+    without_consent(app, http, realm, client, settings, scope, PolicySubject::Acting(acting)).await
 }
 
 #[cfg(test)]
@@ -293,7 +293,7 @@ mod tests {
         app.write(vec![document(key, Precondition::Any, &policy, Vec::new(), false)]).await.expect("writes");
     }
 
-    fn settings(switched_on: bool, implied: bool) -> (Client, Settings) {
+    fn settings(switched_on: bool, implied: bool) -> (Client, TokenSettings) {
         let client = Client::compile(&json!({
             "coreOAuth2ClientConfig": {"scopes": ["a", "b", "c", "http://h:80x/"]},
             "advancedOAuth2ClientConfig": {"isConsentImplied": implied},
@@ -318,8 +318,9 @@ mod tests {
         says(&app, "a", true, json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "app"})).await;
         says(&app, "b", false, json!({"type": "NOT", "subject": {"type": "NONE"}})).await;
         let http = TestRequest::default().to_http_request();
-        let granted = async |(client, settings): (Client, Settings), asked: &str| {
-            let granted = without_consent(&app, &http, &root, ("app", &client), &settings, scope(asked), Asker::Client);
+        let granted = async |(client, settings): (Client, TokenSettings), asked: &str| {
+            let granted =
+                without_consent(&app, &http, &root, ("app", &client), &settings, scope(asked), PolicySubject::Client);
             granted.await.expect("decided").join(" ")
         };
         assert_eq!(granted(settings(false, false), "a b c").await, "a b c", "not switched on");
@@ -328,7 +329,8 @@ mod tests {
         // An invalid resource does not affect other scopes. Scopes that name their audience are decided elsewhere.
         assert_eq!(granted(settings(true, false), "http://h:80x/ a api://svc/read").await, "a api://svc/read");
         let (client, settings) = settings(true, false);
-        let other = without_consent(&app, &http, &root, ("other", &client), &settings, scope("a"), Asker::Client).await;
+        let other =
+            without_consent(&app, &http, &root, ("other", &client), &settings, scope("a"), PolicySubject::Client).await;
         assert!(other.expect("decided").is_empty());
     }
 
@@ -336,9 +338,10 @@ mod tests {
     async fn without_its_policy_set_nothing_is_granted() {
         let (app, _) = app().await;
         let (client, settings) = settings(true, true);
-        let settings = Settings { scope_policy_set: Some("nope".into()), ..settings };
+        let settings = TokenSettings { scope_policy_set: Some("nope".into()), ..settings };
         let (root, http) = (RealmPath::root(), TestRequest::default().to_http_request());
-        let refused = without_consent(&app, &http, &root, ("app", &client), &settings, scope("a"), Asker::Client);
+        let refused =
+            without_consent(&app, &http, &root, ("app", &client), &settings, scope("a"), PolicySubject::Client);
         assert_eq!(refused.await.expect_err("no set").code(), Code::ServerError);
     }
 

@@ -21,11 +21,11 @@
 
 use super::{
     attributes::Attributes,
-    authorize::Asked,
+    authorize::AuthorizeRequest,
     client::{AuthMethod, Client},
     error::{Code, Error, Result},
     grant_type::GrantType,
-    provider::{Provider, Settings},
+    provider::{Provider, TokenSettings},
     redirect,
     request_uri::Reference,
 };
@@ -125,7 +125,7 @@ impl Profile {
     ///
     /// # Errors
     /// With the rule that it breaks.
-    pub fn check_request(self, asked: &Asked<'_>) -> Result<()> {
+    pub fn check_request(self, asked: &AuthorizeRequest<'_>) -> Result<()> {
         let (params, reference) = (asked.request.params, asked.request.reference);
         let uri = asked.target.uri.to_ascii_lowercase();
         // A name could lead elsewhere, even `localhost`.
@@ -160,7 +160,7 @@ impl Profile {
     }
 
     /// Limits the settings of a client to what the profile allows.
-    pub fn limit(self, settings: &mut Settings) {
+    pub fn limit(self, settings: &mut TokenSettings) {
         settings.code_ttl = settings.code_ttl.min(CODE);
         settings.refresh.replaced = false;
     }

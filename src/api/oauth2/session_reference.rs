@@ -13,7 +13,7 @@ use crate::{
         secrets,
     },
     identity::{
-        caller::{Caller, Kept},
+        caller::{Caller, SessionStorage},
         sessions::{self, client_based::SessionLife},
     },
     state::consensus::Unavailable,
@@ -41,7 +41,10 @@ pub struct SessionReference {
 impl SessionReference {
     /// Returns the reference to the caller's session.
     pub fn of(caller: &Caller) -> Self {
-        Self { hash: caller.hash, life: (caller.kept == Kept::ByClient).then(|| SessionLife::of(&caller.session)) }
+        Self {
+            hash: caller.hash,
+            life: (caller.kept == SessionStorage::ByClient).then(|| SessionLife::of(&caller.session)),
+        }
     }
 
     fn to_bytes(self) -> Vec<u8> {

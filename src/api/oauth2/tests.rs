@@ -48,7 +48,7 @@ mod userinfo;
 
 use super::{configure, configure_root, pkce, provider};
 use crate::{
-    app::{AppState, front::Front, guard::Guard, put},
+    app::{AppState, front::SiteSettings, guard::Guard, put},
     testing::{self, Alone},
 };
 use actix_web::{
@@ -167,11 +167,11 @@ impl World {
         Self::with_front(testing::front()).await
     }
 
-    async fn with_front(front: Front) -> Self {
+    async fn with_front(front: SiteSettings) -> Self {
         Self::with(Guard::default(), front).await
     }
 
-    async fn with(guard: Guard, front: Front) -> Self {
+    async fn with(guard: Guard, front: SiteSettings) -> Self {
         let (app, alone) = testing::app_guarded_front(guard, front).await;
         let world = Self { app, alone };
         for realm in ["/alpha", "/beta"] {

@@ -23,7 +23,7 @@ use super::{
         saml2_bearer, token_exchange,
     },
     holder::Binding,
-    provider::{Provider, Settings},
+    provider::{Provider, TokenSettings},
     security_profile::Profile,
 };
 use crate::api::uma;
@@ -39,7 +39,7 @@ pub struct TokenRequest<'r> {
     /// The realm's provider.
     pub provider: Arc<Provider>,
     /// Settings that apply to this client.
-    pub settings: Settings,
+    pub settings: TokenSettings,
     /// Key to which the tokens will be bound; `None` for bearer tokens.
     pub binding: Option<Binding>,
 }

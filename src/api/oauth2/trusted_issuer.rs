@@ -92,7 +92,7 @@ impl TrustedIssuer {
         let profile = (client.id.as_str(), &*client.client);
         let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
         let scope = self.limit(claims, scope);
-        let asker = scope_policy::Asker::User(name);
+        let asker = scope_policy::PolicySubject::User(name);
         let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
         Ok(Vouched { key, entry, scope })
     }

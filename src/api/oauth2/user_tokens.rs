@@ -27,7 +27,7 @@ use crate::{
 };
 use quorate_raft::{
     Command, Span, Stamp, TokenHash,
-    grant_sets::{Authorization, Purchase, StartGrant},
+    grant_sets::{Authorization, NewToken, StartGrant},
 };
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -165,7 +165,7 @@ impl<'t> UserTokens<'t> {
     }
 
     /// Returns the access token as the log stores it.
-    pub fn purchase(&self) -> Purchase {
+    pub fn purchase(&self) -> NewToken {
         self.prepared.purchase(self.grant.content.ttl)
     }
 

@@ -20,7 +20,7 @@ use super::{
     error::{Code, Error, Result},
     holder,
     openid::SubjectType,
-    provider::{Provider, Settings},
+    provider::{Provider, TokenSettings},
     scripts,
 };
 use crate::state::principal::user_key;
@@ -119,7 +119,7 @@ pub struct UserClaims<'u> {
     /// Id and profile of the client.
     pub client: (&'u str, &'u Client),
     /// Settings that apply to the client.
-    pub settings: &'u Settings,
+    pub settings: &'u TokenSettings,
     /// Name of the user.
     pub owner: &'u str,
     /// The user's document.

@@ -11,7 +11,7 @@
 use super::{
     Endpoint, Request, answer as http_answer, authenticate, consent,
     details::Details,
-    device::{self, Wishes},
+    device::{self, DeviceParameters},
     error::{Code, Error, Result},
     logout_token,
     provider::{PROVIDER, Provider},
@@ -83,8 +83,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let Some((client, _)) = client.filter(|(_, fence)| *fence == device.request.client_fence) else {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
-    let wishes = Wishes::of(&device.request);
-    let asker = scope_policy::Asker::Owner(&caller, origin::address(app, request.http));
+    let wishes = DeviceParameters::of(&device.request);
+    let asker = scope_policy::PolicySubject::Owner(&caller, origin::address(app, request.http));
     let settings = provider.settings(&client);
     let (named, scope) = ((client_id, &*client), wishes.scope.clone());
     let verdict = scope_policy::put(app, request.http, &request.realm, named, &settings, scope, asker).await?;
@@ -167,7 +167,7 @@ fn is_authentic(request: &Request<'_>, token: Option<&str>, proof: &csrf::Decisi
 fn authorize(
     caller: &Caller,
     device: &StoredDevice,
-    wishes: Wishes,
+    wishes: DeviceParameters,
     scope: Vec<Arc<str>>,
     details: Option<Arc<str>>,
 ) -> Authorization {

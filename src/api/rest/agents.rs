@@ -31,7 +31,7 @@ pub use client::OAUTH2_CLIENT;
 pub use flat::IDENTITY_GATEWAY;
 pub use groups::{AllGroups, Groups};
 pub use lists::{AllAgents, Things};
-pub use members::{Agents, Beside};
+pub use members::{Agents, ServerAdditions};
 
 use super::{
     Routes, Scope,

@@ -13,11 +13,14 @@ use super::PlainCall;
 use crate::{
     authn::{
         attempts::Stopped,
-        journey::{self, Kept, Reply, callback, failure::Failure, finish::Success, nodes::Prompt, state::CustomCookie},
+        journey::{
+            self, Reply, UnchangedSession, callback, failure::Failure, finish::Success, nodes::Prompt,
+            state::CustomCookie,
+        },
     },
     crest::{
-        Error, Object, Params, Settings, Version, body,
-        response::{self, Manner},
+        Error, Object, Params, RestSettings, Version, body,
+        response::{self, ResponseFormat},
     },
     identity::sessions::cookies,
     telemetry::{self, label},
@@ -35,11 +38,11 @@ const VERSIONS: [Version; 2] = [Version(1, 2), Version(2, 1)];
 /// Serves the endpoint.
 pub async fn handle(call: PlainCall) -> HttpResponse {
     let header = call.request.headers().get("Accept-API-Version").and_then(|value| value.to_str().ok());
-    let settings = Settings::of(&call.app);
+    let settings = RestSettings::of(&call.app);
     let selected = settings.accepted(header).and_then(|accepted| settings.select(&VERSIONS, accepted.resource));
     let version = match selected {
         Ok(version) => version,
-        Err(error) => return response::fail(&error, Manner::default()),
+        Err(error) => return response::fail(&error, ResponseFormat::default()),
     };
     let reply = attempt(&call).await;
     count(&reply);
@@ -47,7 +50,10 @@ pub async fn handle(call: PlainCall) -> HttpResponse {
         Ok(Reply::Step { auth_id, prompt, chain }) => step(version, Some(auth_id), prompt, chain),
         Ok(Reply::Suspended(prompt)) => step(version, None, prompt, false),
         Ok(Reply::Success(success)) => succeeded(&call, version, success),
-        Ok(Reply::Kept(Kept { token, success_url }) | Reply::Unconfirmed(Kept { token, success_url })) => {
+        Ok(
+            Reply::Kept(UnchangedSession { token, success_url })
+            | Reply::Unconfirmed(UnchangedSession { token, success_url }),
+        ) => {
             let body = json!({ "tokenId": token, "successUrl": success_url, "realm": call.realm.as_str() });
             answer(StatusCode::OK, version).json(body)
         }
@@ -177,7 +183,7 @@ pub fn custom(cookie: CustomCookie) -> Cookie<'static> {
 /// Formats a failure. Version 1 has its own format.
 fn failed(version: Version, failure: Failure) -> HttpResponse {
     if let Some(error) = failure.instead {
-        return response::fail(&error, Manner { version: Some(version), ..Manner::default() });
+        return response::fail(&error, ResponseFormat { version: Some(version), ..ResponseFormat::default() });
     }
     let Failure { status, message, detail, .. } = failure;
     if version.0 == 1 {
@@ -190,7 +196,7 @@ fn failed(version: Version, failure: Failure) -> HttpResponse {
     }
     let error = Error::new(status, message);
     let error = if detail.is_empty() { error } else { error.with_detail(Value::Object(detail)) };
-    response::fail(&error, Manner { version: Some(version), ..Manner::default() })
+    response::fail(&error, ResponseFormat { version: Some(version), ..ResponseFormat::default() })
 }
 
 #[cfg(test)]

@@ -48,8 +48,8 @@ pub static NODES: Family = Family {
 pub fn routes(routes: Routes) -> Routes {
     let served = |family: &'static Family| move |call| instances::handle(family, call);
     routes
-        .resource(Scope::Realm, "realm-config/authentication", settings::Settings::Realm)
-        .resource(Scope::Global, "global-config/authentication", settings::Settings::Global)
+        .resource(Scope::Realm, "realm-config/authentication", settings::SettingsScope::Realm)
+        .resource(Scope::Global, "global-config/authentication", settings::SettingsScope::Global)
         .resource(Scope::Realm, "realm-config/authentication/authenticationtrees/trees", trees::Trees)
         .resource(Scope::Realm, "realm-config/authentication/chains", chains::Chains)
         .plain(Scope::Realm, NODES.path, Csrf::Own, served(&NODES))

@@ -8,11 +8,11 @@ use super::Routes;
 use crate::{
     app::AppState,
     crest::{
-        Error, Params, Settings,
+        Error, Params, RestSettings,
         describe::Exchange,
         native,
-        openapi::{self, About},
-        response::{self, Answer, Manner},
+        openapi::{self, ServerDescription},
+        response::{self, Answer, ResponseFormat},
     },
     identity::{base_url::BaseUrl, caller},
 };
@@ -21,7 +21,7 @@ use serde_json::json;
 
 /// Format of a descriptor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum DescriptorFormat {
     /// `_api`
     OpenApi,
     /// `_crestapi`
@@ -30,7 +30,7 @@ pub(super) enum Wanted {
 
 /// Returns the descriptor format that a request asks for: any method with `_api`, or a GET with `_crestapi` that is not
 /// a query.
-pub(super) fn wanted(request: &HttpRequest) -> Option<Wanted> {
+pub(super) fn wanted(request: &HttpRequest) -> Option<DescriptorFormat> {
     let query = request.query_string();
     // Fast path: most requests have no such parameter.
     if !query.to_ascii_lowercase().contains("api") {
@@ -39,9 +39,9 @@ pub(super) fn wanted(request: &HttpRequest) -> Option<Wanted> {
     let params = Params::parse(query).ok()?;
     let is_query = ["_queryId", "_queryExpression", "_queryFilter"].iter().any(|name| params.has(name));
     if params.has("_api") {
-        Some(Wanted::OpenApi)
+        Some(DescriptorFormat::OpenApi)
     } else if params.has("_crestapi") && request.method() == "GET" && !is_query {
-        Some(Wanted::Native)
+        Some(DescriptorFormat::Native)
     } else {
         None
     }
@@ -56,12 +56,12 @@ pub(super) async fn answer(
     routes: &Routes,
     request: &HttpRequest,
     path: &str,
-    wanted: Wanted,
+    wanted: DescriptorFormat,
 ) -> Result<HttpResponse, Error> {
     let params = Params::parse(request.query_string())?;
     let (named, below) = routes.at_or_below(path)?;
     app.barrier().await?;
-    let settings = Settings::of(app);
+    let settings = RestSettings::of(app);
     if !settings.described {
         return Err(Error::plain(501));
     }
@@ -69,18 +69,18 @@ pub(super) async fn answer(
     let realm = named.resolve(app, request, &params).await?;
     let endpoints = below.endpoints(&realm);
     let document = match wanted {
-        Wanted::OpenApi => {
-            let about = About {
+        DescriptorFormat::OpenApi => {
+            let about = ServerDescription {
                 server: format!("{}/json", BaseUrl::in_realm(app, &realm, request).deployment()),
                 cookie_name: &app.front().cookie_name,
                 csrf: settings.csrf,
             };
             openapi::document(&endpoints, &about)
         }
-        Wanted::Native => native::document(&endpoints),
+        DescriptorFormat::Native => native::document(&endpoints),
     };
     let pretty = params.get("_prettyPrint").is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    Ok(response::write(Answer::Result(document.into()), Manner { pretty, ..Manner::default() }))
+    Ok(response::write(Answer::Result(document.into()), ResponseFormat { pretty, ..ResponseFormat::default() }))
 }
 
 /// Describes `authenticate`, which is not a resource.

@@ -22,7 +22,7 @@ use crate::{
     app::WriteError,
     crest::{Call, Error, Object},
     host,
-    scripts::variables::{About, Invalid, Stored, find, write},
+    scripts::variables::{Invalid, Stored, VariableInfo, find, write},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use jiff::Timestamp;
@@ -50,7 +50,7 @@ fn date(at: u64) -> Value {
 }
 
 /// Returns the members that variables and secrets have in common.
-fn described(about: &About) -> Object {
+fn described(about: &VariableInfo) -> Object {
     Object::from_iter([
         ("description".to_owned(), about.description.as_str().into()),
         ("lastChangeDate".to_owned(), date(about.changed)),
@@ -88,12 +88,13 @@ fn value(content: &Object) -> Result<Option<Zeroizing<String>>, Error> {
 }
 
 /// Returns the description of a request, or else the former one, with the caller as the author of the change.
-fn about(call: &Call<'_>, content: &Object, former: Option<&About>) -> Result<About, Error> {
+fn about(call: &Call<'_>, content: &Object, former: Option<&VariableInfo>) -> Result<VariableInfo, Error> {
     let description = match text(content, "description")? {
         Some(description) => description.to_owned(),
         None => former.map(|about| about.description.clone()).unwrap_or_default(),
     };
-    Ok(About { description, changed_by: call.signed_in()?.name().to_owned(), changed: host::now().0 }.checked()?)
+    Ok(VariableInfo { description, changed_by: call.signed_in()?.name().to_owned(), changed: host::now().0 }
+        .checked()?)
 }
 
 /// Changes a variable or secret, and returns the result of `change`. Tries again if another request changed it in the

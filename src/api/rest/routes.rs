@@ -5,7 +5,7 @@ use crate::{
     crest::{
         Error, Params, Resource, Served, Shape,
         describe::Exchange,
-        openapi::{Endpoint, Is, Part},
+        openapi::{Endpoint, EndpointKind, Part},
     },
     identity::realms::{self, Addressed, InPath, NoRealm, address},
     text::percent,
@@ -219,11 +219,11 @@ impl Routes {
     ///
     /// # Errors
     /// Same as [`find`](Self::find).
-    pub(super) fn at_or_below(&self, path: &str) -> Result<(Named, Below<'_>), Error> {
+    pub(super) fn at_or_below(&self, path: &str) -> Result<(Named, Subroutes<'_>), Error> {
         let path = Path::parse(path)?;
         let global = self.parts(Scope::Global, &path.elements);
         if !path.elements.is_empty() && !global.is_empty() {
-            return Ok((Named::Global, Below { global, realm: Vec::new() }));
+            return Ok((Named::Global, Subroutes { global, realm: Vec::new() }));
         }
         let fits = |rest: &[String]| {
             rest.is_empty() || self.endpoint(Scope::Realm, rest).is_some() || !self.parts(Scope::Realm, rest).is_empty()
@@ -234,7 +234,7 @@ impl Routes {
             return Err(Error::no_route(&rest.join("/")));
         }
         let global = if path.elements.is_empty() { global } else { Vec::new() };
-        Ok((named, Below { global, realm }))
+        Ok((named, Subroutes { global, realm }))
     }
 
     /// Returns the routes at `path` and below, and the route of which `path` is an instance.
@@ -255,12 +255,12 @@ impl Routes {
 }
 
 /// Endpoints below a path.
-pub(super) struct Below<'r> {
+pub(super) struct Subroutes<'r> {
     global: Vec<(&'r Route, Part)>,
     realm: Vec<(&'r Route, Part)>,
 }
 
-impl Below<'_> {
+impl Subroutes<'_> {
     /// Describes the endpoints, with the realm in its absolute form.
     pub(super) fn endpoints(&self, realm: &RealmPath) -> Vec<Endpoint> {
         let levels = realm.as_str().split('/').filter(|level| !level.is_empty());
@@ -285,14 +285,14 @@ impl Route {
 
     fn describe(&self, prefix: &str, part: Part) -> Endpoint {
         let is = match (self.served(), &self.target) {
-            (Some(resource), _) => Is::Resource {
+            (Some(resource), _) => EndpointKind::Resource {
                 shape: resource.shape(),
                 versions: resource.versions().to_vec(),
                 is_public: resource.is_public(),
                 description: Box::new(resource.describe()),
             },
-            (None, Target::Plain { exchanges, .. }) => Is::Plain(exchanges.to_vec()),
-            (None, Target::Resource(_) | Target::Below(_)) => Is::Plain(Vec::new()),
+            (None, Target::Plain { exchanges, .. }) => EndpointKind::Plain(exchanges.to_vec()),
+            (None, Target::Resource(_) | Target::Below(_)) => EndpointKind::Plain(Vec::new()),
         };
         Endpoint { path: format!("{prefix}/{}", self.template.join("/")), part, is }
     }

@@ -14,7 +14,7 @@ mod help;
 mod read;
 
 pub use attribute::{Attribute, Default, EMPTY, Form, any};
-pub use read::{LeftOut, Place, Read, ReadHeir};
+pub use read::{InheritingContent, LeftOut, Place, Read};
 
 use crate::crest::Object;
 use serde_json::{Value, json};

@@ -49,7 +49,7 @@ pub const PROVIDER: &str = "oauth-oidc";
 /// Member of a global service that holds the defaults for realms.
 const DEFAULTS: &str = "defaults";
 
-/// Where a global service keeps the defaults for realms.
+/// Member in which a global service keeps the defaults for realms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Defaults {
     /// Under the member `defaults`.
@@ -58,7 +58,7 @@ pub enum Defaults {
     Among,
 }
 
-/// Where a user's document keeps settings of a service for this user.
+/// Member in which a user's document keeps settings of a service for this user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OfUser {
     /// Nowhere: the service has no settings per user.

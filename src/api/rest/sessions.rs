@@ -28,7 +28,7 @@ use crate::{
         Returned, Shape, Verb, Version,
     },
     identity::{
-        caller::{self, Caller, Kept},
+        caller::{self, Caller, SessionStorage},
         sessions::{
             self,
             properties::{self, MAX_NAME_BYTES, is_protected},
@@ -113,11 +113,11 @@ fn instant_with_milliseconds(stamp: Stamp) -> String {
 }
 
 /// Returns when the session expires if it is not used. Client-based sessions have no idle timeout.
-fn idle_end(session: &Session, kept: Kept) -> Stamp {
+fn idle_end(session: &Session, kept: SessionStorage) -> Stamp {
     let end = session.created + session.data.max_life;
     match kept {
-        Kept::ByCluster => end.min(session.used + session.data.max_idle),
-        Kept::ByClient => end,
+        SessionStorage::ByCluster => end.min(session.used + session.data.max_idle),
+        SessionStorage::ByClient => end,
     }
 }
 
@@ -147,15 +147,15 @@ fn info(call: &Call<'_>, owner: &Caller, session: &Session) -> Value {
 /// Returns the current state of the session, which the action may have changed; `None` if it has ended.
 fn current(call: &Call<'_>, owner: &Caller) -> Option<Arc<Session>> {
     match owner.kept {
-        Kept::ByCluster => call.app.views().session(&owner.hash),
-        Kept::ByClient => Some(owner.session.clone()),
+        SessionStorage::ByCluster => call.app.views().session(&owner.hash),
+        SessionStorage::ByClient => Some(owner.session.clone()),
     }
 }
 
 /// Records the use of a session in the log, unless that was done recently. Returns whether the session is live.
 async fn reset_idle(call: &Call<'_>, owner: &Caller) -> Result<bool, Error> {
     let noted = owner.session.used + touch_after(call.app, owner.realm());
-    if owner.kept == Kept::ByClient || sessions::now(call.app) < noted {
+    if owner.kept == SessionStorage::ByClient || sessions::now(call.app) < noted {
         return Ok(true);
     }
     match call.app.propose(Command::TouchSession(TouchSession(owner.hash))).await? {
@@ -198,7 +198,7 @@ async fn change(
     owner: &Caller,
     changes: BTreeMap<Arc<str>, Option<Arc<str>>>,
 ) -> Result<Arc<Session>, Error> {
-    if owner.kept == Kept::ByClient {
+    if owner.kept == SessionStorage::ByClient {
         return Err(Error::new(501, "Properties of client-based sessions cannot be changed"));
     }
     match call.app.propose(Command::UpdateSession(UpdateSession { hash: owner.hash, changes })).await? {

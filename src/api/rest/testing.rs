@@ -2,7 +2,7 @@
 
 use super::{Csrf, Routes, Scope, authenticate, mount, routes};
 use crate::{
-    app::{AppState, front::Front, rules},
+    app::{AppState, front::SiteSettings, rules},
     audit::Audit,
     crypto::secrets::{HandleKind, Minted},
     identity::origin,
@@ -76,17 +76,17 @@ impl Rig {
     }
 
     /// Starts a cluster with other settings for the audit and for decisions.
-    pub async fn under(audit: Audit, decisions: &rules::Settings) -> Self {
+    pub async fn under(audit: Audit, decisions: &rules::RuleSettings) -> Self {
         Self::with(audit, decisions, front()).await
     }
 
     /// Starts a cluster with other settings for its public address.
-    pub async fn looking(front: Front) -> Self {
+    pub async fn looking(front: SiteSettings) -> Self {
         let audit = Audit::start(Default::default(), LogFormat::Text).expect("a thread");
         Self::with(audit, &Default::default(), front).await
     }
 
-    async fn with(audit: Audit, decisions: &rules::Settings, front: Front) -> Self {
+    async fn with(audit: Audit, decisions: &rules::RuleSettings, front: SiteSettings) -> Self {
         let (app, alone) = app_that(audit, decisions, front).await;
         let mut rig = Self { app, alone, admin: String::new() };
         rig.admin = rig.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;

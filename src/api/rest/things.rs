@@ -14,10 +14,10 @@ use super::PlainCall;
 use crate::{
     api::oauth2::{self, Reads, active, error, grants, introspect, params, provider::Provider},
     app::AppState,
-    authn::things::{CLIENT, Settings as ThingSettings, is_thing, keys},
+    authn::things::{CLIENT, ThingSettings, is_thing, keys},
     crest::{
-        Error, Object, Params, Settings, Version, body,
-        response::{self, Manner},
+        Error, Object, Params, RestSettings, Version, body,
+        response::{self, ResponseFormat},
     },
     crypto::{
         jose::Signed,
@@ -47,9 +47,9 @@ const TOKEN: &str = "csrf";
 /// Serves the endpoint.
 pub async fn handle(call: PlainCall) -> HttpResponse {
     let header = call.request.headers().get("Accept-API-Version").and_then(|value| value.to_str().ok());
-    let settings = Settings::of(&call.app);
+    let settings = RestSettings::of(&call.app);
     let selected = settings.accepted(header).and_then(|accepted| settings.select(&VERSIONS, accepted.resource));
-    let manner = Manner { version: selected.as_ref().ok().copied(), ..Manner::default() };
+    let manner = ResponseFormat { version: selected.as_ref().ok().copied(), ..ResponseFormat::default() };
     let answer = async {
         selected?;
         answer(&call).await
@@ -57,7 +57,7 @@ pub async fn handle(call: PlainCall) -> HttpResponse {
     respond(answer.await, manner)
 }
 
-fn respond(answer: Result<Value, Error>, manner: Manner) -> HttpResponse {
+fn respond(answer: Result<Value, Error>, manner: ResponseFormat) -> HttpResponse {
     match answer {
         Ok(answer) => {
             let mut response = HttpResponse::build(StatusCode::OK);
@@ -89,7 +89,7 @@ pub async fn session(request: HttpRequest, payload: Payload, app: Data<AppState>
             action => Err(Error::unsupported_action(action)),
         }
     };
-    respond(answer.await, Manner::default())
+    respond(answer.await, ResponseFormat::default())
 }
 
 /// Thing that calls.

@@ -13,7 +13,7 @@
 use crate::{
     app::{AppState, trial::NotBegun},
     crest::{Error, Params},
-    identity::caller::{self, Kept},
+    identity::caller::{self, SessionStorage},
 };
 use actix_web::{HttpRequest, HttpResponse, http::Method};
 use serde_json::json;
@@ -43,7 +43,7 @@ const ACTIONS: [&str; 7] =
 
 /// Request for trials.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Asked<'p> {
+pub enum TrialRequest<'p> {
     /// Start a trial.
     Begin,
     /// End a trial.
@@ -53,16 +53,16 @@ pub enum Asked<'p> {
 }
 
 /// Parses a path below `/json`; `None` if it is not about trials.
-pub fn asked(path: &str) -> Option<Asked<'_>> {
+pub fn asked(path: &str) -> Option<TrialRequest<'_>> {
     let rest = path.strip_prefix(PATH)?;
     let id = match rest.strip_prefix('/') {
         Some(id) => id,
-        None => return rest.is_empty().then_some(Asked::Begin),
+        None => return rest.is_empty().then_some(TrialRequest::Begin),
     };
     Some(match id.find('/') {
-        Some(end) => Asked::Within(id.get(..end)?, id.get(end..)?),
-        None if id.is_empty() => Asked::Begin,
-        None => Asked::End(id),
+        Some(end) => TrialRequest::Within(id.get(..end)?, id.get(end..)?),
+        None if id.is_empty() => TrialRequest::Begin,
+        None => TrialRequest::End(id),
     })
 }
 
@@ -83,22 +83,22 @@ pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<App
 ///
 /// # Errors
 /// 401, 403, 404; 503 if too many trials are running.
-pub async fn manage(app: &AppState, request: &HttpRequest, asked: &Asked<'_>) -> Result<HttpResponse, Error> {
+pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<'_>) -> Result<HttpResponse, Error> {
     let caller = caller(app, request).await?;
     let action = Params::parse(request.query_string())?;
     match asked {
-        Asked::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
+        TrialRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
             if caller.privileges_in(caller.realm()).is_empty() {
                 return Err(Error::insufficient_privileges());
             }
-            let session = (caller.kept == Kept::ByCluster).then(|| caller.session.data.clone());
+            let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
             match app.trials().begin(app, caller.hash, session).await {
                 Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),
                 Err(NotBegun::Unavailable(unavailable)) => Err(unavailable.into()),
                 Err(error) => Err(Error::new(503, error.to_string())),
             }
         }
-        Asked::End(id) if *request.method() == Method::DELETE => match app.trials().end(id, &caller.hash) {
+        TrialRequest::End(id) if *request.method() == Method::DELETE => match app.trials().end(id, &caller.hash) {
             true => Ok(HttpResponse::Ok().json(json!({"_id": id}))),
             false => Err(Error::new(404, ENDED)),
         },
@@ -130,11 +130,11 @@ mod tests {
 
     #[test]
     fn paths_of_trials() {
-        assert_eq!(asked("/global-config/trials"), Some(Asked::Begin));
-        assert_eq!(asked("/global-config/trials/a"), Some(Asked::End("a")));
+        assert_eq!(asked("/global-config/trials"), Some(TrialRequest::Begin));
+        assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::End("a")));
         assert_eq!(
             asked("/global-config/trials/a/realms/root/users/b"),
-            Some(Asked::Within("a", "/realms/root/users/b"))
+            Some(TrialRequest::Within("a", "/realms/root/users/b"))
         );
         assert_eq!(asked("/global-config/trialsome"), None);
         assert_eq!(asked("/global-config/realms"), None);

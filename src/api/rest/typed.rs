@@ -6,7 +6,7 @@ use super::{PlainCall, warnings};
 use crate::{
     crest::{
         Error, Head, Served,
-        response::{self, Manner},
+        response::{self, ResponseFormat},
         serve::{self, Place, Routed},
     },
     identity::sessions::cookies,
@@ -44,7 +44,10 @@ pub async fn serve(
     let (head, Pointed { resource, id }) = match found {
         Ok(found) => found,
         Err(error) => {
-            return response::fail(&error, Manner { pretty: super::pretty(&request), ..Manner::default() });
+            return response::fail(
+                &error,
+                ResponseFormat { pretty: super::pretty(&request), ..ResponseFormat::default() },
+            );
         }
     };
     let path = std::iter::once(endpoint).chain(rest.iter().map(String::as_str)).collect::<Vec<_>>().join("/");

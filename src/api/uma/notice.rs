@@ -3,9 +3,9 @@
 use super::{resource::ProtectedResource, settings::UmaSettings, store::UmaStore};
 use crate::{
     api::oauth2::answer::with_query,
-    authn::mail::{self, limits, settings::Settings as MailSettings, templates},
+    authn::mail::{self, limits, settings::MailSettings, templates},
     identity::base_url::BaseUrl,
-    pages::speech::{Speech, Text},
+    pages::speech::{Text, Translator},
 };
 use quorate_raft::Kind;
 use serde_json::Value;
@@ -44,7 +44,7 @@ pub async fn send(
         return;
     }
     let locale = [&*settings.locale_attribute, "preferredlocale"].into_iter().find_map(|name| first(user.json(), name));
-    let speech = Speech::in_locale(app, realm, locale);
+    let speech = Translator::in_locale(app, realm, locale);
     let subject = speech.tell(text, &[("name", other.into()), ("resource", resource.name().into())]);
     // The request comes from somebody else, so the link does not depend on it.
     let link = with_query(format!("{}/account", BaseUrl::of(app).deployment()), [("realm", realm.as_str())]);

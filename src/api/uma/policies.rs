@@ -14,7 +14,7 @@ use crate::{
         error::{Code, Error},
     },
     audit::Purpose,
-    decisions::{NoDecision, Question, Who},
+    decisions::{DecisionSubject, NoDecision, Question},
     policy::{
         self, PolicySetIndex,
         circumstances::Environment,
@@ -135,7 +135,7 @@ impl<'r> ShareRules<'r> {
             realm: &request.realm,
             name: &set_id(&resource.server),
             set: &self.compile(&request.realm, &resource.server, std::slice::from_ref(resource)),
-            who: &Who::claims(Claims::from_iter([("sub".to_owned(), party.into())])),
+            who: &DecisionSubject::claims(Claims::from_iter([("sub".to_owned(), party.into())])),
             environment: &self.client.iter().map(|id| (CLIENT.to_owned(), vec![(*id).to_owned()])).collect(),
             purpose: Purpose::Token,
         };

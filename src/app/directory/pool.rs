@@ -3,7 +3,7 @@
 //! A server that does not answer costs the login that notices it up to 3 seconds. For a while, all others go to the
 //! next server at once, or fail at once if there is none. Then one of them tries the server again.
 
-use super::{Directory, Failure, Job, Login, Security, Server, Settings, Trouble, wire};
+use super::{Directory, DirectorySettings, Failure, Job, Login, Security, Server, ServerFailure, wire};
 use crate::telemetry::{DIRECTORY_REQUESTS, label};
 use ldap3::Ldap;
 use metrics::counter;
@@ -26,7 +26,7 @@ const MAX_SERVERS: usize = 256;
 
 /// Servers that were asked before.
 pub(super) struct Pool {
-    settings: Settings,
+    settings: DirectorySettings,
     tls: TlsConnector,
     /// Runtime that outlives the HTTP workers.
     runtime: Handle,
@@ -42,7 +42,7 @@ enum Rights {
     Person,
 }
 
-/// What this node knows of a server.
+/// State of a server, as this node knows it.
 struct Known {
     /// Places for connections.
     places: Semaphore,
@@ -91,7 +91,7 @@ impl Known {
 }
 
 impl Pool {
-    pub(super) fn new(settings: Settings, tls: TlsConnector, runtime: Handle) -> Self {
+    pub(super) fn new(settings: DirectorySettings, tls: TlsConnector, runtime: Handle) -> Self {
         Self { settings, tls, runtime, servers: Mutex::default() }
     }
 
@@ -132,7 +132,7 @@ impl Pool {
             if !known.is_due(Instant::now() + self.settings.pause) {
                 continue;
             }
-            let late = |_| Err(Trouble::Busy("it does not answer in time".to_owned()));
+            let late = |_| Err(ServerFailure::Busy("it does not answer in time".to_owned()));
             let asked = timeout(self.settings.time, self.exchange(&known, server, directory, job)).await;
             match asked.unwrap_or_else(late) {
                 Ok(answer) => {
@@ -141,11 +141,11 @@ impl Pool {
                     }
                     return Ok(answer);
                 }
-                Err(Trouble::Final(failure)) => {
+                Err(ServerFailure::Final(failure)) => {
                     *locked(&known.rests) = None;
                     return Err(failure);
                 }
-                Err(Trouble::Broken(cause) | Trouble::Busy(cause)) => {
+                Err(ServerFailure::Broken(cause) | ServerFailure::Busy(cause)) => {
                     *locked(&known.rests) = Some(Instant::now() + self.settings.pause);
                     tracing::warn!(
                         server = server.host,
@@ -166,7 +166,7 @@ impl Pool {
         server: &Server,
         directory: &Directory,
         job: &J,
-    ) -> Result<J::Answer, Trouble> {
+    ) -> Result<J::Answer, ServerFailure> {
         let rights = if J::SEARCHES { Rights::Search(directory.login.clone()) } else { Rights::Person };
         loop {
             let unused = known.take(&rights);
@@ -181,23 +181,23 @@ impl Pool {
                     return Ok(answer);
                 }
                 // The server has closed it while nobody used it.
-                Err(Trouble::Broken(_)) if is_old => {}
+                Err(ServerFailure::Broken(_)) if is_old => {}
                 Err(trouble) => return Err(trouble),
             }
         }
     }
 
-    async fn connect(&self, server: &Server, directory: &Directory, rights: &Rights) -> Result<Ldap, Trouble> {
+    async fn connect(&self, server: &Server, directory: &Directory, rights: &Rights) -> Result<Ldap, ServerFailure> {
         let reach = self.settings.reach(server, directory.security);
         let mut client = wire::connect(server, directory.security, reach, &self.tls).await?;
         if let Rights::Search(Some(Login { dn, password })) = rights {
             if dn.is_empty() || super::is_nothing(password) {
                 let why = "the service account of the directory has no name or no password";
-                return Err(Trouble::Final(Failure::Misconfigured(why.into())));
+                return Err(ServerFailure::Final(Failure::Misconfigured(why.into())));
             }
             let result = client.simple_bind(dn, password).await?;
             if result.rc != 0 {
-                return Err(Trouble::refused("the login of the service account", &result));
+                return Err(ServerFailure::refused("the login of the service account", &result));
             }
         }
         Ok(client)

@@ -56,7 +56,7 @@ impl Entry {
     }
 }
 
-/// What happens instead of an answer.
+/// Fault that replaces an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mood {
     /// The connection is closed.

@@ -21,13 +21,13 @@ fn directory(servers: &[&StandIn]) -> Directory {
     }
 }
 
-fn asking(settings: Settings) -> Directories {
+fn asking(settings: DirectorySettings) -> Directories {
     Directories::new(settings, RootCertStore::empty())
 }
 
 /// Settings with which a server that does not answer costs little time.
-fn short() -> Settings {
-    Settings { time: Duration::from_millis(500), pause: Duration::from_millis(800), ..directories() }
+fn short() -> DirectorySettings {
+    DirectorySettings { time: Duration::from_millis(500), pause: Duration::from_millis(800), ..directories() }
 }
 
 async fn names(client: &Directories, directory: &Arc<Directory>, name: &str) -> Vec<String> {
@@ -198,7 +198,7 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
     let all = |security| Arc::new(Directory { security, ..directory(&[&server]) });
     let other_port = format!("127.0.0.1:{}", server.port ^ 1).parse::<AllowedHost>().expect("a host");
     for (allowed_hosts, public_hosts) in [(vec![], true), (vec![], false), (vec![other_port], true)] {
-        let settings = Settings { allowed_hosts, public_hosts, ..Settings::default() };
+        let settings = DirectorySettings { allowed_hosts, public_hosts, ..DirectorySettings::default() };
         for security in [Security::Plain, Security::Tls] {
             let refused = asking(settings.clone()).find(&all(security), "ada").await;
             let why = refused.expect_err("refused").to_string();
@@ -208,7 +208,7 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
     assert_eq!(server.seen("connect"), []);
     // Passwords go to strangers only with encryption.
     let public = Server { host: "ldap.example.com".into(), port: 389 };
-    let settings = Settings::default();
+    let settings = DirectorySettings::default();
     assert_eq!(settings.reach(&public, Security::Plain), None);
     assert_eq!(settings.reach(&public, Security::StartTls), Some(Reach::Public));
 }

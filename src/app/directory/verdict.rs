@@ -1,7 +1,7 @@
 //! Verdict of a directory on a password: result codes (RFC 4511 §4.1.9), the password policy control
 //! (draft-behera-ldap-password-policy §6.2, §9), and the numbers in messages of Active Directory.
 
-use super::{Trouble, ber};
+use super::{ServerFailure, ber};
 use ldap3::{
     LdapResult,
     controls::{Control, RawControl},
@@ -105,7 +105,7 @@ fn of_active_directory(message: &str) -> Option<Verdict> {
 ///
 /// # Errors
 /// If the directory has not decided.
-pub(super) fn of_bind(result: &LdapResult) -> Result<Verdict, Trouble> {
+pub(super) fn of_bind(result: &LdapResult) -> Result<Verdict, ServerFailure> {
     let policy = Policy::of(result);
     Ok(match (result.rc, policy.error) {
         (0, Some(2)) => Verdict::MustChange,
@@ -119,7 +119,7 @@ pub(super) fn of_bind(result: &LdapResult) -> Result<Verdict, Trouble> {
         (32 | 48, _) => Verdict::Wrong,
         // Too many attempts in some directories; switched off in others.
         (19 | 53, _) => Verdict::Locked,
-        _ => return Err(Trouble::refused("a login", result)),
+        _ => return Err(ServerFailure::refused("a login", result)),
     })
 }
 
@@ -127,7 +127,7 @@ pub(super) fn of_bind(result: &LdapResult) -> Result<Verdict, Trouble> {
 ///
 /// # Errors
 /// If the directory has not decided.
-pub(super) fn of_change(result: &LdapResult) -> Result<Option<Refusal>, Trouble> {
+pub(super) fn of_change(result: &LdapResult) -> Result<Option<Refusal>, ServerFailure> {
     Ok(match (result.rc, Policy::of(result).error) {
         (0, _) => None,
         (_, Some(6)) => Some(Refusal::Short),
@@ -135,7 +135,7 @@ pub(super) fn of_change(result: &LdapResult) -> Result<Option<Refusal>, Trouble>
         (_, Some(8)) => Some(Refusal::Used),
         // Constraint violation, unwilling to perform.
         (19 | 53, _) | (_, Some(3..=5)) => Some(Refusal::Weak),
-        _ => return Err(Trouble::refused("a new password", result)),
+        _ => return Err(ServerFailure::refused("a new password", result)),
     })
 }
 

@@ -6,7 +6,7 @@
 //! | a server cannot fill the memory or the stack of this process              | `relay`        |
 //! | unused connections are closed                                             | `relay`        |
 
-use super::{Security, Server, Trouble, ber};
+use super::{Security, Server, ServerFailure, ber};
 use crate::{app::web_client::open, text::reach::Reach};
 use bytes::BytesMut;
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, StdStream};
@@ -34,9 +34,9 @@ pub(super) async fn connect(
     security: Security,
     reach: Option<Reach>,
     tls: &TlsConnector,
-) -> Result<Ldap, Trouble> {
+) -> Result<Ldap, ServerFailure> {
     let host = server.host.trim_matches(['[', ']']);
-    let not_allowed = || Trouble::not_allowed(server, security);
+    let not_allowed = || ServerFailure::not_allowed(server, security);
     let reach = reach.ok_or_else(not_allowed)?;
     let mut tcp = open(host, server.port, reach, "").await.map_err(|error| match error.kind() {
         io::ErrorKind::PermissionDenied => not_allowed(),

@@ -17,13 +17,13 @@ fn server(port: u16, security: Security) -> Server {
     Server { host: "127.0.0.1".into(), port, security, login: None }
 }
 
-fn mailer(settings: Settings) -> Mailer {
+fn mailer(settings: MailerSettings) -> Mailer {
     Mailer::new(settings, RootCertStore::empty())
 }
 
 async fn sent(moods: Moods) -> (Result<(), Failure>, PostOffice) {
     let office = PostOffice::with(Offers::Nothing, moods).await;
-    let settings = Settings { time: Duration::from_millis(300), ..post() };
+    let settings = MailerSettings { time: Duration::from_millis(300), ..post() };
     (mailer(settings).send(&server(office.port, Security::Plain), &letter()).await, office)
 }
 
@@ -106,12 +106,12 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
     let host = |text: &str| text.parse::<AllowedHost>().expect("a host");
     let other_port = host(&format!("127.0.0.1:{}", office.port ^ 1));
     for (allowed_hosts, public_hosts) in [(vec![], true), (vec![], false), (vec![other_port], true)] {
-        let settings = Settings { allowed_hosts, public_hosts, ..Settings::default() };
+        let settings = MailerSettings { allowed_hosts, public_hosts, ..MailerSettings::default() };
         let refused = mailer(settings.clone()).send(&server(office.port, Security::Plain), &letter()).await;
         assert_eq!(refused, Err(Failure::NotAllowed), "{settings:?}");
     }
     assert_eq!(office.visits(), 0);
     let named = host(&format!("127.0.0.1:{}", office.port));
-    let settings = Settings { allowed_hosts: vec![named], public_hosts: false, ..Settings::default() };
+    let settings = MailerSettings { allowed_hosts: vec![named], public_hosts: false, ..MailerSettings::default() };
     assert_eq!(mailer(settings).send(&server(office.port, Security::Plain), &letter()).await, Ok(()));
 }

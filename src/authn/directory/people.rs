@@ -17,7 +17,7 @@
 use super::{Source, Undecided, alias};
 use crate::{
     app::{AppState, WriteError, directory::Person, put},
-    authn::settings::Settings,
+    authn::settings::AuthenticationSettings,
     identity::names::{self, Named},
     state::{
         attributes::{self, ALIASES, stamped, stored},
@@ -110,7 +110,7 @@ pub async fn user(
     if !may_be(app, &key, person) {
         return Err(is_taken());
     }
-    if app.views().entry(&key).is_some() || !Settings::of(app, realm).userprofile.are_created() {
+    if app.views().entry(&key).is_some() || !AuthenticationSettings::of(app, realm).userprofile.are_created() {
         return Ok(key);
     }
     let mut body = attributes::of_new_user(name);

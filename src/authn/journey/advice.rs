@@ -2,26 +2,26 @@
 //!
 //! | `authIndexType`             | implemented in                                                |
 //! |-----------------------------|---------------------------------------------------------------|
-//! | none                        | [`Wanted::Default`]: the realm's default                      |
-//! | `service`                   | [`Wanted::Service`]                                           |
-//! | `module`, `module_instance` | [`Wanted::Module`], if the realm allows it                    |
-//! | `level`                     | [`Wanted::Level`]: modules with at least this level           |
-//! | `composite_advice`          | [`Wanted::Advice`]: any of the services it names              |
-//! | `transaction`               | [`Wanted::Transaction`]: the service that its policy requires |
-//! | `resource`                  | [`Wanted::Resource`]: the service that policies advise        |
+//! | none                        | [`RequestedService::Default`]: the realm's default                      |
+//! | `service`                   | [`RequestedService::Service`]                                           |
+//! | `module`, `module_instance` | [`RequestedService::Module`], if the realm allows it                    |
+//! | `level`                     | [`RequestedService::Level`]: modules with at least this level           |
+//! | `composite_advice`          | [`RequestedService::Advice`]: any of the services it names              |
+//! | `transaction`               | [`RequestedService::Transaction`]: the service that its policy requires |
+//! | `resource`                  | [`RequestedService::Resource`]: the service that policies advise        |
 //! | `user`, `role`              | legacy, not supported: 400                                    |
 //! | other                       | 400 `Unknown Authentication Index Type`                       |
 
 use super::{
     failure::{Code, Failure},
     model,
-    scene::Scene,
+    scene::JourneyContext,
     state::Service,
 };
 use crate::{
     audit::Purpose,
     crest::Params,
-    decisions::{NoDecision, Question, Who},
+    decisions::{DecisionSubject, NoDecision, Question},
     identity::caller::Caller,
     policy::{circumstances::Environment, condition::outside::Strategy, model::PolicySet},
     state::consensus::Unavailable,
@@ -38,7 +38,7 @@ const TRANSACTION: &str = "TransactionConditionAdvice";
 
 /// Service that a request asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Wanted {
+pub enum RequestedService {
     /// The realm's default service.
     Default,
     /// Tree or chain with this name.
@@ -48,7 +48,7 @@ pub enum Wanted {
     /// Any module with at least this level.
     Level(i32),
     /// Any of these.
-    Advice(Vec<Wanted>),
+    Advice(Vec<RequestedService>),
     /// The service that confirms the transaction with this id.
     Transaction(String),
     /// The service that policies advise for this resource.
@@ -59,7 +59,7 @@ pub enum Wanted {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Index {
     /// Requested service.
-    pub wanted: Wanted,
+    pub wanted: RequestedService,
     /// `authIndexType` and `authIndexValue`, as sent.
     pub told: Option<(String, String)>,
 }
@@ -69,11 +69,11 @@ impl Index {
     ///
     /// # Errors
     /// 400 for an unknown type, or a value that does not match the type.
-    pub fn of(scene: &Scene<'_>, params: &Params) -> Result<Self, Failure> {
+    pub fn of(scene: &JourneyContext<'_>, params: &Params) -> Result<Self, Failure> {
         let value = params.get("authIndexValue").filter(|value| !value.is_empty());
         let Some(kind) = params.get("authIndexType").filter(|kind| !kind.is_empty()) else {
             return match value {
-                None => Ok(Self { wanted: Wanted::Default, told: None }),
+                None => Ok(Self { wanted: RequestedService::Default, told: None }),
                 Some(_) => Err(Failure::plain(Code::NoConfiguration)),
             };
         };
@@ -83,12 +83,12 @@ impl Index {
         let wanted = match (kind.as_str(), value) {
             ("user" | "role", _) => Err(Failure::plain(Code::NoConfiguration)),
             _ if !known => Err(Failure::bad_request("Unknown Authentication Index Type")),
-            ("service", None) => Ok(Wanted::Default),
-            ("service", Some(name)) => Ok(Wanted::Service(name.to_owned())),
-            ("module" | "module_instance", Some(name)) => Ok(Wanted::Module(name.to_owned())),
+            ("service", None) => Ok(RequestedService::Default),
+            ("service", Some(name)) => Ok(RequestedService::Service(name.to_owned())),
+            ("module" | "module_instance", Some(name)) => Ok(RequestedService::Module(name.to_owned())),
             ("level", level) => {
                 let level = level.and_then(|level| level.trim().parse().ok());
-                level.map(Wanted::Level).ok_or_else(|| Failure::plain(Code::InvalidLevel))
+                level.map(RequestedService::Level).ok_or_else(|| Failure::plain(Code::InvalidLevel))
             }
             ("composite_advice", Some(advice)) => {
                 let pairs = parse(advice).unwrap_or_default();
@@ -96,12 +96,14 @@ impl Index {
                 let transaction = || pairs.iter().find(|(name, _)| name == TRANSACTION).map(|(_, id)| id.clone());
                 // Other advice has precedence over a transaction.
                 match advices.is_empty() {
-                    false => Ok(Wanted::Advice(advices)),
-                    true => transaction().map(Wanted::Transaction).ok_or_else(|| Failure::plain(Code::NoConfiguration)),
+                    false => Ok(RequestedService::Advice(advices)),
+                    true => transaction()
+                        .map(RequestedService::Transaction)
+                        .ok_or_else(|| Failure::plain(Code::NoConfiguration)),
                 }
             }
-            ("resource", Some(url)) if url.len() <= MAX_ADVICE_BYTES => Ok(Wanted::Resource(url.to_owned())),
-            ("transaction", Some(id)) => Ok(Wanted::Transaction(id.to_owned())),
+            ("resource", Some(url)) if url.len() <= MAX_ADVICE_BYTES => Ok(RequestedService::Resource(url.to_owned())),
+            ("transaction", Some(id)) => Ok(RequestedService::Transaction(id.to_owned())),
             _ => Err(Failure::plain(Code::NoConfiguration)),
         }?;
         Ok(Self { wanted, told: Some((kind, value.unwrap_or_default().to_owned())) })
@@ -109,16 +111,18 @@ impl Index {
 }
 
 /// Converts advice to services of this realm. Advice for other realms is ignored.
-fn scene_advices(scene: &Scene<'_>, pairs: &[(String, String)]) -> Vec<Wanted> {
+fn scene_advices(scene: &JourneyContext<'_>, pairs: &[(String, String)]) -> Vec<RequestedService> {
     let own = |value: &str| match value.split_once(':') {
         Some((realm, rest)) if realm.starts_with('/') => (realm == scene.realm.as_str()).then(|| rest.to_owned()),
         _ => Some(value.to_owned()),
     };
     let wanted = |(name, value): &(String, String)| match name.as_str() {
-        "AuthLevelConditionAdvice" => own(value)?.parse().ok().map(Wanted::Level),
-        "AuthenticateToServiceConditionAdvice" | "AuthenticateToTreeConditionAdvice" => own(value).map(Wanted::Service),
-        "AuthSchemeConditionAdvice" => own(value).map(Wanted::Module),
-        "AuthenticateToRealmConditionAdvice" => (value == scene.realm.as_str()).then_some(Wanted::Default),
+        "AuthLevelConditionAdvice" => own(value)?.parse().ok().map(RequestedService::Level),
+        "AuthenticateToServiceConditionAdvice" | "AuthenticateToTreeConditionAdvice" => {
+            own(value).map(RequestedService::Service)
+        }
+        "AuthSchemeConditionAdvice" => own(value).map(RequestedService::Module),
+        "AuthenticateToRealmConditionAdvice" => (value == scene.realm.as_str()).then_some(RequestedService::Default),
         _ => None,
     };
     pairs.iter().filter_map(wanted).take(MAX_ADVICES).collect()
@@ -189,9 +193,9 @@ fn unescape(text: &str) -> Option<String> {
     Some(out)
 }
 
-impl Wanted {
+impl RequestedService {
     /// Converts the strategy of a policy to a service of this realm; `None` if it does not apply here.
-    pub fn confirming(scene: &Scene<'_>, strategy: &str, specifier: &str) -> Option<Self> {
+    pub fn confirming(scene: &JourneyContext<'_>, strategy: &str, specifier: &str) -> Option<Self> {
         let advice = match Strategy::of(strategy)? {
             Strategy::Realm => "AuthenticateToRealmConditionAdvice",
             Strategy::Tree => "AuthenticateToTreeConditionAdvice",
@@ -207,11 +211,15 @@ impl Wanted {
     ///
     /// # Errors
     /// 400 if no advice applies to this realm.
-    pub async fn for_resource(scene: &Scene<'_>, resource: &str, existing: Option<&Caller>) -> Result<Self, Failure> {
+    pub async fn for_resource(
+        scene: &JourneyContext<'_>,
+        resource: &str,
+        existing: Option<&Caller>,
+    ) -> Result<Self, Failure> {
         let none = || Failure::plain(Code::NoConfiguration);
         let (app, realm, name) = (scene.app, scene.realm, PolicySet::DEFAULT);
         let set = app.policy_set(realm, name).ok_or_else(none)?;
-        let who = existing.map(|caller| Who::session(app, caller, scene.request.from)).ok_or_else(none)?;
+        let who = existing.map(|caller| DecisionSubject::session(app, caller, scene.request.from)).ok_or_else(none)?;
         let environment = Environment::new();
         let question = Question {
             app,
@@ -253,7 +261,7 @@ impl Wanted {
     ///
     /// # Errors
     /// The last error, if no service is suitable.
-    pub async fn services(&self, scene: &Scene<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
+    pub async fn services(&self, scene: &JourneyContext<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
         let mut found: Vec<Service> = Vec::new();
         let mut refused = Failure::plain(Code::NoConfiguration);
         let all: Vec<&Self> = match self {
@@ -271,7 +279,7 @@ impl Wanted {
         if found.is_empty() { Err(refused) } else { Ok(found) }
     }
 
-    async fn one(&self, scene: &Scene<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
+    async fn one(&self, scene: &JourneyContext<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
         match self {
             Self::Default => service(scene, &scene.settings.core.org_config, confirming),
             Self::Service(name) if name == crate::authn::settings::ADMIN_SERVICE => {
@@ -300,7 +308,7 @@ impl Wanted {
 }
 
 /// Finds a tree or chain. A tree has precedence over a chain of the same name.
-fn service(scene: &Scene<'_>, name: &str, confirming: bool) -> Result<Vec<Service>, Failure> {
+fn service(scene: &JourneyContext<'_>, name: &str, confirming: bool) -> Result<Vec<Service>, Failure> {
     let none = || Failure::plain(Code::NoConfiguration);
     if model::tree_exists(scene.app, scene.realm, name) {
         let tree = model::tree(scene.app, scene.realm, name).ok_or_else(none)?;

@@ -7,7 +7,7 @@
 //! | `_id` if the step comes from a page node                        | [`render`]                       |
 //! | the caller returns the whole step; only `input[].value` is read | [`answers`]                      |
 //!
-//! A callback is rendered once and not stored. The journey's state keeps [`Asked`] instead: its type and the formats of
+//! A callback is rendered once and not stored. The journey's state keeps [`SentCallback`] instead: its type and the formats of
 //! its inputs. Answers are validated against that.
 
 use super::failure::Failure;
@@ -153,7 +153,7 @@ pub struct Callback {
 
 /// Data about a callback that was sent, kept to validate the answer.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Asked {
+pub struct SentCallback {
     kind: String,
     input: Vec<Input>,
     /// Members that the script that made the callback reads again with the answer; empty for other nodes.
@@ -212,7 +212,7 @@ pub struct Validation {
     pub only: bool,
 }
 
-/// What a phone shows when it asks for a fingerprint or a PIN.
+/// Texts that a phone shows when it asks for a fingerprint or a PIN.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PhonePrompt {
     /// First line.
@@ -537,8 +537,8 @@ impl Callback {
     }
 
     /// Returns the data to keep for validating the answer.
-    pub fn asked(&self) -> Asked {
-        Asked { kind: self.kind.name().to_owned(), input: self.input.clone(), script: self.script.clone() }
+    pub fn asked(&self) -> SentCallback {
+        SentCallback { kind: self.kind.name().to_owned(), input: self.input.clone(), script: self.script.clone() }
     }
 }
 
@@ -564,8 +564,8 @@ pub fn render(callbacks: &[Callback], from_page: bool) -> Value {
 
 /// Returns the member `callbacks` that an SDK would send for an HTML form whose fields have the names of the inputs.
 /// `field` returns the value of a field. A browser sends no field for an empty checkbox.
-pub fn filled<'f>(asked: &[Asked], field: impl Fn(&str) -> Option<&'f str>) -> Value {
-    let one = |(place, asked): (usize, &Asked)| {
+pub fn filled<'f>(asked: &[SentCallback], field: impl Fn(&str) -> Option<&'f str>) -> Value {
+    let one = |(place, asked): (usize, &SentCallback)| {
         let value = |input: &Input| {
             let name = format!("IDToken{}{}", place + 1, input.suffix);
             let value = match (field(&name), input.form) {
@@ -580,7 +580,7 @@ pub fn filled<'f>(asked: &[Asked], field: impl Fn(&str) -> Option<&'f str>) -> V
     asked.iter().enumerate().map(one).collect::<Vec<_>>().into()
 }
 
-impl Asked {
+impl SentCallback {
     /// Returns the name of the type.
     pub fn kind(&self) -> &str {
         &self.kind
@@ -594,7 +594,7 @@ impl Asked {
 
 impl Answer {
     /// Creates the answer to a callback: a value for each input.
-    pub fn to(asked: &Asked, values: Vec<Value>) -> Self {
+    pub fn to(asked: &SentCallback, values: Vec<Value>) -> Self {
         Self { values, script: asked.script.clone() }
     }
 
@@ -628,7 +628,7 @@ impl Answer {
 ///
 /// # Errors
 /// 400 unless the callbacks match those that were sent (number, order, types) and every value has the right format.
-pub fn answers(asked: &[Asked], callbacks: Option<&Value>) -> Result<Vec<Answer>, Failure> {
+pub fn answers(asked: &[SentCallback], callbacks: Option<&Value>) -> Result<Vec<Answer>, Failure> {
     let sent = callbacks.and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
     if sent.len() != asked.len() {
         return Err(Failure::bad_request("Incorrect number of callbacks found in JSON response"));
@@ -636,7 +636,7 @@ pub fn answers(asked: &[Asked], callbacks: Option<&Value>) -> Result<Vec<Answer>
     asked.iter().zip(sent).map(|(asked, sent)| answer(asked, sent)).collect()
 }
 
-fn answer(asked: &Asked, sent: &Value) -> Result<Answer, Failure> {
+fn answer(asked: &SentCallback, sent: &Value) -> Result<Answer, Failure> {
     if sent.get("type").and_then(Value::as_str) != Some(asked.kind.as_str()) {
         return Err(Failure::bad_request("Required callback not found in JSON response"));
     }

@@ -10,7 +10,7 @@ use super::{
         ldap,
         providers::social,
     },
-    scene::Scene,
+    scene::JourneyContext,
     state::{Journey, Service},
 };
 use crate::{
@@ -30,7 +30,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// If it does not exist any more.
-pub fn of(scene: &Scene<'_>, service: &Service) -> Result<Arc<Chain>, Fault> {
+pub fn of(scene: &JourneyContext<'_>, service: &Service) -> Result<Arc<Chain>, Fault> {
     match service {
         Service::Module(name) => Ok(Arc::new(model::single(name))),
         Service::Chain(name) | Service::Tree(name) => {
@@ -39,7 +39,7 @@ pub fn of(scene: &Scene<'_>, service: &Service) -> Result<Arc<Chain>, Fault> {
     }
 }
 
-/// What a module asks to verify a password.
+/// System that verifies passwords for a module.
 enum Verifier {
     /// The users of the realm.
     Users,
@@ -51,7 +51,7 @@ enum Verifier {
 
 impl Verifier {
     /// Returns the verifier of the module `name`.
-    fn of(scene: &Scene<'_>, kind: &str, name: &str) -> Result<Self, Fault> {
+    fn of(scene: &JourneyContext<'_>, kind: &str, name: &str) -> Result<Self, Fault> {
         match kind {
             "datastore" => Ok(Self::Users),
             "ldap" => Ok(Self::Directory(Source::of_module(scene.app, scene.realm, name)?)),
@@ -90,7 +90,7 @@ fn prompt(label: &str, place: usize) -> Prompt {
 }
 
 /// Reads name and password from the headers of zero page login; `None` unless both are present.
-fn from_headers(scene: &Scene<'_>) -> Result<Option<(String, String)>, Fault> {
+fn from_headers(scene: &JourneyContext<'_>) -> Result<Option<(String, String)>, Fault> {
     let credentials = scene.credentials(zero_page::USERNAME, zero_page::PASSWORD)?;
     Ok(credentials.map(|credentials| (credentials.username, credentials.password.to_string())))
 }
@@ -99,7 +99,7 @@ fn from_headers(scene: &Scene<'_>) -> Result<Option<(String, String)>, Fault> {
 ///
 /// # Errors
 /// If a module fails.
-pub async fn run(scene: &Scene<'_>, journey: &mut Journey, answers: Vec<Answer>) -> Result<Halt, Fault> {
+pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, answers: Vec<Answer>) -> Result<Halt, Fault> {
     let chain = of(scene, &journey.service)?;
     let mut given = match answers.as_slice() {
         [name, password] => Some((name.text().to_owned(), password.text().to_owned())),
@@ -170,7 +170,11 @@ fn asks(journey: &mut Journey, prompt: Prompt) -> Halt {
 }
 
 /// Lets another provider say who the caller is. Returns what to ask if the caller has to go there.
-async fn elsewhere(scene: &Scene<'_>, journey: &mut Journey, module: &str) -> Result<Result<bool, Prompt>, Fault> {
+async fn elsewhere(
+    scene: &JourneyContext<'_>,
+    journey: &mut Journey,
+    module: &str,
+) -> Result<Result<bool, Prompt>, Fault> {
     let before = journey.subject.take();
     let mut visit = Visit { scene, journey, id: module, answers: &[] };
     let provider = social::Module::read(&visit, module);
@@ -184,7 +188,7 @@ async fn elsewhere(scene: &Scene<'_>, journey: &mut Journey, module: &str) -> Re
 
 /// Verifies name and password. It is an error if an earlier module authenticated another user.
 async fn prove(
-    scene: &Scene<'_>,
+    scene: &JourneyContext<'_>,
     journey: &mut Journey,
     verifier: &Verifier,
     name: String,

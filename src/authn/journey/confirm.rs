@@ -8,11 +8,11 @@
 //! | end   | a failed journey returns 200 and completes nothing                               | [`failed`]     |
 
 use super::{
-    Kept, Reply,
-    advice::Wanted,
+    Reply, UnchangedSession,
+    advice::RequestedService,
     failure::{Code, Failure},
     finish,
-    scene::Scene,
+    scene::JourneyContext,
     state::Journey,
 };
 use crate::{
@@ -33,10 +33,14 @@ fn unreadable() -> Failure {
 ///
 /// # Errors
 /// 401 with code 128 if the caller cannot confirm it now; 400 if the required service does not exist.
-pub fn wanted(scene: &Scene<'_>, id: &str, existing: Option<&(Caller, String)>) -> Result<Wanted, Failure> {
+pub fn wanted(
+    scene: &JourneyContext<'_>,
+    id: &str,
+    existing: Option<&(Caller, String)>,
+) -> Result<RequestedService, Failure> {
     let pending = existing.and_then(|(caller, _)| transactions::pending(scene.app, scene.realm, id, caller));
     let pending = pending.ok_or_else(unreadable)?;
-    let wanted = Wanted::confirming(scene, &pending.strategy, &pending.specifier);
+    let wanted = RequestedService::confirming(scene, &pending.strategy, &pending.specifier);
     wanted.ok_or_else(|| Failure::plain(Code::NoConfiguration))
 }
 
@@ -44,12 +48,12 @@ pub fn wanted(scene: &Scene<'_>, id: &str, existing: Option<&(Caller, String)>) 
 ///
 /// # Errors
 /// 401 with code 128 for the others; 503 if no decision was made.
-pub async fn begin(scene: &Scene<'_>, id: &str, caller: &Caller) -> Result<(), Failure> {
+pub async fn begin(scene: &JourneyContext<'_>, id: &str, caller: &Caller) -> Result<(), Failure> {
     transactions::begin(scene.app, id, caller).await?.then_some(()).ok_or_else(unreadable)
 }
 
 /// Returns the session that started the journey, if it is still valid, and its token.
-fn owner(scene: &Scene<'_>, journey: &Journey) -> Option<(Caller, String)> {
+fn owner(scene: &JourneyContext<'_>, journey: &Journey) -> Option<(Caller, String)> {
     let token = journey.upgrades.clone()?;
     Some((caller::session(scene.app, &token)?, token))
 }
@@ -58,7 +62,7 @@ fn owner(scene: &Scene<'_>, journey: &Journey) -> Option<(Caller, String)> {
 ///
 /// # Errors
 /// If the identity is missing or inactive, is another user, or the transaction can no longer be completed.
-pub async fn succeed(scene: &Scene<'_>, journey: Journey) -> Result<Kept, Failure> {
+pub async fn succeed(scene: &JourneyContext<'_>, journey: Journey) -> Result<UnchangedSession, Failure> {
     let (key, entry) = finish::identified(scene, &journey)?;
     let refused = |failure: Failure| finish::refuse(scene, &journey, failure);
     let (caller, token) = owner(scene, &journey).ok_or_else(|| refused(NotStarted::Ended.into()))?;
@@ -73,7 +77,7 @@ pub async fn succeed(scene: &Scene<'_>, journey: Journey) -> Result<Kept, Failur
     let principal = universal_id(scene.realm, &key);
     let service = journey.service.name();
     record(scene.app, scene.realm, AuthenticationEvent::Succeeded { service, principal: &principal, session: false });
-    Ok(Kept::of(scene, &journey, &caller, token))
+    Ok(UnchangedSession::of(scene, &journey, &caller, token))
 }
 
 /// Handles a failed journey. If it was to confirm a transaction, the response contains the unchanged session and no
@@ -81,10 +85,10 @@ pub async fn succeed(scene: &Scene<'_>, journey: Journey) -> Result<Kept, Failur
 ///
 /// # Errors
 /// `failure`, for all other journeys. Also if the session has ended, or no decision was made.
-pub fn failed(scene: &Scene<'_>, journey: &Journey, failure: Failure) -> Result<Reply, Failure> {
+pub fn failed(scene: &JourneyContext<'_>, journey: &Journey, failure: Failure) -> Result<Reply, Failure> {
     let confirming = journey.transaction.is_some() && failure.instead.is_none();
     match confirming.then(|| owner(scene, journey)).flatten() {
-        Some((caller, token)) => Ok(Reply::Unconfirmed(Kept::of(scene, journey, &caller, token))),
+        Some((caller, token)) => Ok(Reply::Unconfirmed(UnchangedSession::of(scene, journey, &caller, token))),
         None => Err(failure),
     }
 }

@@ -11,7 +11,7 @@ use super::{
     headers::HeaderAnswers,
     model::{self, FAILURE, SUCCESS, Tree},
     nodes::{Fault, NodeConfig, OUTCOME, Prompt, Step, Visit},
-    scene::Scene,
+    scene::JourneyContext,
     state::{Frame, Inputs, Journey},
     suspended,
 };
@@ -42,7 +42,7 @@ pub fn extend(journey: &mut Journey, expires: u64) {
     journey.expires = expires.clamp(journey.started, journey.started.saturating_add(MAX_JOURNEY_MINUTES * 60));
 }
 
-fn tree(scene: &Scene<'_>, name: &str) -> Result<Arc<Tree>, Fault> {
+fn tree(scene: &JourneyContext<'_>, name: &str) -> Result<Arc<Tree>, Fault> {
     let found = model::tree(scene.app, scene.realm, name);
     found.ok_or_else(|| Fault::of(format!("there is no tree {name}, or it is disabled")))
 }
@@ -51,7 +51,7 @@ fn tree(scene: &Scene<'_>, name: &str) -> Result<Arc<Tree>, Fault> {
 ///
 /// # Errors
 /// If the tree cannot be used, or too many trees are nested.
-pub fn enter(scene: &Scene<'_>, journey: &mut Journey, name: &str) -> Result<(), Fault> {
+pub fn enter(scene: &JourneyContext<'_>, journey: &mut Journey, name: &str) -> Result<(), Fault> {
     if journey.at.len() >= MAX_DEPTH {
         return Err(Fault::of(format!("more than {MAX_DEPTH} trees are inside each other")));
     }
@@ -61,7 +61,7 @@ pub fn enter(scene: &Scene<'_>, journey: &mut Journey, name: &str) -> Result<(),
 }
 
 /// Moves from the current node to the one that is connected to `outcome`.
-fn follow(scene: &Scene<'_>, journey: &mut Journey, outcome: &str) -> Result<(), Fault> {
+fn follow(scene: &JourneyContext<'_>, journey: &mut Journey, outcome: &str) -> Result<(), Fault> {
     let Some(Frame { tree: name, node }) = journey.at.last() else { return Err(nowhere()) };
     let tree = tree(scene, name)?;
     let place = tree.nodes.get(node).ok_or_else(|| Fault::of(format!("tree {name} has no node {node}")))?;
@@ -85,7 +85,7 @@ fn nowhere() -> Fault {
 ///
 /// # Errors
 /// If a node fails.
-pub async fn run(scene: &Scene<'_>, journey: &mut Journey, mut answers: Vec<Answer>) -> Result<Halt, Fault> {
+pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, mut answers: Vec<Answer>) -> Result<Halt, Fault> {
     // Credentials in headers are used only in the first request of a journey.
     let mut headers = if journey.asked.is_empty() { HeaderAnswers::Unread } else { HeaderAnswers::None };
     for _ in 0..MAX_VISITS {
@@ -128,7 +128,7 @@ pub async fn run(scene: &Scene<'_>, journey: &mut Journey, mut answers: Vec<Answ
 }
 
 async fn visit(
-    scene: &Scene<'_>,
+    scene: &JourneyContext<'_>,
     journey: &mut Journey,
     frame: &Frame,
     answers: &[Answer],
@@ -145,7 +145,7 @@ async fn visit(
     Ok(step)
 }
 
-fn config(scene: &Scene<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, Fault> {
+fn config(scene: &JourneyContext<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, Fault> {
     let tree = tree(scene, &frame.tree)?;
     let place = tree.nodes.get(&frame.node);
     let node_type = &place.ok_or_else(|| Fault::of(format!("the tree has no node {}", frame.node)))?.node_type;
@@ -155,7 +155,7 @@ fn config(scene: &Scene<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, Fault> {
 
 /// Handles a failed node. If an enclosing inner-tree node has an outcome for errors, the journey continues there;
 /// otherwise it fails.
-fn caught(scene: &Scene<'_>, journey: &mut Journey) -> Result<(), Fault> {
+fn caught(scene: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), Fault> {
     while journey.at.len() > 1 {
         journey.at.pop();
         let Some(outer) = journey.at.last() else { break };
@@ -170,18 +170,18 @@ fn caught(scene: &Scene<'_>, journey: &mut Journey) -> Result<(), Fault> {
 ///
 /// # Errors
 /// If the tree has changed, and the node is gone.
-pub fn go_on(scene: &Scene<'_>, journey: &mut Journey) -> Result<(), Fault> {
+pub fn go_on(scene: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), Fault> {
     // A script runs again, and decides then.
     if journey.suspended_by.is_some() { Ok(()) } else { follow(scene, journey, OUTCOME) }
 }
 
-fn pause(scene: &Scene<'_>, journey: &mut Journey, prompt: Prompt) -> Result<Halt, Fault> {
+fn pause(scene: &JourneyContext<'_>, journey: &mut Journey, prompt: Prompt) -> Result<Halt, Fault> {
     keep(scene, journey, &prompt)?;
     Ok(Halt::Asks(prompt))
 }
 
 /// Prepares the state for the time until the next request.
-fn keep(scene: &Scene<'_>, journey: &mut Journey, prompt: &Prompt) -> Result<(), Fault> {
+fn keep(scene: &JourneyContext<'_>, journey: &mut Journey, prompt: &Prompt) -> Result<(), Fault> {
     if prompt.callbacks.is_empty() || prompt.callbacks.len() > MAX_CALLBACKS {
         return Err(Fault::of(format!("a step has one to {MAX_CALLBACKS} callbacks")));
     }
@@ -192,7 +192,7 @@ fn keep(scene: &Scene<'_>, journey: &mut Journey, prompt: &Prompt) -> Result<(),
 }
 
 /// Returns the transient values that the nodes still reachable in this tree may need.
-fn ahead(scene: &Scene<'_>, from: &Frame) -> Inputs {
+fn ahead(scene: &JourneyContext<'_>, from: &Frame) -> Inputs {
     let Ok(tree) = tree(scene, &from.tree) else { return Inputs::None };
     let (mut seen, mut next, mut inputs) = (BTreeSet::new(), vec![from.node.as_str()], Inputs::None);
     while let Some(id) = next.pop() {

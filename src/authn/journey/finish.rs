@@ -16,7 +16,7 @@ use super::{
     direct::Identified,
     failure::{Code, Failure},
     persistent,
-    scene::Scene,
+    scene::JourneyContext,
     state::{CustomCookie, Journey},
 };
 use crate::{
@@ -61,7 +61,7 @@ fn said(url: Option<&str>) -> Option<String> {
 }
 
 /// Returns the first URL that is configured. As in AM 7.5, a URL set by the tree replaces `goto`.
-pub fn success_url(scene: &Scene<'_>, journey: &Journey, profile: Option<&Entry>) -> String {
+pub fn success_url(scene: &JourneyContext<'_>, journey: &Journey, profile: Option<&Entry>) -> String {
     let first = |urls: &[String]| said(urls.first().map(String::as_str));
     let of_chain = || {
         let chain = journey.service.is_chain().then(|| chain::of(scene, &journey.service).ok()).flatten()?;
@@ -76,13 +76,13 @@ pub fn success_url(scene: &Scene<'_>, journey: &Journey, profile: Option<&Entry>
 }
 
 /// Returns the default URL of the server.
-pub fn default_url(scene: &Scene<'_>) -> String {
+pub fn default_url(scene: &JourneyContext<'_>) -> String {
     format!("{}/console", scene.app.front().context_path)
 }
 
 /// Returns the first URL that is configured. The URL in a profile is used only after the user has authenticated, not if
 /// only the user name is known.
-fn failure_url(scene: &Scene<'_>, journey: &Journey) -> Option<String> {
+fn failure_url(scene: &JourneyContext<'_>, journey: &Journey) -> Option<String> {
     let first = |urls: &[String]| said(urls.first().map(String::as_str));
     let of_chain = || {
         let chain = journey.service.is_chain().then(|| chain::of(scene, &journey.service).ok()).flatten()?;
@@ -101,7 +101,7 @@ fn failure_url(scene: &Scene<'_>, journey: &Journey) -> Option<String> {
 }
 
 /// Returns the session to upgrade, if it is still valid.
-fn upgraded(scene: &Scene<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
+fn upgraded(scene: &JourneyContext<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
     match &journey.upgrades {
         None => Ok(None),
         Some(token) => caller::session(scene.app, token).map(Some).ok_or(NotStarted::Ended),
@@ -110,7 +110,7 @@ fn upgraded(scene: &Scene<'_>, journey: &Journey) -> Result<Option<Caller>, NotS
 
 /// Returns the session properties that nodes and the server set; the server's replace the nodes'. An upgraded session
 /// passes on its own properties separately.
-fn properties(scene: &Scene<'_>, journey: &Journey, url: &str) -> BTreeMap<String, String> {
+fn properties(scene: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTreeMap<String, String> {
     let mut all = journey.properties.clone();
     let locale = settings::locale(scene.app);
     let ours = [
@@ -130,7 +130,7 @@ fn properties(scene: &Scene<'_>, journey: &Journey, url: &str) -> BTreeMap<Strin
 ///
 /// # Errors
 /// If there is no identity, no profile, or the account is inactive or locked.
-pub fn identified(scene: &Scene<'_>, journey: &Journey) -> Result<(DocumentKey, Arc<Entry>), Failure> {
+pub fn identified(scene: &JourneyContext<'_>, journey: &Journey) -> Result<(DocumentKey, Arc<Entry>), Failure> {
     let found = match journey.identity(scene.app.views(), scene.realm) {
         Some(_) if journey.relies_on_hearsay() => Err(
             "another provider has told a name or a mail address, which does not prove who somebody is here: ask for a \
@@ -160,7 +160,7 @@ pub fn identified(scene: &Scene<'_>, journey: &Journey) -> Result<(DocumentKey, 
 ///
 /// # Errors
 /// As [`identified`], or if the session cannot be started.
-pub async fn succeed(scene: &Scene<'_>, journey: Journey) -> Result<Success, Failure> {
+pub async fn succeed(scene: &JourneyContext<'_>, journey: Journey) -> Result<Success, Failure> {
     let (key, entry) = identified(scene, &journey)?;
     let url = success_url(scene, &journey, Some(&entry));
     let session = async {
@@ -186,7 +186,7 @@ pub async fn succeed(scene: &Scene<'_>, journey: Journey) -> Result<Success, Fai
 }
 
 async fn start(
-    scene: &Scene<'_>,
+    scene: &JourneyContext<'_>,
     journey: &Journey,
     key: &DocumentKey,
     entry: Arc<Entry>,
@@ -211,7 +211,7 @@ async fn start(
 }
 
 /// Counts the login in the user's profile if a node has asked for it. A login is not refused because it was not counted.
-async fn count_login(scene: &Scene<'_>, journey: &Journey, key: &DocumentKey) {
+async fn count_login(scene: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey) {
     if journey.logins == 0 || key.kind != Kind::User {
         return;
     }
@@ -227,7 +227,7 @@ async fn count_login(scene: &Scene<'_>, journey: &Journey, key: &DocumentKey) {
 
 /// Resets the failure counts after a success. The session exists already, so if this cannot be stored, the counts just
 /// remain for a while.
-pub async fn forget(scene: &Scene<'_>, journey: &Journey, key: &DocumentKey, entry: &Entry) {
+pub async fn forget(scene: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, entry: &Entry) {
     let forgotten = async {
         lockout::succeeded(scene.app, key).await?;
         if !journey.counted.is_empty() && entry.json().get(RETRIES).is_some() {
@@ -260,7 +260,7 @@ fn base(journey: &Journey) -> Failure {
 }
 
 /// Adds the URL and the members that belong to every failure of this journey, and records the event.
-pub fn refuse(scene: &Scene<'_>, journey: &Journey, mut failure: Failure) -> Failure {
+pub fn refuse(scene: &JourneyContext<'_>, journey: &Journey, mut failure: Failure) -> Failure {
     if failure.instead.is_some() {
         return failure;
     }
@@ -274,12 +274,12 @@ pub fn refuse(scene: &Scene<'_>, journey: &Journey, mut failure: Failure) -> Fai
 }
 
 /// Returns the error after a node has failed. It looks like any other failure, but is not counted as a failed login.
-pub fn faulted(scene: &Scene<'_>, journey: &Journey) -> Failure {
+pub fn faulted(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
     refuse(scene, journey, base(journey))
 }
 
 /// Completes a failed journey: counts the failure and returns the error.
-pub async fn fail(scene: &Scene<'_>, journey: &Journey) -> Failure {
+pub async fn fail(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
     let mut failure = base(journey);
     let rules = &scene.settings.accountlockout;
     if let Some(key) = journey.identity(scene.app.views(), scene.realm) {

@@ -10,7 +10,7 @@
 use super::{
     callback::{Answer, Callback, Credential},
     nodes::Fault,
-    scene::Scene,
+    scene::JourneyContext,
 };
 use crate::authn::zero_page::{self, Credentials};
 use zeroize::Zeroizing;
@@ -37,7 +37,7 @@ impl HeaderAnswers {
     ///
     /// # Errors
     /// If a header is repeated or cannot be decoded.
-    pub fn take(&mut self, scene: &Scene<'_>, callbacks: &[Callback]) -> Result<Option<Vec<Answer>>, Fault> {
+    pub fn take(&mut self, scene: &JourneyContext<'_>, callbacks: &[Callback]) -> Result<Option<Vec<Answer>>, Fault> {
         let asked: Option<Vec<Credential>> = callbacks.iter().map(Callback::credential).collect();
         let Some(asked) = asked.filter(|asked| !asked.is_empty()) else { return Ok(None) };
         if matches!(self, Self::Unread) {

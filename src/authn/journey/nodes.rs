@@ -69,7 +69,7 @@ pub mod webauthn;
 use super::{
     callback::{Answer, Callback},
     model::without_nulls,
-    scene::Scene,
+    scene::JourneyContext,
     state::{Inputs, Journey},
     suspended::Suspension,
 };
@@ -160,7 +160,7 @@ impl From<KeyError> for Fault {
 /// Context of a node while it runs.
 pub struct Visit<'v, 's> {
     /// Request and realm.
-    pub scene: &'v Scene<'s>,
+    pub scene: &'v JourneyContext<'s>,
     /// State of the journey.
     pub journey: &'v mut Journey,
     /// Id of the node.

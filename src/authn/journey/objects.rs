@@ -18,7 +18,7 @@ pub mod write;
 
 use super::{
     nodes::{Fault, Visit},
-    scene::Scene,
+    scene::JourneyContext,
     state::NodeState,
 };
 use crate::{
@@ -170,7 +170,7 @@ fn is_name(attribute: &str) -> bool {
 ///
 /// # Errors
 /// If users cannot be found by this attribute.
-pub async fn find(scene: &Scene<'_>, attribute: &str, value: &str) -> Result<Option<ManagedUser>, Fault> {
+pub async fn find(scene: &JourneyContext<'_>, attribute: &str, value: &str) -> Result<Option<ManagedUser>, Fault> {
     let views = scene.app.views();
     if value.is_empty() {
         return Ok(None);

@@ -4,7 +4,7 @@
 //! |-----------------------------------------------------------------------|---------------------------|
 //! | a signed and encrypted JWT in the cookie                              | `mint`, [`open`]          |
 //! | `hmacSigningKey`                                                      | `Keys::of`                |
-//! | `idleTimeout`, `maxLife`                                              | `Wish::until`, [`Opened`] |
+//! | `idleTimeout`, `maxLife`                                              | `PendingCookie::until`, [`Opened`] |
 //! | the cookie is valid only for its realm, name and signing key          | `Keys::of`                |
 //! | it is set for the authenticated user, after the journey has succeeded | [`cookies`]               |
 //!
@@ -17,7 +17,7 @@
 
 use super::{
     auth_id::{HEADER, decrypt, encrypt, sign},
-    scene::Scene,
+    scene::JourneyContext,
     state::{CustomCookie, Journey},
 };
 use crate::{
@@ -46,7 +46,7 @@ const MAX_BYTES: usize = 4096;
 
 /// Cookie to be set if the journey succeeds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Wish {
+pub struct PendingCookie {
     /// Node that requested the cookie, as type and id. Its configuration has the signing key.
     pub node: String,
     /// Name of the cookie.
@@ -61,7 +61,7 @@ pub struct Wish {
     pub http_only: bool,
 }
 
-impl Wish {
+impl PendingCookie {
     /// Returns the time at which a cookie set at `now` expires if it is not used.
     fn until(&self, now: u64) -> u64 {
         now.saturating_add(self.idle).min(self.end)
@@ -119,7 +119,12 @@ pub fn signing_key(app: &AppState, realm: &RealmPath, node: &str) -> Result<Opti
     Ok(revealed.transpose()?.flatten().map(|secret| secret.to_string()))
 }
 
-fn mint(scene: &Scene<'_>, wish: &Wish, user: &DocumentKey, entry: &Entry) -> Result<String, KeyError> {
+fn mint(
+    scene: &JourneyContext<'_>,
+    wish: &PendingCookie,
+    user: &DocumentKey,
+    entry: &Entry,
+) -> Result<String, KeyError> {
     let secret = signing_key(scene.app, scene.realm, &wish.node)?;
     let keys = Keys::of(scene.app, scene.realm, &wish.name, secret.as_deref())?;
     let claims = Claims {
@@ -138,7 +143,7 @@ fn mint(scene: &Scene<'_>, wish: &Wish, user: &DocumentKey, entry: &Entry) -> Re
 ///
 /// # Errors
 /// If there are no usable keys.
-pub fn open(scene: &Scene<'_>, node: &str, name: &str, cookie: &str) -> Result<Option<Opened>, KeyError> {
+pub fn open(scene: &JourneyContext<'_>, node: &str, name: &str, cookie: &str) -> Result<Option<Opened>, KeyError> {
     if cookie.len() > MAX_BYTES {
         return Ok(None);
     }
@@ -147,7 +152,7 @@ pub fn open(scene: &Scene<'_>, node: &str, name: &str, cookie: &str) -> Result<O
     Ok(read(scene, &keys, cookie))
 }
 
-fn read(scene: &Scene<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
+fn read(scene: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
     let jws = String::from_utf8(decrypt(&keys.encrypt, cookie)?).ok()?;
     let (message, signature) = jws.rsplit_once('.')?;
     let (header, claims) = message.split_once('.')?;
@@ -166,7 +171,7 @@ fn read(scene: &Scene<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
 }
 
 /// Creates the persistent cookies for `user`, after the journey has succeeded.
-pub fn cookies(scene: &Scene<'_>, journey: &Journey, user: &DocumentKey, entry: &Entry) -> Vec<CustomCookie> {
+pub fn cookies(scene: &JourneyContext<'_>, journey: &Journey, user: &DocumentKey, entry: &Entry) -> Vec<CustomCookie> {
     if user.kind != Kind::User || is_administrator(user) {
         return Vec::new();
     }

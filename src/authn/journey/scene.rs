@@ -4,7 +4,7 @@ use super::{goto, nodes::Fault, unattended::Unattended};
 use crate::{
     app::AppState,
     authn::{
-        settings::Settings,
+        settings::AuthenticationSettings,
         zero_page::{self, Credentials, Headers},
     },
     crest::Params,
@@ -75,7 +75,7 @@ fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t st
 }
 
 /// Context of a request.
-pub struct Scene<'s> {
+pub struct JourneyContext<'s> {
     /// Shared application state.
     pub app: &'s AppState,
     /// Realm in which the caller authenticates.
@@ -83,12 +83,12 @@ pub struct Scene<'s> {
     /// The request.
     pub request: &'s Incoming,
     /// Authentication settings of the realm.
-    pub settings: Settings,
+    pub settings: AuthenticationSettings,
     /// Current time. It never precedes log time, so a slow clock cannot make expired data valid again.
     pub now: Stamp,
 }
 
-impl Scene<'_> {
+impl JourneyContext<'_> {
     /// Returns the base URL of the realm as this request addresses it.
     pub fn base_url(&self) -> BaseUrl {
         BaseUrl::in_realm(self.app, self.realm, &self.request.http)

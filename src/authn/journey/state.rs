@@ -3,7 +3,7 @@
 //! The client stores shared and secure state for the server, encrypted ([`super::auth_id`]). Transient state exists
 //! during one request only. When the journey pauses, transient values that later nodes need become secure state.
 
-use super::{callback::Asked, persistent::Wish};
+use super::{callback::SentCallback, persistent::PendingCookie};
 use crate::{
     authn::providers::Request,
     identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
@@ -252,10 +252,10 @@ pub struct CustomCookie {
     pub same_site: String,
 }
 
-/// What a journey has to do with other providers.
+/// State of a journey's logins at other providers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Elsewhere {
+pub struct ProviderState {
     /// Request that was not answered yet, and the id of the node that has sent it.
     pub asked: Option<(String, Request)>,
     /// Accounts at providers in which the caller has signed in: see [`accounts`](crate::authn::providers::accounts).
@@ -278,7 +278,7 @@ pub struct Journey {
     /// Position in a chain.
     pub links: Links,
     /// Callbacks that were sent.
-    pub asked: Vec<Asked>,
+    pub asked: Vec<SentCallback>,
     /// Results of the current page.
     pub page: Page,
     /// Values that nodes have stored.
@@ -296,7 +296,7 @@ pub struct Journey {
     pub confirmed: Option<String>,
     /// Accounts at other providers.
     #[serde(default)]
-    pub elsewhere: Elsewhere,
+    pub elsewhere: ProviderState,
     /// Id of the node whose script has suspended the journey, until it has run again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suspended_by: Option<String>,
@@ -308,7 +308,7 @@ pub struct Journey {
     pub cookies: Vec<CustomCookie>,
     /// Persistent cookies to set, which authenticate the user again later.
     #[serde(default)]
-    pub persistent: Vec<Wish>,
+    pub persistent: Vec<PendingCookie>,
     /// Additional members of the response for success.
     pub success_details: Map<String, Value>,
     /// Additional members of the response for failure.

@@ -15,7 +15,7 @@ use super::{
     engine::{self, MAX_JOURNEY_MINUTES},
     failure::Failure,
     nodes::{Fault, Prompt},
-    scene::Scene,
+    scene::JourneyContext,
     state::Journey,
 };
 use crate::{
@@ -24,7 +24,7 @@ use crate::{
         mail::{
             self,
             limits::{self, Kind},
-            settings::Settings,
+            settings::MailSettings,
             templates::{LINK, Template, plain},
         },
         profile::pretend,
@@ -67,7 +67,7 @@ pub struct ResumeUri {
 
 impl ResumeUri {
     /// Creates an address with a random id.
-    pub fn new(scene: &Scene<'_>) -> Self {
+    pub fn new(scene: &JourneyContext<'_>) -> Self {
         let minted = Minted::new(HandleKind::Journey, 0);
         let (hash, id) = (minted.hash(), minted.reveal());
         let page = format!("{}/UI/Login?", scene.base_url().deployment());
@@ -81,7 +81,7 @@ impl ResumeUri {
 /// Mail with the link.
 pub struct Link {
     /// Mail settings of the realm.
-    pub settings: Settings,
+    pub settings: MailSettings,
     /// Name of the template.
     pub template: String,
     /// Address; `None` if nobody gets the mail.
@@ -100,7 +100,7 @@ fn key(app: &AppState, realm: &RealmPath, id: &str) -> Result<RandomizedNonceKey
 }
 
 /// Returns the time for which a link is valid.
-fn life(scene: &Scene<'_>, minutes: Option<u64>) -> Span {
+fn life(scene: &JourneyContext<'_>, minutes: Option<u64>) -> Span {
     let minutes = minutes.unwrap_or(scene.settings.trees.suspended_authentication_timeout);
     Span::from_secs(minutes.clamp(1, MAX_JOURNEY_MINUTES) * 60)
 }
@@ -110,16 +110,20 @@ fn life(scene: &Scene<'_>, minutes: Option<u64>) -> Span {
 ///
 /// # Errors
 /// If the journey cannot be suspended, whoever the user is.
-pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspension) -> Result<Prompt, Fault> {
+pub async fn suspend(
+    scene: &JourneyContext<'_>,
+    journey: &mut Journey,
+    suspension: Suspension,
+) -> Result<Prompt, Fault> {
     let Suspension { prompt, minutes, uri: ResumeUri { address, id, hash }, link } = suspension;
-    let Scene { app, realm, .. } = *scene;
+    let JourneyContext { app, realm, .. } = *scene;
     if journey.transaction.is_some() {
         return Err(Fault::of("a journey that confirms a transaction belongs to one session and cannot be suspended"));
     }
     if app.has_older_nodes().await {
         return Err(Fault::of("journeys can be suspended once all nodes run this release"));
     }
-    // Whoever follows the link need not be in the browser with this session.
+    // The person who follows the link need not be in the browser with this session.
     journey.upgrades = None;
     journey.suspended_by = journey.at.last().filter(|_| link.is_none()).map(|frame| frame.node.clone());
     let state = serde_json::to_vec(journey).map_err(|error| Fault::of(error.to_string()))?;
@@ -161,7 +165,7 @@ pub async fn suspend(scene: &Scene<'_>, journey: &mut Journey, suspension: Suspe
 }
 
 /// Stores a journey whose link a script has delivered. Its recipient is unknown, so only the caller's address is limited.
-async fn store_for_script(scene: &Scene<'_>, suspend: Suspend) -> Result<(), Fault> {
+async fn store_for_script(scene: &JourneyContext<'_>, suspend: Suspend) -> Result<(), Fault> {
     let person = format!("recipient of {:?}", suspend.hash.0);
     if !limits::admit(scene.app, scene.realm, Kind::Link, &person, scene.request.from).await? {
         return Err(Fault::of("too many journeys were suspended for this network address"));
@@ -177,8 +181,8 @@ async fn store_for_script(scene: &Scene<'_>, suspend: Suspend) -> Result<(), Fau
 ///
 /// # Errors
 /// The timeout error if the link was used before, has expired or never existed; 503 if no decision was made.
-pub async fn resume(scene: &Scene<'_>, id: &str) -> Result<Journey, Failure> {
-    let Scene { app, realm, .. } = *scene;
+pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Failure> {
+    let JourneyContext { app, realm, .. } = *scene;
     let over = || Failure::timed_out(false);
     let hash = Presented::parse(HandleKind::Journey, id).ok_or_else(over)?.hash;
     let stored = app.views().suspended_journey(&hash).ok_or_else(over)?;

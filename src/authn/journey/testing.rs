@@ -6,7 +6,7 @@ use crate::{
         Csrf, Routes, Scope, authenticate, routes,
         testing::{Ask, Reply, Rig},
     },
-    app::{front::Front, mail::post_office::PostOffice, put},
+    app::{front::SiteSettings, mail::post_office::PostOffice, put},
 };
 use aws_lc_rs::hmac;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -82,7 +82,7 @@ impl Am {
     }
 
     /// As [`new`](Self::new), with another external appearance.
-    pub async fn looking(front: Front) -> Self {
+    pub async fn looking(front: SiteSettings) -> Self {
         Self::of(Rig::looking(front).await).await
     }
 

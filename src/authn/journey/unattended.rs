@@ -15,10 +15,10 @@ use super::{
     model,
     nodes::{NodeConfig, push},
     run,
-    scene::{Incoming, Scene},
+    scene::{Incoming, JourneyContext},
     state::Journey,
 };
-use crate::{app::AppState, authn::settings::Settings, crest::Params};
+use crate::{app::AppState, authn::settings::AuthenticationSettings, crest::Params};
 use actix_web::HttpRequest;
 use quorate_raft::{RealmPath, Span, Stamp, TokenHash};
 use serde::{Deserialize, Serialize};
@@ -113,8 +113,8 @@ impl Unattended {
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
         let mut incoming = Incoming::of(app, request, Params::parse(&query)?);
         incoming.unattended = Some(self.clone());
-        let settings = Settings::of(app, realm);
-        let scene = Scene { app, realm, request: &incoming, settings, now: app.views().now() };
+        let settings = AuthenticationSettings::of(app, realm);
+        let scene = JourneyContext { app, realm, request: &incoming, settings, now: app.views().now() };
         let reply = match waited {
             Some(journey) => {
                 let untouched: Value = journey.asked.iter().map(|asked| json!({ "type": asked.kind() })).collect();
@@ -130,7 +130,7 @@ impl Unattended {
     }
 
     /// Answers a step that asks only for the user's name.
-    async fn give_name(&self, scene: &Scene<'_>, reply: Reply) -> Result<Reply, Failure> {
+    async fn give_name(&self, scene: &JourneyContext<'_>, reply: Reply) -> Result<Reply, Failure> {
         let Reply::Step { auth_id, prompt, .. } = &reply else { return Ok(reply) };
         let [only] = &*prompt.callbacks else { return Ok(reply) };
         if !matches!(only.kind(), Kind::Name | Kind::ValidatedCreateUsername) || only.purpose() != Purpose::Plain {
@@ -140,7 +140,7 @@ impl Unattended {
         Box::pin(run(scene, journey, vec![Answer::to(&only.asked(), vec![self.username.clone().into()])])).await
     }
 
-    fn progress(scene: &Scene<'_>, reply: Reply) -> Result<Progress, Failure> {
+    fn progress(scene: &JourneyContext<'_>, reply: Reply) -> Result<Progress, Failure> {
         let (auth_id, callbacks) = match reply {
             Reply::Success(success) => return Ok(Progress::Succeeded(success.identity)),
             Reply::Step { auth_id, prompt, .. } => (auth_id, prompt.callbacks),

@@ -8,7 +8,7 @@
 //! | G5 stored encrypted, because of addresses and links                       | `Mail::store`      |
 //! | G8 given up after a time; limited together with suspended journeys        | `GIVE_UP_AFTER`    |
 
-use super::{settings::Settings, templates::Text};
+use super::{settings::MailSettings, templates::Text};
 use crate::{
     app::{AppState, mail::Failure},
     crypto::secrets::{HandleKind, Minted},
@@ -177,7 +177,7 @@ impl Mail {
 
     /// Sends the mail with the realm's current settings: an administrator may have corrected them.
     async fn send(&self, app: &AppState, claim: impl Future<Output = bool>) -> Result<(), Failure> {
-        let settings = Settings::of(app, &self.realm).map_err(|cause| Failure::Unreachable(cause.to_string()))?;
+        let settings = MailSettings::of(app, &self.realm).map_err(|cause| Failure::Unreachable(cause.to_string()))?;
         let letter = super::letter(&settings, &self.to, &self.text)?;
         app.mailer().send_claimed(&settings.server, &letter, claim).await
     }

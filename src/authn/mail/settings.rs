@@ -30,7 +30,7 @@ pub const TRANSPORTS: &str = "smtpTransports";
 pub const PORT: i64 = 465;
 
 /// Settings for the mails of a realm.
-pub struct Settings {
+pub struct MailSettings {
     /// The mail server.
     pub server: Server,
     /// Sender, if a template names none.
@@ -57,7 +57,7 @@ pub enum NotConfigured {
     Password,
 }
 
-impl Settings {
+impl MailSettings {
     /// Returns the settings of `realm`.
     ///
     /// # Errors

@@ -10,7 +10,7 @@
 //! Values may be what a stranger typed into a form for somebody else's address. So built-in templates repeat only data
 //! of accounts, and no value is long enough for a letter of its own.
 
-use super::settings::{SERVICE, Settings};
+use super::settings::{MailSettings, SERVICE};
 use crate::{
     app::AppState,
     authn::journey::scene::Incoming,
@@ -114,7 +114,7 @@ impl Template {
 }
 
 /// Returns the text of the realm's service, with the link if there is one, for templates that do not exist.
-pub fn plain(settings: &Settings, object: &Object) -> Text {
+pub fn plain(settings: &MailSettings, object: &Object) -> Text {
     let link = object.get(LINK).and_then(Value::as_str).unwrap_or_default();
     let text = [settings.message.as_deref().unwrap_or_default(), link].join("\n\n");
     let subject = settings.subject.clone().unwrap_or_else(|| settings.from.clone());

@@ -75,7 +75,7 @@ pub async fn can_link(
     if !app.use_up(id, app.views().now() + LINKING).await? {
         return Ok(false);
     }
-    // Whoever was first before has written.
+    // An earlier journey has finished its write by now.
     app.barrier().await?;
     Ok(holders(app, realm, account).await?.iter().all(|(holder, _)| holder == user))
 }

@@ -51,7 +51,7 @@ pub enum Method {
 
 /// Settings of a provider. Addresses may be empty; then they come from its metadata.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Settings {
+pub struct ProviderSettings {
     /// Whether people can choose it.
     pub enabled: bool,
     /// Id of this server there.
@@ -118,7 +118,7 @@ pub fn secret(app: &AppState, key: &DocumentKey, stored: &Value) -> Option<Zeroi
     })
 }
 
-impl Settings {
+impl ProviderSettings {
     /// Reads a stored provider.
     pub fn read(stored: &Value) -> Self {
         let text = |name: &str| stored.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();

@@ -4,7 +4,7 @@ use super::settings::SERVICE;
 use crate::{
     app::{
         AppState,
-        front::{Compat, Front},
+        front::{Compat, SiteSettings},
     },
     authn::journey::testing::Am,
     crypto::{
@@ -29,10 +29,10 @@ pub(crate) const SECRET: &str = "a secret that both know, long enough";
 /// Returns a deployment that may call servers on this machine.
 pub(crate) async fn am() -> Am {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    Am::looking(Front { compat, ..testing::front() }).await
+    Am::looking(SiteSettings { compat, ..testing::front() }).await
 }
 
-/// What the provider keeps of somebody who has signed in.
+/// The provider's record of somebody who has signed in.
 #[derive(Clone, Default)]
 struct Grant {
     request: BTreeMap<String, String>,
@@ -42,7 +42,7 @@ struct Grant {
 }
 
 /// The provider.
-pub(crate) struct Elsewhere {
+pub(crate) struct FakeProvider {
     /// Its issuer.
     pub url: String,
     grants: Arc<Mutex<BTreeMap<String, Grant>>>,
@@ -102,7 +102,7 @@ async fn profile(shared: Shared, request: HttpRequest) -> HttpResponse {
     }
 }
 
-impl Elsewhere {
+impl FakeProvider {
     /// Starts a provider that signs with the keys of `am`.
     pub async fn open(am: &Am) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");

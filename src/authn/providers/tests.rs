@@ -1,5 +1,5 @@
 use super::{
-    testing::{Elsewhere, SECRET, am},
+    testing::{FakeProvider, SECRET, am},
     *,
 };
 use crate::authn::journey::testing::Am;
@@ -19,12 +19,12 @@ fn answer(address: &str) -> Answer {
 #[actix_web::test]
 async fn only_what_the_provider_says_about_this_request_counts() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     let provider = |more: Value| {
         let mut said = json!({ "clientId": "us", "scopes": ["openid"],
             "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", there.url) });
         said.as_object_mut().expect("an object").extend(more.as_object().cloned().expect("an object"));
-        Provider::new(Settings::read(&said))
+        Provider::new(ProviderSettings::read(&said))
     };
     let ann = json!({ "sub": "7", "email": "ann@example.com" });
     for (more, of_token, expected) in [
@@ -68,10 +68,10 @@ async fn only_what_the_provider_says_about_this_request_counts() {
 #[actix_web::test]
 async fn an_answer_counts_for_its_request() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     let said = json!({ "clientId": "us", "scopes": ["openid"],
         "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", there.url) });
-    let provider = Provider::new(Settings::read(&said));
+    let provider = Provider::new(ProviderSettings::read(&said));
     let ann = json!({ "sub": "7" });
     let ((first, address), (second, _)) = (asked(&am, &provider).await, asked(&am, &provider).await);
     let good = answer(&there.sign_in(&address, &ann));
@@ -106,7 +106,7 @@ async fn a_provider_that_is_away_or_not_secure_is_named() {
     let am = am().await;
     let closed = "http://127.0.0.1:1";
     let said = json!({ "clientId": "us", "authorizationEndpoint": closed, "tokenEndpoint": closed });
-    let provider = Provider::new(Settings::read(&said));
+    let provider = Provider::new(ProviderSettings::read(&said));
     let (request, _) = asked(&am, &provider).await;
     let answer = Answer { state: request.state.clone(), code: Some("x".into()), ..Answer::default() };
     let failed = provider.profile(&am.rig.app, Some(SECRET), &request, &answer).await.expect_err("nobody is there");

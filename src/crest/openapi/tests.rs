@@ -3,12 +3,16 @@
 use super::*;
 use crate::crest::ActionDescription;
 
-fn about() -> About<'static> {
-    About { server: "https://am.example.com/am/json".into(), cookie_name: "iPlanetDirectoryPro", csrf: true }
+fn about() -> ServerDescription<'static> {
+    ServerDescription {
+        server: "https://am.example.com/am/json".into(),
+        cookie_name: "iPlanetDirectoryPro",
+        csrf: true,
+    }
 }
 
 fn resource(path: &str, shape: Shape, description: Description) -> Endpoint {
-    let is = Is::Resource {
+    let is = EndpointKind::Resource {
         shape,
         versions: vec![Version(1, 0), Version(2, 1)],
         is_public: false,
@@ -88,7 +92,7 @@ fn shapes_and_operations_decide_what_is_there() {
 #[test]
 fn strangers_are_told_where_they_may() {
     let mut endpoint = resource("/serverinfo", Shape::Singleton, Description::of(Shape::Singleton));
-    if let Is::Resource { is_public, .. } = &mut endpoint.is {
+    if let EndpointKind::Resource { is_public, .. } = &mut endpoint.is {
         *is_public = true;
     }
     let exchange = Exchange {
@@ -100,8 +104,8 @@ fn strangers_are_told_where_they_may() {
         answers: vec![(200, json!({"type": "object"}))],
         is_public: true,
     };
-    let plain = Endpoint { path: "/authenticate".into(), part: Part::All, is: Is::Plain(vec![exchange]) };
-    let silent = Endpoint { path: "/silent".into(), part: Part::All, is: Is::Plain(Vec::new()) };
+    let plain = Endpoint { path: "/authenticate".into(), part: Part::All, is: EndpointKind::Plain(vec![exchange]) };
+    let silent = Endpoint { path: "/silent".into(), part: Part::All, is: EndpointKind::Plain(Vec::new()) };
     let document = document(&[endpoint, plain, silent], &about());
     assert_eq!(document["paths"]["/serverinfo"]["get"]["security"], json!([]));
     assert_eq!(document["paths"]["/serverinfo"]["get"]["responses"].get("401"), None);

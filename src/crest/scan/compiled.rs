@@ -4,8 +4,8 @@
 //! | rule                                                     | implemented in                       |
 //! |----------------------------------------------------------|--------------------------------------|
 //! | a missing member matches nothing                         | [`Test::Stored`], [`Place::Nowhere`] |
-//! | of several values, one must match                        | [`Wanted::fits`]                     |
-//! | strings are case-insensitive, types are not converted    | [`Wanted::fits`]                     |
+//! | of several values, one must match                        | [`ComparedValue::fits`]                     |
+//! | strings are case-insensitive, types are not converted    | [`ComparedValue::fits`]                     |
 //! | undefined: wins in `or`, loses in `and`, selects nothing | [`Test::of`], independent of rows    |
 //!
 //! [`Filter::selects`] is a simpler implementation of the same rules; tests compare the two.
@@ -26,7 +26,7 @@ pub(super) enum Test<'f> {
     /// Whether the stored member exists.
     Present(&'f str),
     /// Comparison with the stored member.
-    Stored(&'f str, Wanted<'f>),
+    Stored(&'f str, ComparedValue<'f>),
     /// The same for members that the resource computes.
     PresentMade(&'f Pointer),
     Made(&'f Pointer, &'f Operator, &'f Assertion),
@@ -36,7 +36,7 @@ pub(super) enum Test<'f> {
 }
 
 /// Value to compare with.
-pub(super) enum Wanted<'f> {
+pub(super) enum ComparedValue<'f> {
     /// In lower case.
     Text(&'f Operator, String),
     Number(&'f Operator, f64),
@@ -61,7 +61,7 @@ impl<'f> Test<'f> {
             },
             Filter::Compare(_, Operator::Extended(_), _) => return None,
             Filter::Compare(pointer, operator, assertion) => match place(pointer, of) {
-                Some(Place::Stored(name)) => Self::Stored(name, Wanted::of(operator, assertion)),
+                Some(Place::Stored(name)) => Self::Stored(name, ComparedValue::of(operator, assertion)),
                 Some(Place::Made) => Self::Made(pointer, operator, assertion),
                 // The whole is an object, and objects cannot be compared.
                 Some(Place::Nowhere) | None => Self::Always(false),
@@ -102,7 +102,7 @@ impl<'f> Test<'f> {
         match self {
             Self::Always(_) => 0,
             Self::Present(_) => 1,
-            Self::Stored(_, Wanted::Text(Operator::Contains, _)) => 3,
+            Self::Stored(_, ComparedValue::Text(Operator::Contains, _)) => 3,
             Self::Stored(..) => 2,
             Self::PresentMade(_) | Self::Made(..) => 50,
             Self::Not(inner) => inner.cost(),
@@ -126,7 +126,7 @@ pub(super) fn place<'p>(pointer: &'p Pointer, of: &impl Rows) -> Option<Place<'p
     })
 }
 
-impl<'f> Wanted<'f> {
+impl<'f> ComparedValue<'f> {
     fn of(operator: &'f Operator, assertion: &Assertion) -> Self {
         match assertion {
             Assertion::Text(text) => Self::Text(operator, text.to_lowercase()),

@@ -6,7 +6,7 @@ use aws_lc_rs::hmac;
 /// Algorithm of a signature: the header `alg`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignatureAlgorithm {
-    /// With a private key. Whoever has the public key can verify it.
+    /// With a private key. Anyone with the public key can verify it.
     Key(Algorithm),
     /// With a secret that both sides know.
     Secret(Mac),

@@ -20,7 +20,7 @@ fn asked(headers: &[(&str, &str)], from: &str) -> HttpRequest {
 /// App that may use requests for the base URL, behind a proxy at 10.0.0.1, with realm `/alpha` and its alias.
 async fn app() -> AppState {
     let trusted: Network = "10.0.0.1".parse().expect("a network");
-    let front = crate::app::front::Front {
+    let front = crate::app::front::SiteSettings {
         base_url_from_request: true,
         valid_hosts: vec!["am.internal".into(), "2001:db8::1".into()],
         ..front()

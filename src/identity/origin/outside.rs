@@ -16,7 +16,7 @@ const HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 
 /// Scheme and host according to trusted proxies; each may be missing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Told<'r> {
+pub struct ForwardedOrigin<'r> {
     /// `https`, in any letter case.
     pub scheme: Option<&'r str>,
     /// Includes the port, if there is one.
@@ -24,20 +24,22 @@ pub struct Told<'r> {
 }
 
 /// Returns scheme and host from the `X-Forwarded-…` headers of trusted proxies.
-pub fn x_forwarded<'r>(app: &AppState, request: &'r HttpRequest) -> Told<'r> {
-    let Some(proxies) = client::proxies(app, request) else { return Told::default() };
+pub fn x_forwarded<'r>(app: &AppState, request: &'r HttpRequest) -> ForwardedOrigin<'r> {
+    let Some(proxies) = client::proxies(app, request) else { return ForwardedOrigin::default() };
     let told = |name| {
         let element = nth(forwarded::elements(request.headers(), name), proxies)?;
         str::from_utf8(element).ok()
     };
-    Told { scheme: told(PROTO), host: told(HOST) }
+    ForwardedOrigin { scheme: told(PROTO), host: told(HOST) }
 }
 
 /// Returns scheme and host from the `Forwarded` header of trusted proxies.
-pub fn forwarded<'r>(app: &AppState, request: &'r HttpRequest) -> Told<'r> {
-    let Some(proxies) = client::proxies(app, request) else { return Told::default() };
-    let Some(hop) = nth(forwarded::elements(request.headers(), FORWARDED), proxies) else { return Told::default() };
-    Told { scheme: forwarded::parameter(hop, "proto"), host: forwarded::parameter(hop, "host") }
+pub fn forwarded<'r>(app: &AppState, request: &'r HttpRequest) -> ForwardedOrigin<'r> {
+    let Some(proxies) = client::proxies(app, request) else { return ForwardedOrigin::default() };
+    let Some(hop) = nth(forwarded::elements(request.headers(), FORWARDED), proxies) else {
+        return ForwardedOrigin::default();
+    };
+    ForwardedOrigin { scheme: forwarded::parameter(hop, "proto"), host: forwarded::parameter(hop, "host") }
 }
 
 /// Returns the element written by the outermost of `proxies` proxies, in a list that is read from its end. If a proxy

@@ -128,7 +128,7 @@ fn is_within(host: &str, domain: &str) -> bool {
 mod tests {
     use super::*;
     use crate::{
-        app::{front::Front, guard::Guard, put},
+        app::{front::SiteSettings, guard::Guard, put},
         testing::{app_guarded_front, front},
     };
     use actix_web::test::TestRequest;
@@ -138,7 +138,7 @@ mod tests {
     /// App that trusts the proxy at 10.0.0.1.
     async fn behind_proxy(cookie_secure: CookieSecure) -> AppState {
         let guard = Guard { trusted_proxies: vec!["10.0.0.1/32".parse().expect("a network")], ..Guard::default() };
-        app_guarded_front(guard, Front { cookie_secure, ..front() }).await.0
+        app_guarded_front(guard, SiteSettings { cookie_secure, ..front() }).await.0
     }
 
     fn request(peer: &str) -> HttpRequest {

@@ -77,14 +77,14 @@ impl OwnLimits {
     /// Returns the limits in a user's document.
     pub fn of(entry: &Entry) -> Self {
         let own = entry.json().get(OF_USER).and_then(|services| services.get(SESSION));
-        let said = own.map(Said::read).unwrap_or_default();
+        let said = own.map(PartialSettings::read).unwrap_or_default();
         Self { max_life: said.max_life, max_idle: said.max_idle, quota: said.quota_limit }
     }
 }
 
 /// Settings in one document; `None` if a setting is missing.
 #[derive(Debug, Default)]
-struct Said {
+struct PartialSettings {
     max_life: Option<Span>,
     max_idle: Option<Span>,
     quota_on: Option<bool>,
@@ -98,8 +98,8 @@ struct Said {
 }
 
 /// Returns a setting from the first document that has it. Each document is parsed once per revision.
-fn first<T>(layers: &Layers, what: impl Fn(&Said) -> Option<T>) -> Option<T> {
-    layers.first(|entry| what(&entry.typed(Said::read)))
+fn first<T>(layers: &Layers, what: impl Fn(&PartialSettings) -> Option<T>) -> Option<T> {
+    layers.first(|entry| what(&entry.typed(PartialSettings::read)))
 }
 
 /// Returns the minimum time between two recorded uses of a session. Separate from [`SessionSettings`] and cached,
@@ -164,7 +164,7 @@ const fn minutes(minutes: u64) -> Span {
     Span::from_secs(minutes * 60)
 }
 
-impl Said {
+impl PartialSettings {
     fn read(body: &Value) -> Self {
         let number = |group, name| said(body, group, name).and_then(whole);
         let lasting = |name| {
@@ -291,7 +291,7 @@ mod tests {
 
     #[test]
     fn what_cannot_be_meant_is_bounded_or_left_out() {
-        let said = Said::read(&json!({
+        let said = PartialSettings::read(&json!({
             "dynamic": {"maxSessionTime": 18_446_744_073_709_551_615_u64, "maxIdleTime": 0, "quotaLimit": "many"},
             "quotas": {"behaviourWhenQuotaExhausted": "Surprise"},
             "sessionPropertyWhitelist": "AMCtxId",

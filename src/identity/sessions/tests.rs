@@ -81,7 +81,7 @@ async fn what_is_explicit_wins_over_what_the_realm_says() {
     let caller = caller::session(&app, &token).expect("live");
     let data = &caller.session.data;
     assert_eq!((data.max_life, data.max_idle), (Span::from_secs(600), Span::from_secs(300)));
-    assert_eq!((caller.name(), caller.role, caller.kept), ("Demo", Role::User, Kept::ByCluster));
+    assert_eq!((caller.name(), caller.role, caller.kept), ("Demo", Role::User, SessionStorage::ByCluster));
     assert_eq!(property(&caller, "Host").as_deref(), Some("192.0.2.1"));
     let explicit =
         New { max_life: Some(Span::from_secs(60)), max_idle: Some(Span::from_secs(30)), ..new(&app, &demo("demo")) };
@@ -172,7 +172,7 @@ async fn a_client_based_session_is_signed_and_encrypted_and_ends_at_once() {
     assert!(!token.contains("demo") && token.len() <= client_based::MAX_BYTES);
 
     let caller = caller::session(&app, &token).expect("live");
-    assert_eq!((caller.name(), caller.kept, caller.session.data.auth_level), ("Demo", Kept::ByClient, 2));
+    assert_eq!((caller.name(), caller.kept, caller.session.data.auth_level), ("Demo", SessionStorage::ByClient, 2));
     assert_eq!(property(&caller, "colour").as_deref(), Some("red"));
     // Forms in which clients of AM return the token.
     let raw = token.replacen('*', "@", 1).replace('*', "#").replace('-', "+").replace('_', "/").replace('.', "=");
@@ -220,7 +220,7 @@ async fn all_sessions_of_a_user_end_at_once() {
     assert_eq!((lives(&later), lives(&by_client), lives(&other)), (false, false, true));
     let for_ever = New { max_life: Some(Span::from_secs(500 * 86_400)), ..new(&app, &demo("demo")) };
     let kept = caller::session(&app, &started(&app, for_ever).await).map(|caller| caller.kept);
-    assert_eq!(kept, Some(Kept::ByCluster), "what lives too long is kept");
+    assert_eq!(kept, Some(SessionStorage::ByCluster), "what lives too long is kept");
 }
 
 /// RFC 8725: only tokens issued as sessions are accepted as sessions.
@@ -257,13 +257,13 @@ async fn the_administrator_has_server_side_sessions_and_so_has_what_does_not_fit
     store(&app, DocumentKey::new(&root, Kind::Service, "authentication"), body, false).await;
     let admin = DocumentKey::new(&root, Kind::User, crate::state::principal::ADMINISTRATOR_ID);
     let caller = caller::session(&app, &started(&app, new(&app, &admin)).await).expect("live");
-    assert_eq!((caller.kept, caller.role), (Kept::ByCluster, Role::Administrator));
+    assert_eq!((caller.kept, caller.role), (SessionStorage::ByCluster, Role::Administrator));
     // A client-based token for the administrator is rejected, even if someone managed to create one.
     let forged = client_based::seal(&app, &caller.session.data, caller.session.created).expect("keys").expect("fits");
     assert!(caller::session(&app, &forged).is_none());
     let much = BTreeMap::from([("note".to_owned(), "x".repeat(4000))]);
     let token = started(&app, New { properties: much, ..new(&app, &demo("demo")) }).await;
-    assert_eq!(caller::session(&app, &token).map(|caller| caller.kept), Some(Kept::ByCluster));
+    assert_eq!(caller::session(&app, &token).map(|caller| caller.kept), Some(SessionStorage::ByCluster));
 }
 
 /// G3: a request that was under way when its session ended does not bring it back.

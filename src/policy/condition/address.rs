@@ -11,7 +11,7 @@ use std::net::IpAddr;
 
 use serde_json::{Map, Value, json};
 
-use super::{Outcome, Scene, same_letters, within_limit};
+use super::{ConditionInput, Outcome, same_letters, within_limit};
 use crate::policy::{
     Error,
     fault::Fault,
@@ -97,7 +97,7 @@ impl AddressRange {
         Value::Object(members)
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         if let Some(names) = scene.circumstances.values("requestDnsName") {
             observer.compared(|| Comparison::new("environment.requestDnsName", json!(self.dns_name), json!(names)));
             if names.iter().any(|name| self.named(name)) {

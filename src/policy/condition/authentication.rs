@@ -10,7 +10,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Outcome, Scene, texts};
+use super::{ConditionInput, Outcome, texts};
 use crate::policy::{
     Error,
     circumstances::Effect,
@@ -52,7 +52,7 @@ impl AuthLevel {
         json!({"authLevel": self.auth_level})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let current = level(scene, scene.subject.session.as_ref(), self.kind())?;
         observer.compared(|| Comparison::new("authLevel", self.auth_level, current));
         if self.at_most {
@@ -63,7 +63,7 @@ impl AuthLevel {
 }
 
 /// Returns the highest level in the environment, or else the session's level.
-pub(super) fn level(scene: &Scene<'_>, session: Option<&Session>, kind: &'static str) -> Result<i64, Fault> {
+pub(super) fn level(scene: &ConditionInput<'_>, session: Option<&Session>, kind: &'static str) -> Result<i64, Fault> {
     let key = "requestAuthLevel";
     let Some(levels) = scene.circumstances.values(key) else {
         return session.map(|session| session.auth_level).ok_or(Fault::NoSession(kind));
@@ -107,7 +107,7 @@ impl AuthScheme {
         Value::Object(members)
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let session = scene.subject.session.as_ref();
         observer.compared(|| Comparison::new("authSchemes", json!(self.auth_scheme), modules(scene, session)));
         if let Some(missing) = self.auth_scheme.iter().find(|scheme| !passed(scene, session, scheme)) {
@@ -132,7 +132,7 @@ impl AuthScheme {
     /// Returns the first module instance that the user must pass again. Without a session, it is the first one listed.
     fn first_idle(
         &self,
-        scene: &Scene<'_>,
+        scene: &ConditionInput<'_>,
         session: Option<&Session>,
         property: &str,
         timeout: i64,
@@ -156,7 +156,7 @@ impl AuthScheme {
 }
 
 /// Returns the module instances from the environment, or else from the session.
-fn modules(scene: &Scene<'_>, session: Option<&Session>) -> Value {
+fn modules(scene: &ConditionInput<'_>, session: Option<&Session>) -> Value {
     match (scene.circumstances.values("requestAuthSchemes"), session) {
         (Some(schemes), _) => json!(schemes),
         (None, Some(session)) => session.modules.iter().map(|module| module.name.to_string()).collect(),
@@ -165,7 +165,7 @@ fn modules(scene: &Scene<'_>, session: Option<&Session>) -> Value {
 }
 
 /// Whether the user passed the module instance `scheme`. Values from the environment must match exactly.
-pub(super) fn passed(scene: &Scene<'_>, session: Option<&Session>, scheme: &str) -> bool {
+pub(super) fn passed(scene: &ConditionInput<'_>, session: Option<&Session>, scheme: &str) -> bool {
     match scene.circumstances.values("requestAuthSchemes") {
         Some(schemes) => schemes.iter().any(|passed| passed == scheme),
         None => session.is_some_and(|session| session.modules.iter().any(|module| module.name.is_called(scheme))),
@@ -192,7 +192,7 @@ impl AuthenticateToRealm {
         json!({"authenticateToRealm": self.authenticate_to_realm})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let wanted = &self.authenticate_to_realm;
         let session = scene.subject.session.as_ref();
         let satisfied = in_realm(scene, session, wanted, "AuthenticateToRealm", observer)?;
@@ -202,7 +202,7 @@ impl AuthenticateToRealm {
 
 /// Whether the user authenticated to the realm `wanted`, according to the environment or else the session.
 pub(super) fn in_realm(
-    scene: &Scene<'_>,
+    scene: &ConditionInput<'_>,
     session: Option<&Session>,
     wanted: &str,
     kind: &'static str,
@@ -238,7 +238,7 @@ impl AuthenticateToService {
         json!({"authenticateToService": self.authenticate_to_service})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let wanted = &self.authenticate_to_service;
         let session = scene.subject.session.as_ref();
         let satisfied = by_service(scene, session, wanted, "AuthenticateToService", observer)?;
@@ -249,7 +249,7 @@ impl AuthenticateToService {
 /// Whether the user authenticated with the service `wanted`, according to the environment or else the session. A name
 /// without a realm matches the service in any realm.
 pub(super) fn by_service(
-    scene: &Scene<'_>,
+    scene: &ConditionInput<'_>,
     session: Option<&Session>,
     wanted: &str,
     kind: &'static str,
@@ -273,6 +273,6 @@ pub(super) fn by_service(
 }
 
 /// Returns a service name with its realm, as advices name it.
-pub(super) fn qualified(scene: &Scene<'_>, service: &str) -> String {
+pub(super) fn qualified(scene: &ConditionInput<'_>, service: &str) -> String {
     if service.contains(':') { service.to_owned() } else { format!("{}:{service}", scene.circumstances.realm) }
 }

@@ -14,7 +14,7 @@
 use regex::Regex;
 use serde_json::{Value, json};
 
-use super::{Outcome, Scene, texts};
+use super::{ConditionInput, Outcome, texts};
 use crate::policy::{
     Error,
     circumstances::ManagedQuery,
@@ -50,7 +50,7 @@ impl Membership {
         self.am_identity_name.iter().map(UniversalId::as_str).collect()
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let named = scene.circumstances.first("invocatorPrincipalUuid");
         observer.compared(|| Comparison::new("environment.invocatorPrincipalUuid", json!(self.names()), named));
         let Some(principal) = named.map(UniversalId::new) else {
@@ -95,7 +95,7 @@ impl LdapFilter {
         json!({"ldapFilter": self.ldap_filter})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let session = scene.session(self.kind())?;
         let found = scene.circumstances.services.ldap_filter(&self.ldap_filter, &session.user)?;
         observer.compared(|| Comparison::new("session.user found by filter", self.ldap_filter.as_str(), found));
@@ -249,7 +249,7 @@ impl IdmUser {
             "decisionField": self.decision_field, "comparator": self.comparator.name(), "value": self.value})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let Some(session) = &scene.subject.session else {
             return Ok(Outcome::plain(false));
         };

@@ -14,12 +14,12 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
 
-use super::{Outcome, Scene, TTL_MAX, ValueSets};
+use super::{ConditionInput, Outcome, TTL_MAX, ValueSets};
 use crate::policy::{
     Error,
     circumstances::{self, Effect, MAX_TX_IDS, ScriptCall, TransactionAsk},
     fault::Fault,
-    members::{Members, Wrong},
+    members::{Members, WrongType},
     trace::{Comparison, Observer},
 };
 
@@ -43,7 +43,7 @@ impl Script {
         json!({"scriptId": self.script_id})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let call = ScriptCall {
             script_id: &self.script_id,
             username: scene.subject.principals().next(),
@@ -85,7 +85,7 @@ impl Transaction {
         json!({"authenticationStrategy": self.authentication_strategy, "strategySpecifier": self.strategy_specifier})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let session = scene.session(self.kind())?;
         let ids = scene.circumstances.values("TxId").unwrap_or_default();
         let ids = ids.get(..MAX_TX_IDS).unwrap_or(ids);
@@ -147,7 +147,7 @@ pub struct Legacy {
 impl Legacy {
     pub(super) fn parse(members: &Members<'_>) -> Result<Self, Error> {
         members.only(&[&["type", "className", "properties"]])?;
-        let wrong = Wrong { member: "properties", expected: "an object" };
+        let wrong = WrongType { member: "properties", expected: "an object" };
         let properties = members.value("properties");
         Ok(Self {
             class_name: members.text("className")?.map(str::to_owned),
@@ -166,7 +166,7 @@ impl Legacy {
         Value::Object(members)
     }
 
-    pub(super) fn evaluate(&self, _: &Scene<'_>, _: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, _: &ConditionInput<'_>, _: &mut impl Observer) -> Result<Outcome, Fault> {
         Err(Fault::LegacyCondition)
     }
 }

@@ -12,7 +12,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use serde_json::{Value, json};
 
 use super::{
-    Outcome, Scene,
+    ConditionInput, Outcome,
     authentication::{
         AUTH_LEVEL_ADVICE, REALM_ADVICE, SCHEME_ADVICE, SERVICE_ADVICE, by_service, in_realm, level, passed,
     },
@@ -82,7 +82,7 @@ impl ResourceEnvIp {
         json!({"resourceEnvIPConditionValue": sent})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let session = scene.session(self.kind())?;
         for rule in &self.rules {
             let applies = rule.applies(scene, session);
@@ -127,7 +127,7 @@ impl Rule {
         Some(Self { sent: sent.to_owned(), if_name, if_value, addresses, demand, then_value })
     }
 
-    fn applies(&self, scene: &Scene<'_>, session: &Session) -> bool {
+    fn applies(&self, scene: &ConditionInput<'_>, session: &Session) -> bool {
         if let Some(values) = scene.circumstances.values(&self.if_name).filter(|values| !values.is_empty()) {
             return values.iter().any(|value| same_letters(value, &self.if_value));
         }
@@ -141,7 +141,12 @@ impl Rule {
         self.addresses.zip(address).is_some_and(|(addresses, address)| addresses.contain(address))
     }
 
-    fn outcome(&self, scene: &Scene<'_>, session: &Session, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    fn outcome(
+        &self,
+        scene: &ConditionInput<'_>,
+        session: &Session,
+        observer: &mut impl Observer,
+    ) -> Result<Outcome, Fault> {
         const KIND: &str = "ResourceEnvIP";
         let (wanted, some) = (self.then_value.as_str(), Some(session));
         let listed = |property: &str| {

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::{Outcome, Scene, within_limit};
+use super::{ConditionInput, Outcome, within_limit};
 use crate::policy::{
     Error,
     error::excerpt,
@@ -44,7 +44,7 @@ impl OAuth2Scope {
         json!({"requiredScopes": self.required_scopes})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let sent = scene.circumstances.values("scope");
         observer.compared(|| Comparison::new("environment.scope", json!(self.required_scopes), json!(sent)));
         let scopes: BTreeSet<&str> = sent.into_iter().flatten().flat_map(|text| text.split_whitespace()).collect();

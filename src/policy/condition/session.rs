@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::{Outcome, Scene, same_letters, within_limit};
+use super::{ConditionInput, Outcome, same_letters, within_limit};
 use crate::policy::{
     Error,
     circumstances::Effect,
     error::excerpt,
     fault::Fault,
-    members::{Members, Wrong},
+    members::{Members, WrongType},
     trace::{Comparison, Observer},
 };
 
@@ -55,7 +55,7 @@ impl SessionAge {
         json!({"maxSessionTime": self.max_session_time, "terminateSession": self.terminate_session})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let Some(session) = &scene.subject.session else {
             return Ok(Outcome::plain(true));
         };
@@ -93,7 +93,7 @@ pub struct SessionProperty {
 impl SessionProperty {
     pub(super) fn parse(members: &Members<'_>) -> Result<Self, Error> {
         members.only(&[&["type", "ignoreValueCase", "properties"]])?;
-        let wrong = Wrong { member: "properties", expected: "an object of arrays of strings" };
+        let wrong = WrongType { member: "properties", expected: "an object of arrays of strings" };
         let texts = |value: &Value| -> Option<Vec<String>> {
             value.as_array()?.iter().map(|text| text.as_str().map(str::to_owned)).collect()
         };
@@ -118,7 +118,7 @@ impl SessionProperty {
         json!({"ignoreValueCase": self.ignore_value_case, "properties": self.properties})
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let session = scene.session("SessionProperty")?;
         let same = |a: &str, b: &str| if self.ignore_value_case { same_letters(a, b) } else { a == b };
         for (name, wanted) in self.properties.iter().filter(|(_, values)| !values.is_empty()) {

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Condition, Leaf, MAX_DEPTH, Outcome, Scene, texts};
+use super::{Condition, ConditionInput, Leaf, MAX_DEPTH, Outcome, texts};
 use crate::policy::{
     Error,
     fault::Fault,
@@ -91,7 +91,7 @@ impl ShareLimit {
         }
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let (now, client) = (scene.circumstances.now, scene.circumstances.first(CLIENT));
         observer.compared(|| match self {
             Self::Expiration(end) => Comparison::new("time", json!({"before": end}), json!(now / 1000)),

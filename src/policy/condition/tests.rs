@@ -53,7 +53,7 @@ fn says_with(
     let (condition, environment) = (Condition::parse(condition).unwrap(), environment(entries));
     let subject = Subject { session, ..Subject::default() };
     let circumstances = Circumstances { services, ..Circumstances::new("/alpha", &environment, NOW) };
-    condition.evaluate(&Scene::new(&circumstances, &subject, "api://w/r"), &mut ())
+    condition.evaluate(&ConditionInput::new(&circumstances, &subject, "api://w/r"), &mut ())
 }
 
 fn yes() -> Result<Outcome, Fault> {

@@ -17,7 +17,7 @@ use jiff::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{Outcome, Scene, TTL_MAX};
+use super::{ConditionInput, Outcome, TTL_MAX};
 use crate::policy::{
     Error,
     error::excerpt,
@@ -108,7 +108,7 @@ impl SimpleTime {
         Value::Object(members)
     }
 
-    pub(super) fn evaluate(&self, scene: &Scene<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
+    pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let (now, at) = self.moment(scene)?;
         let windows = [
             self.times.as_ref().map(|window| times(window, &at, now)),
@@ -130,7 +130,7 @@ impl SimpleTime {
     }
 
     /// Returns the current time in epoch milliseconds, and as local time in the time zone of the condition.
-    fn moment(&self, scene: &Scene<'_>) -> Result<(i64, Zoned), Fault> {
+    fn moment(&self, scene: &ConditionInput<'_>) -> Result<(i64, Zoned), Fault> {
         let key = "requestTime";
         let now = match scene.circumstances.first(key) {
             None => scene.circumstances.now,

@@ -313,7 +313,7 @@ fn without_index(policies: &[Arc<Policy>], subject: &Subject, sent: &str) -> Dec
     let mut decision = Decision::new(sent);
     let circumstances = Circumstances::new("/alpha", &NOWHERE, 0);
     let compiled: Vec<_> = policies.iter().map(|policy| Compiled::new(policy.clone(), Comparator::Url)).collect();
-    let scene = Scene::new(&circumstances, subject, resource.canonical());
+    let scene = ConditionInput::new(&circumstances, subject, resource.canonical());
     for policy in compiled.iter().filter(|compiled| compiled.policy.active) {
         if policy.matching(&resource, subject).is_some()
             && let Ok(Some(contribution)) = contribution(policy, &scene, &mut ())

@@ -9,7 +9,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Error, Rule, Wanted};
+use super::{Error, RequestedExchange, Rule};
 
 /// Version of the data API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub enum Input {
 
 impl Input {
     /// Returns the input document.
-    pub fn document(self, wanted: &Wanted) -> Value {
+    pub fn document(self, wanted: &RequestedExchange) -> Value {
         let mut document = match self {
             Self::Legacy => Map::new(),
             Self::Full => wanted.about.clone(),
@@ -57,7 +57,7 @@ impl Api {
     }
 
     /// Returns the body of the request, of type `application/json`.
-    pub fn body(self, wanted: &Wanted, input: Input) -> Value {
+    pub fn body(self, wanted: &RequestedExchange, input: Input) -> Value {
         let document = input.document(wanted);
         match self {
             Self::V0 => document,

@@ -16,9 +16,9 @@ use std::collections::{BTreeSet, HashMap};
 
 use serde_json::Value;
 
-use super::{MAX_NAME, Malformed, Rule, Wanted};
+use super::{MAX_NAME, Malformed, RequestedExchange, Rule};
 use crate::policy::{
-    members::{Members, Wrong},
+    members::{Members, WrongType},
     trie::Trie,
 };
 
@@ -51,7 +51,7 @@ impl Rules {
         if members.text("configOverridePath")?.is_some_and(|path| !path.is_empty()) {
             return Err(Malformed("Member 'configOverridePath' must be empty: rules are not read from files".into()));
         }
-        let rules = members.values("resources")?.ok_or(Wrong { member: "resources", expected: "an array" })?;
+        let rules = members.values("resources")?.ok_or(WrongType { member: "resources", expected: "an array" })?;
         if rules.len() > MAX_ENTRIES {
             return Err(Malformed(format!("Member 'resources' has more than {MAX_ENTRIES} entries")));
         }
@@ -68,7 +68,7 @@ impl Rules {
         let wrong = |pattern: &String| pattern.is_empty() || pattern.len() > MAX_NAME;
         if patterns.len() > MAX_ENTRIES || patterns.iter().any(wrong) {
             let expected = "an array of at most 10000 strings with 1 to 2048 bytes";
-            return Err(Wrong { member: "patterns", expected }.into());
+            return Err(WrongType { member: "patterns", expected }.into());
         }
         let at = self.rules.len();
         for pattern in patterns {
@@ -86,7 +86,7 @@ impl Rules {
     }
 
     /// Returns the rules that match `wanted`, in the order of the document. A `*` in a request is an ordinary character.
-    pub fn matching(&self, wanted: &Wanted) -> impl Iterator<Item = &Rule> {
+    pub fn matching(&self, wanted: &RequestedExchange) -> impl Iterator<Item = &Rule> {
         let mut found = BTreeSet::<usize>::new();
         for audience in &wanted.audiences {
             found.extend(self.audiences.get(audience).into_iter().flatten());

@@ -8,9 +8,9 @@ fn rule(rule: Value) -> Rule {
     Rule::parse(&rule).unwrap()
 }
 
-pub fn wanted(resources: &[&str], audiences: &[&str]) -> Wanted {
+pub fn wanted(resources: &[&str], audiences: &[&str]) -> RequestedExchange {
     let texts = |names: &[&str]| names.iter().map(|name| name.to_string()).collect();
-    Wanted::new(texts(resources), texts(audiences), Map::new()).unwrap()
+    RequestedExchange::new(texts(resources), texts(audiences), Map::new()).unwrap()
 }
 
 fn texts(set: &BTreeSet<String>) -> Vec<&str> {
@@ -72,9 +72,9 @@ fn a_wrong_member_is_named() {
 #[test]
 fn requests_are_limited() {
     let names = |length: usize, count: usize| vec!["a".repeat(length); count];
-    assert!(Wanted::new(names(MAX_NAME, MAX_WANTED), vec![], Map::new()).is_ok());
+    assert!(RequestedExchange::new(names(MAX_NAME, MAX_WANTED), vec![], Map::new()).is_ok());
     for (resources, audiences) in [(names(1, MAX_WANTED), names(1, 1)), (names(0, 1), vec![]), (vec![], names(2049, 1))]
     {
-        assert!(Wanted::new(resources, audiences, Map::new()).is_err());
+        assert!(RequestedExchange::new(resources, audiences, Map::new()).is_err());
     }
 }

@@ -8,7 +8,7 @@ use crate::policy::{
     Error,
     condition::Condition,
     error::excerpt,
-    members::Wrong,
+    members::WrongType,
     resource::{Comparator, MAX_LENGTH, Pattern},
     subject::SubjectTree,
 };
@@ -131,7 +131,9 @@ impl PolicyDraft {
         }
         let action_values = match members.value("actionValues") {
             None => Actions::new(),
-            Some(value) => actions(value).ok_or(Wrong { member: "actionValues", expected: "an object of booleans" })?,
+            Some(value) => {
+                actions(value).ok_or(WrongType { member: "actionValues", expected: "an object of booleans" })?
+            }
         };
         let subject = members.value("subject").map(SubjectTree::parse).transpose()?.unwrap_or_default();
         let resource_attributes = members
@@ -271,7 +273,7 @@ impl Policy {
         let members = Members::of(stored, "policy")?;
         let text = |member| Ok::<_, Error>(members.text(member)?.unwrap_or_default().to_owned());
         let date = |member| {
-            let wrong = Wrong { member, expected: "a date" };
+            let wrong = WrongType { member, expected: "a date" };
             members.text(member)?.map(|text| parse_date(text).ok_or(wrong)).transpose()
         };
         let audit = Audit {

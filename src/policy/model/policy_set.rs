@@ -1,7 +1,7 @@
 use serde_json::{Value, json};
 
 use super::{Audit, MAX_ENTRIES, MAX_NAME, Members, has_forbidden_character, stored_audit};
-use crate::policy::{Error, error::excerpt, members::Wrong, resource::Comparator};
+use crate::policy::{Error, error::excerpt, members::WrongType, resource::Comparator};
 
 /// The only combiner. Other names are replaced by it.
 const COMBINER: &str = "DenyOverride";
@@ -77,7 +77,7 @@ impl PolicySet {
     }
 
     fn parse(body: &Value, url: Option<&str>, type_exists: impl Fn(&str) -> bool, audit: Audit) -> Result<Self, Error> {
-        let invalid = |wrong: Wrong| Error::invalid_value(wrong.member);
+        let invalid = |wrong: WrongType| Error::invalid_value(wrong.member);
         let members = Members::of(body, "body").map_err(invalid)?;
         let text = |member| members.text(member).map(|text| text.map(str::to_owned)).map_err(invalid);
         let texts = |member| {

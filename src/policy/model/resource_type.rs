@@ -4,7 +4,7 @@ use super::{Actions, Audit, MAX_ENTRIES, MAX_NAME, Members, actions, stored_audi
 use crate::policy::{
     Error,
     error::excerpt,
-    members::Wrong,
+    members::WrongType,
     resource::{Comparator, MAX_LENGTH, Pattern},
 };
 
@@ -54,7 +54,7 @@ impl ResourceType {
     }
 
     fn parse(body: &Value, url: Option<&str>, fresh: &str, audit: Audit) -> Result<Self, Error> {
-        let binder = |wrong: Wrong| Error::Binder(wrong.to_string());
+        let binder = |wrong: WrongType| Error::Binder(wrong.to_string());
         let members = Members::of(body, "body").map_err(binder)?;
         if let Some(stranger) = members.stranger(&[&MEMBERS]) {
             return Err(Error::Binder(format!("Unrecognized member '{}'", excerpt(stranger))));

@@ -26,7 +26,7 @@ const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// Settings for requests of scripts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Settings {
+pub struct OutgoingSettings {
     /// Hosts that may be called by http and at any address.
     pub allowed_hosts: Vec<AllowedHost>,
     /// Whether other hosts may be called by https at public addresses.
@@ -37,7 +37,7 @@ pub struct Settings {
 
 /// HTTP client of this node for the requests of scripts.
 pub struct Outgoing {
-    settings: Settings,
+    settings: OutgoingSettings,
     /// Client for hosts that the configuration names.
     allowed: WebClient,
     /// Client for all others. It has its own connections.
@@ -47,14 +47,14 @@ pub struct Outgoing {
 
 impl Outgoing {
     /// Creates the client. It trusts the CAs in `roots`.
-    pub fn new(settings: Settings, roots: RootCertStore) -> Self {
+    pub fn new(settings: OutgoingSettings, roots: RootCertStore) -> Self {
         let advice = "the host has no public address: name it in `scripts.allowed_hosts` if scripts may call it";
         let client = |reach| WebClient::new(roots.clone(), reach, advice);
         Self { settings, allowed: client(Reach::Anywhere), public: client(Reach::Public), warned: Mutex::default() }
     }
 
     /// Returns the settings.
-    pub fn settings(&self) -> &Settings {
+    pub fn settings(&self) -> &OutgoingSettings {
         &self.settings
     }
 

@@ -1,4 +1,4 @@
-use super::{home::Application, outgoing::Settings, *};
+use super::{home::Application, outgoing::OutgoingSettings, *};
 use crate::{
     api::rest::testing::Rig,
     app::put,
@@ -64,12 +64,12 @@ fn nowhere() -> Home {
 }
 
 /// Settings that allow these hosts alone.
-fn only(hosts: &[&str]) -> Settings {
+fn only(hosts: &[&str]) -> OutgoingSettings {
     let allowed_hosts = hosts.iter().map(|host| host.parse().expect("a host")).collect();
-    Settings { allowed_hosts, ..Settings::default() }
+    OutgoingSettings { allowed_hosts, ..OutgoingSettings::default() }
 }
 
-fn client(settings: Settings, roots: RootCertStore, home: Home) -> HttpClient {
+fn client(settings: OutgoingSettings, roots: RootCertStore, home: Home) -> HttpClient {
     HttpClient::new(Arc::new(Outgoing::new(settings, roots)), home)
 }
 
@@ -423,7 +423,7 @@ async fn answers_come_as_they_are_within_time_and_size() {
 async fn servers_of_this_machine_are_called_only_if_the_configuration_names_them() {
     let rig = Rig::new().await;
     let (server, other) = (Server::start(OK, None).await, Server::start(OK, None).await);
-    let public = Settings { public_hosts: true, ..only(&[&format!("localhost:{}", server.port)]) };
+    let public = OutgoingSettings { public_hosts: true, ..only(&[&format!("localhost:{}", server.port)]) };
     let script = Script::new(&rig.app, client(public, RootCertStore::empty(), nowhere()));
     assert_eq!(script.get(&format!("http://LOCALHOST:{}/", server.port)).await.status, 200);
     for host in ["127.0.0.1", "localhost", "0x7f.1", "2130706433", "[::ffff:127.0.0.1]", "0"] {
@@ -479,7 +479,7 @@ async fn the_short_way_home_can_be_turned_off() {
     assert_eq!(rig.send("PUT", &path, base).await.status, 201);
     let url = format!("http://{address}/am/json/health/live");
     for (call_home_over_network, expected) in [(false, "{\"live\":true}"), (true, "hi")] {
-        let settings = Settings { call_home_over_network, ..only(&[&address]) };
+        let settings = OutgoingSettings { call_home_over_network, ..only(&[&address]) };
         let script = Script::new(&rig.app, client(settings, RootCertStore::empty(), own_application(&rig.app)));
         assert_eq!(script.get(&url).await.body, expected);
         // Other paths of the host may belong to another application.

@@ -8,7 +8,7 @@
 //! | at most [`MOST_VERSIONS`] are kept; a new one removes the oldest | [`Secret::add`]                             |
 //! | values are encrypted, bound to realm, name and version           | `attribute`                                 |
 
-use super::{About, Invalid, MAX_VALUE_BYTES};
+use super::{Invalid, MAX_VALUE_BYTES, VariableInfo};
 use crate::crypto::{
     keys::{KeyError, KeyRing},
     sealed::Place,
@@ -110,7 +110,7 @@ pub struct Secret {
     /// Whether configuration may refer to it. Kept for other tools; scripts can always read it.
     pub in_placeholders: bool,
     /// Purpose and last change.
-    pub about: About,
+    pub about: VariableInfo,
     /// INVARIANT: ascending by number, and not empty.
     versions: Vec<Version>,
 }
@@ -133,7 +133,7 @@ impl Secret {
     /// See [`Rejected`].
     pub fn new(
         (encoding, in_placeholders): (Encoding, bool),
-        about: About,
+        about: VariableInfo,
         value: &str,
         (keys, key): (&KeyRing, &DocumentKey),
     ) -> Result<Self, Rejected> {

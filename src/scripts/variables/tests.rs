@@ -15,12 +15,12 @@ use property::{of_process, property_in};
 use serde_json::{Value, json};
 
 fn variable(value: &str, expression: ExpressionType) -> Stored {
-    Stored::Variable(Variable::new(value.into(), expression, About::default()).expect("a variable"))
+    Stored::Variable(Variable::new(value.into(), expression, VariableInfo::default()).expect("a variable"))
 }
 
 fn secret(app: &AppState, realm: &RealmPath, name: &str, value: &str) -> Secret {
     let place = key(realm, name);
-    Secret::new((Encoding::Generic, true), About::default(), value, (app.keys(), &place)).expect("a secret")
+    Secret::new((Encoding::Generic, true), VariableInfo::default(), value, (app.keys(), &place)).expect("a secret")
 }
 
 async fn set(app: &AppState, realm: &str, name: &str, stored: &Stored) {
@@ -142,7 +142,7 @@ async fn the_newest_version_is_used_and_old_ones_go() {
     assert_eq!(key.set_status(5, true).err(), Some(Invalid::Destroyed));
     assert!(key.destroy(1).expect("is allowed").is_none(), "it is gone");
     let aes = Encoding::named("base64aes").expect("an encoding");
-    let short = Secret::new((aes, true), About::default(), "c2hvcnQ=", (app.keys(), &place));
+    let short = Secret::new((aes, true), VariableInfo::default(), "c2hvcnQ=", (app.keys(), &place));
     assert_eq!(short.err(), Some(secret::Rejected::Invalid(Invalid::Encoding(aes))));
 }
 
@@ -162,7 +162,7 @@ fn names_and_values_are_limited() {
         assert_eq!(is_name(name), fine, "{name}");
     }
     assert!(!is_name(&format!("esv-{}", "a".repeat(MAX_NAME_BYTES))));
-    let new = |value: String, expression| Variable::new(value, expression, About::default()).err();
+    let new = |value: String, expression| Variable::new(value, expression, VariableInfo::default()).err();
     assert_eq!(new("x".repeat(MAX_VALUE_BYTES), ExpressionType::String), None);
     assert_eq!(new("x".repeat(MAX_VALUE_BYTES + 1), ExpressionType::String), Some(Invalid::LongValue));
     assert_eq!(new("x".into(), ExpressionType::Int), Some(Invalid::Type(ExpressionType::Int)));

@@ -107,11 +107,11 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// Waits for a server that does not respond.
 #[derive(Default)]
-pub struct Patience {
+pub struct RetryTimer {
     since: Option<Instant>,
 }
 
-impl Patience {
+impl RetryTimer {
     /// Waits until the next attempt.
     ///
     /// # Errors

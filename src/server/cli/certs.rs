@@ -83,7 +83,7 @@ pub fn run(command: &Certs) -> Exit {
 }
 
 /// Prints the created files, or the error.
-fn report(made: Result<Vec<Made>, Error>) -> Exit {
+fn report(made: Result<Vec<CertificateFiles>, Error>) -> Exit {
     match made {
         Ok(made) => {
             for made in made {
@@ -106,7 +106,7 @@ fn report(made: Result<Vec<Made>, Error>) -> Exit {
 
 /// Created certificate and key, as files.
 #[derive(Debug)]
-pub struct Made {
+pub struct CertificateFiles {
     /// PEM file of the certificate.
     pub cert: PathBuf,
     /// PEM file of the key, with mode 0600.
@@ -116,7 +116,7 @@ pub struct Made {
 }
 
 /// Creates a CA: `ca.pem` and `ca.key` in `dir`.
-pub fn init(dir: &Path) -> Result<Made, Error> {
+pub fn init(dir: &Path) -> Result<CertificateFiles, Error> {
     fs::create_dir_all(dir).map_err(|error| Error::File(dir.into(), error))?;
     let new = authority()?;
     save(dir, "ca", &new.cert, &new.key, new.until)
@@ -141,7 +141,7 @@ fn authority() -> Result<New, Error> {
 }
 
 /// Creates a certificate for the node `name`: `NAME.pem` and `NAME.key` in `dir`, which must contain the CA.
-pub fn node(dir: &Path, name: &str, hosts: &[String]) -> Result<Made, Error> {
+pub fn node(dir: &Path, name: &str, hosts: &[String]) -> Result<CertificateFiles, Error> {
     if !is_host_name(name) || name.eq_ignore_ascii_case("ca") || name.parse::<IpAddr>().is_ok() {
         return Err(Error::Name(name.into()));
     }
@@ -220,8 +220,14 @@ fn valid_for(params: &mut CertificateParams, years: i64) -> Result<jiff::civil::
 }
 
 /// Writes both files or none. The key is written first, because a certificate is useless without its key.
-fn save(dir: &Path, name: &str, cert: &str, key: &KeyPair, until: jiff::civil::Date) -> Result<Made, Error> {
-    let made = Made { cert: dir.join(format!("{name}.pem")), key: dir.join(format!("{name}.key")), until };
+fn save(
+    dir: &Path,
+    name: &str,
+    cert: &str,
+    key: &KeyPair,
+    until: jiff::civil::Date,
+) -> Result<CertificateFiles, Error> {
+    let made = CertificateFiles { cert: dir.join(format!("{name}.pem")), key: dir.join(format!("{name}.key")), until };
     if let Some(taken) = [&made.cert, &made.key].into_iter().find(|path| path.exists()) {
         return Err(Error::Exists(taken.clone()));
     }

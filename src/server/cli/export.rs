@@ -7,7 +7,7 @@ mod output;
 
 use super::{
     Exit,
-    admin::{Admin, Patience, Reply, Session, Unreachable},
+    admin::{Admin, Reply, RetryTimer, Session, Unreachable},
     import::realms_of,
     transfer::{
         KINDS, Kind, Realm, Shape, Subtype,
@@ -148,7 +148,7 @@ fn of_cluster(session: &mut Session, global: &mut Object) -> Result<(), Stopped>
 /// Sends a request; repeats it until there is a response or the time limit is reached.
 fn ask(session: &mut Session, method: &str, path: &str, kind: &Kind) -> Result<Reply, Stopped> {
     let body = (method == "POST").then(|| json!({}));
-    let mut patience = Patience::default();
+    let mut patience = RetryTimer::default();
     loop {
         match session.send(method, path, kind.version, body.as_ref()) {
             Ok(reply) => return Ok(reply),

@@ -5,7 +5,7 @@ use crate::{
     javascript::{Engine, Failure, Launch},
     scripts::{
         contexts::{self, CONTEXTS, FORBIDDEN},
-        test_run::{Given, Report, TestRun},
+        test_run::{Report, TestInput, TestRun},
     },
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
@@ -59,10 +59,10 @@ impl Run {
             fs::read_to_string(file).map_err(named)
         };
         let source = read(&self.file)?;
-        let given: Given = match &self.test {
+        let given: TestInput = match &self.test {
             Some(file) => serde_json::from_str(&read(file)?)
                 .map_err(|error| io::Error::other(format!("{}: {error}", file.display())))?,
-            None => Given::default(),
+            None => TestInput::default(),
         };
         let context = contexts::find(&self.context).ok_or_else(|| io::Error::other("there is no such context"))?;
         let name = self.file.file_stem().unwrap_or_default().to_string_lossy();

@@ -54,7 +54,7 @@ pub struct Item {
 
 /// Object in a file that cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Left {
+pub struct SkippedObject {
     /// Realm of the object.
     pub realm: Realm,
     /// Kind of the object.
@@ -82,7 +82,7 @@ pub struct Contents {
     /// Objects that can be imported, as far as the file shows.
     pub items: Vec<Item>,
     /// Objects that cannot be imported.
-    pub left: Vec<Left>,
+    pub left: Vec<SkippedObject>,
 }
 
 /// Reason why a file cannot be read.

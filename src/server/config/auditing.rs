@@ -1,21 +1,23 @@
 //! Audit settings.
 
 use super::reader::Reader;
-use crate::audit::{Settings, Share, Topic, TopicSettings, WhenFull, decisions, files::Directory, named_set, redact};
+use crate::audit::{
+    AuditSettings, Share, Topic, TopicSettings, WhenFull, decisions, files::Directory, named_set, redact,
+};
 use std::path::Path;
 
-pub(super) fn read(reader: &mut Reader<'_>, data_dir: Option<&Path>) -> Option<Settings> {
+pub(super) fn read(reader: &mut Reader<'_>, data_dir: Option<&Path>) -> Option<AuditSettings> {
     let decisions = of_decisions(reader);
     let topics = of_topics(reader, data_dir);
-    Some(Settings { decisions: decisions?, topics: topics? })
+    Some(AuditSettings { decisions: decisions?, topics: topics? })
 }
 
-fn of_decisions(reader: &mut Reader<'_>) -> Option<decisions::Settings> {
+fn of_decisions(reader: &mut Reader<'_>) -> Option<decisions::DecisionLogSettings> {
     let share = reader.required("decisions.record", str::parse::<Share>);
     let when_full = when_full(reader, "decisions.when_full");
     let queue = reader.number("decisions.queue", 1..=1_000_000);
     let sets = reader.list("decisions.record_sets", named_set);
-    Some(decisions::Settings {
+    Some(decisions::DecisionLogSettings {
         share: share?,
         sets: sets?.into_iter().collect(),
         when_full: when_full?,

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Directories {
     /// Directory servers that realms may use.
-    pub servers: directory::Settings,
+    pub servers: directory::DirectorySettings,
     /// File of CAs that directory servers may have in addition to the system's.
     pub ca: Option<PathBuf>,
 }
@@ -21,8 +21,11 @@ impl Directories {
         if let Some(Some(ca)) = &ca {
             check_certificates(reader, "directories.ca", ca)?;
         }
-        let servers =
-            directory::Settings { allowed_hosts: allowed_hosts?, public_hosts: public_hosts?, ..Default::default() };
+        let servers = directory::DirectorySettings {
+            allowed_hosts: allowed_hosts?,
+            public_hosts: public_hosts?,
+            ..Default::default()
+        };
         Some(Self { servers, ca: ca? })
     }
 }

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mail {
     /// Mail servers that realms may use.
-    pub servers: mail::Settings,
+    pub servers: mail::MailerSettings,
     /// File of CAs that mail servers may have in addition to the system's.
     pub ca: Option<PathBuf>,
 }
@@ -22,7 +22,7 @@ impl Mail {
             check_certificates(reader, "mail.ca", ca)?;
         }
         let servers =
-            mail::Settings { allowed_hosts: allowed_hosts?, public_hosts: public_hosts?, ..Default::default() };
+            mail::MailerSettings { allowed_hosts: allowed_hosts?, public_hosts: public_hosts?, ..Default::default() };
         Some(Self { servers, ca: ca? })
     }
 }

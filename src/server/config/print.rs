@@ -6,9 +6,9 @@ use figment::value::Value;
 use super::reader::{items, scalar};
 use super::secret::REDACTED;
 use super::settings::{SETTINGS, Setting, Shape};
-use super::source::Said;
+use super::source::MergedSettings;
 
-pub(super) fn print(said: &Said) -> String {
+pub(super) fn print(said: &MergedSettings) -> String {
     let mut out = String::new();
     let mut open = "";
     for setting in SETTINGS {

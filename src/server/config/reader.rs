@@ -8,16 +8,16 @@ use std::path::PathBuf;
 use figment::value::Value;
 
 use super::secret::Secret;
-use super::source::{Invalid, Said};
+use super::source::{Invalid, MergedSettings};
 
 /// Parses settings. A mistake is recorded and returns `None`, so that parsing can continue.
 pub(super) struct Reader<'a> {
-    said: &'a Said,
+    said: &'a MergedSettings,
     bad: &'a mut Vec<Invalid>,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(said: &'a Said, bad: &'a mut Vec<Invalid>) -> Self {
+    pub(super) fn new(said: &'a MergedSettings, bad: &'a mut Vec<Invalid>) -> Self {
         Self { said, bad }
     }
 

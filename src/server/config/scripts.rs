@@ -9,7 +9,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scripts {
     /// Hosts that scripts may call.
-    pub http: outgoing::Settings,
+    pub http: outgoing::OutgoingSettings,
     /// File of CAs that scripts trust in addition to the system's.
     pub ca: Option<PathBuf>,
 }
@@ -23,7 +23,7 @@ impl Scripts {
         if let Some(Some(ca)) = &ca {
             check_certificates(reader, "scripts.ca", ca)?;
         }
-        let http = outgoing::Settings {
+        let http = outgoing::OutgoingSettings {
             allowed_hosts: allowed_hosts?,
             public_hosts: public_hosts?,
             call_home_over_network: call_home_over_network?,
@@ -33,7 +33,7 @@ impl Scripts {
 
     /// Returns the settings for requests. They also allow this server itself: the host of `base_url`, and `valid_hosts`
     /// at its port and at that of https.
-    pub fn requests(&self, base_url: &str, valid_hosts: &[String]) -> outgoing::Settings {
+    pub fn requests(&self, base_url: &str, valid_hosts: &[String]) -> outgoing::OutgoingSettings {
         let mut settings = self.http.clone();
         if let Ok(url) = Url::parse(base_url) {
             let port = url.port_or_known_default();
@@ -54,8 +54,10 @@ mod tests {
 
     #[test]
     fn scripts_may_call_this_server_by_the_names_in_its_configuration() {
-        let http =
-            outgoing::Settings { allowed_hosts: vec!["sms.internal".parse().expect("a host")], ..Default::default() };
+        let http = outgoing::OutgoingSettings {
+            allowed_hosts: vec!["sms.internal".parse().expect("a host")],
+            ..Default::default()
+        };
         let scripts = Scripts { http, ca: None };
         let own = scripts.requests("http://am.example.com:8080", &["am.internal".into(), "::1".into()]).allowed_hosts;
         let expected =

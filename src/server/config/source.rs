@@ -64,11 +64,11 @@ const FOR_THE_COMMAND_LINE: &[&str] = &["QUORATE_CONFIG", "QUORATE_URL"];
 const LARGEST_SETTINGS_FILE: u64 = 1 << 20;
 
 /// Merged settings from all sources.
-pub(super) struct Said {
+pub(super) struct MergedSettings {
     figment: Figment,
 }
 
-impl Said {
+impl MergedSettings {
     /// Reads all sources. Adds all mistakes to `bad` and continues.
     pub(super) fn read(sources: &Sources, bad: &mut Vec<Invalid>) -> Self {
         let mut figment = Figment::new();

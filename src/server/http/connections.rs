@@ -245,7 +245,7 @@ impl Shared {
 type Holder = (IpAddr, usize);
 
 /// Number of connections of a client, and those that may be closed.
-type Held<'t> = (usize, Vec<(Rank, &'t Arc<Connection>)>);
+type ClientConnections<'t> = (usize, Vec<(Rank, &'t Arc<Connection>)>);
 
 /// Order in which connections are closed, lowest first: kind, start of the wait, id.
 type Rank = (Waiting, u64, u64);
@@ -266,7 +266,7 @@ impl Table {
     /// client that has most at that point, the longest idle first. Clients with fewer connections than the newcomer
     /// lose none. Also returns the client that has most now.
     fn expendable(&self, most: usize, newcomer: IpAddr, now: u64) -> (Holder, Vec<Arc<Connection>>) {
-        let mut holders: HashMap<IpAddr, Held<'_>> = HashMap::new();
+        let mut holders: HashMap<IpAddr, ClientConnections<'_>> = HashMap::new();
         holders.entry(newcomer).or_default().0 = 1;
         for connection in self.open.values().filter(|one| !one.is_leaving()) {
             let (held, waiting) = holders.entry(connection.holder).or_default();

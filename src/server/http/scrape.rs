@@ -3,7 +3,7 @@
 use super::{Status, files, memory};
 use crate::{
     host,
-    telemetry::{self, Metrics, Passing, label},
+    telemetry::{self, GaugeSeries, Metrics, label},
 };
 use actix_web::{HttpResponse, web};
 use metrics::gauge;
@@ -45,7 +45,7 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
 }
 
 /// Returns the series that exist only while there is something to say.
-fn passing(status: &Status, reason: Option<&'static str>) -> [Passing; 4] {
+fn passing(status: &Status, reason: Option<&'static str>) -> [GaugeSeries; 4] {
     let followers = (status.followers)();
     let lag = followers.iter().map(|member| (member.id.to_string(), member.lacks as f64));
     let silence = followers.iter().map(|member| {
@@ -55,10 +55,10 @@ fn passing(status: &Status, reason: Option<&'static str>) -> [Passing; 4] {
     let ages = status.app.ring().map(|ring| ring.ages(host::now())).unwrap_or_default();
     let ages = ages.into_iter().map(|(algorithm, age)| (algorithm.to_owned(), age as f64));
     [
-        Passing::new(telemetry::NOT_READY, label::REASON, reason.map(|reason| (reason.to_owned(), 1.0))),
-        Passing::new(telemetry::MEMBER_LAG, label::MEMBER, lag),
-        Passing::new(telemetry::MEMBER_SILENCE, label::MEMBER, silence),
-        Passing::new(telemetry::SIGNING_KEY_AGE, label::ALGORITHM, ages),
+        GaugeSeries::new(telemetry::NOT_READY, label::REASON, reason.map(|reason| (reason.to_owned(), 1.0))),
+        GaugeSeries::new(telemetry::MEMBER_LAG, label::MEMBER, lag),
+        GaugeSeries::new(telemetry::MEMBER_SILENCE, label::MEMBER, silence),
+        GaugeSeries::new(telemetry::SIGNING_KEY_AGE, label::ALGORITHM, ages),
     ]
 }
 

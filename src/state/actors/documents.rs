@@ -1,6 +1,6 @@
 //! Owner of the documents.
 
-use super::{Freeze, Install, NextDeath, policy_sets};
+use super::{Freeze, Install, NextExpiration, policy_sets};
 use crate::state::views::{Entry, LoginNames, Ordered, Views};
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
@@ -32,13 +32,13 @@ pub struct Applied {
 pub struct DocumentsOwner {
     state: Documents,
     views: Arc<Views>,
-    next: NextDeath,
+    next: NextExpiration,
     /// Working copies of [`Views::collections`].
     collections: HashMap<(RealmPath, Kind), Ordered>,
 }
 
 impl DocumentsOwner {
-    pub(super) fn new(views: Arc<Views>, next: NextDeath) -> Self {
+    pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
         Self { state: Documents::default(), views, next, collections: HashMap::new() }
     }
 
@@ -86,7 +86,7 @@ impl DocumentsOwner {
                 }
             }
         }
-        self.next.set(self.state.next_death());
+        self.next.set(self.state.next_expiration());
     }
 }
 

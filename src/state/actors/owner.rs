@@ -1,6 +1,6 @@
 //! Actor that owns a part of the replicated state. All parts use the same code, except for publishing.
 
-use super::{Apply, Freeze, Install, NextDeath};
+use super::{Apply, Freeze, Install, NextExpiration};
 use crate::state::views::Views;
 use actix::{Actor, Context, Handler, MessageResult};
 use quorate_raft::owners::{Owned, run};
@@ -20,11 +20,11 @@ pub trait Published: Owned<Command: 'static> + Unpin + 'static {
 pub struct Owner<S> {
     state: S,
     views: Arc<Views>,
-    next: NextDeath,
+    next: NextExpiration,
 }
 
 impl<S: Published> Owner<S> {
-    pub(super) fn new(views: Arc<Views>, next: NextDeath) -> Self {
+    pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
         Self { state: S::default(), views, next }
     }
 
@@ -35,7 +35,7 @@ impl<S: Published> Owner<S> {
 
     fn publish(&self, changed: Vec<S::Change>) {
         S::publish(changed, &self.views);
-        self.next.set(self.state.next_death());
+        self.next.set(self.state.next_expiration());
     }
 }
 

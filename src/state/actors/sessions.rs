@@ -30,7 +30,7 @@ impl Published for Sessions {
 
 /// Filter of a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Whose {
+pub enum SessionSelection {
     /// Sessions of a user or an agent.
     Subject(DocumentKey),
     /// Sessions of all subjects of a realm.
@@ -45,7 +45,7 @@ pub type Listed = Vec<(TokenHash, Arc<Session>)>;
 #[rtype(result = "Listed")]
 pub struct ListSessions {
     /// Filter.
-    pub whose: Whose,
+    pub whose: SessionSelection,
     /// Maximum number of results.
     pub most: usize,
 }
@@ -58,8 +58,8 @@ impl Handler<ListSessions> for Owner<Sessions> {
             found.take(most).map(|(hash, session)| (*hash, session.clone())).collect()
         }
         MessageResult(match whose {
-            Whose::Subject(subject) => copies(self.state().of_subject(&subject), most),
-            Whose::Realm(realm) => copies(self.state().of_realm(&realm), most),
+            SessionSelection::Subject(subject) => copies(self.state().of_subject(&subject), most),
+            SessionSelection::Realm(realm) => copies(self.state().of_realm(&realm), most),
         })
     }
 }

@@ -12,7 +12,7 @@ use futures_util::FutureExt;
 use quorate_raft::{
     Command, DocumentKey, Draft, Kind, Outcome, ProposalId, RealmPath, Refusal, Span, Stamp, State,
     documents::{Precondition, WriteDocuments},
-    grant_sets::Purchase,
+    grant_sets::NewToken,
     limits::SHARDS,
     sessions::{DestroySession, TouchSession},
     transactions::Step,
@@ -180,7 +180,7 @@ impl Clients {
         }
         self.item(What::Token, &name, code.hint);
         let access = words::new_access(&name, &words::alpha(), "web", "demo", LONG);
-        let redeem = words::redeem(&code.name, &words::alpha(), "web", None, None, Purchase::Opaque(access));
+        let redeem = words::redeem(&code.name, &words::alpha(), "web", None, None, NewToken::Opaque(access));
         let Some(outcomes) = self.propose(dice, vec![with_hint(redeem, code.hint)]).await else { return };
         match outcomes.first() {
             Some(Outcome::Issued { .. }) => self.oracle.sold(&code.name, &name),

@@ -164,7 +164,7 @@ impl Node {
             let leads = self.raft.current_leader().await == Some(self.life.id);
             let (reading, applied) = (self.clock.read(), self.applied.borrow().at);
             self.reckoning.follow(reading.steady, applied, live, leads);
-            let next = self.owners.read(State::next_death);
+            let next = self.owners.read(State::next_expiration);
             if leads && next.is_some_and(|next| next <= self.reckoning.now(reading, applied)) {
                 drop(timeout(LOOK, self.clone().tick()).await);
             }
@@ -264,7 +264,7 @@ impl Node {
 
     /// Returns the index that a node must apply before a read, if this node is the leader.
     pub async fn read_index(self: Arc<Self>) -> Option<u64> {
-        let (applied, next) = (self.applied.borrow().at, self.owners.read(State::next_death));
+        let (applied, next) = (self.applied.borrow().at, self.owners.read(State::next_expiration));
         if self.reckoning.is_overdue(self.clock.read(), applied, next) {
             timeout(Duration::from_millis(500), self.clone().tick()).await.ok()?.ok()?;
         }

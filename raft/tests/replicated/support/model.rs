@@ -5,7 +5,7 @@ use quorate_raft::{
     Batch, Command, Document, DocumentKey, Documents, Draft, GrantId, Kind, Outcome, ProposalId, RealmPath, Refusal,
     Seq, Session, Sessions, Span, Stamp, State, TokenHash, TokenId, Write,
     documents::{Change, Precondition, RemoveRealm, WriteDocuments},
-    grant_sets::{AccessToken, Authorization, Code, NewAccess, Purchase, RedeemCode, StoredCode},
+    grant_sets::{AccessToken, Authorization, Code, NewAccess, NewToken, RedeemCode, StoredCode},
     limits::{CODE_MARGIN_MS, DRAFT_WINDOW_MS},
     sessions::{
         CreateSession, DestroySession, DestroySessionsOf, Exceeded, Quota, SessionData, StartSession, TouchSession,
@@ -96,8 +96,8 @@ impl PlainGrants {
         };
         let authorization: &Authorization = &code.authorization;
         let (hash, ttl) = match &redeem.purchase {
-            Purchase::Opaque(access) => (access.hash, access.ttl),
-            Purchase::ClientBased { jti, ttl } => (*jti, *ttl),
+            NewToken::Opaque(access) => (access.hash, access.ttl),
+            NewToken::ClientBased { jti, ttl } => (*jti, *ttl),
         };
         if authorization.client != redeem.client || authorization.realm != redeem.realm {
             return Outcome::Refused(Refusal::OtherClient);
@@ -108,7 +108,7 @@ impl PlainGrants {
                 self.revoke_family(authorization.grant, expires);
                 return Outcome::Refused(Refusal::Replayed);
             }
-            Code::Burnt => return Outcome::Refused(Refusal::Replayed),
+            Code::Invalidated => return Outcome::Refused(Refusal::Replayed),
             Code::Live if self.now >= code.expires => return Outcome::Refused(Refusal::Expired),
             Code::Live if self.revoked.contains_key(&authorization.grant) => {
                 return Outcome::Refused(Refusal::Replayed);
@@ -129,7 +129,7 @@ impl PlainGrants {
             Some(Refusal::WrongVerifier)
         };
         if let Some(refusal) = refusal {
-            self.codes.insert(redeem.code, StoredCode { state: Code::Burnt, ..code });
+            self.codes.insert(redeem.code, StoredCode { state: Code::Invalidated, ..code });
             return Outcome::Refused(refusal);
         }
         if self.tokens.contains_key(&hash) {
@@ -140,7 +140,7 @@ impl PlainGrants {
         let forget = code.forget.max(expires).max(self.now + WINDOW);
         let state = Code::Spent { bought: hash, issued, expires };
         self.codes.insert(redeem.code, StoredCode { state, forget, ..code });
-        if let Purchase::Opaque(access) = &redeem.purchase {
+        if let NewToken::Opaque(access) = &redeem.purchase {
             self.store(grant, access);
         }
         Outcome::Issued { issued, expires }

@@ -6,7 +6,7 @@ use quorate_raft::{
     blacklist::{BlacklistJti, Spend},
     documents::{Change, Precondition, Write},
     grant_sets::{
-        Authorization, IssueAccess, IssueCode, NewAccess, Purchase, RedeemCode, RedeemWithRefresh, RevokeAccess,
+        Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, RedeemWithRefresh, RevokeAccess,
         RevokeGrant, StartGrant, Template,
         devices::{Device, DeviceRequest, DeviceStep},
         refresh::{NewRefresh, Refresh},
@@ -119,7 +119,7 @@ pub fn redeem(
     client: &str,
     redirect: Option<&str>,
     verifier: Option<&str>,
-    purchase: Purchase,
+    purchase: NewToken,
 ) -> Command {
     Command::RedeemCode(RedeemCode {
         hint: HINT,
@@ -152,7 +152,7 @@ pub fn refresh(
     client: &str,
     next: Option<Option<Span>>,
     grace: Span,
-    purchase: Purchase,
+    purchase: NewToken,
 ) -> Command {
     let (name, count) = token.split_once('.').expect("a refresh token is name.number");
     let successor = format!("{name}.{}", count.parse::<u32>().expect("a number") + 1);
@@ -171,7 +171,7 @@ pub fn refresh(
 pub fn start_grant(
     once: &str,
     authorization: Arc<Authorization>,
-    purchase: Purchase,
+    purchase: NewToken,
     refresh: Option<NewRefresh>,
 ) -> Command {
     let memory = Span::from_secs(300);

@@ -1,6 +1,6 @@
 //! The account page's sections for UMA: requests for access, and resources with their shares.
 
-use super::{Fields, Mine};
+use super::{AccountVisit, Fields};
 use crate::{
     api::{
         oauth2::authenticate,
@@ -22,7 +22,7 @@ use quorate_raft::Stamp;
 /// Number of resources on one page, and of requests.
 const PAGE: usize = 20;
 
-impl Mine {
+impl AccountVisit {
     fn sharer(&self) -> Result<Sharer<'_>, Error> {
         Sharer::of(&self.visit.app, self.caller.realm(), self.user())
     }

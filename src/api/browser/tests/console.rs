@@ -1,7 +1,7 @@
 //! The address of the console: who gets which page there.
 
 use super::{Browser, attribute};
-use crate::{api::rest::testing::Rig, app::front::Front, authn::journey::testing::Am, testing::front};
+use crate::{api::rest::testing::Rig, app::front::SiteSettings, authn::journey::testing::Am, testing::front};
 
 #[actix_web::test]
 async fn administrators_get_the_console_and_others_their_account() {
@@ -26,7 +26,7 @@ async fn administrators_get_the_console_and_others_their_account() {
 
 #[actix_web::test]
 async fn the_console_can_be_switched_off() {
-    let am = Am { rig: Rig::looking(Front { console: false, ..front() }).await };
+    let am = Am { rig: Rig::looking(SiteSettings { console: false, ..front() }).await };
     let browser = Browser::new(&am);
     browser.cookies.borrow_mut().insert("iPlanetDirectoryPro".into(), am.rig.admin.clone());
     assert_eq!(browser.open("/am/console").await.leads_to(), "/am/account");

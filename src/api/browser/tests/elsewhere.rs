@@ -4,7 +4,7 @@ use super::{Browser, LOGIN, Page};
 use crate::{
     authn::{
         journey::testing::{Am, Plan},
-        providers::testing::{Elsewhere, am},
+        providers::testing::{FakeProvider, am},
     },
     state::attributes::ALIASES,
 };
@@ -46,7 +46,7 @@ async fn follow(browser: &Browser<'_>, address: &str) -> Page {
 #[actix_web::test]
 async fn a_browser_comes_back_to_the_login_it_has_left() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     social(&am).await;
     let kim = json!({ "sub": "7" });
     for (name, back) in [
@@ -84,7 +84,7 @@ async fn a_browser_comes_back_to_the_login_it_has_left() {
 #[actix_web::test]
 async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     social(&am).await;
     there.join(&am, "", "there", json!({})).await;
     let browser = Browser::new(&am);
@@ -100,7 +100,7 @@ async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
 #[actix_web::test]
 async fn a_provider_can_post_its_answer() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     social(&am).await;
     let back = "https://am.example.com:8443/am/oauth2/client/form_post/there";
     there.join(&am, "", "there", json!({ "redirectURI": back, "responseMode": "FORM_POST" })).await;

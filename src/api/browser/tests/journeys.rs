@@ -284,7 +284,7 @@ async fn forms_and_sdks_get_the_same_answers() {
             let opened =
                 auth_id::open(&am.rig.app, &RealmPath::root(), &page.fields["authId"], am.rig.app.views().now());
             let asked = opened.expect("a step").journey.asked;
-            let kinds: Vec<&str> = asked.iter().map(callback::Asked::kind).collect();
+            let kinds: Vec<&str> = asked.iter().map(callback::SentCallback::kind).collect();
             assert_eq!(kinds, crate::authn::journey::testing::types(&step));
             let texts: Vec<Value> = values.iter().map(|(_, value)| json!(value)).collect();
             page = browser.fill(&page, values).await;

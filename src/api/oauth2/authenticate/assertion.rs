@@ -7,9 +7,9 @@
 //! | signed with the client's key or secret, and with the registered algorithm  | `Assertion::verify`   |
 //! | one use in the whole cluster                                               | [`Assertion::use_up`] |
 //!
-//! What is wrong with an assertion itself is told, because it helps the developer and says nothing about clients.
+//! Faults of an assertion itself are reported, because that helps the developer and says nothing about clients.
 
-use super::Doubt;
+use super::RejectionReason;
 use crate::{
     api::oauth2::{
         client::Client,
@@ -71,7 +71,7 @@ impl<'p> Assertion<'p> {
     /// Checks the claims.
     ///
     /// # Errors
-    /// What is wrong, for the developer of the client.
+    /// A message for the developer of the client.
     pub fn check(&self, app: &AppState, realm: &RealmPath) -> std::result::Result<Accepted, &'static str> {
         if !Provider::of(app, realm).assertion_algorithms.contains(&self.signed.algorithm) {
             return Err("JWT signing algorithm is not supported");
@@ -85,14 +85,14 @@ impl<'p> Assertion<'p> {
         app: &AppState,
         realm: &RealmPath,
         client: &Client,
-    ) -> std::result::Result<(), Doubt> {
+    ) -> std::result::Result<(), RejectionReason> {
         let is_issuer = |audience: &str| BaseUrl::has_issued(app, realm, audience);
         if let Some(profile) = Profile::of(&Provider::of(app, realm), client)
             && !profile.accepts(self.signed.algorithm, self.signed.says("aud"), is_issuer)
         {
-            return Err(Doubt::AgainstProfile);
+            return Err(RejectionReason::AgainstProfile);
         }
-        client.verify(app, &self.signed, &client.assertion_algorithms).await.map(drop).ok_or(Doubt::NotSigned)
+        client.verify(app, &self.signed, &client.assertion_algorithms).await.map(drop).ok_or(RejectionReason::NotSigned)
     }
 
     /// Uses up the assertion. Returns false if it was used before.

@@ -10,7 +10,7 @@
 //! | AM          | registered in `mTLSTrustedCert`, or as `x5c` of its keys                 | `verify`       |
 //! | 8705 §6.5   | from a proxy only if that is trusted                                     | [`presented`]  |
 
-use super::Doubt;
+use super::RejectionReason;
 use crate::{
     api::oauth2::{
         attributes::Attributes,
@@ -33,7 +33,7 @@ pub fn presented(app: &AppState, realm: &RealmPath, http: &HttpRequest) -> Optio
     certificate::of(app, http, Provider::of(app, realm).forwarding.as_ref())
 }
 
-/// What a client has registered about its certificate.
+/// Registered properties of a client's certificate.
 #[derive(Clone, Debug, Default)]
 pub struct Registered {
     /// Whether its tokens are bound to its certificate.
@@ -110,30 +110,30 @@ pub(super) async fn verify(
     realm: &RealmPath,
     http: &HttpRequest,
     (id, client): (&str, &Client),
-) -> Result<(), Doubt> {
-    let presented = presented(app, realm, http).ok_or(Doubt::NoCertificate)?;
+) -> Result<(), RejectionReason> {
+    let presented = presented(app, realm, http).ok_or(RejectionReason::NoCertificate)?;
     let now = now(app).unix_secs();
-    let (_, parsed) = parse_x509_certificate(presented.der()).map_err(|_| Doubt::OtherCertificate)?;
+    let (_, parsed) = parse_x509_certificate(presented.der()).map_err(|_| RejectionReason::OtherCertificate)?;
     let Registered { subject, own, alternatives, .. } = &client.certificate;
     if client.auth_method == AuthMethod::OwnCertificate {
         let thumbprint = presented.thumbprint();
         let time = i64::try_from(now).ok().and_then(|now| ASN1Time::from_timestamp(now).ok());
         let is_own = *own == Some(thumbprint) || client.keys.certify(app, &thumbprint).await;
         return match time.is_some_and(|now| parsed.validity().is_valid_at(now)) {
-            _ if !is_own => Err(Doubt::OtherCertificate),
+            _ if !is_own => Err(RejectionReason::OtherCertificate),
             true => Ok(()),
-            false => Err(Doubt::UntrustedCertificate),
+            false => Err(RejectionReason::UntrustedCertificate),
         };
     }
-    let authorities = app.guard().certificates.authorities.as_ref().ok_or(Doubt::UntrustedCertificate)?;
-    let (leaf, intermediates) = presented.chain().split_first().ok_or(Doubt::NoCertificate)?;
+    let authorities = app.guard().certificates.authorities.as_ref().ok_or(RejectionReason::UntrustedCertificate)?;
+    let (leaf, intermediates) = presented.chain().split_first().ok_or(RejectionReason::NoCertificate)?;
     let now = UnixTime::since_unix_epoch(Duration::from_secs(now));
-    authorities.verify_client_cert(leaf, intermediates, now).map_err(|_| Doubt::UntrustedCertificate)?;
+    authorities.verify_client_cert(leaf, intermediates, now).map_err(|_| RejectionReason::UntrustedCertificate)?;
     if Provider::of(app, realm).checks_revocation {
         match app.guard().certificates.revoked.load_full().map(|lists| lists.status(leaf, intermediates, now)) {
             Some(RevocationStatus::Good) => {}
-            Some(RevocationStatus::Revoked) => return Err(Doubt::RevokedCertificate),
-            Some(RevocationStatus::Unknown) | None => return Err(Doubt::UnknownRevocation),
+            Some(RevocationStatus::Revoked) => return Err(RejectionReason::RevokedCertificate),
+            Some(RevocationStatus::Unknown) | None => return Err(RejectionReason::UnknownRevocation),
         }
     }
     let is_subject = |expected: Option<DistinguishedName>| {
@@ -146,5 +146,5 @@ pub(super) async fn verify(
     let names = parsed.subject_alternative_name().ok().flatten().map(|names| &names.value.general_names);
     let has = |kind: Alternative, name: &str| names.is_some_and(|names| names.iter().any(|found| kind.is(name, found)));
     let has_all = alternatives.iter().all(|(kind, name)| has(*kind, name));
-    (has_subject && has_all).then_some(()).ok_or(Doubt::OtherCertificate)
+    (has_subject && has_all).then_some(()).ok_or(RejectionReason::OtherCertificate)
 }

@@ -1,4 +1,4 @@
-//! What a client presents to authenticate. One request has one method (RFC 6749 §2.3).
+//! Credentials that a client presents. One request has one method (RFC 6749 §2.3).
 //!
 //! | RFC         | requirement                                                   | implemented in    |
 //! |-------------|---------------------------------------------------------------|-------------------|

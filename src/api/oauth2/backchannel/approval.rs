@@ -18,7 +18,7 @@ use crate::{
         exchange::Exchanged,
         logout_token,
         provider::Provider,
-        scope_policy::{self, Asker},
+        scope_policy::{self, PolicySubject},
     },
     app::AppState,
     authn::journey::unattended::Reaches,
@@ -95,7 +95,9 @@ impl Approver<'_> {
         let (Some(client), Some(owner_fence)) = (request.client(app), contents.user_fence) else { return Ok(false) };
         let provider = Provider::of(app, realm);
         let settings = provider.settings(&client);
-        let asker = self.session.map_or(Asker::User(self.name), |it| Asker::Owner(it, origin::address(app, http)));
+        let asker = self
+            .session
+            .map_or(PolicySubject::User(self.name), |it| PolicySubject::Owner(it, origin::address(app, http)));
         let (scope, actions) = (contents.scope.clone(), contents.details.clone());
         let scope = scope_policy::put(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
         let mut details = match self.session {

@@ -11,7 +11,7 @@ use crate::{
         Request,
         authenticate::AuthenticatedClient,
         error::{Code, Error, Result},
-        exchange::behind::{self, Behind},
+        exchange::behind::{self, IdTokenGrant},
         foreign_jwt::Validity,
         id_token,
         issue::now,
@@ -47,7 +47,7 @@ fn of_id_token(request: &Request<'_>, asker: &AuthenticatedClient, token: &str) 
     let text = |name: &str| claims.get(name)?.as_str();
     text("aud").filter(|client| *client == asker.id.as_str())?;
     // A pairwise subject does not lead back to its user.
-    match text(behind::CLAIM).and_then(|sealed| Behind::open(&*request.app.ring().ok()?, sealed)) {
+    match text(behind::CLAIM).and_then(|sealed| IdTokenGrant::open(&*request.app.ring().ok()?, sealed)) {
         Some(behind) => Some(behind.owner.as_str().to_owned()),
         None => text("sub").map(str::to_owned),
     }

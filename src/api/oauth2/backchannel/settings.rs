@@ -2,7 +2,7 @@
 
 use crate::{
     api::oauth2::{attributes::Attributes, client::Client, security_profile::Profile},
-    app::front::Front,
+    app::front::SiteSettings,
     crypto::jose::SignatureAlgorithm,
 };
 use quorate_raft::{Span, limits::MAX_CODE_SECS};
@@ -82,7 +82,7 @@ impl BackchannelClient {
 ///
 /// # Errors
 /// The setting that has to change.
-pub fn check(client: &Client, profile: Option<Profile>, front: &Front) -> Result<(), &'static str> {
+pub fn check(client: &Client, profile: Option<Profile>, front: &SiteSettings) -> Result<(), &'static str> {
     let BackchannelClient { mode, endpoint, .. } = &client.backchannel;
     if client.public {
         return Err("Backchannel authentication is for confidential clients");

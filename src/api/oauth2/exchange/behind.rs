@@ -24,7 +24,7 @@ const LABEL: &str = "authorizations behind ID tokens";
 
 /// Authorization behind an ID token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Behind {
+pub struct IdTokenGrant {
     grant: String,
     /// The user.
     pub owner: OwnerId,
@@ -42,7 +42,7 @@ pub struct Behind {
     pub origins: Vec<Origin>,
 }
 
-impl Behind {
+impl IdTokenGrant {
     /// Returns the authorization's grant.
     pub fn grant(&self) -> Option<GrantId> {
         parse_grant(&self.grant)
@@ -67,7 +67,7 @@ pub fn remembered(app: &AppState, realm: &RealmPath, client: &str, until: Stamp)
 /// # Errors
 /// [`KeyError`] if the key ring has no symmetric key.
 pub fn seal(ring: &Ring, authorization: &Authorization, details: &Details) -> Result<String, KeyError> {
-    let behind = Behind {
+    let behind = IdTokenGrant {
         grant: grant_text(&authorization.grant),
         owner: authorization.owner.clone(),
         owner_fence: authorization.owner_fence,

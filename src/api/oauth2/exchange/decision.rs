@@ -22,7 +22,7 @@ use crate::api::oauth2::{
     error::{Code, Error, Result},
     holder,
     issue::Owner,
-    provider::{Provider, Settings},
+    provider::{Provider, TokenSettings},
     resources::{self, Parameter},
     scope as scopes,
     scope_policy::{self, Acting},
@@ -39,7 +39,7 @@ pub struct ExchangeRequest<'e> {
     /// The realm's provider.
     pub provider: &'e Provider,
     /// Settings that apply to the client.
-    pub settings: &'e Settings,
+    pub settings: &'e TokenSettings,
     /// Takes the reasons.
     pub record: &'e ExchangeRecord,
 }

@@ -10,7 +10,7 @@ use crate::{
         scope_policy,
     },
     audit::Purpose,
-    decisions::{NoDecision, Question, Who},
+    decisions::{DecisionSubject, NoDecision, Question},
     policy::{audience::GRANT, circumstances::Environment},
     state::consensus::Unavailable,
 };
@@ -24,7 +24,7 @@ pub async fn decide(request: &Request<'_>, name: &str, client: &str, subject: &s
     let Request { app, http, realm, .. } = request;
     let failed = || Error::new(Code::ServerError, "The client's mayActPolicySet does not exist or cannot be evaluated");
     let set = app.policy_set(realm, name).ok_or_else(failed)?;
-    let (who, environment) = (&Who::claims(scope_policy::claims(subject, client)), &Environment::new());
+    let (who, environment) = (&DecisionSubject::claims(scope_policy::claims(subject, client)), &Environment::new());
     let question = Question { app, http, realm, name, set: &set, who, environment, purpose: Purpose::Token };
     let decisions = question.decide_for_token(&[client.to_owned()]).await.map_err(|error| match error {
         NoDecision::Refused(_) => failed(),

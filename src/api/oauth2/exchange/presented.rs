@@ -2,7 +2,7 @@
 
 use super::{
     TokenType,
-    behind::{self, Behind},
+    behind::{self, IdTokenGrant},
     origin::{self, Origin, Revocable},
 };
 use crate::{
@@ -154,7 +154,7 @@ impl Presented {
         let now = now(app);
         let expires = number("exp").filter(|exp| *exp > now.unix_secs()).ok_or(NOT_OURS)?;
         let behind = text(behind::CLAIM).ok_or(TOO_OLD)?;
-        let behind = Behind::open(&*app.ring().map_err(|_| NOT_OURS)?, behind).ok_or(TOO_OLD)?;
+        let behind = IdTokenGrant::open(&*app.ring().map_err(|_| NOT_OURS)?, behind).ok_or(TOO_OLD)?;
         let grant = behind.grant().ok_or(TOO_OLD)?;
         let client = ClientId::from(text("aud").ok_or(NOT_OURS)?);
         let own = Origin {

@@ -38,7 +38,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let profile = (client.id.as_str(), &*client.client);
     let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
-    let (http, asker) = (request.http, scope_policy::Asker::Client);
+    let (http, asker) = (request.http, scope_policy::PolicySubject::Client);
     let scope = scope_policy::without_consent(app, http, &request.realm, profile, settings, scope, asker).await?;
     let details = authorization_details::requested(request.params, provider, &client.client)?;
     let details =

@@ -53,7 +53,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         .map_err(|failure| failed(&failure, provider.password_messages))?
         .ok_or_else(|| Error::new(Code::ServerError, "The journey asks for more than a user name and a password"))?;
     let name = entry.user_name(&key.id);
-    let asker = scope_policy::Asker::User(name);
+    let asker = scope_policy::PolicySubject::User(name);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
 
     let (owner, now) = (OwnerId::from(name), app.views().now());

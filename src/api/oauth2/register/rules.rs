@@ -21,7 +21,7 @@ use crate::api::oauth2::{
     protected::Protection,
     provider::Provider,
 };
-use crate::app::front::Front;
+use crate::app::front::SiteSettings;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -108,7 +108,7 @@ impl Rules {
 ///
 /// # Errors
 /// `invalid_client_metadata` if the client could never authenticate or get the responses that it asks for.
-pub fn compiled(profile: &Profile, provider: &Provider, front: &Front) -> Result<Client> {
+pub fn compiled(profile: &Profile, provider: &Provider, front: &SiteSettings) -> Result<Client> {
     let client = Client::compile(&Value::Object(profile.clone().content()));
     if client.auth_method == AuthMethod::Other {
         return Err(invalid("token_endpoint_auth_method"));

@@ -5,7 +5,7 @@ use crate::{
     api::oauth2::{
         answer,
         attributes::Attributes,
-        authorize::Asked,
+        authorize::AuthorizeRequest,
         client_secret::Secrets,
         error::{Code, Error, Result},
     },
@@ -106,21 +106,21 @@ impl ConsentAlgorithms {
 pub(super) struct ConsentService<'a> {
     /// Id of its agent.
     pub id: &'a str,
-    asked: &'a Asked<'a>,
+    asked: &'a AuthorizeRequest<'a>,
     /// The agent's document, with what it inherits.
     agent: Value,
     keys: Arc<PartyKeys>,
 }
 
 /// Returns the error for a service that cannot be used. The consent page never takes its place.
-fn misconfigured(asked: &Asked<'_>, advice: &str) -> Error {
+fn misconfigured(asked: &AuthorizeRequest<'_>, advice: &str) -> Error {
     let (realm, agent) = (&asked.request.realm, asked.settings.consent_service.as_deref());
     tracing::warn!(%realm, agent, "remote consent cannot be asked: {advice}");
     Error::new(Code::ServerError, "The remote consent service is not configured completely")
 }
 
 impl<'a> ConsentService<'a> {
-    pub fn of(asked: &'a Asked<'a>) -> Result<Self> {
+    pub fn of(asked: &'a AuthorizeRequest<'a>) -> Result<Self> {
         let (views, id) = (asked.request.app.views(), asked.settings.consent_service.as_deref().unwrap_or_default());
         let entry = views
             .document(&asked.request.realm, Kind::Agent, id)

@@ -149,7 +149,7 @@ pub(super) async fn publish(sets: Vec<String>) -> (String, Arc<AtomicUsize>) {
 #[actix_web::test]
 async fn published_keys_are_fetched_when_a_key_is_unknown() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let world = World::with_front(Front { compat, ..testing::front() }).await;
+    let world = World::with_front(SiteSettings { compat, ..testing::front() }).await;
     let set = |algorithms: &[Algorithm]| {
         json!({ "keys": algorithms.iter().map(|it| jwk(&world, *it)).collect::<Vec<_>>() }).to_string()
     };
@@ -229,7 +229,7 @@ async fn a_trusted_issuer_speaks_for_users() {
 #[actix_web::test]
 async fn a_script_says_which_issuers_are_trusted() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let world = World::with_front(Front { compat, ..testing::front() }).await;
+    let world = World::with_front(SiteSettings { compat, ..testing::front() }).await;
     world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
     world.user("demo").await;
     world.write("/alpha", Kind::Service, "oauth-oidc/scriptedJwtIssuers/one", json!({"script": "s"})).await;

@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     api::oauth2::logout_token::Notice,
     identity::{
-        caller::{self, Caller, Kept},
+        caller::{self, Caller, SessionStorage},
         sessions::{self, New},
     },
     state::views::EndedSession,
@@ -53,7 +53,7 @@ async fn every_end_reaches_tokens_and_clients() {
     world.client("/alpha", "c", client).await;
     for way in ["logout", "handle", "all", "others", "upgrade", "expiry"] {
         let (session, owner) = sign_in(&world, None).await;
-        assert_eq!(owner.kept, Kept::ByClient);
+        assert_eq!(owner.kept, SessionStorage::ByClient);
         let code = world.code(&session, "c", "openid", &[]).await;
         let tokens = world.redeem("c", &code, &[]).await.json();
         let token = tokens["access_token"].as_str().expect("a token");

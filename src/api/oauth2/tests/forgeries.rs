@@ -197,7 +197,7 @@ async fn with_keys_at(world: &World, url: &str) -> u16 {
 #[actix_web::test]
 async fn published_keys_count_only_in_a_set_of_bounded_size() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let world = World::with_front(Front { compat, ..testing::front() }).await;
+    let world = World::with_front(SiteSettings { compat, ..testing::front() }).await;
     let key = jwk(&world, Algorithm::ES256);
     for (set, status) in [
         (json!({ "keys": [key] }).to_string(), 200),

@@ -188,7 +188,7 @@ async fn a_signed_request_can_be_encrypted_for_this_server() {
 #[actix_web::test]
 async fn a_signed_request_is_fetched_from_where_the_client_has_registered_it() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let world = World::with_front(Front { compat, ..testing::front() }).await;
+    let world = World::with_front(SiteSettings { compat, ..testing::front() }).await;
     let provider = json!({ "advancedOAuth2Config": { "requestObjectProcessing": "JAR" } });
     world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     world.user("demo").await;

@@ -4,7 +4,7 @@ use super::{AgentType, EXISTS, REGISTRATION, fits, secret, tag};
 use crate::{
     api::rest::{
         identity::{self, Named, NotCreated, is_taken},
-        schema::{Place, Read, ReadHeir, Schema},
+        schema::{InheritingContent, Place, Read, Schema},
     },
     api::uma::removal,
     app::{WriteError, delete, put},
@@ -80,7 +80,7 @@ impl Stored {
 
 /// Additions to a new agent that come from the server, not from the content.
 #[derive(Default)]
-pub struct Beside {
+pub struct ServerAdditions {
     /// Record of the client's registration.
     pub registration: Option<Value>,
     /// Writes of other documents, which succeed or fail together with the agent's.
@@ -158,7 +158,7 @@ impl Agents {
 
     /// Computes the new state of the agent from `content`.
     fn next(&self, call: &Call<'_>, content: &Object, former: Option<&Stored>) -> Result<Next, Error> {
-        let ReadHeir { own: Read { mut stored, secret }, mut inherited } = self.0.schema.read_heir(content)?;
+        let InheritingContent { own: Read { mut stored, secret }, mut inherited } = self.0.schema.read_heir(content)?;
         self.0.check(call, content, &stored)?;
         // A unique attribute cannot be inherited.
         inherited.retain(|(_, name)| self.0.unique.is_none_or(|unique| unique.name != *name));
@@ -205,7 +205,12 @@ impl Agents {
     ///
     /// # Errors
     /// As [`Resource::create`].
-    pub async fn create_with(&self, call: &Call<'_>, create: Create<'_>, beside: Beside) -> Result<Item, Error> {
+    pub async fn create_with(
+        &self,
+        call: &Call<'_>,
+        create: Create<'_>,
+        beside: ServerAdditions,
+    ) -> Result<Item, Error> {
         let id = create.id.or_else(|| create.content.get("_id").and_then(Value::as_str));
         let id = id.filter(|id| is_name(id)).ok_or_else(|| Error::invalid_value("Name"))?;
         // Check this before hashing the secret, which is slow: a PUT of an existing agent comes here before it becomes
@@ -346,7 +351,7 @@ impl Resource for Agents {
     }
 
     async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
-        self.create_with(call, create, Beside::default()).await
+        self.create_with(call, create, ServerAdditions::default()).await
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {

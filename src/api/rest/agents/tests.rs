@@ -5,7 +5,7 @@ mod types;
 
 use crate::{
     api::rest::testing::{Reply, Rig},
-    app::front::{Compat, Front},
+    app::front::{Compat, SiteSettings},
     testing,
 };
 use quorate_raft::{Kind, RealmPath, Seq};
@@ -382,7 +382,7 @@ async fn redirects_that_could_not_be_used_are_refused() {
     assert_eq!(put(&rig, "app", core("redirectionUris", json!(["com.example.app:/cb"]))).await.status, 201);
 
     let compat = Compat { redirect_schemes_without_dot: true, ..Compat::default() };
-    let rig = Rig::looking(Front { compat, ..testing::front() }).await;
+    let rig = Rig::looking(SiteSettings { compat, ..testing::front() }).await;
     rig.realm("alpha").await;
     assert_eq!(put(&rig, "app", native).await.status, 201);
 }

@@ -3,8 +3,8 @@
 //! | behaviour                                           | code               |
 //! |-----------------------------------------------------|--------------------|
 //! | groups, attributes, AM's defaults                   | [`SCHEMA`]         |
-//! | always exists; PUT changes only what it names       | `Settings::update` |
-//! | `sharedSecret` is write-only                        | `Settings::update` |
+//! | always exists; PUT changes only what it names       | `SettingsScope::update` |
+//! | `sharedSecret` is write-only                        | `SettingsScope::update` |
 //! | a realm's unset attributes take the global defaults | [`effective`]      |
 //!
 //! The document only holds attributes that were set explicitly. Secrets are encrypted.
@@ -25,7 +25,7 @@ pub const SETTINGS: &str = layers::AUTHENTICATION;
 
 /// Scope of the settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Settings {
+pub enum SettingsScope {
     /// Settings of the addressed realm.
     Realm,
     /// Defaults for all realms.
@@ -159,7 +159,7 @@ fn read(content: &Object, former: &Object) -> Result<Object, Error> {
     Ok(said)
 }
 
-impl Settings {
+impl SettingsScope {
     fn key(self, call: &Call<'_>) -> DocumentKey {
         match self {
             Self::Realm => layers::realm_key(call.realm, SETTINGS),
@@ -206,7 +206,7 @@ impl Settings {
     }
 }
 
-impl Resource for Settings {
+impl Resource for SettingsScope {
     fn shape(&self) -> Shape {
         Shape::Singleton
     }

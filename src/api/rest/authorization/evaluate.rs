@@ -17,7 +17,7 @@ use crate::{
     app::rules::TooMany,
     audit::Purpose,
     crest::{Call, Error, Fields, Item, Object, Returned},
-    decisions::{NoDecision, Question, Who, at_least},
+    decisions::{DecisionSubject, NoDecision, Question, at_least},
     identity::origin,
     policy::{
         self, PolicySetIndex,
@@ -65,14 +65,14 @@ fn policy_set(call: &Call<'_>, name: &str) -> Result<Arc<PolicySetIndex>, Error>
 
 /// Returns the subject in the request, else the caller. For the caller, the address is the client's, unless
 /// `environment.requestIp` gives another.
-fn who(call: &Call<'_>, presented: Presented) -> Result<Who, Error> {
+fn who(call: &Call<'_>, presented: Presented) -> Result<DecisionSubject, Error> {
     match presented {
         Presented::Caller => {
             let address = origin::address(call.app, call.request);
-            Ok(Who::session(call.app, call.signed_in()?, address))
+            Ok(DecisionSubject::session(call.app, call.signed_in()?, address))
         }
         Presented::Principals { sso_token, claims } => {
-            Who::presented(call.app, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
+            DecisionSubject::presented(call.app, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
         }
     }
 }
@@ -90,15 +90,15 @@ fn rows<R: Serialize>(call: &Call<'_>, rows: impl Iterator<Item = R>) -> Returne
 }
 
 /// Parsed request with everything that a [`Question`] refers to.
-struct Asked<'q> {
+struct ParsedQuestion<'q> {
     call: &'q Call<'q>,
     name: String,
     set: Arc<PolicySetIndex>,
-    who: Who,
+    who: DecisionSubject,
     environment: Environment,
 }
 
-impl<'q> Asked<'q> {
+impl<'q> ParsedQuestion<'q> {
     /// Creates a request that a stored policy set decides, or the shares of UMA resources.
     fn stored(
         call: &'q Call<'q>,
@@ -127,7 +127,7 @@ impl<'q> Asked<'q> {
 pub async fn evaluate(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
     at_least(call.app, call.request).await?;
     let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
-    let asked = Asked::stored(call, application, &resources, subject, environment)?;
+    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment)?;
     let with_ttl = call.version.0 > 1;
     let decisions = asked.question(Purpose::Evaluate).decide(&resources).await?;
     Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
@@ -141,7 +141,7 @@ pub async fn evaluate_tree(call: &Call<'_>, content: &Object) -> Result<Returned
     at_least(call.app, call.request).await?;
     let body = EvaluateTree::of(content)?;
     let EvaluateTree { resource, application, subject, environment } = body;
-    let asked = Asked::stored(call, application, &[], subject, environment)?;
+    let asked = ParsedQuestion::stored(call, application, &[], subject, environment)?;
     let with_ttl = call.version.0 > 1;
     let decisions = asked.question(Purpose::EvaluateTree).tree(&resource).await?;
     Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
@@ -155,7 +155,7 @@ pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Erro
     count_dry_run(call)?;
     at_least(call.app, call.request).await?;
     let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
-    let asked = Asked::stored(call, application, &resources, subject, environment)?;
+    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment)?;
     let explanations = asked.question(Purpose::Explain).explain(&resources).await?;
     Ok(rows(call, explanations.iter().map(Explanation::to_json)))
 }
@@ -177,7 +177,7 @@ pub async fn whatif(call: &Call<'_>, content: &Object) -> Result<Returned, Error
     };
     let set = Arc::new(tried(call, content, &application, flag("keepStored")?).await?);
     let explains = flag("explain")?;
-    let asked = Asked { call, set, who: who(call, subject)?, name: application, environment };
+    let asked = ParsedQuestion { call, set, who: who(call, subject)?, name: application, environment };
     let question = asked.question(Purpose::WhatIf);
     Ok(match explains {
         true => rows(call, question.explain(&resources).await?.iter().map(Explanation::to_json)),
@@ -201,7 +201,8 @@ pub async fn check(call: &Call<'_>, content: &Object) -> Result<Returned, Error>
         let mut shown = json!(saved);
         for (member, set) in &sets {
             let Evaluate { resources, subject, environment, .. } = saved.request()?;
-            let asked = Asked { call, set: set.clone(), who: who(call, subject)?, name: name.to_owned(), environment };
+            let asked =
+                ParsedQuestion { call, set: set.clone(), who: who(call, subject)?, name: name.to_owned(), environment };
             let question = asked.question(Purpose::WhatIf);
             let decisions = question.try_out(&resources).await?;
             let row = json!(decisions.first().map(|decision| decision.row(false)));

@@ -4,7 +4,7 @@
 use super::evaluate::{count_dry_run, invalid};
 use crate::{
     api::{
-        microservices::{self, settings::Settings},
+        microservices::{self, settings::MicroserviceSettings},
         oauth2::{
             Reads, Request, authenticate,
             error::{self as oauth2, Code},
@@ -66,7 +66,7 @@ async fn decide(request: &Request<'_>, id: &str, is_grant: bool, record: &Exchan
         return ExchangeRequest { request, client: (id, &client), provider, settings, record }.decide().await.map(drop);
     }
     let off = || oauth2::Error::new(Code::NotFound, "the realm does not have the service `microservices`");
-    let settings = Settings::of(app, realm).ok_or_else(off)?;
+    let settings = MicroserviceSettings::of(app, realm).ok_or_else(off)?;
     if client.scope(&settings.exchange_scope).is_none() {
         return Err(oauth2::Error::lacks_scope(realm, &settings.exchange_scope));
     }

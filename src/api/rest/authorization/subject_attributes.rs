@@ -6,7 +6,7 @@ use crate::{
     crest::{
         Error, Head, Verb, Version,
         request::forgeable,
-        response::{self, Manner},
+        response::{self, ResponseFormat},
     },
     identity::caller,
     state::privileges::{Endpoint, Right},
@@ -18,14 +18,14 @@ const VERSIONS: [Version; 1] = [Version(1, 0)];
 
 /// Serves the endpoint.
 pub async fn handle(call: PlainCall) -> HttpResponse {
-    let mut manner = Manner::default();
+    let mut manner = ResponseFormat::default();
     match answer(&call, &mut manner).await {
         Ok(listing) => response::write(response::Answer::Result(listing.into()), manner),
         Err(error) => response::fail(&error, manner),
     }
 }
 
-async fn answer(call: &PlainCall, manner: &mut Manner) -> Result<Value, Error> {
+async fn answer(call: &PlainCall, manner: &mut ResponseFormat) -> Result<Value, Error> {
     if forgeable(&call.request) {
         return Err(Error::plain(403));
     }

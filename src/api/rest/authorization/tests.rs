@@ -45,7 +45,7 @@ impl Service {
     }
 
     /// Like [`with_w`](Self::with_w), with other settings for decisions.
-    pub async fn ruled(decisions: &crate::app::rules::Settings) -> Self {
+    pub async fn ruled(decisions: &crate::app::rules::RuleSettings) -> Self {
         let audit = Audit::start(Default::default(), LogFormat::Text).expect("a thread");
         let rig = Rig::under(audit, decisions).await;
         rig.realm("alpha").await;

@@ -56,7 +56,7 @@ fn inherits(given: Option<&Value>) -> bool {
 pub type Place = (&'static str, &'static str);
 
 /// Result of reading an object that can inherit from a group.
-pub struct ReadHeir {
+pub struct InheritingContent {
     /// Its own values.
     pub own: Read,
     /// Attributes that it inherits.
@@ -145,10 +145,10 @@ impl Schema {
     ///
     /// # Errors
     /// Same as [`read`](Self::read).
-    pub fn read_heir(&self, content: &Object) -> Result<ReadHeir, Error> {
+    pub fn read_heir(&self, content: &Object) -> Result<InheritingContent, Error> {
         let own = self.read(content, LeftOut::Default)?;
         let wants = |(section, name): &Place| inherits(Self::given(content, (section, name)));
-        Ok(ReadHeir { own, inherited: self.heritable().filter(wants).collect() })
+        Ok(InheritingContent { own, inherited: self.heritable().filter(wants).collect() })
     }
 
     /// Returns the attributes that can be inherited.

@@ -13,7 +13,7 @@ use crate::{
         contexts::{self, LIBRARY},
         http, library,
         model::Script,
-        test_run::{Given, TestRun},
+        test_run::{TestInput, TestRun},
     },
     state::consensus::Unavailable,
 };
@@ -88,7 +88,7 @@ pub async fn exports(call: &Call<'_>, script: &Script) -> Value {
         name: &script.name,
         source: &script.source,
         classes: contexts::classes(call.app, context, &script.evaluator_version),
-        given: &Given::default(),
+        given: &TestInput::default(),
         depth: http::depth(call.request),
         library: &|name| library(call.app, call.realm, name).map(|library| library.source.clone()),
     };

@@ -243,7 +243,7 @@ async fn a_default_that_is_said_is_the_one_that_held_before() {
     let rig = rig().await;
     let alpha = RealmPath::from("/alpha");
     let sessions = || (SessionSettings::of(&rig.app, &alpha), touch_after(&rig.app, &alpha));
-    let authentication = || authn::settings::Settings::of(&rig.app, &alpha);
+    let authentication = || authn::settings::AuthenticationSettings::of(&rig.app, &alpha);
     let (of_sessions, of_authentication) = (sessions(), authentication());
     for path in ["services/session", "services/amSessionPropertyWhitelist", "authentication"] {
         let path = format!("/global-config/{path}");
@@ -426,7 +426,7 @@ async fn cors_is_configured_as_elsewhere() {
 async fn realms_have_mail_servers_and_templates() {
     let rig = rig().await;
     let (alpha, service) = (RealmPath::from("/alpha"), format!("{SERVICES}/email"));
-    let settings = |rig: &Rig| authn::mail::settings::Settings::of(&rig.app, &alpha);
+    let settings = |rig: &Rig| authn::mail::settings::MailSettings::of(&rig.app, &alpha);
     let password = |rig: &Rig| settings(rig).ok()?.server.login.map(|login| login.password.to_string());
     assert!(settings(&rig).is_err());
     let body = json!({"hostname": "smtp.example.com", "username": "us", "password": "hunter22",

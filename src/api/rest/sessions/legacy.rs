@@ -29,7 +29,7 @@ use crate::{
         caller::{self, Caller},
         sessions::{self, properties, settings::SessionSettings},
     },
-    state::{actors::sessions::Whose, privileges::Endpoint},
+    state::{actors::sessions::SessionSelection, privileges::Endpoint},
 };
 use quorate_raft::Session;
 use serde_json::{Value, json};
@@ -131,7 +131,7 @@ pub(super) async fn list(call: &Call<'_>, query: &Query) -> Result<Listing, Erro
         "list" => vec![Item::new(SERVER, None, Object::new())],
         "all" | SERVER => {
             let most = SessionSettings::of(call.app, call.realm).listed;
-            let found = call.app.sessions_of(Whose::Realm(call.realm.clone()), most).await?;
+            let found = call.app.sessions_of(SessionSelection::Realm(call.realm.clone()), most).await?;
             found.iter().map(|(hash, session)| shown(call, super::handle(hash), session)).collect()
         }
         _ => return Err(Error::bad_request("Unable to find a server with the given server identifier")),

@@ -20,10 +20,10 @@ use crate::{
         query::Select,
     },
     identity::{
-        caller::Kept,
+        caller::SessionStorage,
         sessions::{self, properties, settings::SessionSettings},
     },
-    state::{actors::sessions::Whose, principal::user_id},
+    state::{actors::sessions::SessionSelection, principal::user_id},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath, Session, TokenHash};
 use serde_json::json;
@@ -31,7 +31,7 @@ use std::collections::BTreeMap;
 
 /// Parsed filter.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Wanted {
+struct SessionFilter {
     username: Option<String>,
     realm: Option<String>,
     /// Required property values by name.
@@ -40,7 +40,7 @@ struct Wanted {
     nothing: bool,
 }
 
-impl Wanted {
+impl SessionFilter {
     fn read(filter: &Filter) -> Result<Self, Error> {
         let mut wanted = Self::default();
         wanted.add(filter)?;
@@ -94,7 +94,7 @@ pub(super) async fn list(call: &Call<'_>, query: &Query) -> Result<Listing, Erro
     let Select::Filter(filter) = &query.select else {
         return Err(Error::no_query("null"));
     };
-    let wanted = Wanted::read(filter)?;
+    let wanted = SessionFilter::read(filter)?;
     let settings = SessionSettings::of(call.app, call.realm);
     if let Some(other) = wanted.properties.keys().find(|name| !settings.queried.contains(*name)) {
         return Err(Error::bad_request(format!("{other} is not supported in query filter")));
@@ -111,7 +111,7 @@ pub(super) async fn list(call: &Call<'_>, query: &Query) -> Result<Listing, Erro
     all.answer_all(found, Totals::Unpaged)
 }
 
-async fn find(call: &Call<'_>, wanted: &Wanted, realm: &RealmPath) -> Result<Vec<Item>, Error> {
+async fn find(call: &Call<'_>, wanted: &SessionFilter, realm: &RealmPath) -> Result<Vec<Item>, Error> {
     if wanted.nothing {
         return Ok(Vec::new());
     }
@@ -123,12 +123,12 @@ async fn find(call: &Call<'_>, wanted: &Wanted, realm: &RealmPath) -> Result<Vec
             let mut found = Vec::new();
             for kind in [Kind::User, Kind::IdentityGateway] {
                 let id = if kind == Kind::User { user_id(name) } else { name.clone() };
-                let whose = Whose::Subject(DocumentKey::new(realm, kind, &id));
+                let whose = SessionSelection::Subject(DocumentKey::new(realm, kind, &id));
                 found.extend(call.app.sessions_of(whose, most).await?);
             }
             found
         }
-        None => call.app.sessions_of(Whose::Realm(realm.clone()), most).await?,
+        None => call.app.sessions_of(SessionSelection::Realm(realm.clone()), most).await?,
     };
     let fits = |session: &Session| {
         let mut conditions = wanted.properties.iter();
@@ -147,7 +147,7 @@ fn shown(hash: &TokenHash, session: &Session, settings: &SessionSettings) -> Ite
         "realm": data.realm.as_str(),
         "sessionHandle": handle(hash),
         "latestAccessTime": instant_with_milliseconds(session.used),
-        "maxIdleExpirationTime": sessions::instant(idle_end(session, Kept::ByCluster)),
+        "maxIdleExpirationTime": sessions::instant(idle_end(session, SessionStorage::ByCluster)),
         "maxSessionExpirationTime": sessions::instant(life_end(session)),
     });
     let mut content = content.as_object().cloned().unwrap_or_default();

@@ -8,7 +8,7 @@ use crate::{
         testing::{Ask, Reply, Rig},
     },
     identity::sessions::New,
-    state::actors::sessions::Whose,
+    state::actors::sessions::SessionSelection,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::json;
@@ -509,11 +509,14 @@ async fn the_owner_finds_sessions_of_one_user_by_themselves() {
         login(&rig, "demo").await;
         login(&rig, "other").await;
     }
-    let whose = |name: &str| Whose::Subject(DocumentKey::new(&RealmPath::from("/alpha"), Kind::User, name));
+    let whose = |name: &str| SessionSelection::Subject(DocumentKey::new(&RealmPath::from("/alpha"), Kind::User, name));
     let count = async |whose| rig.app.sessions_of(whose, 100).await.expect("listed").len();
     assert_eq!((count(whose("demo")).await, count(whose("nobody")).await), (3, 0));
-    assert_eq!(count(Whose::Realm(RealmPath::from("/alpha"))).await, 6);
-    assert_eq!(rig.app.sessions_of(Whose::Realm(RealmPath::from("/alpha")), 4).await.expect("listed").len(), 4);
+    assert_eq!(count(SessionSelection::Realm(RealmPath::from("/alpha"))).await, 6);
+    assert_eq!(
+        rig.app.sessions_of(SessionSelection::Realm(RealmPath::from("/alpha")), 4).await.expect("listed").len(),
+        4
+    );
 }
 
 /// G7: without quorum, all requests fail.

@@ -2,7 +2,7 @@
 
 use crate::{
     api::rest::testing::Rig,
-    audit::{Audit, Settings, TopicSettings, files::Directory},
+    audit::{Audit, AuditSettings, TopicSettings, files::Directory},
     state::history,
     telemetry::log::LogFormat,
 };
@@ -64,7 +64,7 @@ async fn the_trail_is_searched_across_rotated_files_within_one_realm() {
     let folder = tempfile::tempdir().expect("a directory");
     let directory = Directory { path: folder.path().into(), max_file_bytes: 4096, max_files: 100, fsync: false };
     let topics = Some(TopicSettings { directory: Some(directory), ..TopicSettings::default() });
-    let audit = Audit::start(Settings { topics, ..Settings::default() }, LogFormat::Text).expect("a thread");
+    let audit = Audit::start(AuditSettings { topics, ..AuditSettings::default() }, LogFormat::Text).expect("a thread");
     let rig = Rig::under(audit, &Default::default()).await;
     rig.realm("alpha").await;
     for number in 0..55 {

@@ -5,7 +5,7 @@ use crate::{
         Csrf, Scope, authenticate, routes,
         testing::{Reply, Rig},
     },
-    app::front::Front,
+    app::front::SiteSettings,
     testing,
 };
 use serde_json::{Value, json};
@@ -223,7 +223,7 @@ async fn a_host_is_a_realm() {
 /// The check of hosts is disabled by default. If enabled, a host must be our own, configured, or an alias.
 #[actix_web::test]
 async fn hosts_that_are_not_ours_are_refused_where_that_is_configured() {
-    let front = Front { valid_hosts: vec!["am.internal".into()], ..testing::front() };
+    let front = SiteSettings { valid_hosts: vec!["am.internal".into()], ..testing::front() };
     let rig = Rig::looking(front).await;
     realm_with_alias_at(&rig, "am.internal", "alpha", "alpha.example.com").await;
     for (host, realm) in [("am.internal:8080", "/"), ("AM.example.com", "/"), ("alpha.example.com", "/alpha")] {
@@ -245,7 +245,7 @@ async fn realm_with_alias_at(rig: &Rig, host: &str, name: &str, alias: &str) {
 /// Transaction ids of callers are only used where they are trusted.
 #[actix_web::test]
 async fn transaction_ids_of_callers_count_where_they_are_trusted() {
-    let front = Front { trust_transaction_ids: true, ..testing::front() };
+    let front = SiteSettings { trust_transaction_ids: true, ..testing::front() };
     let rig = Rig::looking(front).await;
     let echoed = |id: &'static str| {
         let ask = rig.ask("GET", "/serverinfo/*").header("X-ForgeRock-TransactionId", id);

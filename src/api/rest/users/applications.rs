@@ -142,7 +142,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
         let expires = match &code.state {
             Code::Live => code.expires,
             Code::Spent { expires, .. } => *expires,
-            Code::Burnt => continue,
+            Code::Invalidated => continue,
         };
         note(Issued::of(&code.authorization, expires, false));
     }

@@ -423,7 +423,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
     use crate::crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
     use quorate_raft::{
         ClientId, Command, Outcome, OwnerId, Span,
-        grant_sets::{Authorization, IssueAccess, IssueCode, NewAccess, Purchase, RedeemCode, Template},
+        grant_sets::{Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, Template},
     };
     use std::sync::Arc;
     let rig = rig().await;
@@ -501,7 +501,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         client,
         redirect_uri: None,
         verifier: None,
-        purchase: Purchase::ClientBased { jti, ttl: Span::from_secs(7200) },
+        purchase: NewToken::ClientBased { jti, ttl: Span::from_secs(7200) },
     };
     for command in [Command::IssueCode(issue_code), Command::RedeemCode(redeem)] {
         assert!(matches!(rig.app.propose(command).await, Ok(Outcome::Issued { .. })));

@@ -178,7 +178,7 @@ impl Node for LdapDecision {
                 return self.change(visit, [old, new, repeated].map(Given::text)).await;
             }
             visit.journey.state.remove(TYPED);
-            // Whoever need not change the password has signed in already.
+            // A user who need not change the password has signed in already.
             return Step::to(if visit.journey.subject.is_some() { "TRUE" } else { "CANCELLED" });
         }
         let (name, source) = (visit.username()?, self.source(visit)?);

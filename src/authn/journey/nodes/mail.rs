@@ -19,7 +19,7 @@ use crate::{
         mail::{
             self,
             limits::{self, Kind},
-            settings::{NotConfigured, Settings},
+            settings::{MailSettings, NotConfigured},
             templates::{self, Template, Text},
         },
     },
@@ -72,7 +72,7 @@ fn attributes(visit: &Visit<'_, '_>, user: &DocumentKey) -> Object {
 }
 
 /// Returns the text of a template for `object`.
-fn written(visit: &Visit<'_, '_>, settings: &Settings, template: &str, object: &Object) -> Text {
+fn written(visit: &Visit<'_, '_>, settings: &MailSettings, template: &str, object: &Object) -> Text {
     let (app, realm, reader) = (visit.scene.app, visit.scene.realm, visit.scene.request);
     match Template::find(app, realm, template) {
         Some(template) => template.fill(reader, object),
@@ -193,7 +193,7 @@ impl EmailTemplate {
     /// Sends the mail, if there is somebody to get it.
     async fn send(&self, visit: &mut Visit<'_, '_>) -> Result<bool, Fault> {
         let (app, realm) = (visit.scene.app, visit.scene.realm);
-        let settings = Settings::of(app, realm)?;
+        let settings = MailSettings::of(app, realm)?;
         let Some(user) = visit.pinned_object(&self.identity_attribute).await? else { return Ok(false) };
         let attribute = self.email_attribute.as_deref().unwrap_or(&settings.address);
         let Some(to) = user.text(attribute) else { return Ok(false) };
@@ -248,11 +248,11 @@ impl Default for EmailSuspend {
 impl Node for EmailSuspend {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         // Without a mail server, this fails for everybody: a link that never comes is worse.
-        let settings = Settings::of(visit.scene.app, visit.scene.realm)?;
+        let settings = MailSettings::of(visit.scene.app, visit.scene.realm)?;
         let claimed = visit.typed_identity(&self.identity_attribute).unwrap_or_default();
         let attribute = self.email_attribute.as_deref().unwrap_or(&settings.address);
         let (object, to) = match self.object_lookup {
-            // Whoever follows the link has proved to be the owner of this mailbox, and nobody else.
+            // The person who follows the link has proved to be the owner of this mailbox, and nobody else.
             true => match visit.pinned_object(&self.identity_attribute).await? {
                 Some(user) => (attributes(visit, &user.key), user.text(attribute)),
                 None => (Object::new(), None),

@@ -2,7 +2,7 @@
 
 use super::{Fault, Node, Step, Visit};
 use crate::{
-    authn::journey::persistent::{self, Wish},
+    authn::journey::persistent::{self, PendingCookie},
     text::web::is_token,
 };
 use quorate_raft::Kind;
@@ -44,7 +44,7 @@ impl Cookie {
     fn wish(&self, visit: &mut Visit<'_, '_>, node: String, end: u64) {
         let name = &self.persistent_cookie_name;
         visit.journey.persistent.retain(|other| other.name != *name);
-        visit.journey.persistent.push(Wish {
+        visit.journey.persistent.push(PendingCookie {
             node,
             name: name.clone(),
             idle: self.idle_timeout.saturating_mul(HOUR),

@@ -24,7 +24,7 @@ mod tests;
 
 use super::{Fault, Step, Visit};
 use crate::{
-    authn::journey::{scene::Scene, state::NodeState},
+    authn::journey::{scene::JourneyContext, state::NodeState},
     crypto::webauthn::{Expected, Refused, authenticator::Flags},
     host,
     identity::{base_url::BaseUrl, origin::outside, realms},
@@ -110,7 +110,7 @@ fn is_below(domain: &str, origin: &str) -> bool {
 impl Ceremony {
     /// Returns the id of the relying party for pages of `origin`; `None` if they may not ask. Without settings, only the
     /// realm's own addresses may: any caller can write any `Origin` into a header.
-    fn relying_party(&self, scene: &Scene<'_>, origin: &str) -> Option<String> {
+    fn relying_party(&self, scene: &JourneyContext<'_>, origin: &str) -> Option<String> {
         let domain = Some(self.relying_party_domain.as_str()).filter(|domain| !domain.is_empty());
         let may_ask = match self.origins.as_slice() {
             [] => {
@@ -125,7 +125,7 @@ impl Ceremony {
 
     /// Returns the id of the relying party for the page that sends the request. A page that is opened has no `Origin`;
     /// its host tells.
-    fn current_relying_party(&self, scene: &Scene<'_>) -> String {
+    fn current_relying_party(&self, scene: &JourneyContext<'_>) -> String {
         let header = scene.request.headers.get("Origin").and_then(|origin| origin.to_str().ok());
         let opened = format!("https://{}", outside::host(scene.app, &scene.request.http));
         let named = [header, Some(&opened)].into_iter().flatten().find_map(|origin| self.relying_party(scene, origin));
@@ -161,7 +161,7 @@ impl Ceremony {
     }
 }
 
-fn own_host(scene: &Scene<'_>) -> String {
+fn own_host(scene: &JourneyContext<'_>) -> String {
     host_of(scene.base_url().origin()).unwrap_or_default().to_owned()
 }
 

@@ -10,7 +10,7 @@ use crate::{
             scene::Incoming,
             testing::{Am, PASSWORD as CURRENT},
         },
-        settings::Settings,
+        settings::AuthenticationSettings,
     },
     crest::Params,
 };
@@ -19,11 +19,11 @@ use quorate_raft::RealmPath;
 use serde_json::json;
 
 /// Runs `test` as a node would, in the top-level realm.
-async fn on_scene<T>(am: &Am, test: impl AsyncFnOnce(&Scene<'_>) -> T) -> T {
+async fn on_scene<T>(am: &Am, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
     let (app, realm) = (&am.rig.app, RealmPath::root());
     let request = Incoming::of(app, &TestRequest::default().to_http_request(), Params::default());
-    let settings = Settings::of(app, &realm);
-    test(&Scene { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
+    let settings = AuthenticationSettings::of(app, &realm);
+    test(&JourneyContext { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
 }
 
 fn draft(values: Value) -> Draft {

@@ -20,7 +20,7 @@ use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, VERIFIER, merged, 
 use crate::{
     app::{WriteError, put},
     authn::{
-        journey::{nodes::Fault, scene::Scene},
+        journey::{nodes::Fault, scene::JourneyContext},
         profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
         providers::accounts,
         questions::{self, MAX_QUESTIONS, QUESTIONS},
@@ -100,7 +100,7 @@ type Reason = String;
 const LINKED: &str = "This account is linked with another user.";
 
 /// Whether `user` may get all accounts of a draft.
-async fn can_link(scene: &Scene<'_>, accounts: &[String], user: &DocumentKey) -> Result<bool, Fault> {
+async fn can_link(scene: &JourneyContext<'_>, accounts: &[String], user: &DocumentKey) -> Result<bool, Fault> {
     for account in accounts {
         if !accounts::can_link(scene.app, scene.realm, account, user).await? {
             return Ok(false);
@@ -222,7 +222,7 @@ struct Secrets {
 impl Secrets {
     /// Hashes the secrets of a draft. `current` is the hash of the password that the user has.
     async fn of(
-        scene: &Scene<'_>,
+        scene: &JourneyContext<'_>,
         values: &Map<String, Value>,
         current: Option<&str>,
     ) -> Result<Result<Self, Reason>, Fault> {
@@ -261,7 +261,7 @@ impl Secrets {
 
 /// Returns the hash of a new password; `None` if there is none, or it is the one that the user has.
 async fn verifier(
-    scene: &Scene<'_>,
+    scene: &JourneyContext<'_>,
     values: &Map<String, Value>,
     current: Option<&str>,
 ) -> Result<Result<Option<String>, Reason>, Fault> {
@@ -282,7 +282,7 @@ async fn verifier(
 ///
 /// # Errors
 /// If no decision was possible.
-pub async fn patch(scene: &Scene<'_>, user: &ManagedUser, draft: &Draft) -> Result<Written, Fault> {
+pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft) -> Result<Written, Fault> {
     let key = &user.key;
     if is_administrator(key) {
         return Ok(Written::Refused("This account cannot be changed here.".to_owned()));
@@ -326,7 +326,7 @@ pub async fn patch(scene: &Scene<'_>, user: &ManagedUser, draft: &Draft) -> Resu
 ///
 /// # Errors
 /// If no decision was possible.
-pub async fn create(scene: &Scene<'_>, draft: &Draft) -> Result<Written, Fault> {
+pub async fn create(scene: &JourneyContext<'_>, draft: &Draft) -> Result<Written, Fault> {
     let refused = |reason: &str| Ok(Written::Refused(reason.to_owned()));
     let name = draft.values.get(USER_NAME).and_then(Value::as_str).unwrap_or_default();
     if !is_name(name) {

@@ -24,7 +24,7 @@ fn the_address_tells_the_api() {
 fn old_policies_see_two_lists_and_new_ones_all_facts() {
     let about = json!({"client": "orders", "subject": {"sub": "alice"}, "resources": "forged"});
     let about = about.as_object().cloned().unwrap();
-    let wanted = Wanted::new(vec!["r".into()], vec!["a".into()], about).unwrap();
+    let wanted = RequestedExchange::new(vec!["r".into()], vec!["a".into()], about).unwrap();
     let legacy = json!({"resources": ["r"], "audiences": ["a"]});
     assert_eq!(Api::V0.body(&wanted, Input::Legacy), legacy);
     assert_eq!(Api::V1.body(&wanted, Input::Legacy), json!({ "input": legacy }));

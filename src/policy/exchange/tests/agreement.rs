@@ -60,7 +60,7 @@ fn rules() -> impl Strategy<Value = Vec<Value>> {
     prop::collection::vec(rule, 0..6)
 }
 
-fn requests() -> impl Strategy<Value = Wanted> {
+fn requests() -> impl Strategy<Value = RequestedExchange> {
     let resources = (some(&RESOURCES, 0..3), some(&AMBIGUOUS, 0..2)).prop_map(|(plain, odd)| [plain, odd].concat());
     (resources, some(&AUDIENCES, 0..2)).prop_map(|(resources, audiences)| wanted(&resources, &audiences))
 }
@@ -88,7 +88,7 @@ fn policy(number: usize, rule: &Value) -> Value {
         "subject": {"type": "NOT", "subject": {"type": "NONE"}}, "resourceAttributes": attributes})
 }
 
-fn decided_by_policies(rules: &[Value], wanted: &Wanted) -> Result<Terms, Error> {
+fn decided_by_policies(rules: &[Value], wanted: &RequestedExchange) -> Result<Terms, Error> {
     let resources = [wanted.resources.clone(), wanted.audiences.clone()].concat();
     if resources.is_empty() {
         return Err(Error::NoMatch);

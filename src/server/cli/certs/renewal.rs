@@ -20,7 +20,7 @@ use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::server::ParsedCertificate;
 use rustls_pki_types::{CertificateDer, UnixTime};
 
-use super::{Error, Made, authority, issuer, member, names, report};
+use super::{CertificateFiles, Error, authority, issuer, member, names, report};
 use crate::server::cli::Exit;
 use crate::server::config::peers::is_host_name;
 use crate::server::config::tls::certificates;
@@ -69,9 +69,9 @@ pub fn run(command: &Renewal) -> Exit {
     match command {
         Renewal::Renew { dir, names, all, days } => {
             let which = match (names.as_slice(), all) {
-                ([], true) => Which::All,
-                ([], false) => Which::ExpiringWithin(Duration::from_secs(u64::from(*days) * 24 * 60 * 60)),
-                (names, _) => Which::Named(names),
+                ([], true) => RenewalSelection::All,
+                ([], false) => RenewalSelection::ExpiringWithin(Duration::from_secs(u64::from(*days) * 24 * 60 * 60)),
+                (names, _) => RenewalSelection::Named(names),
             };
             let renewed = renew(dir, &which);
             if matches!(&renewed, Ok(renewed) if renewed.is_empty()) {
@@ -92,7 +92,7 @@ pub fn run(command: &Renewal) -> Exit {
 
 /// Selection of certificates to renew.
 #[derive(Clone, Copy, Debug)]
-pub enum Which<'n> {
+pub enum RenewalSelection<'n> {
     /// All certificates.
     All,
     /// Certificates of these nodes.
@@ -105,11 +105,11 @@ pub enum Which<'n> {
 ///
 /// # Errors
 /// See [`Error`]. Certificates are replaced one by one; those before a failed one stay replaced.
-pub fn renew(dir: &Path, which: &Which<'_>) -> Result<Vec<Made>, Error> {
+pub fn renew(dir: &Path, which: &RenewalSelection<'_>) -> Result<Vec<CertificateFiles>, Error> {
     let issuer = issuer(dir)?;
     let nodes = match which {
-        Which::Named(nodes) => nodes.to_vec(),
-        Which::All | Which::ExpiringWithin(_) => nodes(dir)?,
+        RenewalSelection::Named(nodes) => nodes.to_vec(),
+        RenewalSelection::All | RenewalSelection::ExpiringWithin(_) => nodes(dir)?,
     };
     let mut made = Vec::new();
     for node in nodes {
@@ -118,7 +118,7 @@ pub fn renew(dir: &Path, which: &Which<'_>) -> Result<Vec<Made>, Error> {
             return Err(Error::NoCertificate(cert));
         }
         let former = leaf(&cert)?;
-        if let Which::ExpiringWithin(time) = which
+        if let RenewalSelection::ExpiringWithin(time) = which
             && Validity::of(&former)
                 .is_some_and(|validity| validity.until.as_secs() > UnixTime::now().as_secs() + time.as_secs())
         {
@@ -130,7 +130,7 @@ pub fn renew(dir: &Path, which: &Which<'_>) -> Result<Vec<Made>, Error> {
         // certificate, and tries again.
         replace(&key, &new.key.serialize_pem(), true)?;
         replace(&cert, &new.cert, false)?;
-        made.push(Made { cert, key, until: new.until });
+        made.push(CertificateFiles { cert, key, until: new.until });
     }
     Ok(made)
 }
@@ -139,7 +139,7 @@ pub fn renew(dir: &Path, which: &Which<'_>) -> Result<Vec<Made>, Error> {
 ///
 /// # Errors
 /// See [`Error`].
-pub fn new_ca(dir: &Path) -> Result<Made, Error> {
+pub fn new_ca(dir: &Path) -> Result<CertificateFiles, Error> {
     let (cert, key) = (dir.join("ca.pem"), dir.join("ca.key"));
     if !cert.exists() {
         return Err(Error::NoCa(dir.into()));
@@ -150,7 +150,7 @@ pub fn new_ca(dir: &Path) -> Result<Made, Error> {
     // The CA that signs certificates comes first.
     replace(&cert, &format!("{}{former}", new.cert), false)?;
     replace(&key, &new.key.serialize_pem(), true)?;
-    Ok(Made { cert, key, until: new.until })
+    Ok(CertificateFiles { cert, key, until: new.until })
 }
 
 /// Removes the certificates of former CAs from `ca.pem`; returns their number.

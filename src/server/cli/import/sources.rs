@@ -8,7 +8,8 @@ use crate::{
     crest::Object,
     scripts::model::MAX_SOURCE_BYTES,
     server::cli::transfer::{
-        self, Contents, Item, Left, Place, Realm, Unreadable, managed_users, microservices, realm_of_key, scripts,
+        self, Contents, Item, Place, Realm, SkippedObject, Unreadable, managed_users, microservices, realm_of_key,
+        scripts,
     },
 };
 use std::{
@@ -35,7 +36,7 @@ struct Source {
 #[derive(Default)]
 pub struct Sources {
     files: Vec<Source>,
-    left: Vec<Left>,
+    left: Vec<SkippedObject>,
     /// Values of placeholders, by name.
     pub values: Vec<(String, String)>,
     /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
@@ -70,8 +71,14 @@ fn parsed(text: &str) -> Result<Object, String> {
 }
 
 /// Creates the entry for a file that cannot be imported. `broken` marks an error.
-fn left(path: &Path, broken: bool, why: impl ToString) -> Left {
-    Left { realm: "/".into(), what: "file".into(), id: path.display().to_string(), why: why.to_string(), broken }
+fn left(path: &Path, broken: bool, why: impl ToString) -> SkippedObject {
+    SkippedObject {
+        realm: "/".into(),
+        what: "file".into(),
+        id: path.display().to_string(),
+        why: why.to_string(),
+        broken,
+    }
 }
 
 impl Sources {
@@ -159,7 +166,7 @@ fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Place
 }
 
 /// Adds the text of a script, which frodo may have written to a separate file near `file`.
-fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, String>>) -> Result<Item, Left> {
+fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, String>>) -> Result<Item, SkippedObject> {
     let text = item.body.get("script").filter(|_| ["script", "nodeTypes"].contains(&item.kind.member));
     let Some(name) = text.and_then(scripts::file_of).map(str::to_owned) else {
         return Ok(item);
@@ -174,7 +181,7 @@ fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, Str
             item.body.insert("script".into(), text);
             Ok(item)
         }
-        Err(error) => Err(Left {
+        Err(error) => Err(SkippedObject {
             realm: item.realm,
             what: item.kind.name.into(),
             id: item.id,

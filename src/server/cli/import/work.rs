@@ -11,9 +11,9 @@ use crate::{
     api::rest::authentication::secrets::sounds_secret,
     crest::Object,
     server::cli::{
-        admin::{Patience, Reply, Session, Unreachable},
+        admin::{Reply, RetryTimer, Session, Unreachable},
         transfer::{
-            Item, Kind, Left, Realm, Shape,
+            Item, Kind, Realm, Shape, SkippedObject,
             compare::{self, Described, Difference},
             frodo::{SHIPPED, path_of_realm},
             placeholders,
@@ -57,7 +57,7 @@ enum Plan {
 impl Work {
     /// Creates the initial state. `realms` exist or are in the files; `left` lists objects in the files that are not
     /// imported.
-    pub fn new(session: Session, realms: BTreeSet<Realm>, left: &[Left]) -> Self {
+    pub fn new(session: Session, realms: BTreeSet<Realm>, left: &[SkippedObject]) -> Self {
         let gone = left.iter().filter(|left| left.what == "script" && left.why != SHIPPED);
         Self {
             session,
@@ -77,7 +77,7 @@ impl Work {
     /// If the server does not respond for too long.
     pub fn persist(&mut self, item: &Item) -> Result<Entry, Unreachable> {
         self.underway = None;
-        let mut patience = Patience::default();
+        let mut patience = RetryTimer::default();
         loop {
             match self.item(item.clone()) {
                 Ok(entry) => return Ok(entry),

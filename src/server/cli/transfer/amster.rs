@@ -3,7 +3,7 @@
 //! Each type of journey node has its own entity type in Amster. The type is also in the object itself, which is used
 //! here.
 
-use super::{Contents, Item, Kind, Left, Shape, Subtype, Unreadable, frodo::prepared};
+use super::{Contents, Item, Kind, Shape, SkippedObject, Subtype, Unreadable, frodo::prepared};
 use crate::crest::Object;
 use serde_json::Value;
 
@@ -77,11 +77,11 @@ pub fn read(object: &Object, realm: &str) -> Result<Contents, Unreadable> {
         }
         _ if global => {
             let why = "global configuration is not imported".to_owned();
-            contents.left.push(Left { realm: "/".into(), what: entity.to_owned(), id, why, broken: false });
+            contents.left.push(SkippedObject { realm: "/".into(), what: entity.to_owned(), id, why, broken: false });
         }
         _ => {
             let why = "there is nothing like it here".to_owned();
-            contents.left.push(Left { realm, what: entity.to_owned(), id, why, broken: false });
+            contents.left.push(SkippedObject { realm, what: entity.to_owned(), id, why, broken: false });
         }
     }
     Ok(contents)

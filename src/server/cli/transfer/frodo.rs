@@ -10,7 +10,8 @@
 //! | anything else that is not empty      | reported as not imported, with the reason              |
 
 use super::{
-    Contents, Item, Kind, Left, Realm, Shape, Subtype, Unreadable, groovy, managed_users, realm_of_key, scripts,
+    Contents, Item, Kind, Realm, Shape, SkippedObject, Subtype, Unreadable, groovy, managed_users, realm_of_key,
+    scripts,
 };
 use crate::{
     api::{rest::services, uma},
@@ -125,7 +126,7 @@ fn whole(contents: &mut Contents, global: &Object, realms: &Object, known: &[Rea
             }
             (_, Some(members)) if !members.is_empty() => {
                 let why = reason(name).unwrap_or("global configuration is not imported");
-                contents.left.push(Left {
+                contents.left.push(SkippedObject {
                     realm: "/".into(),
                     what: format!("global {name}"),
                     id: format!("{} in all", members.len()),
@@ -181,7 +182,13 @@ fn of_realm(contents: &mut Contents, realm: &str, members: &Object) {
             _ => {
                 let why = reason(name).unwrap_or("there is nothing like it here").to_owned();
                 let count = format!("{} in all", objects.len());
-                contents.left.push(Left { realm: realm.to_owned(), what: name.clone(), id: count, why, broken: false });
+                contents.left.push(SkippedObject {
+                    realm: realm.to_owned(),
+                    what: name.clone(),
+                    id: count,
+                    why,
+                    broken: false,
+                });
             }
         }
     }
@@ -193,7 +200,7 @@ fn section(contents: &mut Contents, realm: &str, member: &str, objects: &Object)
         return;
     };
     for (id, body) in objects {
-        let left = |why: &str| Left {
+        let left = |why: &str| SkippedObject {
             realm: realm.to_owned(),
             what: kind.name.into(),
             id: id.clone(),
@@ -262,7 +269,7 @@ fn journey(contents: &mut Contents, realm: &str, id: &str, members: &Object) {
 
 /// Converts an object to the format of the REST API, with notes about changes. Otherwise returns the reason why it
 /// cannot be imported.
-pub(super) fn prepared(mut item: Item) -> Result<Item, Left> {
+pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
     let is_shipped = item.kind.member == "script" && built_in::find(&item.id).is_some() && !is_edited(&item.body);
     for artefact in ARTEFACTS {
         item.body.remove(*artefact);
@@ -272,7 +279,7 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, Left> {
     }
     let mut notes = Vec::new();
     without_encrypted(&mut item.body, "", &mut notes);
-    let left = |why: &str| Left {
+    let left = |why: &str| SkippedObject {
         realm: item.realm.clone(),
         what: item.subtype.clone().unwrap_or_else(|| item.kind.name.to_owned()),
         id: item.id.clone(),

@@ -27,7 +27,7 @@ static TYPED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     .ok()
 });
 
-/// What means something else in JavaScript, or nothing.
+/// Syntax that means something else in JavaScript, or nothing.
 const OTHERWISE: [&str; 10] = ["${", " as ", "?:", "[-", "->", " in ", "'''", "\"\"\"", "def (", "new "];
 
 /// Translates a script; `None` if it has more in it than these do.

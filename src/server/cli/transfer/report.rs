@@ -1,6 +1,6 @@
 //! Report of an import or a dry run, object by object.
 
-use super::{Item, Left};
+use super::{Item, SkippedObject};
 use serde_json::{Value, json};
 use std::fmt;
 
@@ -78,8 +78,8 @@ impl Entry {
     }
 }
 
-impl From<&Left> for Entry {
-    fn from(left: &Left) -> Self {
+impl From<&SkippedObject> for Entry {
+    fn from(left: &SkippedObject) -> Self {
         Self {
             realm: left.realm.clone(),
             object: format!("{} {}", left.what, left.id),

@@ -3,7 +3,7 @@
 use super::{ALPHA, Service, policy, set, with};
 use crate::{
     api::rest::{Csrf, Scope, authorization::routes, testing::Reply},
-    app::rules::Settings,
+    app::rules::RuleSettings,
     audit::{self, Audit},
     decisions::AT_LEAST_HEADER,
 };
@@ -543,7 +543,7 @@ async fn decisions_are_as_new_as_asked() {
 #[actix_web::test]
 async fn decisions_are_recorded() {
     let (told, heard) = std::sync::mpsc::channel();
-    let record = Audit::to(audit::Settings::default(), move |event| drop(told.send(event))).expect("a thread");
+    let record = Audit::to(audit::AuditSettings::default(), move |event| drop(told.send(event))).expect("a thread");
     let service = Service::recorded(record).await;
     service.policy(&policy("r")).await;
     let denied = with(with(policy("r"), "name", json!("s")), "subject", json!({"type": "AuthenticatedUsers"}));
@@ -627,7 +627,7 @@ async fn strict_decisions_have_no_faults() {
     let fault = || with(policy("level"), "condition", json!({"type": "AuthLevel", "authLevel": 1}));
     let fault = || with(fault(), "resources", json!(["api://w/r"]));
     for (strict, status) in [(false, 200), (true, 500)] {
-        let service = Service::ruled(&Settings { strict, ..Settings::default() }).await;
+        let service = Service::ruled(&RuleSettings { strict, ..RuleSettings::default() }).await;
         service.policy(&policy("r")).await;
         assert_eq!(service.evaluate(&ask(&["api://w/r"], &claims("c1"))).await.status, 200, "no fault");
         service.policy(&fault()).await;
@@ -652,7 +652,7 @@ async fn strict_decisions_have_no_faults() {
 /// The rate of dry runs is limited per caller, that of decisions is not.
 #[actix_web::test]
 async fn dry_runs_are_bounded() {
-    let service = Service::ruled(&Settings { dry_runs_per_minute: 3, ..Settings::default() }).await;
+    let service = Service::ruled(&RuleSettings { dry_runs_per_minute: 3, ..RuleSettings::default() }).await;
     service.policy(&policy("r")).await;
     let body = ask(&["api://w/r"], &claims("c1"));
     let user = service.user("mona").await;

@@ -1,6 +1,6 @@
 use crate::{
     api::rest::testing::Rig,
-    app::front::{Compat, Front},
+    app::front::{Compat, SiteSettings},
     authn::journey::testing::{Am, output, types},
     testing::front,
 };
@@ -44,7 +44,7 @@ async fn verifier(answers: Vec<String>) -> (String, Received) {
 
 async fn am() -> Am {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let am = Am { rig: Rig::looking(Front { compat, ..front() }).await };
+    let am = Am { rig: Rig::looking(SiteSettings { compat, ..front() }).await };
     am.user("demo", json!({})).await;
     am
 }

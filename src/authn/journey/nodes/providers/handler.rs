@@ -11,7 +11,7 @@
 
 use super::{
     Fault, Node, SELECTED, Step, Visit,
-    journey::{Meeting, Progress, chosen, refused, without_nothing},
+    journey::{Progress, ProviderLogin, chosen, refused, without_nothing},
 };
 use crate::{
     authn::{
@@ -61,7 +61,7 @@ pub struct Handler {
 pub struct HandlerV2(Handler);
 
 /// Whom the node has met.
-enum Met {
+enum LoginResult {
     /// Nobody yet: the caller goes to the provider.
     Nobody(Step),
     /// Somebody who has not signed in there.
@@ -185,18 +185,18 @@ impl Handler {
         signed_in(visit, account, profile).await
     }
 
-    async fn run(&self, visit: &mut Visit<'_, '_>) -> Result<Met, Fault> {
+    async fn run(&self, visit: &mut Visit<'_, '_>) -> Result<LoginResult, Fault> {
         let found = provider(visit)?;
-        let meeting = Meeting {
+        let meeting = ProviderLogin {
             name: &found.name,
             provider: &found.provider,
             secret: found.secret.as_ref().map(|secret| secret.as_str()),
             is_native: self.client_type == ClientType::Native,
         };
         Ok(match meeting.go_on(visit).await? {
-            Progress::Leaves(step) => Met::Nobody(step),
-            Progress::Interrupted => Met::Interrupted,
-            Progress::Known(profile) => Met::Somebody(self.settle(visit, &found, &profile).await?),
+            Progress::Leaves(step) => LoginResult::Nobody(step),
+            Progress::Interrupted => LoginResult::Interrupted,
+            Progress::Known(profile) => LoginResult::Somebody(self.settle(visit, &found, &profile).await?),
         })
     }
 }
@@ -217,7 +217,7 @@ pub(super) async fn signed_in(visit: &mut Visit<'_, '_>, account: String, profil
         return Ok(true);
     }
     elsewhere.mail = profile.trusted_mail(app, realm).map(str::to_owned);
-    // Whoever has a session is that user, and can get the account.
+    // A caller with a session is that user, and can get the account.
     let session = visit.journey.upgrades.as_ref().and_then(|token| caller::session(app, token));
     if let Some(caller) = session.filter(|caller| caller.session.data.subject.kind == Kind::User) {
         let id = caller.session.data.subject.id.to_string();
@@ -235,9 +235,9 @@ pub(super) const fn outcome(exists: bool) -> &'static str {
 impl Node for Handler {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         match self.run(visit).await? {
-            Met::Nobody(step) => Ok(step),
-            Met::Interrupted => Err(refused(visit)),
-            Met::Somebody(exists) => Step::to(outcome(exists)),
+            LoginResult::Nobody(step) => Ok(step),
+            LoginResult::Interrupted => Err(refused(visit)),
+            LoginResult::Somebody(exists) => Step::to(outcome(exists)),
         }
     }
 
@@ -249,9 +249,9 @@ impl Node for Handler {
 impl Node for HandlerV2 {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         match self.0.run(visit).await? {
-            Met::Nobody(step) => Ok(step),
-            Met::Interrupted => Step::to("SOCIAL_AUTH_INTERRUPTED"),
-            Met::Somebody(exists) => Step::to(outcome(exists)),
+            LoginResult::Nobody(step) => Ok(step),
+            LoginResult::Interrupted => Step::to("SOCIAL_AUTH_INTERRUPTED"),
+            LoginResult::Somebody(exists) => Step::to(outcome(exists)),
         }
     }
 

@@ -68,7 +68,7 @@ fn answer(visit: &Visit<'_, '_>) -> Option<Answer> {
 }
 
 /// A node that lets a provider say who somebody is.
-pub struct Meeting<'m> {
+pub struct ProviderLogin<'m> {
     /// Name of the provider.
     pub name: &'m str,
     /// The provider.
@@ -79,7 +79,7 @@ pub struct Meeting<'m> {
     pub is_native: bool,
 }
 
-impl Meeting<'_> {
+impl ProviderLogin<'_> {
     /// Sends the caller to the provider, or reads the answer.
     ///
     /// # Errors

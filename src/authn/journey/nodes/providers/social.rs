@@ -16,14 +16,14 @@ use super::{
     super::{Prompt, objects::ProvisionDynamicAccount},
     Fault, Node, Step, Visit,
     handler::{outcome, signed_in},
-    journey::{Meeting, Progress, refused},
+    journey::{Progress, ProviderLogin, refused},
 };
 use crate::{
     authn::{
         journey::{nodes::mail::ADDRESS, state::Inputs},
         providers::{
             Profile, Provider,
-            settings::{Method, Settings, secret},
+            settings::{Method, ProviderSettings, secret},
         },
     },
     crest::scan,
@@ -62,7 +62,7 @@ struct Social {
     compiled: OnceLock<Provider>,
 }
 
-/// What a type of node has unless it is configured.
+/// Default settings of a node type.
 struct Defaults {
     provider: &'static str,
     authorize: &'static str,
@@ -99,7 +99,7 @@ fn or<'t>(said: &'t str, usual: &'t str) -> &'t str {
 }
 
 impl Social {
-    fn settings(&self, usual: &Defaults) -> Settings {
+    fn settings(&self, usual: &Defaults) -> ProviderSettings {
         let scopes = or(&self.scope_string, usual.scope).split([' ', ',']).filter(|scope| !scope.is_empty());
         let value = self.open_id_validation_value.clone();
         let (well_known, jwks_uri) = match self.open_id_validation_method.to_ascii_lowercase().as_str() {
@@ -107,7 +107,7 @@ impl Social {
             "jwk_url" => (String::new(), value),
             _ => Default::default(),
         };
-        Settings {
+        ProviderSettings {
             client_id: self.client_id.clone(),
             authentication: if self.basic_auth == Some(false) { Method::Post } else { Method::Basic },
             id_claim: or(&self.authentication_id_key, usual.id).to_owned(),
@@ -119,7 +119,7 @@ impl Social {
             issuer: self.issuer.clone(),
             well_known,
             jwks_uri,
-            ..Settings::read(&Value::Null)
+            ..ProviderSettings::read(&Value::Null)
         }
     }
 
@@ -189,7 +189,7 @@ impl Social {
         let entry = visit.scene.app.views().entry(&key);
         let secret = entry.and_then(|entry| secret(visit.scene.app, &key, entry.json()));
         let secret = secret.as_ref().map(|secret| secret.as_str());
-        let meeting = Meeting { name, provider, secret, is_native: false };
+        let meeting = ProviderLogin { name, provider, secret, is_native: false };
         let profile = match meeting.go_on(visit).await? {
             Progress::Leaves(step) => return Ok(step),
             Progress::Interrupted => return Err(refused(visit)),

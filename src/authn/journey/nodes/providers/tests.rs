@@ -2,7 +2,7 @@ use crate::{
     api::rest::testing::Reply,
     authn::{
         journey::testing::{Am, PASSWORD, Plan, named, token, types},
-        providers::testing::{Elsewhere, am},
+        providers::testing::{FakeProvider, am},
     },
     identity::caller,
     state::attributes::ALIASES,
@@ -44,7 +44,7 @@ fn name(am: &Am, reply: &Reply) -> String {
 #[actix_web::test]
 async fn people_get_an_account_and_keep_it() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     there.join(&am, "", "there", json!({})).await;
     social(&am, "SocialProviderHandlerNode", json!({})).await;
     let ann = json!({ "sub": "7", "email": "ann@example.com", "given_name": "Ann", "preferred_username": "ann" });
@@ -71,7 +71,7 @@ async fn people_get_an_account_and_keep_it() {
 #[actix_web::test]
 async fn hearsay_opens_no_account() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     there.join(&am, "", "there", json!({})).await;
     am.user("victim", json!({ "mail": ["victim@example.com"] })).await;
     let rest: [Plan<'_>; 4] = [
@@ -126,7 +126,7 @@ async fn hearsay_opens_no_account() {
 #[actix_web::test]
 async fn an_account_belongs_to_one_user() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     there.join(&am, "", "there", json!({})).await;
     let plan: [Plan<'_>; 3] = [
         ("there", "SocialProviderHandlerNode", json!({}), &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "name")]),
@@ -170,7 +170,7 @@ async fn an_account_belongs_to_one_user() {
 #[actix_web::test]
 async fn people_who_come_back_without_signing_in_go_on_elsewhere() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     there.join(&am, "", "there", json!({})).await;
     for (node_type, message) in
         [("SocialProviderHandlerNode", super::NOT_SIGNED_IN), ("SocialProviderHandlerNodeV2", "Login failure")]
@@ -187,7 +187,7 @@ async fn people_who_come_back_without_signing_in_go_on_elsewhere() {
 #[actix_web::test]
 async fn providers_are_offered_beside_the_local_login() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     let page = am
         .page(&[
             ("name", "UsernameCollectorNode", json!({})),
@@ -224,7 +224,7 @@ async fn providers_are_offered_beside_the_local_login() {
 #[actix_web::test]
 async fn scripts_translate_profiles() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     let google = "58d29080-4563-480b-89bb-1e7719776a21";
     there.join(&am, "", "there", json!({ "transform": google })).await;
     let source = "(function () {
@@ -263,7 +263,7 @@ async fn scripts_translate_profiles() {
 #[actix_web::test]
 async fn older_nodes_bring_their_provider_along() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     let config = |mapper: Value| {
         json!({ "clientId": "us", "clientSecret": crate::authn::providers::testing::SECRET, "basicAuth": false,
             "authorizeEndpoint": format!("{}/authorize", there.url), "tokenEndpoint": format!("{}/token", there.url),
@@ -310,7 +310,7 @@ async fn older_nodes_bring_their_provider_along() {
 #[actix_web::test]
 async fn apps_can_bring_a_token() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     there.join(&am, "", "there", json!({})).await;
     am.put(Kind::User, "kim", &json!({ "username": "kim", ALIASES: ["there-7"], "inetUserStatus": ["Active"] })).await;
     social(&am, "SocialProviderHandlerNode", json!({ "clientType": "NATIVE" })).await;
@@ -336,7 +336,7 @@ async fn apps_can_bring_a_token() {
 #[actix_web::test]
 async fn a_module_of_a_chain_can_ask_a_provider() {
     let am = am().await;
-    let there = Elsewhere::open(&am).await;
+    let there = FakeProvider::open(&am).await;
     let module = json!({ "clientId": "us", "clientSecret": crate::authn::providers::testing::SECRET,
         "authenticationEndpointUrl": format!("{}/authorize", there.url),
         "accessTokenEndpointUrl": format!("{}/token", there.url),

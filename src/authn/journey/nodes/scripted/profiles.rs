@@ -2,7 +2,7 @@
 
 use crate::{
     authn::{
-        journey::{nodes::Fault, scene::Scene},
+        journey::{nodes::Fault, scene::JourneyContext},
         profile::{Amended, amend},
     },
     state::{
@@ -38,7 +38,7 @@ fn stored(name: &str, value: &Value) -> Result<(String, Value), Fault> {
 ///
 /// # Errors
 /// If there is no such user, or scripts may not make this change.
-pub async fn write(scene: &Scene<'_>, change: ProfileChange) -> Result<(), Fault> {
+pub async fn write(scene: &JourneyContext<'_>, change: ProfileChange) -> Result<(), Fault> {
     let ProfileChange { universal_id, attributes } = change;
     let unknown = || Fault::of(format!("a script changes {universal_id}, who is no user of this realm"));
     let id = named_user(scene.realm, &universal_id).ok_or_else(unknown)?;

@@ -27,7 +27,7 @@ use crate::{
             objects::settings::is_writable,
         },
         profile::{Amended, amend},
-        things::{self, CLIENT, KEYS, KIND, KINDS, Settings, ThingKey, is_thing},
+        things::{self, CLIENT, KEYS, KIND, KINDS, ThingKey, ThingSettings, is_thing},
     },
     crypto::{
         jose::{PublicKey, Signed},
@@ -116,7 +116,7 @@ impl Default for IotRegistration {
 /// Names that no thing may have, unless the node says otherwise.
 const NOT_IN_NAMES: &str = r".*[\*\(\)&!].*";
 
-/// What a thing has shown about itself.
+/// Evidence that a thing has presented.
 struct Evidence {
     name: String,
     claims: Map<String, Value>,
@@ -141,7 +141,7 @@ impl IotRegistration {
         let (_, own) = chain.first().and_then(|der| parse_x509_certificate(der).ok()).ok_or(Refused::Certificate)?;
         // The signed text contains the JWK, so nobody can find another key that fits the same signature.
         let certified = PublicKey::of_info(own.public_key().raw, false).ok_or(Refused::Certificate)?;
-        let authorities = Settings::of(app, realm).authorities();
+        let authorities = ThingSettings::of(app, realm).authorities();
         let is_trusted = authorities.is_some_and(|known| known.have_issued(&chain, visit.scene.now.unix_secs()));
         if !is_trusted || !signed.is_signed_by(&certified) {
             return Err(Refused::Certificate);

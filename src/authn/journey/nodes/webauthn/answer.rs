@@ -1,4 +1,4 @@
-//! What browsers and apps answer: text, or JSON that contains the same text.
+//! Answers of browsers and apps: text, or JSON that contains the same text.
 //!
 //! | answer                                                                              | meaning                 |
 //! |-------------------------------------------------------------------------------------|-------------------------|

@@ -30,7 +30,7 @@ pub struct Question {
     script: String,
 }
 
-/// What a question of both kinds contains.
+/// Options of both registration and authentication.
 pub struct Common<'q> {
     /// Challenge of the attempt.
     pub challenge: &'q [u8],
@@ -42,7 +42,7 @@ pub struct Common<'q> {
     pub devices: &'q [Device],
 }
 
-/// What only a registration contains.
+/// Options of a registration only.
 pub struct Registration<'q> {
     /// Name of the relying party.
     pub relying_party_name: &'q str,
