@@ -20,8 +20,8 @@ pub use mappings::{LabelMappings, advance};
 use super::{Routes, Scope, agents::tag};
 use crate::{
     crest::{
-        Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned, Shape, Totals, Version,
-        pointer::Names,
+        Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
+        Version, pointer::Names,
     },
     crypto::keys::{KeyError, RING},
     state::views::Entry,
@@ -140,6 +140,17 @@ impl Resource for KeyStores {
 
     fn describe(&self) -> Description {
         Description::of(self.shape()).can([Operation::Read, Operation::Query])
+    }
+
+    fn put_creates(&self) -> bool {
+        false
+    }
+
+    /// Takes the store as an export has it, and changes nothing: all its attributes are read-only.
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, _: &Match) -> Result<Item, Error> {
+        let own = store(call)?;
+        let is_same = id == STORE && content.get("storetype") == own.content.get("storetype");
+        if is_same { Ok(own) } else { Err(Error::unsupported()) }
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {

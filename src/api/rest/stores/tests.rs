@@ -71,6 +71,10 @@ async fn the_store_and_its_mappings_are_those_of_the_reference() {
     assert_eq!(rig.get("/realms/root/realm-config/secrets/stores?_queryFilter=true").await.json["resultCount"], 0);
     assert_eq!(rig.get(&format!("{STORES}/KeyStoreSecretStore/other")).await.error(), (404, "Not Found"));
     assert_eq!(rig.get(&format!("{STORES}/KeyStoreSecretStore?_queryFilter=true")).await.json["resultCount"], 1);
+    let own = format!("{STORES}/KeyStoreSecretStore/default-keystore");
+    let before = rig.get(&own).await.json;
+    assert_eq!(rig.send("PUT", &own, json!({"storetype": "QUORATE", "keys": []})).await.json, before);
+    assert_eq!(rig.send("PUT", &own, json!({"storetype": "JCEKS"})).await.status, 501);
     let other = rig.send("PUT", &format!("{STORES}/KeyStoreSecretStore/other"), json!({})).await;
     assert_eq!(other.error(), (501, "Operation is not supported."));
     assert_eq!(rig.get(&format!("{STORES}/HsmSecretStore")).await.status, 404);
