@@ -92,14 +92,14 @@ async fn client_based_tokens_follow_the_mapping_of_their_label() {
     world.map(label, &["new", "es256test"]).await;
     let (new, between) = (world.token("c", "read").await, kids().await);
     assert!(world.is_active("c", &old).await && world.is_active("c", &new).await);
-    assert_eq!((before.len(), between.len()), (7, 8));
+    assert_eq!((before.len(), between.len()), (9, 10));
     assert!(before.iter().all(|kid| between.contains(kid)));
     assert_ne!(old.split('.').next(), new.split('.').next(), "another kid");
     world.map(label, &["new"]).await;
     assert!(!world.is_active("c", &old).await && world.is_active("c", &new).await);
-    assert_eq!(kids().await.len(), 8, "ID tokens are still signed with the old key");
+    assert_eq!(kids().await.len(), 10, "ID tokens are still signed with the old key");
     world.map("am.services.oauth2.oidc.signing.ES256", &["new"]).await;
-    assert_eq!(kids().await.len(), 7);
+    assert_eq!(kids().await.len(), 9);
     world.map(label, &[]).await;
     assert!(!world.is_active("c", &new).await);
     let asked =
