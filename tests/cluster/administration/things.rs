@@ -189,6 +189,10 @@ pub const THINGS: &[Thing] = &[
         "/script",
         |n| json!({ "script": text(n) }),
     ),
+    there("/json/realms/root/applications/oauth2Scopes/questions", V1, "/questions/0/resource", |n| {
+        let question = json!({ "claims": {"sub": "ann"}, "resource": text(n), "action": "GRANT", "expected": true });
+        json!({ "questions": [question] })
+    }),
     put("/json/realms/root/realm-config/services/email", V1, "/subject", |n| json!({ "subject": text(n) })),
     put(
         "/json/realms/root/realm-config/services/email/smtpTransports/race",
@@ -537,6 +541,7 @@ pub const EXEMPT: &[(&str, &str)] = &[
     ("/realms/root/users/{user}/uma/policies/{id}", "users write it, not administrators"),
     ("/realms/root/users/{user}/policies/{id}", "users write it, not administrators"),
     ("/realms/root/users/{user}/oauth2/applications/{id}", "what users granted: it ends, and is not configuration"),
+    ("/realms/root/realm-config/agents/OAuth2Client/{client}/tokens", "tokens end, and are not configuration"),
 ];
 
 /// Whether a path matches a template.
