@@ -59,6 +59,9 @@ pub struct Answer<'t> {
     iss: &'t str,
     #[serde(skip_serializing_if = "Option::is_none")]
     subname: Option<&'t str>,
+    /// Authentication level of the user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    auth_level: Option<i32>,
     #[serde(rename = "authGrantId")]
     auth_grant_id: String,
     #[serde(rename = "auditTrackingId", skip_serializing_if = "Option::is_none")]
@@ -156,6 +159,7 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t>
         sub: facts.owner,
         iss: facts.issuer,
         subname: provider.subname.then_some(facts.owner),
+        auth_level: facts.is_user.then(|| modification.auth_level.unwrap_or_default()),
         auth_grant_id: token.auth_grant_id(),
         audit_tracking_id: Some(token.audit_tracking_id()),
         // As in AM, a client-based token shows its only addressee as `client_id`.
@@ -206,6 +210,7 @@ fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &
         iss: &authorization.issuer,
         subname: provider.subname.then_some(owner),
         auth_grant_id: secrets::grant_text(&authorization.grant),
+        auth_level: Some(authorization.auth_level),
         audit_tracking_id: None,
         aud: None,
         act: None,
