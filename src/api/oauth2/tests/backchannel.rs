@@ -48,11 +48,6 @@ pub(super) fn changed(base: Value, over: &Value) -> Value {
     all
 }
 
-#[track_caller]
-pub(super) fn member(reply: &Reply, name: &str) -> String {
-    reply.json()[name].as_str().unwrap_or_else(|| panic!("no {name}: {}", reply.body)).to_owned()
-}
-
 /// Notification endpoint of a client.
 pub(super) struct Inbox(TcpListener);
 
@@ -153,7 +148,7 @@ async fn ask(world: &World, over: Value) -> Reply {
 }
 
 async fn start(world: &World, over: Value) -> String {
-    member(&ask(world, over).await, "auth_req_id")
+    ask(world, over).await.member("auth_req_id")
 }
 
 async fn poll(world: &World, id: &str) -> Reply {
@@ -201,7 +196,7 @@ async fn journey(world: &World, plan: &[Plan<'_>]) {
 async fn a_client_polls_until_the_user_allows_and_gets_tokens_once() {
     let (world, session) = world().await;
     let reply = ask(&world, json!({ "binding_message": "Pay <b>£50" })).await;
-    let id = member(&reply, "auth_req_id");
+    let id = reply.member("auth_req_id");
     assert_eq!(reply.json(), json!({ "auth_req_id": id, "expires_in": 600, "interval": 2 }));
     let pending = error(400, "authorization_pending", "End user has not yet been authenticated");
     assert_eq!(poll(&world, &id).await.error(), pending);
@@ -226,7 +221,7 @@ async fn a_client_polls_until_the_user_allows_and_gets_tokens_once() {
     world.cut_off(false);
     let tokens = poll(&world, &id).await;
     assert_eq!(world.id_token_of(&tokens.json())["sub"], "demo");
-    assert!(world.is_active("till", &member(&tokens, "access_token")).await);
+    assert!(world.is_active("till", &tokens.member("access_token")).await);
     for id in [&*id, "AAAAAAAAAAAAAAAAAAAAAAAAAAAA", "x"] {
         assert_eq!(poll(&world, id).await.error(), error(400, "invalid_grant", INVALID_GRANT));
     }
@@ -288,7 +283,7 @@ async fn tokens_name_the_user_too_and_the_provider_has_its_say() {
     assert_eq!((&reply.json()["expires_in"], &reply.json()["interval"]), (&json!(90), &json!(9)), "{}", reply.body);
     assert!(world.account_page(&session).await.contains("73.19"));
     world.answer_request(&session, "allow").await;
-    let first = poll(&world, &member(&reply, "auth_req_id")).await.json();
+    let first = poll(&world, &reply.member("auth_req_id")).await.json();
     assert_eq!(first["authorization_details"], more["authorization_details"]);
     assert_ne!(world.id_token_of(&first)["sub"], "demo");
 
@@ -455,8 +450,8 @@ async fn clients_register_their_mode() {
     for (algorithm, status) in [(None, 200), (Some("ES256"), 400)] {
         let over = json!({ "backchannel_authentication_request_signing_alg": algorithm });
         let created = register(&world, &token, changed(base.clone(), &over)).await;
-        assert_eq!(member(&created, "backchannel_token_delivery_mode"), "poll");
-        let (id, secret) = (member(&created, "client_id"), member(&created, "client_secret"));
+        assert_eq!(created.member("backchannel_token_delivery_mode"), "poll");
+        let (id, secret) = (created.member("client_id"), created.member("client_secret"));
         let plain = [("scope", "openid"), ("login_hint", "demo"), ("client_id", &id), ("client_secret", &secret)];
         assert_eq!(world.post("bc-authorize", &plain).await.status, status);
     }

@@ -3,7 +3,7 @@
 
 use super::{
     assertions::{TYPE, jwk, signed, with_keys},
-    backchannel::{BEARER, GRANT, Inbox, changed, member, trial_front},
+    backchannel::{BEARER, GRANT, Inbox, changed, trial_front},
     certificates::{PROXY, self_signed, with_certificate},
     *,
 };
@@ -92,7 +92,7 @@ impl Bank {
 
     /// Returns the id of a request of the first client that the user has answered.
     async fn answered(&self, over: &Value, decision: &str) -> String {
-        let id = member(&self.ask(&self.first, over).await, "auth_req_id");
+        let id = self.ask(&self.first, over).await.member("auth_req_id");
         self.world.answer_request(&self.session, decision).await;
         id
     }
@@ -102,8 +102,7 @@ impl Bank {
     }
 
     async fn userinfo(&self, party: &Party, tokens: &Reply) -> u16 {
-        let request =
-            with_bearer(TestRequest::get().uri(&format!("{ALPHA}/userinfo")), &member(tokens, "access_token"));
+        let request = with_bearer(TestRequest::get().uri(&format!("{ALPHA}/userinfo")), &tokens.member("access_token"));
         self.world.send(with_certificate(request, PROXY, party.certificate.as_ref())).await.status
     }
 }
@@ -139,7 +138,7 @@ async fn two_clients_get_tokens_that_are_bound_to_their_certificates() {
     for method in [BY_KEY, BY_CERTIFICATE] {
         let bank = Bank::new(method, json!({})).await;
         for (own, other) in [(&bank.first, &bank.second), (&bank.second, &bank.first)] {
-            let id = member(&bank.ask(own, &json!({ "requested_expiry": 300 })).await, "auth_req_id");
+            let id = bank.ask(own, &json!({ "requested_expiry": 300 })).await.member("auth_req_id");
             refused("before the answer", &bank.poll(own, &id).await, 400, "authorization_pending");
             refused("multiple-call-to-token-endpoint", &bank.poll(own, &id).await, 400, "slow_down");
             bank.world.answer_request(&bank.session, "allow").await;
@@ -154,7 +153,7 @@ async fn two_clients_get_tokens_that_are_bound_to_their_certificates() {
             assert_eq!((bank.userinfo(own, &tokens).await, bank.userinfo(other, &tokens).await), (200, 401));
             refused("a second time", &bank.poll(own, &id).await, 400, "invalid_grant");
 
-            let refresh = [("grant_type", "refresh_token"), ("refresh_token", &member(&tokens, "refresh_token"))];
+            let refresh = [("grant_type", "refresh_token"), ("refresh_token", &tokens.member("refresh_token"))];
             let next = bank.send(own, "access_token", &refresh).await;
             assert_eq!((bank.userinfo(own, &next).await, bank.userinfo(other, &next).await), (200, 401));
             refused("refresh-token", &bank.send(other, "access_token", &refresh).await, 400, "invalid_grant");
@@ -174,7 +173,7 @@ async fn requests_end_as_published() {
     }
     let id = bank.answered(&json!({}), "deny").await;
     refused("user-rejects-authentication", &bank.poll(&bank.first, &id).await, 400, "access_denied");
-    let id = member(&bank.ask(&bank.first, &json!({ "requested_expiry": 10 })).await, "auth_req_id");
+    let id = bank.ask(&bank.first, &json!({ "requested_expiry": 10 })).await.member("auth_req_id");
     bank.world.wait(11).await;
     refused("auth-req-id-expired", &bank.poll(&bank.first, &id).await, 400, "expired_token");
     let long = bank.ask(&bank.first, &json!({ "binding_message": "1234 👍 品川 ".repeat(30) })).await;

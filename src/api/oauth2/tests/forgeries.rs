@@ -31,10 +31,6 @@ async fn send(world: &World, endpoint: &str, pairs: &[(&str, &str)]) -> Reply {
     world.post(endpoint, &[pairs, &CREDENTIALS].concat()).await
 }
 
-fn member(reply: &Reply, name: &str) -> String {
-    reply.json()[name].as_str().unwrap_or_else(|| panic!("no {name}: {}", reply.body)).to_owned()
-}
-
 /// G4: with (r, s), (r, n - s) is a valid ECDSA signature, too.
 #[actix_web::test]
 async fn an_assertion_without_id_is_the_same_under_another_signature() {
@@ -66,10 +62,10 @@ async fn a_confidential_client_gets_nothing_for_its_name_alone() {
         reply
     };
     let redeem = [("grant_type", "authorization_code"), ("code", &code), ("redirect_uri", CALLBACK)];
-    let token = member(&both_ways("access_token", &redeem).await, "refresh_token");
+    let token = both_ways("access_token", &redeem).await.member("refresh_token");
     let tokens = both_ways("access_token", &[("grant_type", "refresh_token"), ("refresh_token", &token)]).await;
     for endpoint in ["introspect", "token/revoke"] {
-        both_ways(endpoint, &[("token", &member(&tokens, "access_token"))]).await;
+        both_ways(endpoint, &[("token", &tokens.member("access_token"))]).await;
     }
     both_ways("par", &[("response_type", "code"), ("scope", "read")]).await;
     both_ways("device/code", &[("scope", "read")]).await;
@@ -81,11 +77,11 @@ async fn nothing_that_the_server_hands_out_passes_for_another_kind() {
     let session = world.session("demo").await;
     let tokens = world.redeem("c", &world.code(&session, "c", "openid", &[]).await, &[]).await;
     let response = world.allow(&session, "c", "openid", &[("response_mode", "jwt")]).await.redirected(CALLBACK);
-    let mut all = ["access_token", "id_token", "refresh_token"].map(|kind| (kind, member(&tokens, kind))).to_vec();
+    let mut all = ["access_token", "id_token", "refresh_token"].map(|kind| (kind, tokens.member(kind))).to_vec();
     all.extend([
-        ("introspection", introspected(&world, &member(&tokens, "access_token")).await.body),
+        ("introspection", introspected(&world, &tokens.member("access_token")).await.body),
         ("code", world.code(&session, "c", "openid", &[]).await),
-        ("device_code", member(&send(&world, "device/code", &[("scope", "read")]).await, "device_code")),
+        ("device_code", send(&world, "device/code", &[("scope", "read")]).await.member("device_code")),
         ("response", response["response"].clone()),
         ("session", session),
     ]);
@@ -139,7 +135,7 @@ async fn a_jwt_without_its_signature_counts_nowhere() {
     let genuine = [
         signed(&world, Algorithm::ES256, &claims("signer", "1")),
         signed(&world, Algorithm::ES384, &merged(claims(IDP, "1"), &json!({ "sub": "demo" }))),
-        member(&world.redeem("c", &code, &[]).await, "id_token"),
+        world.redeem("c", &code, &[]).await.member("id_token"),
         dpop::Holder::new(1).proof("POST", "access_token", &json!({})),
     ];
     let present = async |[client, grant, id_token, proof]: [String; 4]| {

@@ -22,13 +22,6 @@ struct Clinic {
     id: String,
 }
 
-impl Reply {
-    #[track_caller]
-    fn member(&self, name: &str) -> String {
-        self.json()[name].as_str().unwrap_or_else(|| panic!("no {name} in {}", self.body)).to_owned()
-    }
-}
-
 fn knee(scopes: &[&str]) -> Value {
     json!({"name": "Knee <2026>", "resource_scopes": scopes, "labels": ["Imaging"]})
 }
