@@ -203,7 +203,6 @@ async fn authorization_code_with_the_user_as_subject() {
         ("client_id", json!(PROVIDER)),
         ("user_id", json!(user)),
         ("username", json!(user)),
-        ("auth_level", json!(0)),
         ("policyResult", json!(true)),
     ] {
         assert_eq!(shown[member], value, "{member} in {shown}");

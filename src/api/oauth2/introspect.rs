@@ -159,7 +159,11 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t>
         sub: facts.owner,
         iss: facts.issuer,
         subname: provider.subname.then_some(facts.owner),
-        auth_level: facts.is_user.then(|| modification.auth_level.unwrap_or_default()),
+        // As in AM's published answers, a client-based token has it among its own claims only.
+        auth_level: match token {
+            Active::Opaque(_) if facts.is_user => Some(modification.auth_level.unwrap_or_default()),
+            _ => None,
+        },
         auth_grant_id: token.auth_grant_id(),
         audit_tracking_id: Some(token.audit_tracking_id()),
         // As in AM, a client-based token shows its only addressee as `client_id`.

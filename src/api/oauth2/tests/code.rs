@@ -237,3 +237,12 @@ async fn a_code_of_another_realm_is_no_code() {
     assert_eq!(reply.error(), error(400, "invalid_grant", INVALID_GRANT));
     assert_eq!(world.redeem("c", &code, &[]).await.status, 200);
 }
+
+#[actix_web::test]
+async fn introspection_tells_the_level_behind_an_opaque_token() {
+    let (world, session) = world().await;
+    world.client("/alpha", "c", json!({})).await;
+    let code = world.code(&session, "c", "read", &[]).await;
+    let token = world.redeem("c", &code, &[]).await.member("access_token");
+    assert_eq!(world.introspect("c", &token).await["auth_level"], 5);
+}
