@@ -132,7 +132,7 @@ mod tests {
         let all: Vec<_> =
             (0..7).filter_map(|n| ThingKey::parse(&key(&n.to_string(), &json!({"x5c": ["MII="]})))).collect();
         let stored = stored(&all).expect("small enough");
-        assert!(!stored.to_string().contains("x5c"), "{stored}");
+        assert!(!stored.to_string().replace('\\', "").contains("\"x5c\""), "{stored}");
         let kept = keys(&json!({ KEYS: stored }));
         let names: Vec<_> = kept.iter().filter_map(|key| key.public.kid.as_deref()).collect();
         assert_eq!(names, ["2", "3", "4", "5", "6"]);

@@ -578,8 +578,14 @@ async fn patching_is_for_administrators_and_two_members() {
     assert_eq!(seen.json["kbaInfo"], json!([{"questionId": "1"}, {"customQuestion": "Where?"}]));
     assert!(rig.get(&path).await.json.get("kbaInfo").is_none(), "questions are for whom they are about");
     let stored = rig.app.document(&alpha(), Kind::User, "demo").expect("stored");
-    let text = String::from_utf8_lossy(&stored.document.body).into_owned();
-    assert!(!text.contains("Rex") && !text.contains("\"there\""), "G5");
+    // Hashes are random text, in which any short word turns up now and then: they are checked, and taken out.
+    let mut body = stored.json().clone();
+    for place in ["/kbaInfo/0/answer", "/kbaInfo/1/answer", "/userpassword"] {
+        let hash = body.pointer_mut(place).map(Value::take).unwrap_or_default();
+        assert!(hash.as_str().is_some_and(crate::crypto::passwords::is_verifier), "G5: {place} is {hash}");
+    }
+    let text = body.to_string().to_lowercase();
+    assert!(!text.contains("rex") && !text.contains("\"there\""), "G5: {text}");
 
     assert_eq!(patch(one("replace", "/userPassword", json!("another horse"))).await.status, 200);
     assert_eq!(rig.ask("GET", &path).session(&session).go().await.status, 401);

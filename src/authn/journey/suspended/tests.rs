@@ -173,7 +173,7 @@ async fn collected_addresses_get_links_too() {
     assert_eq!(types(&waiting), ["SuspendedTextOutputCallback"], "{}", waiting.text);
     let letter = office.letter(1).await;
     assert_eq!(letter.to, ["TO:<new@example.com>"]);
-    assert!(!letter.text.contains("Buy"), "strangers do not write our mails: {}", letter.text);
+    assert!(!letter.text.contains("Buy "), "strangers do not write our mails: {}", letter.text);
 }
 
 /// AM's journey for forgotten passwords. The link proves who owns one mailbox, so it leads to this user's password only.

@@ -86,7 +86,9 @@ async fn security_questions_are_defined_and_asked() {
     {
         step = am.answer(&step, &answers.map(Value::from)).await;
         assert_eq!(types(&step), ["KbaCreateCallback"; 2], "{answers:?}");
-        assert!(!step.text.contains("Rex"), "answers are not sent back");
+        // The id is random text, in which any short word turns up now and then.
+        let shown = step.text.replace(step.json["authId"].as_str().expect("an id"), "");
+        assert!(!shown.contains("Rex"), "answers are not sent back");
         assert_eq!(step.json["callbacks"][0]["input"][0]["value"], pet);
     }
     let done = am.answer(&step, &[pet, "Rex the 2nd!", "Where did we meet?", "Bergen"].map(Value::from)).await;
