@@ -1,6 +1,6 @@
 //! Simulation of the replicated core with faults, on one thread and in simulated time. Three real openraft nodes use
 //! the real log store and state machine, over disks that lose power and a network that loses messages. `oracle` lists
-//! what must never happen.
+//! what must never happen. `groups` is a model of several such clusters, between which realms move.
 //!
 //! ```text
 //! cargo test -p quorate-raft --test replicated simulation              # new seeds each time, and old failures
@@ -13,6 +13,7 @@
 
 mod clients;
 mod dice;
+mod groups;
 mod network;
 mod node;
 mod oracle;
