@@ -282,9 +282,9 @@ impl AppState {
         self.0.consensus.ask_others(question).await
     }
 
-    /// Whether a node still runs a release that cannot read refresh tokens and device codes in the log.
-    pub async fn has_older_nodes(&self) -> bool {
-        self.0.consensus.has_older_nodes().await
+    /// See [`Consensus::keeps_old_formats`].
+    pub fn keeps_old_formats(&self) -> bool {
+        self.0.consensus.keeps_old_formats()
     }
 
     /// Writes all documents or none.

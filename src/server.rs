@@ -10,3 +10,4 @@ pub mod notices;
 pub mod operate;
 pub mod recovery;
 pub mod serve;
+mod upgrade;

@@ -59,6 +59,8 @@ pub enum Operation {
     Survey,
     /// Corrects log time after wrong clocks have moved it into the future. Everything with a lifetime expires.
     ResetTime,
+    /// Switches to the formats of this release, if every member can read them.
+    Upgrade,
 }
 
 /// Result of an operation. The order of the variants is part of the format.
@@ -246,5 +248,13 @@ impl Client {
     /// See [`AdminError`].
     pub async fn reset_time(&self) -> Result<(), AdminError> {
         self.done(Operation::ResetTime).await
+    }
+
+    /// Switches to the formats of this release, if every member can read them.
+    ///
+    /// # Errors
+    /// See [`AdminError`].
+    pub async fn upgrade(&self) -> Result<(), AdminError> {
+        self.done(Operation::Upgrade).await
     }
 }

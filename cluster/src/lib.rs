@@ -4,7 +4,7 @@
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
 //! (client and server side of raft messages), `propose` (how a draft gets into the log), `read` (linearizable reads),
 //! `clocks`, `room` (disk space), `membership`, `health`, `followers`, `succession`, `volumes` (lost data directories),
-//! `survey`, `upkeep`, `admin` and `backup` (for operators), and [`start`], which connects them.
+//! `turnover` (members that come and go), `survey`, `upkeep`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -35,7 +35,9 @@ mod socket;
 mod succession;
 pub mod survey;
 pub mod tls;
+pub mod turnover;
 pub mod types;
+mod upgrade;
 mod upkeep;
 pub mod volumes;
 pub mod wire;
@@ -269,6 +271,12 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     tasks.forever(health::run(shared.clone(), health_is));
     tasks.once(upkeep::observe(shared.clone(), leader_is));
     tasks.forever(volumes::tend(shared.clone()));
+    if let Some(joining) = shared.settings.turnover.joining.clone() {
+        tasks.forever(turnover::join(shared.clone(), joining));
+    }
+    if let Some(removal) = shared.settings.turnover.removal {
+        tasks.forever(turnover::remove(shared.clone(), removal));
+    }
     tasks.once(volumes::recognise(shared.clone()));
     tasks.once(volumes::found(shared.clone()));
     tasks.once(membership::announce(shared.clone()));
@@ -447,11 +455,6 @@ impl<O: Owners> Node<O> {
     /// Returns all members of the cluster.
     pub fn members(&self) -> Vec<Member> {
         self.0.members()
-    }
-
-    /// Whether a member runs a build that cannot read all commands of this one. Asks every member.
-    pub async fn has_older_builds(&self) -> bool {
-        self.0.survey().await.members.iter().any(|seen| seen.condition == survey::Condition::OlderBuild)
     }
 
     /// Runs `operation`, on the leader if necessary.

@@ -91,6 +91,10 @@ impl<O: Owners> Shared<O> {
         if let Operation::Survey = operation {
             return Ok(Answer::Survey(self.survey().await));
         }
+        // Not passed on: the leader may run a build that does not know this operation.
+        if let Operation::Upgrade = operation {
+            return self.switch_formats().await.map(|()| Answer::Done);
+        }
         let deadline = Instant::now() + PATIENCE;
         loop {
             // An excluded node has no contact with a leader, but must still accept the request to replace it.
@@ -142,7 +146,7 @@ impl<O: Owners> Shared<O> {
         };
         let role = |id| known.iter().find(|member| member.id == id).map(|member| member.role);
         match operation {
-            Operation::Status | Operation::Survey => {}
+            Operation::Status | Operation::Survey | Operation::Upgrade => {}
             Operation::Replace { id, peer } => return self.replace(id, peer, &known).await.map(Answer::Replacing),
             Operation::Add { id, peer } => {
                 if id == 0 {

@@ -1,6 +1,6 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
-use crate::tls::Security;
+use crate::{tls::Security, turnover::Turnover};
 use quorate_raft::{Stamp, store::Peer};
 use std::{collections::BTreeMap, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
@@ -27,6 +27,8 @@ pub struct Settings {
     /// Static bootstrap: peer addresses by id, the same list on every node. Ignored once the node belongs to a cluster.
     /// With `None`, the node waits until a cluster adds it.
     pub bootstrap: Option<BTreeMap<u64, String>>,
+    /// Members that come and go without an operator.
+    pub turnover: Turnover,
     /// How nodes authenticate each other.
     pub security: Security,
     /// Clock of the host.
@@ -137,6 +139,7 @@ impl Settings {
             listen,
             me,
             bootstrap: None,
+            turnover: Turnover::default(),
             security,
             clock,
             random,
@@ -184,6 +187,7 @@ impl fmt::Debug for Settings {
             .field("listen", &self.listen)
             .field("me", &self.me)
             .field("bootstrap", &self.bootstrap)
+            .field("turnover", &self.turnover)
             .field("security", &self.security)
             .field("timing", &self.timing)
             .field("limits", &self.limits)

@@ -447,6 +447,7 @@ mod tests {
             (Request::Admin(Operation::Remove { id: 4 }), "0a0304"),
             (Request::Admin(Operation::TransferLeader { to: Some(4) }), "0a040104"),
             (Request::Admin(Operation::ResetTime), "0a08"),
+            (Request::Admin(Operation::Upgrade), "0a09"),
             (Request::Admin(Operation::Announce { id: 4, peer: peer() }), "0a050403613a310168"),
             (Request::BackupOpen, "0b"),
             (Request::BackupParts, "0c"),

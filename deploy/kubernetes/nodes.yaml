@@ -44,11 +44,13 @@ spec:
       containers:
         - name: quorate
           image: quorate
-          # Nodes that are not among the first ones wait until `quorate cluster add` names them.
+          # Nodes that are not among the first ones ask those to take them in, under the name of their pod.
           command: [/bin/bash, -c]
           args:
             - |
-              [[ ",$QUORATE_CLUSTER" == *",$QUORATE_NODE_ID="* ]] || export QUORATE_JOIN=true
+              if [[ ",$QUORATE_CLUSTER" != *",$QUORATE_NODE_ID="* ]]; then
+                export QUORATE_JOIN=true QUORATE_CLUSTER="$QUORATE_CLUSTER,$QUORATE_NODE_ID=quorate-$QUORATE_NODE_ID.quorate-nodes:8090"
+              fi
               exec quorate serve
           env:
             - name: QUORATE_NODE_ID

@@ -3,7 +3,7 @@
 //!
 //! Read `ids`, `token`, `time` (basic types), `command` (the log format), `grant_sets`, `blacklist`, `sessions`,
 //! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `state` (all of them together),
-//! `owners` (interface to the live state), `store` (openraft and the disk).
+//! `owners` (interface to the live state), `formats` (what older nodes can read), `store` (openraft and the disk).
 //!
 //! | id  | invariant                                                          | held by                                           |
 //! |-----|--------------------------------------------------------------------|---------------------------------------------------|
@@ -22,6 +22,7 @@ pub mod buckets;
 pub mod codec;
 pub mod command;
 pub mod documents;
+pub mod formats;
 pub mod grant_sets;
 pub mod ids;
 pub mod journeys;

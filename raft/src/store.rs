@@ -46,7 +46,7 @@ mod writer;
 
 pub use disk::{Disk, Disks};
 pub use fatal::{Fatal, Progress};
-pub use layout::FORMAT;
+pub use layout::{FORMAT, allow_new_layout};
 pub use log::{Identity, LogStore};
 pub use machine::{Applied, Machine};
 pub use runtime::Runtime;

@@ -12,7 +12,7 @@ use crate::{
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
     },
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, formats};
 use serde_json::json;
 
 /// Reason why a cluster could not be set up.
@@ -69,6 +69,10 @@ pub async fn run(app: &AppState, settings: &ClusterSettings, password: &str) -> 
     }
     if !has_keys(app) {
         writes.push(first(Kind::Keys, RING, &app.keys().generate()?));
+    }
+    // A new or restored cluster has no node that could go back to an older release.
+    if app.views().entry(&formats::key()).is_none() {
+        writes.push(formats::switch());
     }
     match app.write(writes).await {
         Ok(_) => Ok(founding),

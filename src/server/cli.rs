@@ -289,6 +289,15 @@ pub enum Cluster {
         #[command(flatten)]
         target: Target,
     },
+    /// Switch to the formats of this release, once all nodes run it; there is no way back afterwards
+    ///
+    /// Until then an upgraded cluster writes only what the former release can read, and features that need
+    /// more, such as refresh tokens, wait. Refused while a member runs an older build or does not answer.
+    Upgrade {
+        /// How to reach the cluster.
+        #[command(flatten)]
+        target: Target,
+    },
     /// Write a consistent copy of the replicated state to a file, while the cluster works
     ///
     /// The file holds hashes of tokens, verifiers of passwords, and private keys encrypted under the

@@ -9,6 +9,7 @@
 //! | file, variables, flags, and their merge | [`source`]      |
 //! | passwords and keys                      | [`secret`]      |
 //! | members, peer port, `--dev`             | [`peers`]       |
+//! | members that come and go by themselves  | `members`       |
 //! | certificate files                       | [`tls`]         |
 //! | paths, base URL, proxies, cookies       | [`site`]        |
 //! | timeouts and limits                     | [`bounds`]      |
@@ -21,6 +22,7 @@ mod auditing;
 pub mod bounds;
 pub mod directories;
 pub mod mail;
+mod members;
 pub mod peers;
 mod print;
 mod reader;
@@ -66,6 +68,10 @@ pub struct Config {
     pub data_dir: PathBuf,
     /// Settings about the other nodes.
     pub peers: Peers,
+    /// Members that come and go without an operator.
+    pub turnover: quorate_cluster::turnover::Turnover,
+    /// Time for which all nodes run this release before the formats are switched; `None` to wait for the command.
+    pub upgrade_after: Option<Duration>,
     /// Address for clients.
     pub http: SocketAddr,
     /// Address for `/metrics`; `None` means the `http` address.
@@ -153,6 +159,8 @@ impl Config {
         let http_workers = reader.number("http_workers", 0..=1024);
         let peers = Peers::read(reader, node_id);
         listeners(reader, http, management.flatten(), peers.as_ref());
+        let turnover = members::read(reader, peers.as_ref());
+        let upgrade_after = reader.seconds_or_never("upgrade.after_seconds");
         let site = Site::read(reader);
         let admin_password = reader.secret("admin_password");
         let master_key = master_key(reader, data_dir.as_deref(), peers.as_ref());
@@ -175,6 +183,8 @@ impl Config {
             node_id: node_id?,
             data_dir: data_dir?,
             peers: peers?,
+            turnover: turnover?,
+            upgrade_after: upgrade_after?,
             http: http?,
             management: management?,
             tls: tls?,

@@ -5,19 +5,16 @@ use crate::{
     state::{
         actors::Actors,
         consensus::{Consensus, Unavailable},
+        views::Views,
     },
     telemetry::{self, label},
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use quorate_cluster::{Node, ProposeError, ReadError};
-use quorate_raft::{Command, Outcome};
+use quorate_raft::{Command, DocumentKey, Outcome, formats};
 use serde_json::Value;
-use std::{
-    sync::atomic::{AtomicBool, Ordering},
-    time::{Duration, Instant},
-};
-use tokio::sync::Mutex;
+use std::{sync::Arc, time::Instant};
 
 /// Node of the cluster, with metrics.
 pub struct Clustered {
@@ -26,26 +23,22 @@ pub struct Clustered {
     in_flight: Gauge,
     barrier_seconds: Histogram,
     issued: Counter,
-    /// Whether all nodes can read all commands. Stays true, because nobody goes back to an older release.
-    is_upgraded: AtomicBool,
-    /// Time of the last look at the builds of the others.
-    looked: Mutex<Option<Instant>>,
+    views: Arc<Views>,
+    /// Key of the document that switches the formats.
+    switch: DocumentKey,
 }
-
-/// Shortest time between two looks at the builds of the others.
-const LOOK: Duration = Duration::from_secs(1);
 
 impl Clustered {
     /// Creates it for the node of this process.
-    pub fn new(node: Node<Actors>) -> Self {
+    pub fn new(node: Node<Actors>, views: Arc<Views>) -> Self {
         Self {
             node,
             seconds: histogram!(telemetry::PROPOSAL_SECONDS),
             in_flight: gauge!(telemetry::PROPOSALS_IN_FLIGHT),
             barrier_seconds: histogram!(telemetry::READ_BARRIER_SECONDS),
             issued: counter!(telemetry::PROPOSALS, label::OUTCOME => "issued"),
-            is_upgraded: AtomicBool::new(false),
-            looked: Mutex::default(),
+            views,
+            switch: formats::key(),
         }
     }
 }
@@ -53,6 +46,9 @@ impl Clustered {
 impl Consensus for Clustered {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         async move {
+            if !formats::is_old(&command) && self.keeps_old_formats() {
+                return Err(Unavailable::OldFormats);
+            }
             if !self.node.has_room_for(&command) {
                 counter!(telemetry::PROPOSALS, label::OUTCOME => "disk_full").increment(1);
                 return Err(Unavailable::DiskFull);
@@ -83,21 +79,8 @@ impl Consensus for Clustered {
         .boxed()
     }
 
-    fn has_older_nodes(&self) -> BoxFuture<'_, bool> {
-        async move {
-            if self.is_upgraded.load(Ordering::Relaxed) {
-                return false;
-            }
-            let mut looked = self.looked.lock().await;
-            if self.is_upgraded.load(Ordering::Relaxed) || looked.is_some_and(|at| at.elapsed() < LOOK) {
-                return !self.is_upgraded.load(Ordering::Relaxed);
-            }
-            let has_older = self.node.has_older_builds().await;
-            *looked = Some(Instant::now());
-            self.is_upgraded.store(!has_older, Ordering::Relaxed);
-            has_older
-        }
-        .boxed()
+    fn keeps_old_formats(&self) -> bool {
+        self.views.entry(&self.switch).is_none()
     }
 
     fn survey(&self) -> BoxFuture<'_, Value> {

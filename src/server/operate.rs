@@ -101,6 +101,16 @@ async fn perform(command: &Cluster) -> Outcome {
             connect(target).await?.reset_time().await?;
             Ok("log time is right; all tokens and sessions have ended".to_owned())
         }
+        Cluster::Upgrade { target } => {
+            connect(target).await?.upgrade().await.map_err(|error| match error {
+                AdminError::Unknown => {
+                    format!("{error}: repeat the command. A node of an older build does not know it: upgrade all first")
+                }
+                other => other.to_string(),
+            })?;
+            Ok("the formats are switched; each data directory takes the new layout when its node starts next"
+                .to_owned())
+        }
         Cluster::Backup { target, file } => {
             let client = connect(target).await?;
             Ok(summary("written", &client.backup(file).await?))

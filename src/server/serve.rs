@@ -40,7 +40,7 @@ use crate::{
         },
         node::Clustered,
         notices::Notices,
-        recovery,
+        recovery, upgrade,
     },
     state::{actors::Actors, views::Views},
     telemetry::{self, Metrics},
@@ -179,7 +179,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let directory_authorities =
         authorities(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?;
     let app = AppState::new(Parts {
-        consensus: Arc::new(Clustered::new(node.clone())),
+        consensus: Arc::new(Clustered::new(node.clone(), views.clone())),
         actors,
         views,
         passwords: Passwords::start(cores(), config.encoded_passwords).during("starting password threads")?,
@@ -290,6 +290,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         }
     });
     let recovery = actix_web::rt::spawn(recovery::watch(app.clone(), config.data_dir.clone()));
+    let upgrade = upgrade::run(app.clone(), node.clone(), config.data_dir.clone(), config.upgrade_after);
+    let upgrade = actix_web::rt::spawn(upgrade);
     tracing::info!(node.id = config.node_id, http = %config.http, "serving {}{}", config.base_url(), config.site.context_path);
 
     let ended = tokio::select! {
@@ -300,6 +302,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     setting_up.abort();
     upkeep.abort();
     recovery.abort();
+    upgrade.abort();
     match &ended {
         Ok(()) => stop_gracefully(config, raft, &app, &node, &status, &servers, &connections).await,
         Err(error) => {
@@ -335,9 +338,8 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
         ),
         Bootstrap::Join => None,
     };
-    // A node that is added later cannot know under which name the others reach it: it may listen on all interfaces.
-    let own = found.as_ref().and_then(|members| members.get(&config.node_id).cloned());
-    let me = Peer { addr: own.unwrap_or_default(), http };
+    // A node that is not listed cannot know under which name the others reach it: it may listen on all interfaces.
+    let me = Peer { addr: config.peers.own.as_ref().map(ToString::to_string).unwrap_or_default(), http };
     let mut settings = quorate_cluster::Settings::new(
         config.node_id,
         config.data_dir.clone(),
@@ -348,6 +350,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
         Arc::new(host::random_id),
     );
     settings.bootstrap = found;
+    settings.turnover = config.turnover.clone();
     let owners = actors.clone();
     settings.next_expiration = Arc::new(move || owners.next_expiration());
     settings.timing.heartbeat = config.raft.heartbeat;

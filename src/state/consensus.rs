@@ -32,13 +32,21 @@ pub enum Unavailable {
     /// The decision needs a directory, and none of its servers answers.
     #[error("no directory server answers")]
     NoDirectory,
+    /// The command is one that release 0.1 cannot read, and the formats are not switched yet. It was not proposed.
+    #[error("this works after `quorate cluster upgrade`")]
+    OldFormats,
 }
 
 impl Unavailable {
     /// Whether a retry can succeed. If not, the request itself is at fault: 413 instead of 503.
     pub const fn is_temporary(self) -> bool {
         match self {
-            Self::Overloaded | Self::DiskFull | Self::NoQuorum | Self::Unknown | Self::NoDirectory => true,
+            Self::Overloaded
+            | Self::DiskFull
+            | Self::NoQuorum
+            | Self::Unknown
+            | Self::NoDirectory
+            | Self::OldFormats => true,
             Self::TooLarge => false,
         }
     }
@@ -47,7 +55,7 @@ impl Unavailable {
     /// [`is_temporary`](Self::is_temporary).
     pub const fn retry_after(self) -> u32 {
         match self {
-            Self::DiskFull => 60,
+            Self::DiskFull | Self::OldFormats => 60,
             Self::NoDirectory => 5,
             Self::Overloaded | Self::TooLarge | Self::NoQuorum | Self::Unknown => 1,
         }
@@ -62,9 +70,9 @@ pub trait Consensus: Send + Sync + 'static {
     /// Waits until this node's views show everything that was acknowledged before the call (G2).
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>>;
 
-    /// Whether a node may be unable to read commands that were added after release 0.1: it would stop at the first one.
-    fn has_older_nodes(&self) -> BoxFuture<'_, bool> {
-        async { false }.boxed()
+    /// Whether the cluster still writes only what release 0.1 can read and judge rightly (ADR 35).
+    fn keeps_old_formats(&self) -> bool {
+        false
     }
 
     /// Returns the state of all nodes; null if this is no node of a cluster.

@@ -431,11 +431,16 @@ fn the_settings_for_kubernetes_are_valid() {
         case.file("secrets/master-key", KEY);
         case.file("secrets/admin-password", "changeit-please");
         for line in settings.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+            // The start script of the pod adds a later node to the list.
+            let is_added = join == "true" && line.starts_with("QUORATE_CLUSTER=");
+            let line = if is_added { format!("{line},4=quorate-4.quorate-nodes:8090") } else { line.to_owned() };
             let (name, value) = line.split_once('=').unwrap();
             let mounted = value.strip_prefix("/etc/quorate/").map(|file| case.dir.path().join(file).into_os_string());
             case = case.var(name, mounted.unwrap_or_else(|| value.into()));
         }
         let config = case.load();
         assert_eq!(config.peers.bootstrap == Bootstrap::Join, join == "true");
+        assert_eq!(config.peers.own.unwrap().host(), format!("quorate-{node}.quorate-nodes"));
+        assert_eq!(config.turnover.joining.unwrap().contacts.len(), if join == "true" { 3 } else { 2 });
     }
 }

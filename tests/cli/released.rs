@@ -21,12 +21,17 @@ struct Node {
 }
 
 impl Node {
-    async fn start(folder: &Path) -> Self {
+    async fn start(folder: &Path, variables: &[(&str, &str)]) -> Self {
         let [http, peer] = [free_port(), free_port()].map(|port| format!("127.0.0.1:{port}"));
         let log = File::create(folder.join("log")).expect("a log file");
         let mut command = plain_command();
         command.args(["serve", "--data-dir", "quorate-data", "--http", &http, "--peer", &peer]).current_dir(folder);
-        let child = command.stdout(log.try_clone().expect("a handle")).stderr(log).spawn().expect("starts");
+        let child = command
+            .envs(variables.iter().copied())
+            .stdout(log.try_clone().expect("a handle"))
+            .stderr(log)
+            .spawn()
+            .expect("starts");
         let mut node = Self { child, url: format!("http://{http}"), client: http_client() };
         let start = Instant::now();
         while !node.client.get(format!("{}/readyz", node.url)).send().await.is_ok_and(|got| got.status() == 200) {
@@ -57,6 +62,15 @@ impl Node {
         (status, serde_json::from_str(&text).unwrap_or(Value::String(text)))
     }
 
+    /// Switches the formats, and waits until the node has noticed it.
+    async fn switch_formats(&self, folder: &Path) {
+        let switched =
+            plain_command().args(["cluster", "upgrade", "--data-dir", "quorate-data"]).current_dir(folder).output();
+        let switched = switched.expect("runs");
+        assert!(switched.status.success(), "{switched:?}");
+        until_switched(folder).await;
+    }
+
     fn stop(mut self) {
         let sent = Command::new("kill").arg(self.child.id().to_string()).status().expect("kill runs");
         assert!(sent.success() && self.child.wait().expect("ours").success(), "the node stops when asked");
@@ -67,6 +81,25 @@ impl Drop for Node {
     fn drop(&mut self) {
         drop(self.child.kill());
         drop(self.child.wait());
+    }
+}
+
+/// Returns a folder with the data directory in `archive`, and its key.
+fn unpacked(release: &Path, archive: &str) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().expect("a directory");
+    let unpacked = Command::new("tar").arg("-xzf").arg(release.join(archive)).arg("-C").arg(folder.path()).status();
+    assert!(unpacked.expect("tar runs").success());
+    let key = folder.path().join("quorate-data.key");
+    fs::copy(release.join("quorate-data.key"), &key).expect("copied");
+    fs::set_permissions(key, Permissions::from_mode(0o600)).expect("ours");
+    folder
+}
+
+async fn until_switched(folder: &Path) {
+    let start = Instant::now();
+    while !folder.join("quorate-data/UPGRADE").exists() {
+        assert!(start.elapsed() < PATIENCE, "the formats are not switched");
+        tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
@@ -107,16 +140,10 @@ async fn data_of_every_release_opens_whole() {
         let expected = fs::read(release.join("expected.json")).expect("there");
         let expected: Value = serde_json::from_slice(&expected).expect("JSON");
         for archive in expected["archives"].as_array().expect("a list") {
-            let folder = tempfile::tempdir().expect("a directory");
-            let file = release.join(archive.as_str().expect("a name"));
-            let unpacked = Command::new("tar").arg("-xzf").arg(file).arg("-C").arg(folder.path()).status();
-            assert!(unpacked.expect("tar runs").success());
-            let key = folder.path().join("quorate-data.key");
-            fs::copy(release.join("quorate-data.key"), &key).expect("copied");
-            fs::set_permissions(key, Permissions::from_mode(0o600)).expect("ours");
+            let folder = unpacked(&release, archive.as_str().expect("a name"));
             let mut known = expected["known"].as_object().expect("an object").clone();
-            for start in ["first start", "second start"] {
-                let node = Node::start(folder.path()).await;
+            for start in ["first start", "second start", "start after the switch"] {
+                let node = Node::start(folder.path(), &[]).await;
                 for check in expected["checks"].as_array().expect("a list") {
                     if check["archives"].as_array().is_some_and(|only| !only.contains(archive)) {
                         continue;
@@ -131,11 +158,32 @@ async fn data_of_every_release_opens_whole() {
                     }
                     checked += 1;
                 }
+                let has_version_1 = folder.path().join("quorate-data/snap").exists();
+                assert_eq!(has_version_1, start != "start after the switch", "the way back is open until the switch");
+                if start == "second start" {
+                    node.switch_formats(folder.path()).await;
+                }
                 node.stop();
             }
-            let version_1 = folder.path().join("quorate-data/snap");
-            assert!(!version_1.exists(), "snapshots were copied to plain files");
         }
     }
     assert!(checked > 200, "{checked} checks only");
+}
+
+/// Goal: grants that release 0.1 could not read wait for the switch of formats, which comes after the stated time.
+#[tokio::test]
+async fn new_grants_begin_with_the_switch_of_formats() {
+    let release = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/0.1.0-d579e5b");
+    let folder = unpacked(&release, "data.tar.gz");
+    let pushed = serde_json::json!({"method": "POST", "path": "/am/oauth2/realms/root/realms/alpha/par", "form": {"client_id": "shop", "client_secret": "shop-secret"}});
+
+    let node = Node::start(folder.path(), &[("QUORATE_UPGRADE_AFTER_SECONDS", "0")]).await;
+    let (status, answer) = node.ask(&pushed).await;
+    assert!(status == 503 && answer.to_string().contains("quorate cluster upgrade"), "{status} {answer}");
+    node.stop();
+
+    let node = Node::start(folder.path(), &[("QUORATE_UPGRADE_AFTER_SECONDS", "1")]).await;
+    until_switched(folder.path()).await;
+    let (status, answer) = node.ask(&pushed).await;
+    assert_eq!(status, 400, "the request is read, and lacks its parameters: {answer}");
 }

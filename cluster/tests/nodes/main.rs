@@ -1,4 +1,4 @@
-//! Tests with up to three real nodes, in normal operation and during faults.
+//! Tests with up to five real nodes, in normal operation and during faults.
 
 mod backup;
 mod clocks;
@@ -7,4 +7,5 @@ mod harness;
 mod membership;
 mod security;
 mod together;
+mod turnover;
 mod volumes;

@@ -5,7 +5,8 @@
 //! | 1       | `log/`, a sled database                               | `snap/`, a sled database                        | 0.1.0            |
 //! | 2       | the same, with entries in `log/entries/`, plain files | `snapshots/`, plain files with the same records | 0.2.0            |
 //!
-//! The version is stored in the log's tree "meta", under "format". An older build refuses a newer version.
+//! The version is stored in the log's tree "meta", under "format". An older build refuses a newer version. So a
+//! directory keeps version 1, and with it the way back, until [`allow_new_layout`] was called (ADR 35).
 
 use super::{
     disk::{Disk, Disks, Tree},
@@ -30,6 +31,8 @@ const SLED_SNAPSHOTS: &str = "snap";
 const NEW_LOG: &str = "log.new";
 const NEW_SNAPSHOTS: &str = "snapshots.new";
 const OLD_LOG: &str = "log.old";
+/// Empty file that allows the upgrade.
+const ALLOWED: &str = "UPGRADE";
 
 /// Returns the version of a log, or `None` for a new one.
 pub fn version(meta: &dyn Tree) -> io::Result<Option<u32>> {
@@ -48,7 +51,19 @@ pub fn mark(log: &dyn Disk, meta: &dyn Tree) -> io::Result<()> {
     log.barrier()
 }
 
-/// Opens the data directory `dir`. Upgrades version 1 first. An interrupted upgrade starts again.
+/// Lets the data directory `dir` change to the current version when it is opened next, if it has an older one.
+///
+/// # Errors
+/// Errors of the file system.
+pub fn allow_new_layout(dir: &Path) -> io::Result<()> {
+    if dir.join(SLED_SNAPSHOTS).exists() {
+        fs::File::create(dir.join(ALLOWED))?;
+        fs::File::open(dir)?.sync_all()?;
+    }
+    Ok(())
+}
+
+/// Opens the data directory `dir`. Upgrades version 1 first if that is allowed. An interrupted upgrade starts again.
 pub fn open(dir: &Path, lock: &Arc<Lock>) -> io::Result<Disks> {
     let (log, new) = (dir.join(LOG), dir.join(NEW_LOG));
     if !log.exists() && new.exists() {
@@ -59,6 +74,10 @@ pub fn open(dir: &Path, lock: &Arc<Lock>) -> io::Result<Disks> {
     remove(&dir.join(OLD_LOG))?;
     let mut sled = SledDisk::open(&log, lock.clone())?;
     if version(&*sled.tree("meta")?)? == Some(1) {
+        if !dir.join(ALLOWED).exists() {
+            let snap = Arc::new(SledDisk::open(&dir.join(SLED_SNAPSHOTS), lock.clone())?);
+            return Ok(Disks { log: Arc::new(LogDisk::of_version_1(sled)), snap });
+        }
         tracing::info!("copying the log and snapshots to plain files (version 2 of the data directory)");
         copy_snapshots(dir, lock)?;
         copy_log(sled, dir, lock)?;
@@ -67,6 +86,9 @@ pub fn open(dir: &Path, lock: &Arc<Lock>) -> io::Result<Disks> {
     let log: Arc<dyn Disk> = Arc::new(LogDisk::open(&log, sled, lock)?);
     // A build that only knows version 1 creates this directory, empty, before it refuses the log.
     remove(&dir.join(SLED_SNAPSHOTS))?;
+    if dir.join(ALLOWED).exists() {
+        fs::remove_file(dir.join(ALLOWED))?;
+    }
     let snap: Arc<dyn Disk> = Arc::new(FileDisk::open(&dir.join(SNAPSHOTS), Some(lock.clone()))?);
     // This directory contains the entries of both directories and of the lock.
     fs::File::open(dir)?.sync_all()?;

@@ -1,4 +1,5 @@
-//! Disk of the log. Entries and the committed index are in a [`Journal`], the tree "meta" is in sled.
+//! Disk of the log. Entries and the committed index are in a [`Journal`], the tree "meta" is in sled. In version 1
+//! of the data directory, all are in sled.
 
 use super::{
     disk::{Disk, Tree},
@@ -9,7 +10,7 @@ use std::{io, path::Path, sync::Arc, time::Duration};
 
 /// Disk of the log. See the module documentation.
 pub struct LogDisk {
-    entries: Arc<Journal>,
+    entries: Option<Arc<Journal>>,
     rest: SledDisk,
 }
 
@@ -19,7 +20,12 @@ impl LogDisk {
     /// # Errors
     /// See [`Journal::open`].
     pub fn open(dir: &Path, rest: SledDisk, lock: &Arc<Lock>) -> io::Result<Self> {
-        Ok(Self { entries: Journal::open(&dir.join("entries"), lock.clone())?, rest })
+        Ok(Self { entries: Some(Journal::open(&dir.join("entries"), lock.clone())?), rest })
+    }
+
+    /// Returns the log of a data directory of version 1.
+    pub const fn of_version_1(all: SledDisk) -> Self {
+        Self { entries: None, rest: all }
     }
 
     /// Closes all files, and waits until they are released.
@@ -31,15 +37,17 @@ impl LogDisk {
 
 impl Disk for LogDisk {
     fn tree(&self, name: &str) -> io::Result<Arc<dyn Tree>> {
-        match name {
-            "log" => Ok(self.entries.tree(0)),
-            "committed" => Ok(self.entries.tree(1)),
+        match (name, &self.entries) {
+            ("log", Some(entries)) => Ok(entries.tree(0)),
+            ("committed", Some(entries)) => Ok(entries.tree(1)),
+            ("committed", None) => self.rest.tree("meta"),
             _ => self.rest.tree(name),
         }
     }
 
     fn trees(&self) -> io::Result<Vec<String>> {
-        Ok(["committed", "log"].map(String::from).into_iter().chain(self.rest.trees()?).collect())
+        let in_journal = self.entries.iter().flat_map(|_| ["committed", "log"].map(String::from));
+        Ok(in_journal.chain(self.rest.trees()?).collect())
     }
 
     fn drop_tree(&self, name: &str) -> io::Result<()> {
@@ -48,7 +56,7 @@ impl Disk for LogDisk {
 
     fn barrier(&self) -> io::Result<()> {
         self.rest.barrier()?;
-        self.entries.barrier()
+        self.entries.as_ref().map_or(Ok(()), |entries| entries.barrier())
     }
 
     fn check(&self) -> io::Result<()> {

@@ -62,7 +62,7 @@ struct Shown {
 pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     let app = request.app;
     let own = authorized(request, &settings.exchange_scope).await?;
-    if app.has_older_nodes().await {
+    if app.keeps_old_formats() {
         return Err(Error::upgrading());
     }
     if request.params.get("grant_type") != Some(GrantType::TokenExchange.name()) {

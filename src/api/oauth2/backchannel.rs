@@ -91,7 +91,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     settings::check(client, profile, app.front()).map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
     Signer::of_id_tokens(app, provider, client).await?;
     client.subject(provider, "")?;
-    if app.has_older_nodes().await {
+    if app.keeps_old_formats() {
         return Err(Error::upgrading());
     }
     Ok(authenticated)

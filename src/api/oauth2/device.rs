@@ -161,7 +161,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
     let provider = Provider::of(app, realm);
     token::check_grant_type(&provider, &client.client, GrantType::Device)?;
-    if app.has_older_nodes().await {
+    if app.keeps_old_formats() {
         return Err(Error::upgrading());
     }
     let nonce = params.get("nonce");

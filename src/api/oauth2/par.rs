@@ -65,7 +65,7 @@ impl Rules {
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, realm, http, params, reads, .. } = request;
     let client = authenticate(app, realm, http, params, *reads).await?;
-    if app.has_older_nodes().await {
+    if app.keeps_old_formats() {
         // They would not know the reference.
         return Err(Error::upgrading());
     }

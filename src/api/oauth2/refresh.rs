@@ -52,10 +52,10 @@ pub struct Rules {
 
 /// Returns the first refresh token of a grant in the shard `hint`, if the client gets one. Nobody does during an upgrade
 /// from a release that cannot read them.
-pub async fn offer(asked: &TokenRequest<'_>, hint: u8) -> Option<RefreshToken> {
+pub fn offer(asked: &TokenRequest<'_>, hint: u8) -> Option<RefreshToken> {
     let may = GrantType::RefreshToken;
     let allowed = asked.provider.grant_types.contains(may) && asked.client.client.grant_types.contains(may);
-    let offered = allowed && asked.settings.refresh.issued && !asked.http.app.has_older_nodes().await;
+    let offered = allowed && asked.settings.refresh.issued && !asked.http.app.keeps_old_formats();
     let note = asked.binding.as_ref().map(Binding::to_note);
     offered.then(|| RefreshToken::new(hint, note.as_deref()))
 }

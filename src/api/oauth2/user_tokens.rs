@@ -145,9 +145,9 @@ impl<'t> UserTokens<'t> {
     ///
     /// # Errors
     /// `server_error` if the persistent claims are too large.
-    pub async fn refresh_token(&self, hint: u8) -> Result<Option<RefreshToken>> {
+    pub fn refresh_token(&self, hint: u8) -> Result<Option<RefreshToken>> {
         let (persistent, fields) = (&self.asked.provider.persistent_claims, &self.grant.content.modification.fields);
-        refresh::offer(self.asked, hint).await.map(|token| persistent.save(fields, token)).transpose()
+        refresh::offer(self.asked, hint).map(|token| persistent.save(fields, token)).transpose()
     }
 
     /// Adds the persistent claims of a refresh token that the access token lacks.
@@ -187,7 +187,7 @@ impl<'t> UserTokens<'t> {
         let (asked, authorization) = (self.asked, &self.authorization);
         let (app, settings) = (asked.http.app, &asked.settings);
         let hint = grant_set_hint(&authorization.realm, &authorization.client, &authorization.owner);
-        let refresh_token = self.refresh_token(hint).await?;
+        let refresh_token = self.refresh_token(hint)?;
         let command = StartGrant {
             hint,
             once,

@@ -69,7 +69,7 @@ async fn store(
     if let Some(unknown) = users.find(|user| call.app.views().entry(user).is_none()) {
         return Err(WriteError::Refused(Refusal::Dangling(unknown)));
     }
-    let next = kept.adding(&key, &joining, roster::capacity(call.app).await);
+    let next = kept.adding(&key, &joining, roster::capacity(call.app));
     let mut change = roster.change(&next, &key, when, &body);
     if !change.is_atomic() && kept.count() < roster.count() {
         let revision = roster.change(&kept, &key, when, &former).store(call).await?;
@@ -115,7 +115,7 @@ pub(super) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
         let mut wanted: Vec<String> = names.iter().map(|name| user_id(name)).collect();
         wanted.sort_unstable();
         wanted.dedup();
-        let capacity = roster::capacity(call.app).await;
+        let capacity = roster::capacity(call.app);
         let now = call.app.views().groups_of(&user.realm, &user.id);
         let mut writes = Vec::new();
         let left = now.iter().filter(|id| wanted.binary_search_by(|wanted| wanted.as_str().cmp(id)).is_err());

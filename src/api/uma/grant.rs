@@ -63,7 +63,7 @@ impl Assessment {
 pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
     let (request, app) = (asked.http, asked.http.app);
     let settings = &*UmaSettings::of(app, &request.realm).ok_or(Error::of(Code::UnsupportedGrantType))?;
-    if app.has_older_nodes().await {
+    if app.keeps_old_formats() {
         // They would take an RPT for an access token of the party.
         return Err(Error::upgrading());
     }

@@ -120,8 +120,8 @@ pub async fn suspend(
     if journey.transaction.is_some() {
         return Err(Fault::of("a journey that confirms a transaction belongs to one session and cannot be suspended"));
     }
-    if app.has_older_nodes().await {
-        return Err(Fault::of("journeys can be suspended once all nodes run this release"));
+    if app.keeps_old_formats() {
+        return Err(Fault::of("journeys can be suspended after `quorate cluster upgrade`"));
     }
     // The person who follows the link need not be in the browser with this session.
     journey.upgrades = None;

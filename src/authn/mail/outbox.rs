@@ -134,7 +134,7 @@ impl Mail {
         let packed = serde_json::to_vec(self).ok().map(|json| compress_to_vec(&json, 6));
         let sealed = packed.and_then(|packed| app.keys().seal(PREFIX, &packed).ok());
         let state = sealed.map(|sealed| format!("{PREFIX}{sealed}")).filter(|state| state.len() <= MAX_JOURNEY_BYTES);
-        if app.has_older_nodes().await {
+        if app.keeps_old_formats() {
             return Ok(None);
         }
         let hash = Minted::new(HandleKind::Journey, 0).hash();

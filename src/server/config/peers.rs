@@ -123,6 +123,10 @@ pub struct Peers {
     pub listen: SocketAddr,
     /// Behaviour with an empty data directory.
     pub bootstrap: Bootstrap,
+    /// Address under which the others reach this node, if it is listed.
+    pub own: Option<PeerAddress>,
+    /// Addresses of the other listed nodes.
+    pub others: Vec<PeerAddress>,
     /// Protection of messages between nodes.
     pub security: PeerSecurity,
 }
@@ -170,21 +174,20 @@ impl Peers {
         }
 
         let (listen, mut members, join, dev, tls) = (listen?, members?, join?, dev?, tls?);
-        let bootstrap = if join {
-            Bootstrap::Join
-        } else {
-            if members.is_empty() {
-                members.push(Member { id: node_id?, address: listen.into() });
-            }
-            members.sort_by_key(|member| member.id);
-            Bootstrap::Found(members)
-        };
+        if members.is_empty() && !join {
+            members.push(Member { id: node_id?, address: listen.into() });
+        }
+        members.sort_by_key(|member| member.id);
+        let is_own = |member: &&Member| Some(member.id) == node_id;
+        let own = members.iter().find(is_own).map(|member| member.address.clone());
+        let others = members.iter().filter(|member| !is_own(member)).map(|member| member.address.clone()).collect();
+        let bootstrap = if join { Bootstrap::Join } else { Bootstrap::Found(members) };
         let security = match tls {
             Some(tls) => PeerSecurity::MutualTls(tls),
             None if dev => PeerSecurity::PlaintextOnLoopback,
             None => PeerSecurity::Closed,
         };
-        Some(Self { listen, bootstrap, security })
+        Some(Self { listen, bootstrap, own, others, security })
     }
 }
 

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use figment::value::Value;
 
@@ -72,6 +73,12 @@ impl<'a> Reader<'a> {
                 }
             })
         })
+    }
+
+    /// Parses a time of at most a year, where 0 means "never".
+    pub(super) fn seconds_or_never(&mut self, key: &str) -> Option<Option<Duration>> {
+        let seconds = self.number(key, 0..=365 * 86_400)?;
+        Some((seconds > 0).then(|| Duration::from_secs(seconds)))
     }
 
     pub(super) fn switch(&mut self, key: &str) -> Option<bool> {

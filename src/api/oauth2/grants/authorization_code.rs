@@ -70,7 +70,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         verifier: params.get("code_verifier").map(pkce::verifier),
         purchase: tokens.purchase(),
     };
-    let refresh_token = tokens.refresh_token(presented.hint).await?;
+    let refresh_token = tokens.refresh_token(presented.hint)?;
     let command = match &refresh_token {
         None => Command::RedeemCode(redeem),
         Some(token) => {

@@ -43,7 +43,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         // Otherwise clients could choose the weakest one.
         return Err(Error::invalid_request("auth_chain must be the one that the provider is configured with"));
     }
-    if app.has_older_nodes().await {
+    if app.keeps_old_formats() {
         return Err(Error::upgrading());
     }
     let profile = (client.id.as_str(), &*client.client);

@@ -39,7 +39,7 @@ use std::sync::Arc;
 /// See RFC 8693 §2.2.2.
 pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     let request = asked.http;
-    if request.app.has_older_nodes().await {
+    if request.app.keeps_old_formats() {
         // They would not notice the end of the subject's token.
         return Err(Error::upgrading());
     }

@@ -22,8 +22,8 @@ pub(super) const MAX_ENTRY: usize = 1 << 20;
 const DOCUMENT_BYTES: usize = 128 << 10;
 
 /// Returns the size to which a document is filled now. Older releases would overlook the members of segments.
-pub async fn capacity(app: &AppState) -> usize {
-    if app.has_older_nodes().await { usize::MAX } else { DOCUMENT_BYTES }
+pub fn capacity(app: &AppState) -> usize {
+    if app.keeps_old_formats() { usize::MAX } else { DOCUMENT_BYTES }
 }
 
 /// Members of a group by the id of their document; each list is sorted.

@@ -173,10 +173,12 @@ pub async fn advance(app: &AppState) -> Result<(), String> {
 
 /// Adds the key that decrypts, if it is missing and all nodes can use it.
 async fn complete(app: &AppState, ring: Arc<Entry>) -> Result<(), String> {
+    if app.keeps_old_formats() {
+        return Ok(());
+    }
     let (keys, entry) = (app.keys().clone(), ring.clone());
     let made = actix_web::web::block(move || keys.complete(entry.json())).await.map_err(|error| error.to_string())?;
     if let Some(body) = made.map_err(|error| error.to_string())?
-        && !app.has_older_nodes().await
         && replace(app, &ring, &body).await?
     {
         tracing::info!("an RSA key is published with which clients can encrypt for this server");
