@@ -31,6 +31,7 @@ use base64::{
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
+use std::sync::OnceLock;
 
 /// Maximum length of a JWS that is parsed, in bytes.
 const MAX_BYTES: usize = 64 << 10;
@@ -140,7 +141,22 @@ pub struct PublicKey {
     for_encryption: bool,
     /// `SubjectPublicKeyInfo`, or the point of an elliptic curve.
     bytes: Box<[u8]>,
+    parsed: Parsed,
 }
+
+/// A key as the library has prepared it for the first algorithm that was used. For RSA, preparing takes as long as
+/// verifying.
+#[derive(Clone, Debug, Default)]
+struct Parsed(OnceLock<Option<(Algorithm, ParsedPublicKey)>>);
+
+/// Keys are the same whether they have been used or not.
+impl PartialEq for Parsed {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Parsed {}
 
 impl PublicKey {
     /// Parses a JWK. `None` for a symmetric or a private key, and for one that is invalid or of an unknown kind.
@@ -204,6 +220,7 @@ impl PublicKey {
             for_signatures: is_for("sig", &["verify"]),
             for_encryption: is_for("enc", &["encrypt", "wrapKey", "deriveKey", "deriveBits"]),
             bytes: key.into(),
+            parsed: Parsed::default(),
         };
         key.is_valid().then_some(key)
     }
@@ -221,6 +238,7 @@ impl PublicKey {
             for_signatures: !for_encryption,
             for_encryption,
             bytes: info.into(),
+            parsed: Parsed::default(),
         };
         kinds.into_iter().map(key).find(Self::is_valid)
     }
@@ -238,7 +256,12 @@ impl PublicKey {
 
     /// Whether `signature` is one of `message` with this key.
     pub fn has_signed(&self, algorithm: Algorithm, message: &[u8], signature: &[u8]) -> bool {
-        self.serves(algorithm) && self.fits(algorithm.verification(), message, signature)
+        let parse = || Some((algorithm, ParsedPublicKey::new(algorithm.verification()?, &self.bytes).ok()?));
+        self.serves(algorithm)
+            && match self.parsed.0.get_or_init(parse) {
+                Some((first, key)) if *first == algorithm => key.verify_sig(message, signature).is_ok(),
+                _ => self.fits(algorithm.verification(), message, signature),
+            }
     }
 
     /// As [`has_signed`](Self::has_signed), for signatures outside of JOSE: those of elliptic curves are in DER.
