@@ -108,7 +108,7 @@ pub struct Rule {
 const MEMBERS: [&str; 6] = ["patterns", "audience", "scopes", "expirationSeconds", "allowedActors", "additionalClaims"];
 
 /// Claims that say what a token is, and the members of its introspection.
-const PROTECTED: [&str; 34] = [
+const PROTECTED: [&str; 35] = [
     "act",
     "active",
     "aud",
@@ -129,6 +129,7 @@ const PROTECTED: [&str; 34] = [
     "jti",
     "may_act",
     "nbf",
+    "origins",
     "policyResult",
     "realm",
     "scope",
@@ -255,9 +256,9 @@ impl Terms {
         self.lifetime
     }
 
-    /// Whether every rule allows `actor` to act with the token. Without an actor token, the actor is the client.
-    pub fn allows_actor(&self, actor: &str) -> bool {
-        self.actors.as_ref().is_none_or(|actors| actors.contains(actor))
+    /// Whether every rule allows the actor to act with the token. `is_called` tells whether a name means the actor.
+    pub fn allows_actor(&self, is_called: impl Fn(&str) -> bool) -> bool {
+        self.actors.as_ref().is_none_or(|actors| actors.iter().any(|name| is_called(name)))
     }
 
     /// Additional claims. None of them is protected.

@@ -82,6 +82,7 @@ pub fn signed(provider: &Provider, settings: provider::TokenSettings) -> provide
         format: Format::ClientBased(Some(algorithm)),
         encrypted: false,
         compressed: false,
+        macaroons: None,
         ..settings
     }
 }

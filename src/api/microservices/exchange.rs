@@ -24,7 +24,7 @@ use crate::{
         authenticate::AuthenticatedClient,
         confirmation::Confirmation,
         error::{Code, Error, Result},
-        exchange::{Exchanged, TokenType, may_act, presented::Presented, record::ExchangeRecord},
+        exchange::{Exchanged, TokenType, actor::Actor, may_act, presented::Presented, record::ExchangeRecord},
         grant_type::GrantType,
         id_token,
         issue::{self, Grant},
@@ -38,7 +38,7 @@ use crate::{
     policy::exchange::{self as policy, RequestedExchange},
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_raft::Span;
+use quorate_raft::{Kind, Span};
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -53,6 +53,8 @@ struct Shown {
     token: Presented,
     who: DecisionSubject,
     claims: Map<String, Value>,
+    /// Claims that an access token has beyond the usual ones.
+    fields: Map<String, Value>,
 }
 
 /// Issues a token in exchange for another.
@@ -122,31 +124,40 @@ pub async fn decide(
 fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Result<Shown, &'static str>>> {
     let Some(token) = request.params.get(name) else { return Ok(None) };
     let (app, realm) = (request.app, &request.realm);
-    let of_session = caller::session(app, token).filter(|caller| caller.session.data.realm == *realm);
-    if let Some(caller) = of_session {
+    if let Some(caller) = caller::session(app, token).filter(|caller| caller.session.data.realm == *realm) {
+        if caller.session.data.subject.kind != Kind::User {
+            return Ok(Some(Err("the session is not that of a user")));
+        }
         let claims =
             Map::from_iter([("sub".to_owned(), json!(caller.name())), ("realm".to_owned(), json!(realm.as_str()))]);
         return Ok(Some(Ok(Shown {
             token: Presented::of_session(&caller),
             who: DecisionSubject::session(app, &caller, None),
             claims,
+            fields: Map::new(),
         })));
     }
     let read = if let Some(found) = active::find(app, request.http, token)? {
         Presented::of_access_token(request, &found).map(|token| {
-            let claims = match &found {
+            let fields = found.modification().fields;
+            let usual = match &found {
                 Active::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
-                Active::Opaque(_) => {
-                    json!({"sub": token.sub, "iss": request.issuer(), "aud": token.aud, "scope": token.scope})
-                }
+                Active::Opaque(_) => json!({"iss": request.issuer(), "aud": token.aud, "scope": token.scope,
+                    "client_id": found.facts().client, "act": token.act}),
             };
-            (token, claims.as_object().cloned().unwrap_or_default())
+            let mut claims = fields.clone();
+            claims.extend(usual.as_object().cloned().into_iter().flatten().filter(|(_, value)| !value.is_null()));
+            (token, claims, fields)
         })
     } else {
         let claims = id_token::verified(app, realm, token).ok_or(ENDED);
-        claims.and_then(|claims| Ok((Presented::of_id_token(request, claims.clone())?, claims)))
+        claims.and_then(|claims| Ok((Presented::of_id_token(request, claims.clone())?, claims, Map::new())))
     };
-    Ok(Some(read.map(|(token, claims)| Shown { token, who: DecisionSubject::claims(claims.clone()), claims })))
+    Ok(Some(read.map(|(token, mut claims, fields)| {
+        // A pairwise subject would get past the policies about its user.
+        claims.insert("sub".to_owned(), json!(token.sub));
+        Shown { token, who: DecisionSubject::claims(claims.clone()), claims, fields }
+    })))
 }
 
 /// An exchange whose tokens are valid.
@@ -199,17 +210,10 @@ impl Exchanger<'_> {
                 }
             }
         })?;
-        if !terms.allows_actor(actor.map_or(client, |actor| &actor.token.sub)) {
+        if !terms.allows_actor(|name| self.acting().is_called(name)) {
             return Err(self.record.refuse("a policy does not name the one who acts among the allowed actors"));
         }
-        let mut scope: Vec<Arc<str>> = terms.scopes().iter().map(|scope| (&**scope).into()).collect();
-        if let Some(asked) = request.params.get("scope") {
-            let asked = scopes::parse(asked)?;
-            if !asked.iter().all(|asked| terms.scopes().contains(*asked)) {
-                return Err(Error::of(Code::InvalidScope));
-            }
-            scope.retain(|scope| asked.contains(&&**scope));
-        }
+        let scope = self.narrowed(terms.scopes().iter().map(|scope| (&**scope).into()).collect())?;
         let mut audiences = terms.audiences().iter().map(|name| Arc::from(&**name));
         let aud = audiences.next().map(|first| Addressees::one(first).and(&audiences.collect::<Vec<_>>()));
         let lifetime = terms.lifetime().map_or(settings.lifetime, |seconds| Span::from_secs(seconds.into()));
@@ -225,7 +229,20 @@ impl Exchanger<'_> {
                 .record
                 .refuse("only access tokens are issued again, without an actor, to who may introspect them"));
         }
-        Ok(self.content(token.scope.clone(), Some(token.aud.clone()), self.settings.lifetime, Map::new()))
+        let scope = self.narrowed(token.scope.clone())?;
+        Ok(self.content(scope, Some(token.aud.clone()), self.settings.lifetime, self.subject.fields.clone()))
+    }
+
+    /// Returns the part of `scope` that the client asks for; all of it if the client names none.
+    fn narrowed(&self, mut scope: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+        let Some(asked) = self.request.params.get("scope").map(scopes::parse).transpose()? else { return Ok(scope) };
+        scope.retain(|scope| asked.contains(&&**scope));
+        let is_all = asked.iter().all(|asked| scope.iter().any(|scope| **scope == **asked));
+        if is_all { Ok(scope) } else { Err(Error::of(Code::InvalidScope)) }
+    }
+
+    fn acting(&self) -> Actor<'_> {
+        Actor::of(self.request.app, &self.request.realm, self.actor.map(|actor| &actor.token), self.client)
     }
 
     /// Checks that the subject's token lets somebody act, if there is an actor.
@@ -244,7 +261,7 @@ impl Exchanger<'_> {
             Some(actor) if actor.token.act.is_some() => {
                 Err(self.record.refuse("the actor's token is itself used by somebody else"))
             }
-            Some(actor) if subjects.into_iter().any(|name| actor.token.is_called(name)) => Ok(()),
+            Some(_) if subjects.into_iter().any(|name| self.acting().is_called(name)) => Ok(()),
             Some(_) => Err(self.record.refuse("`may_act` of the subject's token does not name the actor in `sub`")),
         }
     }
@@ -257,7 +274,6 @@ impl Exchanger<'_> {
         mut fields: Map<String, Value>,
     ) -> Content {
         fields.extend(spellings(self.client, &scope));
-        fields.remove(may_act::CLAIM);
         let modification = Modification { aud, fields, session: self.subject.token.session, ..Modification::default() };
         Content { scope, modification, ttl, response: Map::new() }
     }
@@ -284,7 +300,7 @@ impl AllowedToken {
             grant_type: GrantType::TokenExchange,
             id: secrets::new_grant_id(client.fence),
             content: self.content,
-            issuer: settings.issuer.clone().unwrap_or_else(|| request.issuer().into()),
+            issuer: settings.exchange_issuer.clone().unwrap_or_else(|| request.issuer().into()),
             auth_time: Some(token.auth_time),
             auth_level: Some(token.auth_level),
             cnf,

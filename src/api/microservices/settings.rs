@@ -32,6 +32,7 @@ const MAX_REGO: usize = 256 << 10;
 /// Attributes of the service.
 pub const ATTRIBUTES: &[A] = &[
     A::text("issuer", "Issuer of the tokens, unless it is the realm's"),
+    A::text("exchangeIssuer", "Issuer of exchanged tokens, unless it is that of the others"),
     A::list("audience", "Audiences of the tokens that clients get for themselves"),
     A::int("tokenLifetime", "Token Lifetime (seconds)", 1, 3600),
     A::list("additionalClaims", "Custom properties of clients that become claims"),
@@ -133,14 +134,18 @@ fn policies(own: Attributes<'_>) -> Policies {
 
 /// Whether a realm's service issues tokens under this name.
 pub fn has_issued(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
-    MicroserviceSettings::of(app, realm).is_some_and(|settings| settings.issuer.as_deref() == Some(issuer))
+    MicroserviceSettings::of(app, realm).is_some_and(|settings| {
+        [&settings.issuer, &settings.exchange_issuer].into_iter().any(|own| own.as_deref() == Some(issuer))
+    })
 }
 
 /// Settings of a realm.
 #[derive(Debug)]
 pub struct MicroserviceSettings {
-    /// Issuer of the tokens; `None` for the realm's.
+    /// Issuer of the tokens that clients get for themselves; `None` for the realm's.
     pub issuer: Option<Arc<str>>,
+    /// Issuer of exchanged tokens; `None` for the realm's.
+    pub exchange_issuer: Option<Arc<str>>,
     /// Audiences of tokens that clients get for themselves, before the client itself.
     pub audience: Vec<Arc<str>>,
     /// Lifetime of tokens, unless a client or a policy sets another one.
@@ -161,6 +166,7 @@ impl MicroserviceSettings {
         let names = |name: &str| own.list(name).unwrap_or_default();
         Self {
             issuer: own.text("issuer").map(Into::into),
+            exchange_issuer: own.text("exchangeIssuer").or(own.text("issuer")).map(Into::into),
             audience: names("audience").into_iter().map(Into::into).collect(),
             lifetime: Span::from_secs(own.number("tokenLifetime").unwrap_or(LIFETIME)),
             additional_claims: names("additionalClaims").into_iter().map(Into::into).collect(),

@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::{
+    api::oauth2::session_reference::SessionReference,
     app::put,
+    identity::caller,
     state::actors::policy_sets::set_id,
     testing::{self, Alone},
 };
@@ -92,7 +94,11 @@ impl World {
 
     /// Creates a session.
     async fn session(&self, name: &str) -> String {
-        let subject = DocumentKey::new(&"/".into(), Kind::User, name);
+        self.session_of(Kind::User, name).await
+    }
+
+    async fn session_of(&self, kind: Kind, name: &str) -> String {
+        let subject = DocumentKey::new(&"/".into(), kind, name);
         let minted = crate::crypto::secrets::Minted::new(crate::crypto::secrets::HandleKind::Session, 0);
         let data = SessionData {
             realm: "/".into(),
@@ -265,6 +271,75 @@ async fn advice_does_not_hide_a_policy_that_forbids() {
         let asked = [("grant_type", EXCHANGE), ("subject_token", &*session), ("resource", resource)];
         assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{name}");
     }
+}
+
+#[actix_web::test]
+async fn a_policy_that_cannot_be_evaluated_lets_nothing_be_exchanged() {
+    let world = World::new(json!({"policySet": "iPlanetAMWebAgentService"})).await;
+    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let (session, resource) = (world.session("alice").await, "https://invoices.example.com:443/a");
+    let broken = json!({"type": "Script", "scriptId": "missing"});
+    for (name, allows, condition, status) in [("allow", true, Value::Null, 200), ("deny", false, broken, 503)] {
+        let policy = json!({"name": name, "applicationName": "iPlanetAMWebAgentService", "resourceTypeUuid": URL_TYPE,
+            "resources": [resource], "actionValues": {"GET": allows}, "subject": {"type": "AuthenticatedUsers"},
+            "resourceAttributes": [{"type": "Static", "propertyName": "aud", "propertyValues": ["invoices"]}],
+            "condition": condition});
+        world.write(Kind::Policy, name, policy).await;
+        let asked = [("grant_type", EXCHANGE), ("subject_token", &*session), ("resource", resource)];
+        assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{name}");
+    }
+}
+
+/// Also in a realm whose other tokens are macaroons.
+#[actix_web::test]
+async fn a_token_comes_again_with_its_claims_and_no_more_scope() {
+    let world =
+        World::new(json!({"additionalClaims": ["costCentre"], "exchangeIssuer": "https://sts.example.com"})).await;
+    world.write(Kind::Service, "oauth-oidc", json!({"coreOAuth2Config": {"macaroonTokensEnabled": true}})).await;
+    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let again = async |scope: &str| {
+        let asked =
+            [("grant_type", EXCHANGE), ("subject_token", &*own), ("requested_token_type", "jwt"), ("scope", scope)];
+        world.post("/service/tokensts", &own, &asked).await.1
+    };
+    let answer = again("introspect").await;
+    let jwt = answer["access_token"].as_str().expect("a token");
+    let (_, told) = world.post("/service/introspect", &own, &[("token", jwt)]).await;
+    let token = claims(&answer["access_token"]);
+    assert_eq!([&told["iss"], &token["iss"]], ["https://sts.example.com"; 2]);
+    assert_eq!(
+        json!([token["scope"], token["scp"], token["costCentre"]]),
+        json!([["introspect"], ["introspect"], "4711"])
+    );
+    assert_eq!(again("introspect admin").await["error"], "invalid_scope");
+}
+
+/// G3
+#[actix_web::test]
+async fn a_token_ends_with_the_session_of_its_actor() {
+    let rules = json!({"resources": [{"audience": "invoices", "allowedActors": ["(usr!bob)", "orders"]}]});
+    let world = World::new(json!({"exchangePolicies": ["rules"], "rules": rules.to_string()})).await;
+    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let alice = id_token(&world, "alice").await;
+    let asked = [("grant_type", EXCHANGE), ("audience", "invoices")];
+    for by in ["logout", "deactivation"] {
+        let bob = world.session("bob").await;
+        let form = [asked[0], asked[1], ("subject_token", &alice), ("actor_token", &bob)];
+        let (_, answer) = world.post("/service/tokensts", &own, &form).await;
+        let token = [("token", answer["access_token"].as_str().unwrap_or_else(|| panic!("{answer}")))];
+        assert_eq!(world.post("/service/introspect", &own, &token).await.1["act"], json!({"sub": "bob"}));
+        if by == "logout" {
+            let caller = caller::session(&world.app, &bob).expect("a session");
+            assert!(SessionReference::of(&caller).end(&world.app).await.expect("decides"));
+        } else {
+            world.write(Kind::User, "bob", json!({"username": "bob", "inetUserStatus": ["Inactive"]})).await;
+        }
+        assert_eq!(world.post("/service/introspect", &own, &token).await.1, json!({"active": false}), "{by}");
+    }
+    let of_client = world.session_of(Kind::OAuth2Client, "portal").await;
+    assert!(caller::session(&world.app, &of_client).is_some());
+    let form = [asked[0], asked[1], ("subject_token", &of_client)];
+    assert_eq!(world.post("/service/tokensts", &own, &form).await.0, 400, "not a user");
 }
 
 /// Alice lets Bob act for her: her token says so, and the policy, too.

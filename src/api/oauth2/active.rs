@@ -229,12 +229,17 @@ pub fn is_authorized(app: &AppState, authorization: &Authorization) -> bool {
 
 /// Whether client and owner are active, and still the ones for which the token was issued (G3).
 pub fn principals_stand(app: &AppState, realm: &RealmPath, client: (&str, Seq), owner: Option<(&str, Seq)>) -> bool {
-    let views = app.views();
-    let stands = |key: DocumentKey, fence: Seq, outer: Standing| {
-        let standing = views.entry(&key).map(|entry| caller::standing(views, &key, &entry).with(outer));
-        standing == Some(Standing { active: true, fence })
-    };
     let (id, fence) = client;
-    stands(DocumentKey::new(realm, Kind::OAuth2Client, id), fence, provider::standing(views, realm))
-        && owner.is_none_or(|(name, fence)| stands(user_key(views, realm, name), fence, Standing::ALWAYS))
+    has_fence(app, &DocumentKey::new(realm, Kind::OAuth2Client, id), fence, provider::standing(app.views(), realm))
+        && owner.is_none_or(|owner| user_stands(app, realm, owner))
+}
+
+/// Whether a user is active, and still the one with this fence (G3).
+pub fn user_stands(app: &AppState, realm: &RealmPath, (name, fence): (&str, Seq)) -> bool {
+    has_fence(app, &user_key(app.views(), realm, name), fence, Standing::ALWAYS)
+}
+
+fn has_fence(app: &AppState, key: &DocumentKey, fence: Seq, outer: Standing) -> bool {
+    let standing = app.views().entry(key).map(|entry| caller::standing(app.views(), key, &entry).with(outer));
+    standing == Some(Standing { active: true, fence })
 }

@@ -5,11 +5,12 @@
 //! | 8693 §2.1 | the request, and what it may get                          | [`decision`]             |
 //! | 8693 §3   | kinds of token                                            | [`TokenType`]            |
 //! | 8693 §2.1 | the tokens that a client presents, checked like any other | [`presented`]            |
-//! | 8693 §4.4 | who may act for the subject                               | [`may_act`]              |
+//! | 8693 §4.4 | who may act for the subject                               | [`may_act`], [`actor`]   |
 //! | 8693 §4.1 | who acts, and who acted before                            | `acting`                 |
 //! | G3        | the end of a token ends all that came of it               | [`origin`]               |
 //! |           | never more scope, never a longer life than the subject's  | [`Rules`], [`Exchanged`] |
 
+pub mod actor;
 pub mod behind;
 pub mod decision;
 pub mod may_act;

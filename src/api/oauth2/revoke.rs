@@ -30,7 +30,7 @@ use actix_web::{HttpResponse, http::StatusCode};
 use quorate_raft::{
     Command, GrantId, Outcome, Refusal, Span, Stamp,
     blacklist::BlacklistJti,
-    grant_sets::{RevokeAccess, RevokeGrant},
+    grant_sets::{Authorization, RevokeAccess, RevokeGrant},
 };
 use serde::Serialize;
 
@@ -96,6 +96,20 @@ async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, toke
         return Err(of_another_client());
     }
     grant(request, client.id.as_str(), (handle.hint, authorization.grant), stored.access_until).await
+}
+
+/// Completes the revocation of a grant whose code or refresh token was used again. The log has ended the grant for as
+/// long as its access tokens live, but its ID tokens may live longer, and could be exchanged then (G3).
+///
+/// # Errors
+/// Without a decision.
+pub async fn after_replay(request: &Request<'_>, authorization: &Authorization) -> Result<()> {
+    let Authorization { realm, client, owner, scope, grant: id, .. } = authorization;
+    let ended = request.app.views().revoked.pin().get(id).copied();
+    match ended.filter(|_| scope.iter().any(|scope| **scope == *"openid")) {
+        Some(until) => grant(request, client.as_str(), (grant_set_hint(realm, client, owner), *id), until).await,
+        None => Ok(()),
+    }
 }
 
 /// Revokes all tokens of a client's grant. `until` is the time at which the last of its client-based access tokens

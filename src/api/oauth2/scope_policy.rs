@@ -20,6 +20,7 @@ use super::{
     authorization_details::{circumstances, kind},
     client::Client,
     error::{Code, Error, Result},
+    exchange::actor::Actor,
     provider::TokenSettings,
 };
 use crate::{
@@ -27,7 +28,7 @@ use crate::{
     audit::Purpose,
     decisions::{DecisionSubject, NoDecision, Question, trail::PolicyTrail},
     identity::caller::Caller,
-    policy::{self, audience::GRANT, circumstances::Environment, condition::ValueSets},
+    policy::{self, audience::GRANT, circumstances::Environment, condition::ValueSets, fault::Fault},
 };
 use actix_web::HttpRequest;
 use quorate_raft::RealmPath;
@@ -52,8 +53,8 @@ pub enum PolicySubject<'a> {
 pub struct Acting<'a> {
     /// Name of the one on whose behalf it is.
     pub subject: &'a str,
-    /// Name of the one who acts: a user, or the client itself.
-    pub actor: &'a str,
+    /// The one who acts: a user, or the client itself.
+    pub actor: Actor<'a>,
     /// Whether only a policy can allow it, because the subject's token does not.
     pub needs_permission: bool,
     /// Takes the names of the policies that decide.
@@ -66,7 +67,9 @@ const ACTORS: &str = "allowedActors";
 impl Acting<'_> {
     /// Whether the response attributes of a decision let the actor act.
     fn is_permitted(&self, attributes: &ValueSets) -> bool {
-        attributes.get(ACTORS).map_or(!self.needs_permission, |actors| actors.contains(self.actor))
+        attributes
+            .get(ACTORS)
+            .map_or(!self.needs_permission, |actors| actors.iter().any(|name| self.actor.is_called(name)))
     }
 }
 
@@ -184,7 +187,7 @@ async fn decide(
         PolicySubject::User(name) => DecisionSubject::claims(claims(name, client_id)),
         PolicySubject::Acting(Acting { subject, actor, .. }) => {
             let mut claims = claims(subject, client_id);
-            claims.insert("actor".to_owned(), actor.into());
+            claims.insert("actor".to_owned(), actor.name.into());
             DecisionSubject::claims(claims)
         }
     };
@@ -197,6 +200,9 @@ async fn decide(
         let decided = match asker {
             PolicySubject::Acting(Acting { trail, .. }) => {
                 let decided = trail.decide(question, &resource).await;
+                if decided.iter().flatten().flat_map(|(decision, _)| decision.faults.values()).any(has_failed) {
+                    return Err(not_evaluated());
+                }
                 decided.map(|decided| decided.into_iter().map(|(decision, _)| decision).collect())
             }
             _ => question.decide_for_token(&[resource]).await,
@@ -207,9 +213,7 @@ async fn decide(
                 _ => decision.actions.get(GRANT).copied(),
             }),
             // Too many scripts, or too slow ones: this is no answer, and must not count as one.
-            Err(NoDecision::Refused(policy::Error::TooMuchWork)) => {
-                return Err(Error::new(Code::ServerError, "The policies for scopes cannot be evaluated"));
-            }
+            Err(NoDecision::Refused(policy::Error::TooMuchWork)) => return Err(not_evaluated()),
             Err(NoDecision::Refused(_)) => None,
             Err(NoDecision::Unrecorded(_)) => return Err(crate::state::consensus::Unavailable::Overloaded.into()),
             Err(NoDecision::Unavailable(unavailable)) => return Err(unavailable.into()),
@@ -221,6 +225,15 @@ async fn decide(
         });
     }
     Ok(Some(verdicts))
+}
+
+/// Whether a policy is broken, and might have forbidden an exchange. One that needs a session is not about exchanges.
+fn has_failed(fault: &Fault) -> bool {
+    !matches!(fault, Fault::NoSession(_) | Fault::NoProfile)
+}
+
+fn not_evaluated() -> Error {
+    Error::new(Code::ServerError, "The policies for scopes cannot be evaluated")
 }
 
 /// Returns the claims that policies see of a subject without a session.

@@ -121,7 +121,8 @@ pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings) -> Res
         return Ok(back("error", "access_denied"));
     }
     let session = provider.tokens_end_with_session.then(|| SessionReference::of(&caller));
-    let party = RequestingParty { name: caller.name().into(), fence: caller.session.data.fence, session };
+    let party =
+        RequestingParty { name: caller.name().into(), fence: caller.session.data.fence, session, exchanged: None };
     let until = now(app) + CLAIMS_TTL;
     ticket.gathered =
         Some(GatheredClaims { party, challenge, persists: params.get("save_consent") == Some("on"), until });

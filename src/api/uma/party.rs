@@ -10,10 +10,10 @@ use crate::{
     api::oauth2::{
         active,
         error::{Code, Error, Result},
-        exchange::{TokenType, presented::Presented},
+        exchange::{Exchanged, TokenType, presented::Presented},
         grant_type::GrantType,
         holder,
-        issue::{Grant, Owner, TokenResponse},
+        issue::{Grant, Owner, TokenResponse, now},
         modification::{Content, Modification},
         pkce,
         provider::{Format, TokenSettings},
@@ -41,6 +41,9 @@ pub struct RequestingParty {
     pub fence: Seq,
     /// Session whose end ends the tokens, if the realm says so.
     pub session: Option<SessionReference>,
+    /// Tokens that were exchanged for the ID token, if any. The RPT ends with them (G3).
+    #[serde(skip)]
+    pub exchanged: Option<Exchanged>,
 }
 
 impl RequestingParty {
@@ -51,17 +54,23 @@ impl RequestingParty {
             if gathered.challenge != request.params.get("code_verifier").map(pkce::verifier) {
                 return Err(Error::of(Code::InvalidGrant));
             }
-            let Self { name, fence, session } = &gathered.party;
+            let Self { name, fence, session, .. } = &gathered.party;
             let stands = gathered.until > request.app.views().now()
                 && active::principals_stand(request.app, &request.realm, client, Some((name.as_str(), *fence)))
                 && session.is_none_or(|session| session.is_live(request.app));
             return Ok(stands.then(|| gathered.party.clone()));
         }
         let proof = if settings.gathers_claims { persisted(asked)? } else { pushed(asked)? };
-        Ok(proof.filter(|proof| proof.aud.has(client.0)).and_then(|proof| match proof.owner {
-            Owner::User(name, fence) => Some(Self { name, fence, session: proof.session }),
+        Ok(proof.filter(|proof| proof.aud.has(client.0)).and_then(Self::proved_by))
+    }
+
+    fn proved_by(proof: Presented) -> Option<Self> {
+        let is_exchanged = proof.exchanges() > 1 || proof.act.is_some();
+        let exchanged = if is_exchanged { Some(Exchanged::of(&proof, None)?) } else { None };
+        match proof.owner {
+            Owner::User(name, fence) => Some(Self { name, fence, session: proof.session, exchanged }),
             Owner::Client | Owner::OtherClient(_) => None,
-        }))
+        }
     }
 
     /// Issues an RPT or a PCT. Both are stored like access tokens of the party, and so end in the same ways. They are
@@ -75,6 +84,8 @@ impl RequestingParty {
         let TokenRequest { http: request, client, provider, .. } = asked;
         let fields = Map::from_iter([(field.to_owned(), value)]);
         let modification = Modification { fields, session: self.session, ..Modification::default() };
+        let content = Content { modification, ttl, ..Content::default() };
+        let content = self.exchanged.clone().unwrap_or_default().shape(content, client.id.as_str(), now(request.app));
         let macaroons = asked.settings.macaroons.clone().filter(|_| field != PCT);
         let grant = Grant {
             app: request.app,
@@ -85,7 +96,7 @@ impl RequestingParty {
             owner: Owner::User(self.name.clone(), self.fence),
             grant_type: GrantType::UmaTicket,
             id: secrets::new_grant_id(client.fence),
-            content: Content { modification, ttl, ..Content::default() },
+            content,
             issuer: request.issuer().into(),
             auth_time: None,
             auth_level: None,

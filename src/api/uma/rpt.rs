@@ -109,5 +109,8 @@ async fn describe(request: &Request<'_>, settings: &UmaSettings, pat: &Pat, toke
     if let Some(key) = modification.cnf {
         told["cnf"] = json!(key);
     }
+    if let Some(act) = modification.act {
+        told["act"] = act;
+    }
     Ok(Some(told))
 }

@@ -59,6 +59,10 @@ impl Backend for PolicySet {
                 if decision.actions.values().any(|allowed| !allowed) {
                     return Err(Error::Refused("a policy forbids it".into()));
                 }
+                // It might have forbidden the exchange, or named fewer actors.
+                if let Some((policy, fault)) = decision.faults.first_key_value() {
+                    return Err(Error::Undecided(format!("the policy {policy} cannot be evaluated: {fault}")));
+                }
                 // Advice removes all actions, also one that forbids.
                 if !decision.advices.is_empty() {
                     return Err(Error::Refused("a policy asks the subject to authenticate again".into()));

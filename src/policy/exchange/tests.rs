@@ -29,12 +29,12 @@ fn every_matching_rule_restricts_the_token() {
     assert_eq!(texts(merged.audiences()), ["invoices", "ledger"]);
     assert_eq!(texts(merged.scopes()), ["archive", "read"]);
     assert_eq!(merged.lifetime(), Some(300));
-    assert!(merged.allows_actor("carol") && !merged.allows_actor("bob") && !merged.allows_actor("dora"));
+    assert_eq!(["carol", "bob", "dora"].map(|actor| merged.allows_actor(|name| name == actor)), [true, false, false]);
     assert_eq!(merged.claims(), json!({"tier": "gold", "unit": 7}).as_object().unwrap());
 
     let plain = rule(json!({"audience": "mail"}));
     let alone = Terms::merge([&plain]).unwrap();
-    assert!(alone.scopes().is_empty() && alone.lifetime().is_none() && alone.allows_actor("anybody"));
+    assert!(alone.scopes().is_empty() && alone.lifetime().is_none() && alone.allows_actor(|name| name == "anybody"));
     assert!(Terms::merge([&plain, &ledger]).unwrap().scopes().is_empty());
 }
 

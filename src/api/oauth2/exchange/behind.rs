@@ -22,6 +22,9 @@ pub const CLAIM: &str = "authGrant";
 /// Label of the key that hides it.
 const LABEL: &str = "authorizations behind ID tokens";
 
+/// Time for which the end of a grant is remembered whatever the settings are, seconds.
+const MIN_MEMORY: u64 = 3600;
+
 /// Authorization behind an ID token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IdTokenGrant {
@@ -54,12 +57,24 @@ impl IdTokenGrant {
     }
 }
 
+/// Returns for how many seconds the end of a client's grant is remembered.
+fn memory(app: &AppState, realm: &RealmPath, client: &str) -> u64 {
+    let profile = authenticate::find(app, realm, client);
+    let lifetime = profile.map(|(client, _)| Provider::of(app, realm).settings(&client).id_token_secs);
+    lifetime.unwrap_or_default().max(MIN_MEMORY)
+}
+
 /// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of it
 /// could be exchanged.
 pub fn remembered(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
-    let profile = authenticate::find(app, realm, client);
-    let lifetime = profile.map(|(client, _)| Provider::of(app, realm).settings(&client).id_token_secs);
-    until.max(now(app) + Span::from_secs(lifetime.unwrap_or_default()))
+    until.max(now(app) + Span::from_secs(memory(app, realm, client)))
+}
+
+/// Returns until when an ID token that a client presents now counts, and with it all that comes of it. The end of its
+/// grant would be remembered that long, also after the lifetime of ID tokens was lowered (G3). All times are seconds
+/// since the epoch.
+pub fn counts_until(app: &AppState, realm: &RealmPath, client: &str, (iat, exp): (u64, u64)) -> u64 {
+    exp.min(iat.saturating_add(memory(app, realm, client))).min(now(app).unix_secs() + MIN_MEMORY)
 }
 
 /// Returns the value of the claim.

@@ -12,6 +12,7 @@
 
 use super::{
     Exchanged, TokenType,
+    actor::Actor,
     may_act::{self, Permission},
     presented::Presented,
     record::ExchangeRecord,
@@ -79,7 +80,7 @@ impl ExchangeRequest<'_> {
         record.parties(&subject, actor.as_ref());
         let by = Acting {
             subject: &subject.sub,
-            actor: actor.as_ref().map_or(id, |actor| &actor.sub),
+            actor: Actor::of(request.app, &request.realm, actor.as_ref(), id),
             needs_permission: self.permitted(&subject, actor.as_ref())?,
             trail: &record.trail,
         };
@@ -129,7 +130,7 @@ impl ExchangeRequest<'_> {
 
     /// Checks that the client may act for the subject. Returns whether a policy still has to say so.
     fn permitted(&self, subject: &Presented, actor: Option<&Presented>) -> Result<bool> {
-        let Self { client: (id, client), settings, record, .. } = *self;
+        let Self { request, client: (id, client), settings, record, .. } = *self;
         if let Some(actor) = actor {
             if actor.act.is_some() {
                 return Err(record.refuse("the actor's token is itself used by somebody else"));
@@ -144,6 +145,7 @@ impl ExchangeRequest<'_> {
         let said = match &subject.may_act {
             Some(claim) => {
                 record.trail.note(may_act::CLAIM);
+                let actor = actor.map(|token| Actor::of(request.app, &request.realm, Some(token), id));
                 may_act::allows(claim, id, actor, rules.needs_no_actor)
             }
             None => Ok(Permission::ByPolicy),

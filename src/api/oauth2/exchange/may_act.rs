@@ -7,7 +7,7 @@
 //! | `sub` names those for whom they may act, who prove it by a token    | [`allows`]                        |
 //! | what the claim leaves open, only a policy can allow                 | [`Permission::ByPolicy`]          |
 
-use super::presented::Presented;
+use super::actor::Actor;
 use crate::api::oauth2::attributes::Attributes;
 use serde_json::{Map, Value};
 
@@ -65,7 +65,7 @@ pub enum Permission {
 pub fn allows(
     may_act: &Value,
     client: &str,
-    actor: Option<&Presented>,
+    actor: Option<Actor<'_>>,
     needs_no_actor: bool,
 ) -> Result<Permission, &'static str> {
     if !names(may_act, "client_id").contains(&client) {
@@ -87,7 +87,7 @@ pub fn allows(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{super::presented::Presented, *};
     use serde_json::json;
 
     #[test]
@@ -112,8 +112,9 @@ mod tests {
         }
     }
 
-    #[test]
-    fn who_may_act_is_named_by_client_and_subject() {
+    #[actix_web::test]
+    async fn who_may_act_is_named_by_client_and_subject() {
+        let ((app, _), realm) = (crate::testing::app().await, "/".into());
         let (bob, carol) = (Presented::user("bob"), Presented::user("carol"));
         let (shop, both) =
             (json!({"client_id": ["shop"]}), json!({"client_id": "shop", "sub": ["(usr!bob)", "(age!carol)"]}));
@@ -129,6 +130,7 @@ mod tests {
             (&json!({}), "shop", None, None),
             (&json!({"sub": "bob"}), "shop", Some(&bob), None),
         ] {
+            let actor = actor.map(|token| Actor::of(&app, &realm, Some(token), client));
             assert_eq!(allows(claim, client, actor, false).ok(), may, "{claim} {client} {}", actor.is_some());
         }
         assert_eq!(allows(&both, "shop", None, true).ok(), given, "switched on");

@@ -9,7 +9,7 @@ use crate::{
     app::AppState,
     crypto::{
         keys::{KeyError, Ring, sealing},
-        secrets::{grant_text, parse_grant},
+        secrets::{grant_fence, grant_text, parse_grant},
     },
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -24,10 +24,9 @@ const LABEL: &str = "origins of tokens";
 pub struct Origin {
     /// Id under which it is revoked.
     pub token: Revocable,
-    /// Client to which it was issued.
-    pub client: ClientId,
-    /// Fence of the client.
-    pub client_fence: Seq,
+    /// Client to which it was issued, with the client's fence; `None` for a session.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client: Option<(ClientId, Seq)>,
     /// The user it is about, with the user's fence; `None` for a client's own token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<(OwnerId, Seq)>,
@@ -49,6 +48,8 @@ pub enum Revocable {
     ClientBased(TokenHash, GrantId),
     /// An ID token, by its grant.
     Id(GrantId),
+    /// A session, which is named in [`Origin::session`].
+    Session,
 }
 
 impl Origin {
@@ -59,8 +60,7 @@ impl Origin {
                 let template = &token.template;
                 Self {
                     token: Revocable::Opaque(token.id.hash),
-                    client: template.client.clone(),
-                    client_fence: template.client_fence,
+                    client: Some((template.client.clone(), template.client_fence)),
                     owner: template.owner_fence.map(|fence| (template.owner.clone(), fence)),
                     session: None,
                     is_of_actor: false,
@@ -70,8 +70,7 @@ impl Origin {
                 let grant = claims.grant()?;
                 Self {
                     token: Revocable::ClientBased(claims.jti_hash(), grant),
-                    client: (&*claims.client_id).into(),
-                    client_fence: crate::crypto::secrets::grant_fence(&grant),
+                    client: Some(((&*claims.client_id).into(), grant_fence(&grant))),
                     owner: claims.owner_fence().map(|fence| ((&*claims.sub).into(), fence)),
                     session: None,
                     is_of_actor: false,
@@ -83,9 +82,12 @@ impl Origin {
     /// Whether the token is not revoked, and client and owner are still the ones of that time. Whoever came from it does
     /// not live longer, so its expiry needs no check.
     pub fn is_live(&self, app: &AppState, realm: &RealmPath) -> bool {
-        let client = (self.client.as_str(), self.client_fence);
         let owner = self.owner.as_ref().map(|(name, fence)| (name.as_str(), *fence));
-        !self.is_revoked(app) && active::principals_stand(app, realm, client, owner)
+        let stand = match &self.client {
+            Some((id, fence)) => active::principals_stand(app, realm, (id.as_str(), *fence), owner),
+            None => owner.is_some_and(|owner| active::user_stands(app, realm, owner)),
+        };
+        stand && !self.is_revoked(app)
     }
 
     /// Whether the token or its session has ended, whatever the documents of client and owner say.
@@ -95,6 +97,7 @@ impl Origin {
             Revocable::Opaque(hash) => views.access(hash).is_some(),
             Revocable::ClientBased(jti, grant) => !views.is_revoked(jti, grant),
             Revocable::Id(grant) => !views.revoked.pin().contains_key(grant),
+            Revocable::Session => true,
         };
         !stands || self.session.is_some_and(|session| !session.is_live(app))
     }
@@ -128,6 +131,7 @@ impl From<Revocable> for String {
             Revocable::Opaque(token) => format!("opaque {}", hash(token)),
             Revocable::ClientBased(jti, grant) => format!("jwt {} {}", hash(jti), grant_text(&grant)),
             Revocable::Id(grant) => format!("id {}", grant_text(&grant)),
+            Revocable::Session => "session".to_owned(),
         }
     }
 }
@@ -145,6 +149,7 @@ impl TryFrom<String> for Revocable {
             ["opaque", token] => hash(token).map(Self::Opaque),
             ["jwt", jti, grant] => hash(jti).zip(parse_grant(grant)).map(|(jti, grant)| Self::ClientBased(jti, grant)),
             ["id", grant] => parse_grant(grant).map(Self::Id),
+            ["session"] => Some(Self::Session),
             _ => None,
         };
         read.ok_or("not a token that can be revoked")
@@ -158,7 +163,9 @@ mod tests {
     #[test]
     fn what_can_be_revoked_is_written_and_read() {
         let (hash, grant) = (TokenHash([7; 32]), GrantId([9; 20]));
-        for revocable in [Revocable::Opaque(hash), Revocable::ClientBased(hash, grant), Revocable::Id(grant)] {
+        for revocable in
+            [Revocable::Opaque(hash), Revocable::ClientBased(hash, grant), Revocable::Id(grant), Revocable::Session]
+        {
             assert_eq!(Revocable::try_from(String::from(revocable)), Ok(revocable));
         }
         assert!(Revocable::try_from("opaque x".to_owned()).is_err());

@@ -18,7 +18,6 @@ use crate::{
     },
     crypto::secrets::grant_fence,
     identity::caller::Caller,
-    state::principal::user_id,
 };
 use quorate_raft::{ClientId, Stamp};
 use serde_json::{Map, Value};
@@ -29,7 +28,7 @@ use std::sync::Arc;
 pub struct Presented {
     /// Whose token it is.
     pub owner: Owner,
-    /// Name of the owner in the token.
+    /// Name of the owner, also if the token has a pairwise subject in its place.
     pub sub: String,
     /// Scope that belongs to it.
     pub scope: Vec<Arc<str>>,
@@ -122,10 +121,11 @@ impl Presented {
         })
     }
 
-    /// Reads a session, which has no scope, and lets nobody act.
+    /// Reads the session of a user, which has no scope, and lets nobody act.
     pub fn of_session(caller: &Caller) -> Self {
         let data = &caller.session.data;
         let client = Addressees::one(data.realm.as_str());
+        let (owner, session) = (Some((caller.name().into(), data.fence)), Some(SessionReference::of(caller)));
         Self {
             owner: Owner::User(caller.name().into(), data.fence),
             sub: caller.name().to_owned(),
@@ -138,8 +138,8 @@ impl Presented {
             may_act: None,
             act: None,
             cnf: None,
-            session: Some(SessionReference::of(caller)),
-            origins: Vec::new(),
+            session,
+            origins: vec![Origin { token: Revocable::Session, client: None, owner, session, is_of_actor: false }],
         }
     }
 
@@ -152,15 +152,18 @@ impl Presented {
         let text = |name: &str| claims.get(name).and_then(Value::as_str);
         let number = |name: &str| claims.get(name).and_then(Value::as_u64);
         let now = now(app);
-        let expires = number("exp").filter(|exp| *exp > now.unix_secs()).ok_or(NOT_OURS)?;
+        let client = ClientId::from(text("aud").ok_or(NOT_OURS)?);
+        let life = number("iat").zip(number("exp")).ok_or(NOT_OURS)?;
+        let expires = behind::counts_until(app, &request.realm, client.as_str(), life);
+        if expires <= now.unix_secs() {
+            return Err(NOT_OURS);
+        }
         let behind = text(behind::CLAIM).ok_or(TOO_OLD)?;
         let behind = IdTokenGrant::open(&*app.ring().map_err(|_| NOT_OURS)?, behind).ok_or(TOO_OLD)?;
         let grant = behind.grant().ok_or(TOO_OLD)?;
-        let client = ClientId::from(text("aud").ok_or(NOT_OURS)?);
         let own = Origin {
             token: Revocable::Id(grant),
-            client: client.clone(),
-            client_fence: grant_fence(&grant),
+            client: Some((client.clone(), grant_fence(&grant))),
             owner: Some((behind.owner.clone(), behind.owner_fence)),
             session: behind.session,
             is_of_actor: false,
@@ -171,7 +174,7 @@ impl Presented {
             return Err(ENDED);
         }
         Ok(Self {
-            sub: text("sub").ok_or(NOT_OURS)?.to_owned(),
+            sub: behind.owner.as_str().to_owned(),
             auth_time: number("auth_time").unwrap_or_else(|| now.unix_secs()),
             acr: text("acr").map(Into::into),
             owner: Owner::User(behind.owner, behind.owner_fence),
@@ -187,22 +190,11 @@ impl Presented {
         })
     }
 
-    /// Whether `name` means the owner: as in the token, or in AM's form that tells users from clients.
-    pub fn is_called(&self, name: &str) -> bool {
-        let unwrapped = |start: &str| name.strip_prefix(start).and_then(|name| name.strip_suffix(')'));
-        match &self.owner {
-            Owner::User(own, _) => match unwrapped("(usr!") {
-                Some(name) => user_id(name) == user_id(own.as_str()),
-                None => name == self.sub || user_id(name) == user_id(&self.sub),
-            },
-            Owner::Client | Owner::OtherClient(_) => unwrapped("(age!").unwrap_or(name) == self.sub,
-        }
-    }
-
     /// Returns the key to which it is bound, if it was issued to `client`, which then has to prove that it holds it. The
     /// token of another client has come with a request that `client` served: the proof was part of that.
     pub fn key_of(&self, client: &str) -> Option<&Confirmation> {
-        self.cnf.as_ref().filter(|_| self.origins.last().is_some_and(|own| own.client.as_str() == client))
+        let (issued_to, _) = self.origins.last()?.client.as_ref()?;
+        self.cnf.as_ref().filter(|_| issued_to.as_str() == client)
     }
 
     /// Whether it is an access token, and not a session or an ID token.

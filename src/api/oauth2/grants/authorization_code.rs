@@ -19,7 +19,7 @@ use crate::{
         error::{Code, Error, Result, unexpected},
         grant_type::GrantType,
         issue::TokenResponse,
-        pkce, redirect, refresh,
+        pkce, redirect, refresh, revoke,
         security_profile::Profile,
         token::TokenRequest,
         user_tokens::{self, UserTokens},
@@ -60,7 +60,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let user = user_tokens::owner(asked, &authorization).map_err(|cause| refused(asked, cause))?;
     let scope = authorization.scope.clone();
-    let tokens = UserTokens::prepare(asked, GrantType::AuthorizationCode, authorization, user, scope).await?;
+    let tokens = UserTokens::prepare(asked, GrantType::AuthorizationCode, authorization.clone(), user, scope).await?;
     let redeem = RedeemCode {
         hint: presented.hint,
         code: presented.hash,
@@ -83,6 +83,9 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         Outcome::Refused(refusal) => {
             if let Some(cause) = cause(&refusal) {
                 refused(asked, cause);
+            }
+            if refusal == Refusal::Replayed {
+                revoke::after_replay(request, &authorization).await?;
             }
             // AM tells a missing verifier from a wrong one, FAPI 2.0 does not (RFC 7636 §4.6).
             if refusal == Refusal::MissingVerifier && Profile::of(&asked.provider, &client.client).is_some() {

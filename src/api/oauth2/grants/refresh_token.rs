@@ -19,7 +19,7 @@ use crate::{
         holder::{self, Binding},
         issue::TokenResponse,
         macaroon::{self, Unwrapped},
-        refresh, scope,
+        refresh, revoke, scope,
         scripts::scope::{Purpose, validate},
         token::TokenRequest,
         user_tokens::{self, UserTokens},
@@ -78,7 +78,10 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     };
     let issued = match app.propose(Command::Refresh(command)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),
-        Outcome::Refused(Refusal::Replayed) => return Err(refused(asked, REUSED)),
+        Outcome::Refused(Refusal::Replayed) => {
+            let refusal = refused(asked, REUSED);
+            return revoke::after_replay(request, authorization).await.and(Err(refusal));
+        }
         Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
         Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
         Outcome::Refused(refusal) => return Err(refusal.into()),

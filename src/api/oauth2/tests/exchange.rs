@@ -368,3 +368,93 @@ async fn response_attributes_become_the_claim_may_act() {
     let code = world.code(&world.session("alice").await, "c", "read", &[]).await;
     assert_eq!(world.redeem("c", &code, &[]).await.status, 500);
 }
+
+/// G3: ID tokens live longer than access tokens here, and than the log's own memory of a replay.
+#[actix_web::test]
+async fn an_id_token_of_an_ended_grant_never_counts_again() {
+    let portal = |id_token_secs: u64| {
+        json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"], "accessTokenLifetime": 60},
+            "coreOpenIDClientConfig": {"jwtTokenLifetime": id_token_secs},
+            "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code", "refresh_token"], "mayActClients": ["orders"]}})
+    };
+    let world = services(json!({"coreOAuth2ClientConfig": {"accessTokenLifetime": 7200}})).await;
+    for by in ["code", "refresh token", "revocation after the lifetime was lowered"] {
+        world.client("/alpha", "portal", portal(7200)).await;
+        let code = world.code(&world.session("alice").await, "portal", "openid read", &[]).await;
+        let tokens = world.redeem("portal", &code, &[]).await;
+        let (id, refresh) = (tokens.member("id_token"), tokens.member("refresh_token"));
+        let exchanged = world.exchanged("orders", &id, &[("subject_token_type", ID), ("scope", "read")]).await;
+        let own = [("client_id", "portal"), ("client_secret", SECRET)];
+        match by {
+            "code" => assert_eq!(world.redeem("portal", &code, &[]).await.status, 400),
+            "refresh token" => {
+                let again = [own[0], own[1], ("grant_type", "refresh_token"), ("refresh_token", &refresh)];
+                for status in [200, 400] {
+                    assert_eq!(world.post("access_token", &again).await.status, status);
+                }
+            }
+            _ => {
+                world.client("/alpha", "portal", portal(60)).await;
+                assert_eq!(world.post("token/revoke", &[own[0], own[1], ("token", &refresh)]).await.status, 200);
+            }
+        }
+        for seconds in [0, 900, 3000] {
+            world.wait(seconds).await;
+            assert!(!world.is_active("orders", &exchanged).await, "{by}, {seconds}");
+            let again = world.exchange("orders", &[("subject_token", &id), ("subject_token_type", ID)]).await;
+            assert_eq!(again.status, 400, "{by}, {seconds}");
+        }
+    }
+}
+
+/// Names of users ignore letter case, and those of clients do not.
+#[actix_web::test]
+async fn a_user_does_not_pass_for_a_client_of_the_same_name() {
+    let world = services(json!({})).await;
+    world.client("/alpha", "myApp", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["orders"]}})).await;
+    world.user("myapp").await;
+    let (user, client) = (world.signed_in("myapp", "orders", "read").await.0, world.token("myApp", "read").await);
+    for (named, expected) in [("myApp", [400, 200]), ("(age!myApp)", [400, 200]), ("(usr!myApp)", [200, 400])] {
+        let settings = json!({"advancedOAuth2ClientConfig": {"mayActClients": ["orders"], "mayActSubjects": [named]}});
+        world.client("/alpha", "portal", settings).await;
+        let (alice, _) = world.signed_in("alice", "portal", "read").await;
+        for (actor, status) in [&user, &client].into_iter().zip(expected) {
+            let reply = world.exchange("orders", &[("subject_token", &alice), ("actor_token", actor)]).await;
+            assert_eq!(reply.status, status, "{named}");
+        }
+    }
+}
+
+/// Alice's token lets `orders` act, but a policy may still forbid it.
+#[actix_web::test]
+async fn neither_a_pairwise_subject_nor_a_broken_script_gets_past_a_policy() {
+    let world = services(json!({})).await;
+    let provider =
+        json!({"advancedOAuth2Config": {"supportedSubjectTypes": ["public", "pairwise"], "hashSalt": "our own salt"}});
+    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    let portal = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"]},
+        "advancedOAuth2ClientConfig": {"subjectType": "Pairwise", "mayActClients": ["orders"]}});
+    let orders = json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "usePolicyEngineForScope": true},
+        "advancedOAuth2ClientConfig": {"grantTypes": [GrantType::TokenExchange.name()]}});
+    world.client("/alpha", "portal", portal).await;
+    world.client("/alpha", "orders", orders).await;
+    let (_, id) = world.signed_in("alice", "portal", "openid read").await;
+    assert_ne!(id_token::verified(&world.app, &"/alpha".into(), &id).expect("valid")["sub"], "alice");
+    let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
+    let set =
+        json!({"name": "oauth2Scopes", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": [scopes]});
+    world.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
+    let everybody = json!({"type": "NOT", "subject": {"type": "NONE"}});
+    let alice = json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"});
+    for (name, subject, condition, status) in [
+        ("allow", &everybody, Value::Null, 200),
+        ("deny", &alice, Value::Null, 400),
+        ("deny", &everybody, json!({"type": "Script", "scriptId": "missing"}), 500),
+    ] {
+        let policy = json!({"name": name, "applicationName": "oauth2Scopes", "resources": ["read"], "subject": subject,
+            "resourceTypeUuid": scopes, "actionValues": {"GRANT": name == "allow"}, "condition": condition});
+        world.write("/alpha", Kind::Policy, name, policy).await;
+        let reply = world.exchange("orders", &[("subject_token", &id), ("subject_token_type", ID)]).await;
+        assert_eq!(reply.status, status, "{}", reply.body);
+    }
+}

@@ -64,7 +64,9 @@ const ALWAYS_SEALED: Effect =
     Kept("client-based sessions are always signed (HS256) and encrypted (A256GCM) with keys of the cluster");
 const OF_NODES: Effect =
     Kept("what is recorded is the configuration of each node (`audit.*`): who administers a realm cannot turn it off");
-const SAMPLE_RCS: Effect = Kept("the reference's sample of a consent service is not served");
+const SAMPLE_RCS: Effect = Kept(
+    "they configure AM's own example of a consent service, which is not meant for production; `docs/consent.md` has a sample",
+);
 
 /// The table, in the order of [`TABLE`](super::TABLE).
 pub const EFFECTS: &[Row] = &[
@@ -445,6 +447,7 @@ pub const EFFECTS: &[Row] = &[
         "",
         &[
             "issuer",
+            "exchangeIssuer",
             "audience",
             "tokenLifetime",
             "additionalClaims",

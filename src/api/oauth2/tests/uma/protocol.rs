@@ -164,3 +164,29 @@ async fn g3_a_shorter_lifetime_of_tokens_brings_no_revoked_rpt_back() {
     clinic.world.wait(1800).await;
     assert_eq!(clinic.opens(&rpt).await, "");
 }
+
+/// G3: the clinic gets the ID token for a token that Tomas has given to another client.
+#[actix_web::test]
+async fn an_rpt_ends_with_the_token_that_was_exchanged_for_its_claims() {
+    const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
+    let clinic = Clinic::new().await;
+    let world = &clinic.world;
+    world.client("/alpha", "portal", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["clinic"]}})).await;
+    world.client("/alpha", "clinic", json!({"advancedOAuth2ClientConfig": {"grantTypes": [GRANT, EXCHANGE]}})).await;
+    clinic.share("mira", "tomas", &["read"]).await;
+    let first = clinic.tokens("tomas", "portal", "read").await.member("access_token");
+    let exchange = [
+        ("grant_type", EXCHANGE),
+        ("client_id", "clinic"),
+        ("client_secret", SECRET),
+        ("subject_token", &first),
+        ("subject_token_type", "urn:ietf:params:oauth:token-type:access_token"),
+        ("requested_token_type", "urn:ietf:params:oauth:token-type:id_token"),
+    ];
+    let proof = world.post("access_token", &exchange).await.member("access_token");
+    let claims = [("claim_token", &*proof), ("claim_token_format", ID_TOKEN)];
+    let rpt = clinic.grant("clinic", &clinic.ticket(&["read"]).await, &claims).await.member("access_token");
+    assert_eq!(clinic.opens(&rpt).await, "read");
+    world.post("token/revoke", &[("token", &first), ("client_id", "portal"), ("client_secret", SECRET)]).await;
+    assert_eq!(clinic.opens(&rpt).await, "");
+}
