@@ -1,10 +1,13 @@
-//! Settings of ForgeRock's identity microservices: files with their environment variables, their clients, and their rules for
-//! exchanges. They become the service `microservices` of a realm, and its OAuth 2.0 clients.
+//! Settings of ForgeRock's identity microservices: their environment variables, also as an export of Consul, the files of
+//! their policy back ends, their clients, and their rules for exchanges. They become the service `microservices` of a
+//! realm, and its OAuth 2.0 clients.
 //!
 //! Signing keys are not taken over: the realm signs with its own, which resource servers find at its `jwk_uri`.
 
 use crate::crest::{Object, body};
+use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
 pub use crate::api::microservices::settings::SERVICE;
 
@@ -29,13 +32,31 @@ const LISTS: [(&str, &str); 3] = [
     ("TOKEN_EXCHANGE_POLICIES", "exchangePolicies"),
 ];
 
+/// Members of the back end `openam`, and what they are called here.
+const MEMBERS: [(&str, &str); 7] = [
+    ("policySetId", "policySet"),
+    ("audienceAttribute", "audienceAttribute"),
+    ("scopeAttribute", "scopeAttribute"),
+    ("subjectAttribute", "subjectAttribute"),
+    ("allowedActorsAttribute", "allowedActorsAttribute"),
+    ("expiresInSecondsAttribute", "expiresInAttribute"),
+    ("copyAdditionalAttributes", "copyAttributes"),
+];
+
 /// Returns the content of such a file in the form of frodo's exports; `None` if the file is something else.
 pub fn read(text: &str) -> Option<Object> {
-    let exported = match body::of_file(text) {
-        Ok(document) => of_rules(&document).or_else(|| of_clients(document))?,
+    let exported = match body::of_file(text).or_else(|_| body::of_file(&without_comments(text))) {
+        Ok(document) => {
+            let settings = of_rules(&document).or_else(|| of_back_end(&document)).or_else(|| of_consul(&document));
+            settings.or_else(|| of_clients(document))?
+        }
         Err(_) => of_module(text).or_else(|| of_variables(text))?,
     };
     exported.as_object().cloned()
+}
+
+fn without_comments(text: &str) -> String {
+    text.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("//")).collect()
 }
 
 fn of_service(mut settings: Map<String, Value>) -> Value {
@@ -56,12 +77,48 @@ fn of_module(text: &str) -> Option<Value> {
 
 /// Reads lines such as `TOKEN_ISSUER=https://sso.example.com`, also with `export` and quotes.
 fn of_variables(text: &str) -> Option<Value> {
-    let mut settings = Map::new();
-    for line in statements(text) {
+    let variables = statements(text).map(|line| {
         let (name, value) = line.strip_prefix("export ").unwrap_or(line).split_once('=')?;
         let (name, value) = (name.trim(), value.trim());
         let quoted = ['"', '\''].into_iter().find_map(|mark| value.strip_prefix(mark)?.strip_suffix(mark));
-        let value = quoted.unwrap_or(value);
+        Some((name, quoted.unwrap_or(value).to_owned()))
+    });
+    Some(named(&variables.collect::<Option<Vec<_>>>()?)).filter(|settings| !settings.is_empty()).map(of_service)
+}
+
+/// Reads the output of `consul kv export`: `[{"key": "token-exchange/TOKEN_ISSUER", "value": "<base64>"}]`.
+fn of_consul(document: &Value) -> Option<Value> {
+    let mut folders = BTreeMap::<&str, Vec<_>>::new();
+    for entry in document.as_array()? {
+        let key = entry["key"].as_str()?;
+        let (folder, name) = key.rsplit_once('/').unwrap_or(("", key));
+        let value = entry["value"].as_str().and_then(|value| String::from_utf8(STANDARD.decode(value).ok()?).ok());
+        folders.entry(folder).or_default().extend(value.map(|value| (name, value)));
+    }
+    let settings: Map<_, _> = folders.values().flat_map(|variables| named(variables)).collect();
+    (!settings.is_empty()).then(|| of_service(settings))
+}
+
+/// Reads the file of the back end `openam` or `opa`. Its placeholders are filled like those of any export.
+fn of_back_end(document: &Value) -> Option<Value> {
+    let is_agent = |url: &&str| url.contains("/v0/data/") || url.contains("/v1/data/");
+    if let Some(url) = document["url"].as_str().filter(is_agent) {
+        return Some(of_service(Map::from_iter([("opaUrl".to_owned(), url.into())])));
+    }
+    document.get("policySetId")?;
+    let settings = MEMBERS.into_iter().filter_map(|(old, own)| {
+        let value = document.get(old)?;
+        let is_switch = own == "copyAttributes" && value.is_string();
+        Some((own.to_owned(), if is_switch { json!({"$bool": value}) } else { value.clone() }))
+    });
+    Some(of_service(settings.collect()))
+}
+
+/// Returns the settings for those variables of one file or folder that have a meaning here.
+fn named(variables: &[(&str, String)]) -> Map<String, Value> {
+    let mut settings = Map::new();
+    for (name, value) in variables {
+        let (name, value) = (*name, value.trim());
         let find = |known: &[(&str, &'static str)]| known.iter().find(|(old, _)| *old == name).map(|(_, own)| *own);
         if let Some(own) = find(&TEXTS).filter(|_| !value.is_empty()) {
             // Numbers and switches are written as such.
@@ -75,7 +132,15 @@ fn of_variables(text: &str) -> Option<Value> {
             settings.insert(own.into(), json!(entries));
         }
     }
-    (!settings.is_empty()).then(|| of_service(settings))
+    // Two of the services have a `TOKEN_ISSUER`.
+    let has = |parts: &[&str]| variables.iter().any(|(name, _)| parts.iter().any(|part| name.contains(part)));
+    if has(&["EXCHANGE_"])
+        && !has(&["TOKEN_AUDIENCE", "CLIENT_CREDENTIALS_STORE"])
+        && let Some(issuer) = settings.remove("issuer")
+    {
+        settings.insert("exchangeIssuer".into(), issuer);
+    }
+    settings
 }
 
 /// Returns the name of a policy back end here. `jwt` needs no policy, and is always there.
@@ -145,6 +210,44 @@ mod tests {
         assert_eq!(read(text).map(Value::Object), Some(expected));
         assert_eq!(read("A=b\n"), None, "variables of something else");
         assert_eq!(read("just text"), None);
+    }
+
+    #[test]
+    fn variables_come_from_consul_too() {
+        let entry = |key: &str, value: &str| json!({"key": key, "flags": 0, "value": STANDARD.encode(value)});
+        let export = json!([
+            entry("exchange/", ""),
+            entry("exchange/TOKEN_EXCHANGE_POLICIES", "json"),
+            entry("exchange/TOKEN_ISSUER", "https://sts.example.com"),
+            entry("authn/TOKEN_ISSUER", "https://sso.example.com"),
+            entry("authn/TOKEN_DEFAULT_EXPIRATION_SECONDS", "600"),
+            entry("authn/INFO_ACCOUNT_PASSWORD", "x")
+        ]);
+        let expected = json!({"_id": "microservices", "exchangePolicies": ["rules"], "tokenLifetime": 600,
+            "issuer": "https://sso.example.com", "exchangeIssuer": "https://sts.example.com"});
+        assert_eq!(read(&export.to_string()).expect("variables")["service"]["microservices"], expected);
+        assert_eq!(read(&json!([entry("web/PORT", "80")]).to_string()), None);
+    }
+
+    #[test]
+    fn files_of_back_ends_have_comments_and_placeholders() {
+        let openam = r#"{
+            // Not needed: the policies are on the same server.
+            "authSubjectPassword" : "&{EXCHANGE_OPENAM_AUTH_SUBJECT_PASSWORD|secret}",
+            "policyUrl" : "http://localhost:8080/openam/json/realms/root/policies",
+            "policySetId" : "&{EXCHANGE_OPENAM_POLICY_SET_ID|resource_policies}",
+            "scopeAttribute" : "scopes",
+            "copyAdditionalAttributes" : "&{EXCHANGE_OPENAM_POLICY_COPY_ADDITIONAL_ATTR|false}"
+        }"#;
+        let mut settings = read(openam).expect("settings")["service"]["microservices"].clone();
+        super::super::placeholders::fill(&mut settings, &[("EXCHANGE_OPENAM_POLICY_SET_ID".into(), "mine".into())]);
+        let expected =
+            json!({"_id": "microservices", "policySet": "mine", "scopeAttribute": "scopes", "copyAttributes": false});
+        assert_eq!(settings, expected);
+        let url = "http://localhost:8181/v0/data/exchange/match";
+        let agent = read(&format!("// OPA\n{}", json!({"url": url}))).expect("settings");
+        assert_eq!(agent["service"]["microservices"]["opaUrl"], url);
+        assert_eq!(read(r#"{"url": "https://example.com/"}"#), None);
     }
 
     #[test]
