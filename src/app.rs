@@ -45,6 +45,7 @@ use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Stamp, TokenHash, Write,
     blacklist::Spend,
     documents::{Change, WriteDocuments},
+    events::{Announce, Event, Revocation},
 };
 use std::{
     hash::Hash,
@@ -256,6 +257,22 @@ impl AppState {
             pending.record(&outcome);
         }
         Ok(outcome)
+    }
+
+    /// Proposes a revocation, and tells the streams of its realm in the same entry. While the realm has none, the entry
+    /// is one that every release can read (G10). If the first stream was opened meanwhile, a second entry tells it.
+    ///
+    /// # Errors
+    /// As [`Self::propose`].
+    pub async fn revoke(&self, revocation: Revocation, event: Event) -> Result<Outcome, Unavailable> {
+        let has_streams = || self.0.views.feed(&event.realm).is_some();
+        if !has_streams() {
+            let outcome = self.propose(revocation.clone().into()).await?;
+            if outcome != Outcome::Done || !has_streams() {
+                return Ok(outcome);
+            }
+        }
+        self.propose(Command::Announce(Box::new(Announce { revocation, event }))).await
     }
 
     /// Records in the log that something was used that counts once, such as a signed statement. Returns false if it was

@@ -101,6 +101,8 @@ pub const CERTIFICATE_SECONDS_LEFT: &str = "quorate_certificate_left_seconds";
 pub const SCRIPT_REQUESTS: &str = "quorate_script_http_requests_total";
 /// Attempts to send a mail.
 pub const MAILS: &str = "quorate_mails_total";
+/// Attempts to deliver an event of a stream.
+pub const SIGNALS: &str = "quorate_signals_total";
 /// Requests to directories.
 pub const DIRECTORY_REQUESTS: &str = "quorate_directory_requests_total";
 /// Logins decided.
@@ -224,6 +226,12 @@ pub const METRICS: &[Metric] = &[
     ),
     metric(MAILS, Kind::Counter, Unit::Count, "Attempts to send a mail, by outcome: sent, failed"),
     metric(
+        SIGNALS,
+        Kind::Counter,
+        Unit::Count,
+        "Events for streams, by outcome: taken, refused, failed (sent again), lost (a receiver was told of a gap)",
+    ),
+    metric(
         DIRECTORY_REQUESTS,
         Kind::Counter,
         Unit::Count,
@@ -275,6 +283,7 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
     (DECISION_EVENTS, &["dropped", "refused"]),
     (SCRIPT_REQUESTS, &["failed"]),
     (MAILS, &["failed"]),
+    (SIGNALS, &["failed", "lost", "refused"]),
     (DIRECTORY_REQUESTS, &["failed"]),
     (HTTP_CONNECTIONS_CLOSED, &["refused", "room", "stalled"]),
 ];

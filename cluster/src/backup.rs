@@ -11,7 +11,8 @@
 //! **A restored cluster starts without bearer secrets.** The backup may hold tokens that were revoked after it was
 //! taken, and nobody knows which. So opaque tokens, codes and sessions are dropped (G3), and clients have to ask for
 //! new ones. What was revoked *before* the backup, by family or by `jti`, stays revoked. Client-based tokens become
-//! invalid because the keys that signed them are dropped too. The first node that starts creates new keys.
+//! invalid because the keys that signed them are dropped too. The first node that starts creates new keys. Streams of
+//! events stay, and tell their receivers that events are missing.
 //!
 //! A restored cluster has a new id and one member, so nodes of the old cluster cannot join by accident. Its node may
 //! have any id, because it starts in a later term than the old cluster.
@@ -447,6 +448,7 @@ fn forget_bearers(state: &mut State) {
         *shard = kept;
     }
     state.sessions = Sessions::default();
+    state.signals = state.signals.after_a_loss();
     let root = RealmPath::root();
     // The new cluster does not need answers to proposals of the old one. The time is late enough that all of them are
     // forgotten.

@@ -8,7 +8,7 @@
 //! | less than a quarter of [`FLOOR`] | as follower, accepts no entries either; the leader sends them again later        |
 
 use crate::Shared;
-use quorate_raft::{Command, Owners, documents::Change};
+use quorate_raft::{Command, Owners, documents::Change, signals::StreamStep};
 use std::{
     sync::{
         Arc,
@@ -85,6 +85,7 @@ fn adds(command: &Command) -> bool {
         | Command::RevokeAccess(_)
         | Command::RevokeGrant(_)
         | Command::BlacklistJti(_)
+        | Command::Announce(_)
         | Command::DestroySession(_)
         | Command::DestroySessionsOf(_)
         | Command::DeleteRealm(_)
@@ -92,6 +93,7 @@ fn adds(command: &Command) -> bool {
         | Command::NoteFailure(_)
         | Command::ClearFailures(_) => false,
         Command::WriteDocuments(writes) => writes.0.iter().any(|write| matches!(write.change, Change::Put { .. })),
+        Command::Stream(stream) => !matches!(stream.step, StreamStep::Close | StreamStep::Acknowledge { .. }),
         _ => true,
     }
 }

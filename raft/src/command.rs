@@ -12,6 +12,7 @@ use crate::{
     attempts::{ClearFailures, NoteFailure},
     blacklist::{BlacklistJti, Spend},
     documents::{DocumentKey, RemoveRealm, WriteDocuments},
+    events::Announce,
     grant_sets::{
         IssueAccess, IssueCode, RedeemCode, RedeemWithRefresh, RevokeAccess, RevokeGrant, StartGrant, devices::Device,
         refresh::Refresh,
@@ -20,6 +21,7 @@ use crate::{
     journeys::{Resume, Suspend},
     limits::DRAFT_WINDOW_MS,
     sessions::{CreateSession, DestroySession, DestroySessionsOf, StartSession, TouchSession, UpdateSession},
+    signals::StreamCommand,
     time::{Span, Stamp},
     transactions::Transact,
 };
@@ -108,6 +110,10 @@ pub enum Command {
     Suspend(Suspend),
     /// Goes on with a suspended journey, once.
     Resume(Resume),
+    /// Opens, changes, uses or closes a stream of events.
+    Stream(StreamCommand),
+    /// Revokes a grant or a client-based token or session, and tells the streams of its realm.
+    Announce(Box<Announce>),
 }
 
 impl Command {
@@ -140,6 +146,8 @@ impl Command {
             Self::Device(_) => "device",
             Self::Suspend(_) => "suspend",
             Self::Resume(_) => "resume",
+            Self::Stream(_) => "stream",
+            Self::Announce(_) => "announce",
         }
     }
 }
@@ -192,7 +200,8 @@ pub enum Refusal {
     MissingVerifier,
     /// `code_verifier` does not match. The code is now invalid.
     WrongVerifier,
-    /// The token is unknown or no longer valid; or the transaction is unknown, in another state, or for something else.
+    /// The token is unknown or no longer valid; or the transaction is unknown, in another state, or for something else;
+    /// or the stream is unknown.
     UnknownToken,
     /// The session is unknown, or has ended.
     UnknownSession,
@@ -223,9 +232,9 @@ pub enum Refusal {
     Untimely,
     /// The document cannot be deleted alone: a realm is deleted with its contents ([`Command::DeleteRealm`]).
     Protected(DocumentKey),
-    /// The subject has reached its session limit.
+    /// The subject has reached its limit of sessions, or of streams.
     Quota,
-    /// Too many failed attempts: further ones are blocked until the pause ends.
+    /// Too many failed attempts, or verifications of a stream: further ones are blocked until the pause ends.
     Paused,
 }
 

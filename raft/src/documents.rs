@@ -1,9 +1,12 @@
 //! Configuration and identities, stored as versioned JSON documents by realm, kind and id. Preconditions are checked
 //! here, inside the log entry. So of two administrators who change the same document on two nodes, only one succeeds.
 
+mod reports;
+
 use crate::{
     buckets::Buckets,
     command::{Outcome, Refusal},
+    events::Report,
     ids::{ProposalId, RealmPath, Seq},
     limits::{DRAFT_WINDOW_MS, MAX_ANSWERS},
     owners::{Committed, Owned},
@@ -14,6 +17,10 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
+
+/// Id of the [`Kind::Settings`] document that is written when a realm's OAuth 2.0 provider is deleted. Its fence ends
+/// all tokens of the realm.
+pub const PROVIDER_DELETED: &str = "oauth-oidc-deleted";
 
 /// Kind of a document. The order of the variants is part of the log format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -162,6 +169,8 @@ pub struct Documents {
     /// First answers to proposals, kept until the given time: as long as a copy of a proposal can have an effect (R-6,
     /// ADR 9).
     answers: Buckets<(Outcome, Stamp), ProposalId>,
+    /// Reports of the current task.
+    reports: Vec<Report>,
     // INVARIANT: the two below are derived from the ones above; `restore` rebuilds them.
     /// Pairs of a referenced document and the document that references it.
     referenced: BTreeSet<(DocumentKey, DocumentKey)>,
@@ -217,6 +226,10 @@ impl Owned for Documents {
     fn frozen(&self) -> Self {
         Self { now: self.now, collections: self.collections.clone(), answers: self.answers.clone(), ..Self::default() }
     }
+
+    fn take_reports(&mut self) -> Vec<Report> {
+        std::mem::take(&mut self.reports)
+    }
 }
 
 impl Documents {
@@ -250,7 +263,13 @@ impl Documents {
             }
         }
         match refused {
-            None => Ok(Outcome::Written(vec![seq; count])),
+            None => {
+                for (key, former) in undo {
+                    let reports = self.reports_of(seq, &key, former.as_deref());
+                    self.reports.extend(reports);
+                }
+                Ok(Outcome::Written(vec![seq; count]))
+            }
             Some(refusal) => {
                 for (key, former) in undo.into_iter().rev() {
                     self.set(key, former);
@@ -291,7 +310,7 @@ impl Documents {
                 if key.kind == Kind::Realm {
                     return Err(Refusal::Protected(key.clone()));
                 }
-                match self.referrer(key) {
+                match self.referrers(key).next() {
                     Some(by) => Err(Refusal::Referenced { key: key.clone(), by: by.clone() }),
                     None => Ok(None),
                 }
@@ -350,6 +369,7 @@ impl Documents {
         {
             return Err(Refusal::Referenced { key, by: DocumentKey::new(&RealmPath::root(), Kind::Realm, child) });
         }
+        self.reports.push(Report::Deleted(key.clone()));
         let mut doomed = vec![key];
         for ((owner, kind), collection) in &self.collections {
             if owner == realm {
@@ -387,14 +407,14 @@ impl Documents {
         &self.answers
     }
 
-    fn referrer(&self, key: &DocumentKey) -> Option<&DocumentKey> {
+    fn referrers<'d>(&'d self, key: &DocumentKey) -> impl Iterator<Item = &'d DocumentKey> {
         // The smallest possible key, so that the range starts at the first entry for `key`.
         let least = DocumentKey { realm: RealmPath::from(""), kind: Kind::Settings, id: "".into() };
         self.referenced
             .range((key.clone(), least)..)
-            .take_while(|(target, _)| target == key)
+            .take_while(move |(target, _)| target == key)
             .map(|(_, by)| by)
-            .find(|by| *by != key)
+            .filter(move |by| *by != key)
     }
 
     /// Stores or deletes a document, and updates the index of references. All changes go through this function.

@@ -25,6 +25,7 @@ use self::{
 use crate::{
     buckets::Buckets,
     command::{Outcome, Refusal},
+    events::{Fact, Report, TokenName},
     ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq},
     limits::{CODE_MARGIN_MS, DRAFT_WINDOW_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD},
     live_tokens::{LiveTokens, TokenId},
@@ -247,6 +248,7 @@ pub struct RevokeAccess {
 
 /// Command to revoke a whole grant. All its opaque tokens are revoked, and unused codes become invalid. Proposals in
 /// flight cannot issue anything for it. All its client-based tokens count as revoked until `until`.
+/// Streams learn of it only from an [`Announce`](crate::events::Announce).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeGrant {
     /// Shard that holds the grant.
@@ -354,6 +356,8 @@ pub struct GrantSets {
     devices: Devices,
     /// First answers to refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
     answers: Buckets<(Outcome, Stamp), ProposalId>,
+    /// Reports of the current task.
+    reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
     expirations: BTreeSet<(Stamp, Expiring)>,
     /// Handle of each grant's refresh token.
@@ -453,6 +457,10 @@ impl Owned for GrantSets {
             ..Self::default()
         }
     }
+
+    fn take_reports(&mut self) -> Vec<Report> {
+        std::mem::take(&mut self.reports)
+    }
 }
 
 impl GrantSets {
@@ -512,7 +520,7 @@ impl GrantSets {
                 return Ok(Outcome::Issued { issued: *issued, expires: *expires });
             }
             Code::Spent { expires, .. } => {
-                self.revoke_grant(authorization.grant, *expires, changed);
+                self.revoke_replayed(authorization, *expires, changed);
                 return Err(Refusal::Replayed);
             }
             Code::Invalidated => return Err(Refusal::Replayed),
@@ -586,8 +594,24 @@ impl GrantSets {
         if stored.template.client != revoke.client || stored.template.realm != revoke.realm {
             return Err(Refusal::OtherClient);
         }
+        if let Some(token) = live {
+            let Template { realm, client, owner, owner_fence, .. } = &*token.template;
+            let (client, user, grant) = (client.clone(), owner_fence.map(|_| owner.clone()), token.id.grant);
+            let token = Some(TokenName::Opaque(revoke.hash));
+            self.reports.push(Report::of(realm, Fact::TokenRevoked { client, user, grant, token }));
+        }
         self.end_access(&revoke.hash, changed);
         Ok(Outcome::Done)
+    }
+
+    /// Revokes a grant whose code or refresh token was used twice. Only this state knows of it, so it reports it.
+    fn revoke_replayed(&mut self, authorization: &Authorization, until: Stamp, changed: &mut Vec<GrantChange>) {
+        let Authorization { realm, client, owner, grant, .. } = authorization;
+        if !self.revoked.contains_key(grant) {
+            let (client, user) = (client.clone(), Some(owner.clone()));
+            self.reports.push(Report::of(realm, Fact::TokenRevoked { client, user, grant: *grant, token: None }));
+        }
+        self.revoke_grant(*grant, until, changed);
     }
 
     fn revoke_grant(&mut self, grant: GrantId, until: Stamp, changed: &mut Vec<GrantChange>) -> Outcome {

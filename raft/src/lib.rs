@@ -2,8 +2,9 @@
 //! no actors.
 //!
 //! Read `ids`, `token`, `time` (basic types), `command` (the log format), `grant_sets`, `blacklist`, `sessions`,
-//! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `state` (all of them together),
-//! `owners` (interface to the live state), `formats` (what older nodes can read), `store` (openraft and the disk).
+//! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `events` and `signals` (what others
+//! are told of them), `state` (all of them together), `owners` (interface to the live state), `formats` (what older
+//! nodes can read), `store` (openraft and the disk).
 //!
 //! | id  | invariant                                                          | held by                                           |
 //! |-----|--------------------------------------------------------------------|---------------------------------------------------|
@@ -22,6 +23,7 @@ pub mod buckets;
 pub mod codec;
 pub mod command;
 pub mod documents;
+pub mod events;
 pub mod formats;
 pub mod grant_sets;
 pub mod ids;
@@ -30,6 +32,7 @@ pub mod limits;
 pub mod live_tokens;
 pub mod owners;
 pub mod sessions;
+pub mod signals;
 pub mod state;
 pub mod store;
 pub mod time;
@@ -46,6 +49,7 @@ pub use journeys::Journeys;
 pub use live_tokens::{ByHash, LiveTokens, TokenId};
 pub use owners::{Committed, Owned, Owners};
 pub use sessions::{Session, SessionData, Sessions};
+pub use signals::Signals;
 pub use state::{Frozen, State};
 pub use time::{Span, Stamp};
 pub use token::{Challenge, TokenHash};

@@ -47,6 +47,28 @@ pub const MAX_JOURNEY_BYTES: usize = 64 << 10;
 /// Maximum total size of all suspended journeys' states, in bytes.
 pub const MAX_JOURNEYS_BYTES: usize = 64 << 20;
 
+/// Maximum number of events that are kept for all streams together. Beyond it, the oldest ones are dropped.
+pub const MAX_EVENTS: u64 = 1 << 19;
+
+/// Longest time for which an event is kept, in milliseconds.
+pub const EVENT_AGE_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// Maximum number of streams in the cluster.
+pub const MAX_STREAMS: usize = 1024;
+
+/// Maximum number of streams of one client or agent.
+pub const MAX_STREAMS_OF: usize = 16;
+
+/// Maximum size of a stream's settings, in bytes.
+pub const MAX_STREAM_BYTES: usize = 32 << 10;
+
+/// Maximum number of events that a stream has acknowledged while an earlier one is open. Further ones are delivered
+/// again.
+pub const MAX_ACKNOWLEDGED: usize = 4096;
+
+/// Shortest time between two verifications of a stream, in milliseconds.
+pub const VERIFICATION_PAUSE_MS: u64 = 5000;
+
 /// Maximum number of document proposals whose answers are kept for retries. Beyond it, proposals are refused
 /// (`Full`), because answers must not be deleted early. This allows about two thousand proposals a second permanently.
 pub const MAX_ANSWERS: usize = 1 << 18;

@@ -6,11 +6,13 @@ use crate::{
     blacklist::BlacklistCommand,
     command::{Batch, Command, Outcome, Refusal, is_timely},
     documents::DocumentCommand,
+    events::{Announce, Report, Revocation},
     grant_sets::GrantCommand,
     ids::{ProposalId, Seq},
     journeys::JourneyCommand,
     limits::SHARDS,
     sessions::SessionCommand,
+    signals::SignalCommand,
     state::{Frozen, State},
     time::Stamp,
     transactions::Transact,
@@ -94,34 +96,82 @@ pub trait Owned: Default {
 
     /// Returns a copy for a snapshot. This is fast; derived indexes are not copied.
     fn frozen(&self) -> Self;
+
+    /// Returns what the last task has to report to [`Signals`](crate::Signals), and forgets it.
+    fn take_reports(&mut self) -> Vec<Report> {
+        Vec::new()
+    }
 }
 
-/// Runs the tasks of an owner in order. Returns the outcomes, with their positions in the answer.
-pub fn run<S: Owned>(
-    state: &mut S,
-    tasks: Vec<Task<S::Command>>,
-    changed: &mut Vec<S::Change>,
-) -> Vec<(usize, Outcome)> {
-    let mut outcomes = Vec::with_capacity(tasks.len());
+/// Report of an owner, with the command that caused it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reported {
+    /// Position of the command in its batch.
+    pub place: usize,
+    /// Log time of the command.
+    pub at: Stamp,
+    /// Content of the report.
+    pub report: Report,
+}
+
+/// Result of an owner's tasks.
+#[derive(Debug, Default)]
+pub struct Decided {
+    /// Outcomes, with their positions in the answer.
+    pub outcomes: Vec<(usize, Outcome)>,
+    /// Reports, in order.
+    pub reports: Vec<Reported>,
+}
+
+/// Runs the tasks of an owner in order.
+pub fn run<S: Owned>(state: &mut S, tasks: Vec<Task<S::Command>>, changed: &mut Vec<S::Change>) -> Decided {
+    let mut decided = Decided { outcomes: Vec::with_capacity(tasks.len()), reports: Vec::new() };
     for task in tasks {
+        let place = task.place();
+        let (Task::Tick(_, at) | Task::Do(_, Committed { at, .. })) = task;
         match task {
-            Task::Tick(at) => state.advance(at, changed),
-            Task::Do(place, committed) => outcomes.push((place, state.apply(committed, changed))),
+            Task::Tick(..) => state.advance(at, changed),
+            Task::Do(_, committed) => decided.outcomes.push((place, state.apply(committed, changed))),
         }
+        decided.reports.extend(state.take_reports().into_iter().map(|report| Reported { place, at, report }));
     }
-    outcomes
+    decided
+}
+
+/// Puts the outcomes of all owners at their positions, and returns their reports. The owners come in the order of
+/// [`Split`], so that all replicas keep the same events in the same order (G9).
+pub fn join(owners: impl IntoIterator<Item = Decided>, outcomes: &mut [Outcome]) -> Vec<Reported> {
+    let mut reports = Vec::new();
+    for decided in owners {
+        for (place, outcome) in decided.outcomes {
+            if let Some(slot) = outcomes.get_mut(place) {
+                *slot = outcome;
+            }
+        }
+        reports.extend(decided.reports);
+    }
+    reports
 }
 
 /// Task of one owner.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Task<C> {
-    /// Only advances log time.
-    Tick(Stamp),
+    /// Only advances log time. The number is the position of the tick in its batch.
+    Tick(usize, Stamp),
     /// Applies a command. The number is the position of its outcome in the answer.
     Do(usize, Committed<C>),
 }
 
-/// Tasks of a batch, grouped by owner. Each list is in log order. One command affects one owner.
+impl<C> Task<C> {
+    /// Returns the position of the command in its batch.
+    pub const fn place(&self) -> usize {
+        match self {
+            Self::Tick(place, _) | Self::Do(place, _) => *place,
+        }
+    }
+}
+
+/// Tasks of a batch, grouped by owner. Each list is in log order. One owner decides each command.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Split {
     /// Grant sets, by shard.
@@ -138,6 +188,8 @@ pub struct Split {
     pub journeys: Vec<Task<JourneyCommand>>,
     /// Documents.
     pub documents: Vec<Task<DocumentCommand>>,
+    /// Streams of events.
+    pub signals: Vec<Task<SignalCommand>>,
     /// One outcome per command. The owners' outcomes are inserted at their positions. Already final are
     /// [`Outcome::Done`] for a tick, and [`Refusal::Untimely`] for commands that no owner gets.
     pub outcomes: Vec<Outcome>,
@@ -171,6 +223,7 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
         transactions: Vec::new(),
         journeys: Vec::new(),
         documents: Vec::new(),
+        signals: Vec::new(),
         outcomes: vec![Outcome::Done; batch.len()],
     };
     for (place, Committed { seq, at, id, deadline, command }) in batch.into_iter().enumerate() {
@@ -182,13 +235,14 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
         let mut grant = |hint: u8, command| split.grants[usize::from(hint % SHARDS)].push(seat.task(command));
         match command {
             Command::Tick => {
-                split.grants.iter_mut().for_each(|tasks| tasks.push(Task::Tick(at)));
-                split.blacklist.push(Task::Tick(at));
-                split.sessions.push(Task::Tick(at));
-                split.attempts.push(Task::Tick(at));
-                split.transactions.push(Task::Tick(at));
-                split.journeys.push(Task::Tick(at));
-                split.documents.push(Task::Tick(at));
+                split.grants.iter_mut().for_each(|tasks| tasks.push(Task::Tick(place, at)));
+                split.blacklist.push(Task::Tick(place, at));
+                split.sessions.push(Task::Tick(place, at));
+                split.attempts.push(Task::Tick(place, at));
+                split.transactions.push(Task::Tick(place, at));
+                split.journeys.push(Task::Tick(place, at));
+                split.documents.push(Task::Tick(place, at));
+                split.signals.push(Task::Tick(place, at));
             }
             Command::IssueAccess(c) => grant(c.hint, GrantCommand::IssueAccess(c)),
             Command::IssueCode(c) => grant(c.hint, GrantCommand::IssueCode(c)),
@@ -215,6 +269,15 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
             Command::Device(c) => grant(c.hint, GrantCommand::Device(c)),
             Command::Suspend(c) => split.journeys.push(seat.task(JourneyCommand::Suspend(c))),
             Command::Resume(c) => split.journeys.push(seat.task(JourneyCommand::Resume(c))),
+            Command::Stream(c) => split.signals.push(seat.task(SignalCommand::Stream(c))),
+            Command::Announce(announce) => {
+                let Announce { revocation, event } = *announce;
+                match revocation {
+                    Revocation::Grant(c) => grant(c.hint, GrantCommand::RevokeGrant(c)),
+                    Revocation::Jti(c) => split.blacklist.push(seat.task(BlacklistCommand::Revoke(c))),
+                }
+                split.signals.push(seat.task(SignalCommand::Tell(event)));
+            }
         }
     }
     split

@@ -11,6 +11,7 @@ use crate::{
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::{DocumentKey, Kind},
+    events::{Ending, Fact, Report, Whose},
     ids::{ProposalId, RealmPath, Seq},
     limits::{DRAFT_WINDOW_MS, MAX_ANSWERS, MAX_PROPERTY_BYTES, MAX_SESSIONS},
     owners::{Committed, Owned},
@@ -160,6 +161,8 @@ pub struct Sessions {
     /// First answers to proposals whose copies cannot be recognized otherwise, kept until no copy can have an effect
     /// (R-6, ADR 9).
     answers: Buckets<(Outcome, Stamp), ProposalId>,
+    /// Reports of the current task.
+    reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
     expirations: BTreeSet<(Stamp, TokenHash)>,
     forgotten: BTreeSet<(Stamp, ProposalId)>,
@@ -195,6 +198,7 @@ impl Owned for Sessions {
             match self.live.remove(&hash) {
                 Some(session) => {
                     self.by_subject.remove(&(session.data.subject.clone(), hash));
+                    self.report(hash, &session.data, Ending::TimedOut);
                     let forget = session.created + Span(DRAFT_WINDOW_MS);
                     if forget > self.now {
                         self.remember(hash, session, forget);
@@ -224,6 +228,10 @@ impl Owned for Sessions {
     fn frozen(&self) -> Self {
         let (live, ended, answers) = (self.live.clone(), self.ended.clone(), self.answers.clone());
         Self { now: self.now, live, ended, answers, ..Self::default() }
+    }
+
+    fn take_reports(&mut self) -> Vec<Report> {
+        std::mem::take(&mut self.reports)
     }
 }
 
@@ -272,7 +280,8 @@ impl Sessions {
             self.answer(id, Outcome::Refused(refusal.clone()));
         })?;
         for former in ending {
-            self.end(&former, changed);
+            let cause = if Some(former) == replaces { Ending::Replaced } else { Ending::Destroyed };
+            self.end(&former, cause, changed);
         }
         Ok(self.begin(hash, data, changed))
     }
@@ -343,7 +352,7 @@ impl Sessions {
     fn destroy_of(&mut self, subject: &DocumentKey, changed: &mut Vec<SessionChange>) -> Outcome {
         let theirs: Vec<TokenHash> = self.of_subject(subject).map(|(hash, _)| *hash).collect();
         for hash in theirs {
-            self.end(&hash, changed);
+            self.end(&hash, Ending::Destroyed, changed);
         }
         Outcome::Done
     }
@@ -389,22 +398,28 @@ impl Sessions {
         if self.ended.get(hash).is_some() {
             return Ok(Outcome::Done);
         }
-        match self.end(hash, changed) {
+        match self.end(hash, Ending::Destroyed, changed) {
             true => Ok(Outcome::Done),
             false => Err(Refusal::UnknownSession),
         }
     }
 
     /// Ends a session. Returns whether it was live.
-    fn end(&mut self, hash: &TokenHash, changed: &mut Vec<SessionChange>) -> bool {
+    fn end(&mut self, hash: &TokenHash, cause: Ending, changed: &mut Vec<SessionChange>) -> bool {
         let Some(session) = self.live.remove(hash) else {
             return false;
         };
         self.expirations.remove(&(session.expires(), *hash));
         self.by_subject.remove(&(session.data.subject.clone(), *hash));
+        self.report(*hash, &session.data, cause);
         self.remember(*hash, session, self.now + Span(DRAFT_WINDOW_MS));
         changed.push((*hash, None));
         true
+    }
+
+    fn report(&mut self, session: TokenHash, data: &SessionData, cause: Ending) {
+        let whose = Whose::of(&data.subject, data.name.clone());
+        self.reports.push(Report::of(&data.subject.realm, Fact::SessionEnded { whose, session, cause }));
     }
 
     fn remember(&mut self, hash: TokenHash, session: Arc<Session>, forget: Stamp) {

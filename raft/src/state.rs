@@ -13,8 +13,9 @@ use crate::{
     journeys::{Journeys, SuspendedJourney},
     limits::SHARDS,
     live_tokens::TokenId,
-    owners::{Clock, Committed, Owned, Owners, Split, run, split},
+    owners::{Clock, Committed, Owned, Owners, Split, join, run, split},
     sessions::{Session, Sessions},
+    signals::{Signals, Stored},
     time::Stamp,
     token::TokenHash,
     transactions::{Transaction, Transactions},
@@ -42,6 +43,8 @@ pub struct State {
     pub journeys: Journeys,
     /// Documents.
     pub documents: Documents,
+    /// Streams and their events.
+    pub signals: Signals,
 }
 
 impl Default for State {
@@ -54,6 +57,7 @@ impl Default for State {
             transactions: Transactions::default(),
             journeys: Journeys::default(),
             documents: Documents::default(),
+            signals: Signals::default(),
         }
     }
 }
@@ -61,19 +65,19 @@ impl Default for State {
 impl State {
     /// Applies commands in log order. The owners do the same in parallel.
     pub fn apply(&mut self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
-        let Split { grants, blacklist, sessions, attempts, transactions, journeys, documents, mut outcomes } =
+        let Split { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals, mut outcomes } =
             split(batch);
-        let grants = self.grants.iter_mut().zip(grants).flat_map(|(shard, tasks)| run(shard, tasks, &mut Vec::new()));
-        let decided = grants
-            .chain(run(&mut self.blacklist, blacklist, &mut Vec::new()))
-            .chain(run(&mut self.sessions, sessions, &mut Vec::new()))
-            .chain(run(&mut self.attempts, attempts, &mut Vec::new()))
-            .chain(run(&mut self.transactions, transactions, &mut Vec::new()))
-            .chain(run(&mut self.journeys, journeys, &mut Vec::new()))
-            .chain(run(&mut self.documents, documents, &mut Vec::new()));
-        for (place, outcome) in decided {
-            outcomes[place] = outcome;
-        }
+        let grants = self.grants.iter_mut().zip(grants).map(|(shard, tasks)| run(shard, tasks, &mut Vec::new()));
+        let others = [
+            run(&mut self.blacklist, blacklist, &mut Vec::new()),
+            run(&mut self.sessions, sessions, &mut Vec::new()),
+            run(&mut self.attempts, attempts, &mut Vec::new()),
+            run(&mut self.transactions, transactions, &mut Vec::new()),
+            run(&mut self.journeys, journeys, &mut Vec::new()),
+            run(&mut self.documents, documents, &mut Vec::new()),
+        ];
+        let reports = join(grants.chain(others), &mut outcomes);
+        self.signals.apply(signals, reports, &mut outcomes);
         outcomes
     }
 
@@ -87,13 +91,14 @@ impl State {
             self.transactions.next_expiration(),
             self.journeys.next_expiration(),
             self.documents.next_expiration(),
+            self.signals.next_expiration(),
         ];
         grants.chain(others.into_iter().flatten()).min()
     }
 
     /// Returns a copy for a snapshot. This is fast.
     pub fn freeze(&self) -> Frozen {
-        Frozen {
+        Frozen(State {
             grants: self.grants.iter().map(GrantSets::frozen).collect(),
             blacklist: self.blacklist.frozen(),
             sessions: self.sessions.frozen(),
@@ -101,34 +106,19 @@ impl State {
             transactions: self.transactions.frozen(),
             journeys: self.journeys.frozen(),
             documents: self.documents.frozen(),
-        }
+            signals: self.signals.frozen(),
+        })
     }
 }
 
 /// Frozen copy of the state, combined from the copies of the owners. Cheap to create and to keep.
 #[derive(Clone, Debug)]
-pub struct Frozen {
-    grants: Vec<GrantSets>,
-    blacklist: Blacklist,
-    sessions: Sessions,
-    attempts: Attempts,
-    transactions: Transactions,
-    journeys: Journeys,
-    documents: Documents,
-}
+pub struct Frozen(State);
 
 impl Frozen {
-    /// Combines the frozen copies of the owners. Grant sets are in the order of their shards.
-    pub fn new(
-        grants: Vec<GrantSets>,
-        blacklist: Blacklist,
-        sessions: Sessions,
-        attempts: Attempts,
-        transactions: Transactions,
-        journeys: Journeys,
-        documents: Documents,
-    ) -> Self {
-        Self { grants, blacklist, sessions, attempts, transactions, journeys, documents }
+    /// Combines the frozen copies of the owners. They lack derived indexes, so they can only be written.
+    pub const fn new(copies: State) -> Self {
+        Self(copies)
     }
 }
 
@@ -175,6 +165,8 @@ enum Content {
     GrantAnswers(u8, Vec<(ProposalId, Outcome, Stamp)>),
     /// Log time of the suspended journeys, and journeys. Only written if there are any.
     Journeys(Stamp, Vec<(TokenHash, SuspendedJourney)>),
+    /// Streams, their events, and answers to copies of their commands. Only written if there are any.
+    Signals(Vec<Stored>),
 }
 
 /// Access token with the number of its template.
@@ -216,8 +208,9 @@ impl Frozen {
     /// # Errors
     /// Errors of `out`. Encoding itself does not fail on states that `apply` can reach.
     pub fn write(&self, clock: Clock, out: &mut dyn FnMut(Part) -> std::io::Result<()>) -> std::io::Result<()> {
+        let Self(state) = self;
         out(Part(codec::encode(&Content::Clock(clock.now()))?))?;
-        for (number, shard) in (0u8..).zip(&self.grants) {
+        for (number, shard) in (0u8..).zip(&state.grants) {
             let revoked = shard.revoked().iter().map(|(&grant, &until)| (grant, until)).collect();
             out(Part(codec::encode(&Content::Shard(number, shard.now(), revoked))?))?;
             // Numbered in the order of first use by sorted hash, which is the same on every replica.
@@ -257,36 +250,38 @@ impl Frozen {
             let answers = shard.answers().iter().map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
             pack(answers, 40, |group| Content::GrantAnswers(number, group), out)?;
         }
-        let entries = self.blacklist.entries().iter().map(|(&jti, &until)| (jti, until));
-        out(Part(codec::encode(&Content::Blacklist(self.blacklist.now(), Vec::new()))?))?;
-        pack(entries, 40, |group| Content::Blacklist(self.blacklist.now(), group), out)?;
-        let spent = self.blacklist.spent().iter().map(|(&hash, &(by, forget))| (hash, by, forget));
+        let entries = state.blacklist.entries().iter().map(|(&jti, &until)| (jti, until));
+        out(Part(codec::encode(&Content::Blacklist(state.blacklist.now(), Vec::new()))?))?;
+        pack(entries, 40, |group| Content::Blacklist(state.blacklist.now(), group), out)?;
+        let spent = state.blacklist.spent().iter().map(|(&hash, &(by, forget))| (hash, by, forget));
         pack(spent, 56, Content::Spent, out)?;
-        let sessions = self.sessions.live().iter().map(|(hash, session)| (*hash, (**session).clone()));
-        out(Part(codec::encode(&Content::Sessions(self.sessions.now(), Vec::new()))?))?;
-        pack(sessions, 512, |group| Content::Sessions(self.sessions.now(), group), out)?;
-        let ended = self.sessions.ended().iter();
+        let sessions = state.sessions.live().iter().map(|(hash, session)| (*hash, (**session).clone()));
+        out(Part(codec::encode(&Content::Sessions(state.sessions.now(), Vec::new()))?))?;
+        pack(sessions, 512, |group| Content::Sessions(state.sessions.now(), group), out)?;
+        let ended = state.sessions.ended().iter();
         let ended = ended.map(|(hash, (session, forget))| (*hash, (**session).clone(), *forget));
         pack(ended, 512, Content::EndedSessions, out)?;
-        let answers = self.sessions.answers().iter();
+        let answers = state.sessions.answers().iter();
         let answers = answers.map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
         pack(answers, 40, Content::SessionAnswers, out)?;
-        let now = self.attempts.now();
+        let now = state.attempts.now();
         out(Part(codec::encode(&Content::Attempts(now, Vec::new()))?))?;
-        let counters = self.attempts.counters().iter().map(|(&key, &counter)| (key, counter));
+        let counters = state.attempts.counters().iter().map(|(&key, &counter)| (key, counter));
         pack(counters, 48, |group| Content::Attempts(now, group), out)?;
-        let now = self.transactions.now();
+        let now = state.transactions.now();
         out(Part(codec::encode(&Content::Transactions(now, Vec::new()))?))?;
-        let transactions = self.transactions.all().iter().map(|(hash, transaction)| (*hash, (**transaction).clone()));
+        let transactions = state.transactions.all().iter().map(|(hash, transaction)| (*hash, (**transaction).clone()));
         pack(transactions, 256, |group| Content::Transactions(now, group), out)?;
-        let now = self.journeys.now();
-        let journeys = self.journeys.all().iter().map(|(hash, journey)| (*hash, (**journey).clone()));
+        let now = state.journeys.now();
+        let journeys = state.journeys.all().iter().map(|(hash, journey)| (*hash, (**journey).clone()));
         pack(journeys, 2048, |group| Content::Journeys(now, group), out)?;
-        let documents = self.documents.iter().filter_map(|(key, document)| Some((key, (*document?).clone())));
+        pack(state.signals.stored_streams(), PART_BYTES, Content::Signals, out)?;
+        pack(state.signals.stored_events(), 128, Content::Signals, out)?;
+        let documents = state.documents.iter().filter_map(|(key, document)| Some((key, (*document?).clone())));
         pack(documents, 1024, Content::Documents, out)?;
-        let now = self.documents.now();
+        let now = state.documents.now();
         out(Part(codec::encode(&Content::Answers(now, Vec::new()))?))?;
-        let answers = self.documents.answers().iter();
+        let answers = state.documents.answers().iter();
         let answers = answers.map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
         pack(answers, 40, |group| Content::Answers(now, group), out)
     }
@@ -307,6 +302,7 @@ pub struct StateBuilder {
     journeys: (Stamp, Vec<(TokenHash, SuspendedJourney)>),
     documents: Vec<(DocumentKey, Document)>,
     answers: (Stamp, Vec<(ProposalId, Outcome, Stamp)>),
+    signals: Signals,
 }
 
 #[derive(Default)]
@@ -395,6 +391,11 @@ impl StateBuilder {
                 self.journeys.0 = now;
                 self.journeys.1.extend(journeys);
             }
+            Content::Signals(items) => {
+                for stored in items {
+                    self.signals.restore(stored).ok_or_else(|| broken("a stream or an event without feed"))?;
+                }
+            }
             Content::Documents(documents) => self.documents.extend(documents),
             Content::Clock(now) => self.clock = Clock::at(now),
             Content::Answers(now, answers) => {
@@ -417,6 +418,7 @@ impl StateBuilder {
             transactions: Transactions::restore(self.transactions.0, self.transactions.1),
             journeys: Journeys::restore(self.journeys.0, self.journeys.1),
             documents: Documents::restore(self.answers.0, self.documents, self.answers.1),
+            signals: self.signals,
         };
         (state, self.clock)
     }

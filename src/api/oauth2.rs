@@ -315,6 +315,13 @@ impl<'r> Request<'r> {
         self.base_url().issuer(&self.realm, self.form)
     }
 
+    /// URL of an endpoint of another service, such as `uma`, in the form in which the request names the realm.
+    pub fn url_at(&self, service: &str, endpoint: &str) -> String {
+        let (deployment, issuer) = (self.base_url().deployment(), self.issuer());
+        let realm = issuer.strip_prefix(&format!("{deployment}/oauth2")).unwrap_or_default();
+        format!("{deployment}/{service}{realm}/{endpoint}")
+    }
+
     /// Path of an endpoint of the realm on this server, for forms.
     pub fn path(&self, endpoint: Endpoint) -> String {
         let base_url = self.base_url();
@@ -357,15 +364,19 @@ async fn serve(app: web::Data<AppState>, http: HttpRequest, payload: web::Payloa
 }
 
 async fn serve_inserted(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
-    let issuer = http.match_info().query("issuer");
-    let below = issuer.strip_prefix(app.front().context_path.as_str()).and_then(|rest| rest.strip_prefix("/oauth2"));
-    match below.filter(|realm| realm.is_empty() || realm.starts_with('/')) {
+    match realm_in_issuer(&app, http.match_info().query("issuer")) {
         Some(realm) => {
-            let path = format!("{}/{}", realm.trim_end_matches('/'), Endpoint::AuthorizationServer.path());
+            let path = format!("{realm}/{}", Endpoint::AuthorizationServer.path());
             serve_path(&app, &http, payload, &path).await
         }
         None => Error::of(Code::NotFound).response(None),
     }
+}
+
+/// Returns the part of an issuer's path that names the realm; `None` if no issuer has such a path.
+pub fn realm_in_issuer<'p>(app: &AppState, path: &'p str) -> Option<&'p str> {
+    let realm = path.strip_prefix(app.front().context_path.as_str())?.strip_prefix("/oauth2")?;
+    (realm.is_empty() || realm.starts_with('/')).then(|| realm.trim_end_matches('/'))
 }
 
 /// Returns the endpoint at `path` (relative to the mount point) and the realm that the path names.

@@ -108,9 +108,7 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload) -> 
 
 /// Returns the URL of an endpoint, in the form in which the request names the realm.
 fn url(request: &Request<'_>, endpoint: &str) -> String {
-    let (deployment, issuer) = (request.base_url().deployment(), request.issuer());
-    let realm = issuer.strip_prefix(&format!("{deployment}/oauth2")).unwrap_or_default();
-    format!("{deployment}/uma{realm}/{endpoint}")
+    request.url_at("uma", endpoint)
 }
 
 fn metadata(request: &Request<'_>, settings: &UmaSettings) -> HttpResponse {

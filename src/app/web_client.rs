@@ -39,6 +39,12 @@ const CONNECT: Duration = Duration::from_secs(3);
 /// Time to fetch a document.
 const FETCH: Duration = Duration::from_secs(5);
 
+/// Time for a notification to be answered.
+const NOTIFY: Duration = Duration::from_secs(10);
+
+/// Largest answer to a notification that is read, in bytes.
+const MAX_ANSWER: usize = 16 << 10;
+
 /// Time for which an unused connection stays open. Most servers wait longer.
 const IDLE: Duration = Duration::from_secs(30);
 
@@ -89,6 +95,26 @@ impl WebClient {
             if error.is::<LengthLimitError>() { NoResponse::TooLarge } else { NoResponse::Broken(root_cause(&*error)) }
         })?;
         Ok(Response::from_parts(head, body.to_bytes()))
+    }
+
+    /// Posts a notification, and returns the short response that comes within ten seconds.
+    ///
+    /// # Errors
+    /// [`NoResponse`].
+    pub async fn notify(
+        &self,
+        url: &str,
+        authorization: Option<&str>,
+        media_type: &str,
+        body: String,
+    ) -> Result<Response<Bytes>, NoResponse> {
+        let mut request = Request::post(url).header("content-type", media_type).header("accept", "application/json");
+        if let Some(authorization) = authorization {
+            request = request.header("authorization", authorization);
+        }
+        let request = request.body(Full::from(body)).map_err(|error| NoResponse::Broken(error.to_string()))?;
+        let sent = timeout(NOTIFY, self.send(request, MAX_ANSWER)).await;
+        sent.map_err(|_| NoResponse::Broken("no response in time".into()))?
     }
 
     /// Fetches a document of at most `most` bytes within five seconds.

@@ -39,6 +39,7 @@ use jiff::Timestamp;
 use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, RealmPath, Refusal, SessionData, Span, Stamp, TokenHash,
     blacklist::BlacklistJti,
+    events::{Ending, Event, Fact, Revocation, Whose},
     limits::MAX_PROPERTY_BYTES,
     sessions::{DestroySession, DestroySessionsOf, StartSession},
 };
@@ -172,36 +173,61 @@ async fn kept_by_client(app: &AppState, data: &SessionData) -> Result<Option<Str
 /// # Errors
 /// Without a decision, the session may still be valid.
 pub async fn end(app: &AppState, owner: &Caller) -> Result<bool, Unavailable> {
-    let until = match owner.kept {
-        SessionStorage::ByCluster => None,
-        SessionStorage::ByClient => Some(client_based::SessionLife::of(&owner.session).remembered_until()),
+    let data = &owner.session.data;
+    let ended = match owner.kept {
+        SessionStorage::ByCluster => end_by_key(app, owner.hash).await?,
+        SessionStorage::ByClient => {
+            let until = client_based::SessionLife::of(&owner.session).remembered_until();
+            let whose = Whose::of(&data.subject, data.name.clone());
+            end_kept_by_client(app, owner.hash, until, (&data.subject.realm, whose)).await?
+        }
     };
-    let ended = end_by_key(app, owner.hash, until).await?;
     if ended && owner.kept == SessionStorage::ByClient {
         app.audit().client_session_ended(&owner.hash, &owner.session.data);
     }
     Ok(ended)
 }
 
-/// Ends the session with this key. `until` is given for a client-based session: its end is remembered until then.
+/// Ends the stored session with this key. If it is the copy of a client-based session, that one ends, too.
 ///
 /// # Errors
 /// As [`end`].
-pub async fn end_by_key(app: &AppState, hash: TokenHash, until: Option<Stamp>) -> Result<bool, Unavailable> {
-    let destroy = Command::DestroySession(DestroySession(hash));
-    let Some(until) = until.or_else(|| client_based::original_until(app, &hash)) else {
-        return commit(app, destroy).await;
-    };
-    commit(app, Command::BlacklistJti(BlacklistJti { jti: hash, until })).await?;
+pub async fn end_by_key(app: &AppState, hash: TokenHash) -> Result<bool, Unavailable> {
+    match app.views().session(&hash).zip(client_based::original_until(app, &hash)) {
+        Some((copy, until)) => {
+            let SessionData { subject, name, .. } = &*copy.data;
+            end_kept_by_client(app, hash, until, (&subject.realm, Whose::of(subject, name.clone()))).await
+        }
+        None => commit(app, Command::DestroySession(DestroySession(hash))).await,
+    }
+}
+
+/// Ends the client-based session with this key, and its stored copy. The end is remembered until `until`.
+///
+/// # Errors
+/// As [`end`].
+pub async fn end_kept_by_client(
+    app: &AppState,
+    hash: TokenHash,
+    until: Stamp,
+    (realm, whose): (&RealmPath, Whose),
+) -> Result<bool, Unavailable> {
+    let fact = Fact::SessionEnded { whose, session: hash, cause: Ending::Destroyed };
+    let event = Event { realm: realm.clone(), fact };
+    is_done(app.revoke(Revocation::Jti(BlacklistJti { jti: hash, until }), event).await?)?;
     if app.views().session(&hash).is_some() {
-        commit(app, destroy).await?;
+        commit(app, Command::DestroySession(DestroySession(hash))).await?;
     }
     Ok(true)
 }
 
 /// Writes a command to the log. Returns false if it names a session that does not exist.
 async fn commit(app: &AppState, command: Command) -> Result<bool, Unavailable> {
-    match app.propose(command).await? {
+    is_done(app.propose(command).await?)
+}
+
+fn is_done(outcome: Outcome) -> Result<bool, Unavailable> {
+    match outcome {
         Outcome::Refused(Refusal::UnknownSession) => Ok(false),
         Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded),
         Outcome::Refused(_) => Err(Unavailable::Unknown),
@@ -215,13 +241,27 @@ async fn commit(app: &AppState, command: Command) -> Result<bool, Unavailable> {
 /// Without a decision, some sessions may still be valid.
 pub async fn end_all(app: &AppState, subject: &DocumentKey) -> Result<(), Unavailable> {
     commit(app, Command::DestroySessionsOf(DestroySessionsOf(subject.clone()))).await?;
-    end_client_based(app, subject).await
+    end_client_based(app, subject, None).await
 }
 
 /// Ends the client-based sessions of a subject. Call this after an entry that has advanced log time: then every earlier
 /// session started at or before that time.
-async fn end_client_based(app: &AppState, subject: &DocumentKey) -> Result<(), Unavailable> {
-    commit(app, Command::BlacklistJti(client_based::ending_all(subject, app.views().log_time()))).await.map(drop)
+async fn end_client_based(app: &AppState, subject: &DocumentKey, except: Option<TokenHash>) -> Result<(), Unavailable> {
+    set_mark(app, client_based::ending_all(subject, app.views().log_time()), subject, except).await
+}
+
+/// Writes a mark that ends client-based sessions of a subject. Nobody knows which, so streams learn that all have ended,
+/// `except` one.
+async fn set_mark(
+    app: &AppState,
+    mark: BlacklistJti,
+    subject: &DocumentKey,
+    except: Option<TokenHash>,
+) -> Result<(), Unavailable> {
+    let name =
+        app.views().entry(subject).map_or_else(|| subject.id.clone(), |entry| entry.user_name(&subject.id).into());
+    let fact = Fact::SessionsEnded { whose: Whose::of(subject, name), except };
+    is_done(app.revoke(Revocation::Jti(mark), Event { realm: subject.realm.clone(), fact }).await?).map(drop)
 }
 
 /// Ends all sessions of a subject but that of `owner`, server-side and client-based.
@@ -235,11 +275,11 @@ pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailabl
         client_based::end_others(app, owner).await?;
     } else {
         app.propose(Command::Tick).await?;
-        end_client_based(app, subject).await?;
+        end_client_based(app, subject, Some(owner.hash)).await?;
     }
     let stored = app.sessions_of(SessionSelection::Subject(subject.clone()), AT_ONCE).await?;
     for (hash, _) in stored.iter().filter(|(hash, _)| *hash != owner.hash) {
-        end_by_key(app, *hash, None).await?;
+        end_by_key(app, *hash).await?;
     }
     if stored.len() < AT_ONCE { Ok(()) } else { Err(Unavailable::Overloaded) }
 }

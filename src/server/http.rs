@@ -4,7 +4,7 @@ use crate::{
     api::{
         authzen, browser, cors, microservices, oauth2,
         rest::{self, Csrf, Scope, authenticate, authorization, descriptors, environment, sessions, things},
-        uma,
+        signals, uma,
     },
     app::AppState,
     crypto::keys::KeyError,
@@ -178,6 +178,7 @@ fn route(path: &str, context: &str) -> &'static str {
         (_, _, "account") => "pages",
         _ if ["/UI/", "/console", "/assets/"].iter().any(|page| rest.starts_with(page)) => "pages",
         _ if rest.starts_with("/uma/") => "uma",
+        _ if rest.starts_with("/ssf/") => "ssf",
         _ => "other",
     }
 }
@@ -267,6 +268,7 @@ pub fn service(
                 .route("/json/health/ready", reading().to(ready))
                 .configure(browser::configure_posts)
                 .configure(uma::configure)
+                .configure(signals::configure)
                 .service(web::scope("/oauth2").configure(oauth2::configure))
                 .service(web::scope("/json").configure(json))
                 .configure(rest::tokens::configure)
@@ -278,6 +280,7 @@ pub fn service(
         .route("/livez", reading().to(live))
         .route("/readyz", reading().to(ready))
         .configure(oauth2::configure_root)
+        .configure(signals::configure_root)
         .configure(authzen::configure_root)
         .configure(microservices::configure_root)
         .configure(environment::hosted::configure);

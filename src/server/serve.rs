@@ -4,7 +4,7 @@
 //! the peers, the store's writers, and a few threads for passwords.
 
 use crate::{
-    api::{oauth2::backchannel, rest::stores},
+    api::{oauth2::backchannel, rest::stores, signals},
     app::{
         AppState, Parts,
         directory::Directories,
@@ -228,6 +228,10 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         let (node, id) = (node.clone(), config.node_id);
         move || node.leader() == Some(id)
     }));
+    let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), {
+        let (node, id) = (node.clone(), config.node_id);
+        move || node.leader() == Some(id)
+    }));
     // Every node notices the end of a session; only the leader records a timeout.
     let notices = Notices::start(app.clone(), reach);
     app.views().watch_sessions({
@@ -314,6 +318,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     }
     sweeping.abort();
     backchannel.abort();
+    pushing.abort();
     // Writes the remaining audit events, whatever the reason for stopping.
     app.audit().settle(Duration::from_secs(1));
     for arbiter in arbiters {

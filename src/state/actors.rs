@@ -16,6 +16,7 @@ mod journeys;
 pub mod owner;
 pub mod policy_sets;
 pub mod sessions;
+mod signals;
 mod transactions;
 
 use self::owner::Owner;
@@ -24,15 +25,16 @@ use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelo
 use futures_util::future::join_all;
 use quorate_raft::{
     Attempts, Blacklist, Command, Committed, Documents, Frozen, GrantSets, Journeys, Outcome, Owned, Owners, Sessions,
-    Stamp, State, Transactions,
+    Signals, Stamp, State, Transactions,
     attempts::AttemptCommand,
     blacklist::BlacklistCommand,
     documents::{DocumentChange, DocumentCommand},
     grant_sets::GrantCommand,
     journeys::JourneyCommand,
     limits::SHARDS,
-    owners::{Split, Task, split},
+    owners::{Decided, Reported, Split, Task, join, split},
     sessions::SessionCommand,
+    signals::SignalCommand,
     transactions::Transact,
 };
 use std::sync::{
@@ -45,7 +47,7 @@ pub const MAILBOX: usize = 1024;
 
 /// Applies committed commands in log order. The only message that changes an owner.
 #[derive(Message)]
-#[rtype(result = "Vec<(usize, Outcome)>")]
+#[rtype(result = "Decided")]
 pub struct Apply<C: 'static>(pub Vec<Task<C>>);
 
 /// Returns a copy of the state for a snapshot.
@@ -82,6 +84,8 @@ pub struct Actors {
     journeys: Addr<Owner<Journeys>>,
     documents: Addr<documents::DocumentsOwner>,
     policy_sets: Addr<policy_sets::PolicySetsOwner>,
+    signals: Addr<signals::SignalsOwner>,
+    signals_expiration: NextExpiration,
     expirations: Vec<NextExpiration>,
     views: Arc<Views>,
 }
@@ -117,7 +121,7 @@ impl Actors {
     /// Starts all owners on the given arbiters; the shards of grant sets are distributed over them.
     pub fn start(arbiters: &[ArbiterHandle], views: Arc<Views>) -> Option<Self> {
         let first = arbiters.first()?;
-        let expirations: Vec<NextExpiration> = (0..SHARDS + 6).map(|_| NextExpiration::default()).collect();
+        let expirations: Vec<NextExpiration> = (0..SHARDS + 7).map(|_| NextExpiration::default()).collect();
         expirations.iter().for_each(|death| death.set(None));
         let grants = expirations
             .iter()
@@ -131,6 +135,7 @@ impl Actors {
         let mut rest = expirations.iter().skip(usize::from(SHARDS)).cloned();
         let (blacklist_death, session_death, answer_death) = (rest.next()?, rest.next()?, rest.next()?);
         let (attempts_death, transactions_death, journeys_death) = (rest.next()?, rest.next()?, rest.next()?);
+        let signals_expiration = rest.next()?;
         let own = || views.clone();
         let (a, b, c, d, e, f, g) = (own(), own(), own(), own(), own(), own(), own());
         Some(Self {
@@ -142,6 +147,11 @@ impl Actors {
             journeys: start(first, move || Owner::new(g, journeys_death)),
             documents: start(first, move || documents::DocumentsOwner::new(c, answer_death)),
             policy_sets: start(first, move || policy_sets::PolicySetsOwner::new(d)),
+            signals: start(first, {
+                let (views, next) = (own(), signals_expiration.clone());
+                move || signals::SignalsOwner::new(views, next)
+            }),
+            signals_expiration,
             expirations,
             views,
         })
@@ -169,8 +179,8 @@ impl Actors {
 
     /// Applies changes of documents. Changes that affect policy sets are forwarded to their owner within the same
     /// apply.
-    async fn apply_documents(&self, tasks: Vec<Task<DocumentCommand>>) -> Vec<(usize, Outcome)> {
-        let documents::Applied { outcomes, changed, policy } =
+    async fn apply_documents(&self, tasks: Vec<Task<DocumentCommand>>) -> Decided {
+        let documents::Applied { decided, changed, policy } =
             ask(&self.documents, documents::ApplyDocuments(tasks)).await;
         if !policy.is_empty() {
             ask(&self.policy_sets, policy_sets::Changed(policy)).await;
@@ -178,61 +188,74 @@ impl Actors {
         if changed {
             self.views.documents_changed();
         }
-        outcomes
+        decided
+    }
+
+    /// Keeps the events of a batch, and decides its commands for streams. The owner is not asked if it has nothing to
+    /// do, and never in a cluster without streams.
+    async fn apply_signals(
+        &self,
+        tasks: Vec<Task<SignalCommand>>,
+        reports: Vec<Reported>,
+        outcomes: Vec<Outcome>,
+    ) -> Vec<Outcome> {
+        let is_empty = || self.views.feeds.borrow().is_empty() && self.signals_expiration.get().is_none();
+        let has_commands = tasks.iter().any(|task| matches!(task, Task::Do(..)));
+        if !has_commands && ((tasks.is_empty() && reports.is_empty()) || is_empty()) {
+            return outcomes;
+        }
+        ask(&self.signals, signals::ApplySignals(tasks, reports, outcomes)).await
     }
 }
 
 impl Owners for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let reached = batch.last().map(|committed| (committed.at, committed.seq));
-        let Split { grants, blacklist, sessions, attempts, transactions, journeys, documents, mut outcomes } =
+        let Split { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals, mut outcomes } =
             split(batch);
         let grants = self.grants.iter().zip(grants).filter(|(_, tasks)| !tasks.is_empty());
         let grants = join_all(grants.map(|(owner, tasks)| ask(owner, Apply::<GrantCommand>(tasks))));
         let blacklist = async {
             match blacklist.is_empty() {
-                true => Vec::new(),
+                true => Decided::default(),
                 false => ask(&self.blacklist, Apply::<BlacklistCommand>(blacklist)).await,
             }
         };
         let sessions = async {
             match sessions.is_empty() {
-                true => Vec::new(),
+                true => Decided::default(),
                 false => ask(&self.sessions, Apply::<SessionCommand>(sessions)).await,
             }
         };
         let attempts = async {
             match attempts.is_empty() {
-                true => Vec::new(),
+                true => Decided::default(),
                 false => ask(&self.attempts, Apply::<AttemptCommand>(attempts)).await,
             }
         };
         let transactions = async {
             match transactions.is_empty() {
-                true => Vec::new(),
+                true => Decided::default(),
                 false => ask(&self.transactions, Apply::<Transact>(transactions)).await,
             }
         };
         let journeys = async {
             match journeys.is_empty() {
-                true => Vec::new(),
+                true => Decided::default(),
                 false => ask(&self.journeys, Apply::<JourneyCommand>(journeys)).await,
             }
         };
         let documents = async {
             match documents.is_empty() {
-                true => Vec::new(),
+                true => Decided::default(),
                 false => self.apply_documents(documents).await,
             }
         };
         let (grants, blacklist, sessions, attempts, transactions, journeys, documents) =
             tokio::join!(grants, blacklist, sessions, attempts, transactions, journeys, documents);
-        let others = [blacklist, sessions, attempts, transactions, journeys, documents].into_iter().flatten();
-        for (place, outcome) in grants.into_iter().flatten().chain(others) {
-            if let Some(slot) = outcomes.get_mut(place) {
-                *slot = outcome;
-            }
-        }
+        let others = [blacklist, sessions, attempts, transactions, journeys, documents];
+        let reports = join(grants.into_iter().chain(others), &mut outcomes);
+        let outcomes = self.apply_signals(signals, reports, outcomes).await;
         if let Some((at, seq)) = reached {
             self.views.reach(at);
             self.views.has_applied(seq);
@@ -243,19 +266,20 @@ impl Owners for Actors {
 
     async fn freeze(&self) -> Frozen {
         let grants = join_all(self.grants.iter().map(|owner| ask(owner, Freeze::<GrantSets>::now()))).await;
-        Frozen::new(
+        Frozen::new(State {
             grants,
-            ask(&self.blacklist, Freeze::<Blacklist>::now()).await,
-            ask(&self.sessions, Freeze::<Sessions>::now()).await,
-            ask(&self.attempts, Freeze::<Attempts>::now()).await,
-            ask(&self.transactions, Freeze::<Transactions>::now()).await,
-            ask(&self.journeys, Freeze::<Journeys>::now()).await,
-            ask(&self.documents, Freeze::<Documents>::now()).await,
-        )
+            blacklist: ask(&self.blacklist, Freeze::<Blacklist>::now()).await,
+            sessions: ask(&self.sessions, Freeze::<Sessions>::now()).await,
+            attempts: ask(&self.attempts, Freeze::<Attempts>::now()).await,
+            transactions: ask(&self.transactions, Freeze::<Transactions>::now()).await,
+            journeys: ask(&self.journeys, Freeze::<Journeys>::now()).await,
+            documents: ask(&self.documents, Freeze::<Documents>::now()).await,
+            signals: ask(&self.signals, Freeze::<Signals>::now()).await,
+        })
     }
 
     async fn install(&self, state: State) {
-        let State { grants, blacklist, sessions, attempts, transactions, journeys, documents } = state;
+        let State { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals } = state;
         let others = [blacklist.now(), sessions.now(), attempts.now(), transactions.now(), documents.now()];
         let now = grants.iter().map(GrantSets::now).chain(others).max();
         join_all(self.grants.iter().zip(grants).map(|(owner, shard)| ask(owner, Install(shard)))).await;
@@ -269,6 +293,7 @@ impl Owners for Actors {
         ask(&self.documents, Install(documents)).await;
         ask(&self.policy_sets, Install(policy)).await;
         self.views.documents_changed();
+        ask(&self.signals, Install(signals)).await;
         if let Some(now) = now {
             self.views.reach(now);
         }

@@ -21,6 +21,7 @@ use quorate_raft::{
     attempts::Counter,
     grant_sets::{StoredCode, refresh::StoredRefresh},
     journeys::SuspendedJourney,
+    signals::{Feed, Feeds},
     transactions::Transaction,
 };
 use serde_json::Value;
@@ -33,6 +34,7 @@ use std::{
     },
     time::Instant,
 };
+use tokio::sync::watch;
 
 use crate::{
     host,
@@ -182,6 +184,8 @@ pub struct Views {
     pub login_names: LoginNames,
     /// Compiled policy sets, by realm and name.
     pub policy_sets: HashMap<(RealmPath, Arc<str>), Arc<PolicySetIndex>>,
+    /// Streams and their events, by realm. Subscribers learn of each change.
+    pub feeds: watch::Sender<Feeds>,
     log_time: AtomicU64,
     /// Time at which log time was reached, in milliseconds of [`uptime`].
     reached: AtomicU64,
@@ -338,6 +342,11 @@ impl Views {
     /// Whether a client-based token is revoked, by the hash of its `jti` or by its grant.
     pub fn is_revoked(&self, jti: &TokenHash, grant: &GrantId) -> bool {
         self.blacklist.pin().contains_key(jti) || self.revoked.pin().contains_key(grant)
+    }
+
+    /// Returns the streams and events of a realm, if it has streams.
+    pub fn feed(&self, realm: &RealmPath) -> Option<Arc<Feed>> {
+        self.feeds.borrow().get(realm).cloned()
     }
 
     /// Returns a document.

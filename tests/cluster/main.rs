@@ -18,6 +18,7 @@
 //! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
 //! | `registration`   | a client that registers, changes and deletes itself at different nodes              |
 //! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
+//! | `signals`        | revocations reach a slow receiver, although follower and leader are killed          |
 //! | `uma`            | a resource is shared and withdrawn; one ticket at all nodes at once                 |
 //! | `journeys`       | steps of one journey on different nodes, replays, leader crash                      |
 //! | `chaos`          | random faults under random load; the history is checked                             |
@@ -43,4 +44,5 @@ mod pushed;
 mod refresh;
 mod registration;
 mod sessions;
+mod signals;
 mod uma;

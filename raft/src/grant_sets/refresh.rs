@@ -111,7 +111,7 @@ impl GrantSets {
         let in_grace = stored.former.is_some_and(|(token, at)| refresh.token == token && self.now < at + refresh.grace);
         if !is_current && !in_grace {
             let until = self.now + refresh.purchase.ttl();
-            self.revoke_grant(authorization.grant, until, changed);
+            self.revoke_replayed(authorization, until, changed);
             return Err(Refusal::Replayed);
         }
         // In the grace period, everybody gets the token that is valid now.

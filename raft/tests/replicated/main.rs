@@ -6,6 +6,7 @@
 //! | bytes that were written once can be read for ever     | `pins`         |
 //! | examples for people to read                           | `scripts`      |
 //! | what holds for any sequence of commands               | `properties`   |
+//! | streams, and the events that they get                 | `signals`      |
 //! | openraft's own suite for stores                       | `store_suite`  |
 //! | a power failure, full disk or damage at any operation | `crash_points` |
 //! | three nodes with faults, in simulated time            | `simulation`   |
@@ -14,6 +15,7 @@ mod crash_points;
 mod pins;
 mod properties;
 mod scripts;
+mod signals;
 mod simulation;
 mod store_suite;
 mod support;

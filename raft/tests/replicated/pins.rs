@@ -12,6 +12,7 @@ use quorate_raft::{
     blacklist::{BlacklistJti, Spend},
     codec,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
+    events::{Announce, Ending, Event, Fact, Revocation, StreamId, TokenName, Whose},
     grant_sets::{
         Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, RedeemWithRefresh, RevokeAccess,
         RevokeGrant, StartGrant, Template,
@@ -23,6 +24,7 @@ use quorate_raft::{
         CreateSession, DestroySession, DestroySessionsOf, Exceeded, Quota, SessionData, StartSession, TouchSession,
         UpdateSession,
     },
+    signals::{Status, StreamCommand, StreamStep},
     state::{Part, StateBuilder},
     token::Challenge,
     transactions::{Stage, Step, Transact, TransactionData},
@@ -80,6 +82,14 @@ fn nothing_that_was_ever_written_changes() {
     let suspended = suspended().snapshot();
     let part = suspended.iter().find(|part| part.0.get(1) == Some(&18)).expect("a part with the journey");
     line(&mut lines, "later part journeys", &part.0);
+    stream_steps().iter().for_each(|(name, step)| pin(&mut lines, &format!("stream step {name}"), step));
+    facts().iter().for_each(|(name, fact)| pin(&mut lines, &format!("fact {name}"), fact));
+    let grant = Revocation::Grant(RevokeGrant { hint: 12, grant: GrantId([68; 20]), until: Stamp(69_000) });
+    pin(&mut lines, "revocation grant", &grant);
+    let signals = streaming().snapshot().into_iter().filter(|part| part.0.get(1) == Some(&19));
+    for (name, part) in ["feed", "stream", "events"].into_iter().zip(signals) {
+        line(&mut lines, &format!("later part {name}"), &part.0);
+    }
 
     for pinned in PINS.lines() {
         let (name, _) = pinned.rsplit_once(' ').unwrap_or_default();
@@ -122,6 +132,8 @@ fn tags_are_where_they_were() {
             Command::Device(_) => 23,
             Command::Suspend(_) => 24,
             Command::Resume(_) => 25,
+            Command::Stream(_) => 26,
+            Command::Announce(_) => 27,
         };
         tagged(&command, tag, place);
     }
@@ -418,7 +430,52 @@ fn commands() -> Vec<Command> {
         Command::Device(Device { hint: 12, hash: hash(49), step: DeviceStep::Open(hash(50), device()) }),
         Command::Suspend(Suspend { hash: hash(51), state: vec![52, 53].into(), life: Span(54_000) }),
         Command::Resume(Resume(hash(51))),
+        Command::Stream(StreamCommand { realm: "/a".into(), id: StreamId(55), step: stream_steps().remove(0).1 }),
+        Command::Announce(Box::new(Announce {
+            revocation: Revocation::Jti(BlacklistJti { jti: hash(56), until: Stamp(57_000) }),
+            event: Event { realm: "/a".into(), fact: Fact::TokensRevoked(Whose::Realm) },
+        })),
     ]
+}
+
+fn stream_steps() -> Vec<(&'static str, StreamStep)> {
+    let change = |status| StreamStep::Change { revision: Seq(58), status, settings: "{}".into() };
+    vec![
+        ("open", StreamStep::Open { receiver: key(), settings: "{}".into() }),
+        ("enable", change(Status::Enabled)),
+        ("pause", change(Status::Paused)),
+        ("disable", change(Status::Disabled)),
+        ("close", StreamStep::Close),
+        ("verify", StreamStep::Verify(Some("s".into()))),
+        ("acknowledge", StreamStep::Acknowledge { through: 59, also: vec![61] }),
+    ]
+}
+
+fn facts() -> Vec<(&'static str, Fact)> {
+    let revoked =
+        |token| Fact::TokenRevoked { client: "c".into(), user: Some("u".into()), grant: GrantId([62; 20]), token };
+    let ended = |cause| Fact::SessionEnded { whose: Whose::User("u".into()), session: hash(63), cause };
+    vec![
+        ("opaque", revoked(Some(TokenName::Opaque(hash(64))))),
+        ("jwt", revoked(Some(TokenName::Jwt { issuer: "i".into(), id: "j".into() }))),
+        ("tokens", Fact::TokensRevoked(Whose::Application("c".into()))),
+        ("destroyed", ended(Ending::Destroyed)),
+        ("timed out", ended(Ending::TimedOut)),
+        ("replaced", ended(Ending::Replaced)),
+        ("sessions", Fact::SessionsEnded { whose: Whose::Realm, except: Some(hash(65)) }),
+        ("password", Fact::PasswordChanged("u".into())),
+        ("policy", Fact::PolicyChanged { set: "s".into(), policy: Some("p".into()), revision: Seq(66) }),
+        ("verification", Fact::Verification { stream: StreamId(67), state: Some("s".into()) }),
+    ]
+}
+
+/// Returns a replica with a stream and an event.
+fn streaming() -> Replica {
+    let ours = commands().into_iter().filter(|command| matches!(command, Command::Stream(_) | Command::Announce(_)));
+    let drafts = (1..).zip(ours).map(|(id, command)| Draft { id: ProposalId(id), deadline: Stamp(60_000), command });
+    let mut replica = Replica::default();
+    assert_eq!(replica.apply(Batch { at: Stamp(1000), drafts: drafts.collect() }), [Outcome::Done, Outcome::Done]);
+    replica
 }
 
 fn refresh(n: u8) -> NewRefresh {
@@ -560,8 +617,8 @@ fn batch() -> Batch {
 fn populated() -> Replica {
     let mut commands = commands();
     commands.retain(|command| {
+        use Command::{Announce, Device, RedeemWithRefresh, Refresh, Resume, StartGrant, Stream, Suspend};
         use Command::{DeleteRealm, RemoveRealm, RevokeGrant, StartSession, Tick, TouchSession, UpdateSession};
-        use Command::{Device, RedeemWithRefresh, Refresh, Resume, StartGrant, Suspend};
         !matches!(
             command,
             Tick | TouchSession(_)
@@ -576,6 +633,8 @@ fn populated() -> Replica {
                 | Device(_)
                 | Suspend(_)
                 | Resume(_)
+                | Stream(_)
+                | Announce(_)
         )
     });
     let revoked = RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Stamp(700_000) };

@@ -170,7 +170,7 @@ impl Story {
         let id = self.attempt(None);
         self.apply(Batch { at, drafts: vec![Draft { id, deadline: at, command: Command::Tick }] });
         let what = rest.first().copied().unwrap_or_default();
-        let State { grants, blacklist, sessions, attempts, transactions, journeys, documents } = &self.steady.state;
+        let State { grants, blacklist, sessions, attempts, transactions, journeys, documents, .. } = &self.steady.state;
         let grants = &grants[usize::from(words::HINT)];
         let yes = |yes: bool| if yes { "yes".into() } else { "no".into() };
         *answer = match *verb {

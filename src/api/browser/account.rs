@@ -296,7 +296,7 @@ impl AccountVisit {
     async fn end(&self, id: &str) -> Result<(), Error> {
         for (hash, _) in self.sessions().await?.iter().skip(1) {
             if session_id(hash) == id {
-                sessions::end_by_key(&self.visit.app, *hash, None).await?;
+                sessions::end_by_key(&self.visit.app, *hash).await?;
             }
         }
         Ok(())

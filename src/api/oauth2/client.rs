@@ -48,8 +48,13 @@ pub const INTROSPECT_ALL: &str = "am-introspect-all-tokens";
 pub const INTROSPECT_ANY_REALM: &str = "am-introspect-all-tokens-any-realm";
 /// Scope that allows a client to evaluate policies of its realm over [`authzen`](crate::api::authzen). An extension.
 pub const EVALUATE: &str = "am-evaluate-policies";
+/// Scope that allows a client to have streams of events ([`signals`](crate::api::signals)).
+pub const MANAGE_STREAMS: &str = "ssf.manage";
+/// Scope that allows a client to read its streams, and to change nothing.
+pub const READ_STREAMS: &str = "ssf.read";
 /// Scopes that grant a privilege. Only the client's profile can grant them.
-pub const RESERVED: [&str; 4] = [INTROSPECT_ALL, INTROSPECT_ANY_REALM, "dynamic_client_registration", EVALUATE];
+pub const RESERVED: [&str; 6] =
+    [INTROSPECT_ALL, INTROSPECT_ANY_REALM, "dynamic_client_registration", EVALUATE, MANAGE_STREAMS, READ_STREAMS];
 
 /// Response types that a client may request unless its profile lists others, supported or not.
 pub const RESPONSE_TYPES: &[&str] = &[

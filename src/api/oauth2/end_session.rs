@@ -28,6 +28,7 @@ use actix_web::{
     HttpRequest, HttpResponse,
     http::{StatusCode, header},
 };
+use quorate_raft::events::Whose;
 
 /// Handles a logout request.
 ///
@@ -43,7 +44,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
 
     let token = caller::presented_token(app, http);
     let browser = token.and_then(|token| caller::session(app, &token)).filter(|caller| caller.realm() == realm);
-    let hinted = hint.and_then(|hint| hint.session);
+    let hinted = hint.as_ref().and_then(|hint| hint.session);
     let mut is_confirmed = false;
     if let Some(caller) = &browser {
         let about = destination.as_deref().unwrap_or_default();
@@ -59,7 +60,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         sessions::end(app, caller).await?;
     }
     if let Some(session) = hinted.filter(|session| !browser.as_ref().is_some_and(|caller| session.is_of(caller))) {
-        session.end(app).await?;
+        session.end(app, (realm, hint.map_or(Whose::Realm, |hint| hint.whose(app, realm)))).await?;
     }
 
     let mut response = match &destination {

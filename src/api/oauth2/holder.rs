@@ -50,6 +50,14 @@ pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Opt
 /// # Errors
 /// See RFC 6750 §3.1.
 pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
+    authorized_for_any(request, &[scope]).await
+}
+
+/// Like [`authorized`], if any of several scopes is enough. The error names the first.
+///
+/// # Errors
+/// See RFC 6750 §3.1.
+pub async fn authorized_for_any(request: &Request<'_>, scopes: &[&str]) -> Result<Active> {
     let presented = bearer::from_header(request.http).ok_or_else(|| Error::no_bearer(&request.realm))?;
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let token = find(request.app, request.http, presented).await?.ok_or_else(invalid)?;
@@ -57,8 +65,8 @@ pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
     if facts.realm != request.realm.as_str() {
         return Err(invalid());
     }
-    if !facts.scope.iter().any(|own| **own == *scope) {
-        return Err(Error::lacks_scope(&request.realm, scope));
+    if !facts.scope.iter().any(|own| scopes.contains(&&**own)) {
+        return Err(Error::lacks_scope(&request.realm, scopes.first().copied().unwrap_or_default()));
     }
     context::client(&request.realm, facts.client);
     Ok(token)

@@ -30,7 +30,7 @@ use super::{
     userinfo::UserClaims,
 };
 use crate::{app::AppState, identity::base_url::BaseUrl, state::principal::user_id};
-use quorate_raft::{RealmPath, Stamp, grant_sets::Authorization};
+use quorate_raft::{RealmPath, Stamp, events::Whose, grant_sets::Authorization};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -191,6 +191,16 @@ impl Hint {
         let text = |name: &str| claims.get(name).and_then(Value::as_str);
         let session = text(OPS).and_then(|ops| SessionReference::open(&*app.ring().ok()?, ops));
         Some(Self { client: text("aud")?.to_owned(), session, subject: text("sub")?.to_owned() })
+    }
+
+    /// Returns the user that the token is about. A pairwise subject does not tell who it is.
+    pub fn whose(&self, app: &AppState, realm: &RealmPath) -> Whose {
+        match authenticate::find(app, realm, &self.client) {
+            Some((client, _)) if client.openid.subject_type != SubjectType::Pairwise => {
+                Whose::User(self.subject.as_str().into())
+            }
+            _ => Whose::Realm,
+        }
     }
 
     /// Whether the token is about this user.

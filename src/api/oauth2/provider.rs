@@ -56,7 +56,7 @@ pub use crate::state::layers::PROVIDER;
 pub const RFC_9068: &str = "rfc9068";
 
 /// Id of the document whose fence records when the provider of a realm was last deleted.
-const DELETED: &str = "oauth-oidc-deleted";
+const DELETED: &str = quorate_raft::documents::PROVIDER_DELETED;
 
 /// Default lifetime of access tokens, seconds.
 const ACCESS_LIFETIME: u64 = 3600;

@@ -28,8 +28,9 @@ use crate::crypto::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_raft::{
-    Command, GrantId, Outcome, Refusal, Span, Stamp,
+    ClientId, Command, GrantId, Outcome, OwnerId, Refusal, Span, Stamp,
     blacklist::BlacklistJti,
+    events::{Event, Fact, Revocation, TokenName},
     grant_sets::{Authorization, RevokeAccess, RevokeGrant},
 };
 use serde::Serialize;
@@ -95,7 +96,7 @@ async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, toke
     if authorization.client != client.id || authorization.realm != request.realm {
         return Err(of_another_client());
     }
-    grant(request, client.id.as_str(), (handle.hint, authorization.grant), stored.access_until).await
+    grant(request, (&client.id, &authorization.owner), (handle.hint, authorization.grant), stored.access_until).await
 }
 
 /// Completes the revocation of a grant whose code or refresh token was used again. The log has ended the grant for as
@@ -107,16 +108,26 @@ pub async fn after_replay(request: &Request<'_>, authorization: &Authorization) 
     let Authorization { realm, client, owner, scope, grant: id, .. } = authorization;
     let ended = request.app.views().revoked.pin().get(id).copied();
     match ended.filter(|_| scope.iter().any(|scope| **scope == *"openid")) {
-        Some(until) => grant(request, client.as_str(), (grant_set_hint(realm, client, owner), *id), until).await,
+        Some(until) => grant(request, (client, owner), (grant_set_hint(realm, client, owner), *id), until).await,
         None => Ok(()),
     }
 }
 
 /// Revokes all tokens of a client's grant. `until` is the time at which the last of its client-based access tokens
 /// expires.
-async fn grant(request: &Request<'_>, client: &str, (hint, grant): (u8, GrantId), until: Stamp) -> Result<()> {
-    let until = behind::remembered(request.app, &request.realm, client, until);
-    match request.app.propose(Command::RevokeGrant(RevokeGrant { hint, grant, until })).await? {
+async fn grant(
+    request: &Request<'_>,
+    (client, user): (&ClientId, &OwnerId),
+    (hint, grant): (u8, GrantId),
+    until: Stamp,
+) -> Result<()> {
+    let until = behind::remembered(request.app, &request.realm, client.as_str(), until);
+    let fact = Fact::TokenRevoked { client: client.clone(), user: Some(user.clone()), grant, token: None };
+    decide(request, Revocation::Grant(RevokeGrant { hint, grant, until }), fact).await
+}
+
+async fn decide(request: &Request<'_>, revocation: Revocation, fact: Fact) -> Result<()> {
+    match request.app.revoke(revocation, Event { realm: request.realm.clone(), fact }).await? {
         Outcome::Done => Ok(()),
         Outcome::Refused(refusal) => Err(refusal.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
@@ -140,19 +151,16 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
     if claims.realm != request.realm.as_str() || (!claims.aud.has(id) && claims.client_id != id) {
         return Err(of_another_client());
     }
-    if claims.expires() <= now(request.app) {
-        return Ok(());
-    }
+    // Without a grant, it was never active.
+    let Some(id) = claims.grant().filter(|_| claims.expires() > now(request.app)) else { return Ok(()) };
     let until = claims.expires() + PURGE_DELAY;
-    if let (Some(id), true) = (claims.grant(), claims.owner_fence().is_some()) {
-        let (issued_to, owner) = ((&*claims.client_id).into(), (&*claims.sub).into());
-        let hint = grant_set_hint(&request.realm, &issued_to, &owner);
-        return grant(request, &claims.client_id, (hint, id), until).await;
+    let client = ClientId::from(&*claims.client_id);
+    if claims.owner_fence().is_some() {
+        let owner = OwnerId::from(&*claims.sub);
+        let hint = grant_set_hint(&request.realm, &client, &owner);
+        return grant(request, (&client, &owner), (hint, id), until).await;
     }
-    let blacklist = BlacklistJti { jti: claims.jti_hash(), until };
-    match request.app.propose(Command::BlacklistJti(blacklist)).await? {
-        Outcome::Done => Ok(()),
-        Outcome::Refused(refusal) => Err(refusal.into()),
-        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
-    }
+    let token = Some(TokenName::Jwt { issuer: (&*claims.iss).into(), id: (&*claims.jti).into() });
+    let fact = Fact::TokenRevoked { client, user: None, grant: id, token };
+    decide(request, Revocation::Jti(BlacklistJti { jti: claims.jti_hash(), until }), fact).await
 }

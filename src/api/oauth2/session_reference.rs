@@ -22,11 +22,16 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_raft::{Stamp, TokenHash};
+use quorate_raft::{RealmPath, Stamp, TokenHash, events::Whose};
 use serde::{Deserialize, Serialize};
 
 /// Label of the key that seals references.
 const LABEL: &str = "session references";
+
+/// Returns the name of the session with this key for a client or an agent.
+pub fn sid(session: &TokenHash, client: &str) -> String {
+    STANDARD.encode(secrets::sha256(&[b"sid".as_slice(), &session.0, client.as_bytes()].concat()))
+}
 
 /// Reference to a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,10 +79,7 @@ impl SessionReference {
 
     /// Returns the claim `sid` for a client. Different clients get different values.
     pub fn sid(&self, client: &str) -> String {
-        let mut bytes = b"sid".to_vec();
-        bytes.extend(self.hash.0);
-        bytes.extend(client.as_bytes());
-        STANDARD.encode(secrets::sha256(&bytes))
+        sid(&self.hash, client)
     }
 
     /// Returns text for an ID token that only this cluster can read.
@@ -106,12 +108,15 @@ impl SessionReference {
         }
     }
 
-    /// Ends the session. Returns whether this call ended it.
+    /// Ends the session. Returns whether this call ended it. `owner` is needed for the event of a client-based session.
     ///
     /// # Errors
     /// Without a decision, the session may still be valid.
-    pub async fn end(&self, app: &AppState) -> Result<bool, Unavailable> {
-        sessions::end_by_key(app, self.hash, self.life.map(SessionLife::remembered_until)).await
+    pub async fn end(&self, app: &AppState, owner: (&RealmPath, Whose)) -> Result<bool, Unavailable> {
+        match self.life {
+            None => sessions::end_by_key(app, self.hash).await,
+            Some(life) => sessions::end_kept_by_client(app, self.hash, life.remembered_until(), owner).await,
+        }
     }
 }
 

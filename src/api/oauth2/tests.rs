@@ -40,6 +40,7 @@ mod saml;
 mod scope_policy;
 mod scripts;
 mod security_profile;
+mod signals;
 mod token;
 mod token_administration;
 mod tokeninfo;

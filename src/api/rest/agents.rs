@@ -25,6 +25,7 @@ mod lists;
 mod members;
 pub mod opaque;
 mod secret;
+mod streams;
 mod tokens;
 
 pub use client::OAUTH2_CLIENT;
@@ -107,6 +108,7 @@ pub fn routes(routes: Routes) -> Routes {
         .below(Scope::Realm, "realm-config/agents/OAuth2Client/{client}/tokens", |ids| {
             tokens::ClientTokens(ids.concat())
         })
+        .resource(Scope::Realm, "realm-config/agents/streams", streams::Streams)
         .resource(Scope::Realm, "realm-config/agents/groups", AllGroups)
         .resource(Scope::Realm, "realm-config/agents/OAuth2Thing", Things)
         .resource(Scope::Realm, "realm-config/agents/IdentityGateway", Agents(&IDENTITY_GATEWAY));

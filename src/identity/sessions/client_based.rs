@@ -14,7 +14,7 @@
 //! The signature uses the cluster's `HS256` key. The encryption key is derived from it, so both rotate together. A
 //! session that does not fit into a cookie is stored in the cluster instead.
 
-use super::commit;
+use super::{commit, set_mark};
 use crate::{
     app::AppState,
     crypto::{
@@ -166,7 +166,7 @@ pub(super) async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Una
     let until = (app.views().log_time() + MAX_LIFE).max(former + Span(1));
     let spared = BlacklistJti { jti: derived("spared", &owner.hash, until), until: life.remembered_until() };
     commit(app, Command::BlacklistJti(spared)).await?;
-    commit(app, Command::BlacklistJti(BlacklistJti { jti, until })).await.map(drop)
+    set_mark(app, BlacklistJti { jti, until }, &owner.session.data.subject, Some(owner.hash)).await
 }
 
 /// Stores a copy of a client-based session, unless there is one, so that all nodes notice its end. No token opens it.
@@ -183,7 +183,7 @@ pub async fn store_copy(app: &AppState, owner: &Caller) -> Result<(), Unavailabl
     data.properties.insert(COPY.into(), life.remembered_until().0.to_string().into());
     commit(app, Command::CreateSession(CreateSession { hash: owner.hash, data: Arc::new(data) })).await?;
     if life.has_ended(app, &owner.hash) {
-        super::end_by_key(app, owner.hash, None).await?;
+        super::end_by_key(app, owner.hash).await?;
     }
     Ok(())
 }

@@ -4,9 +4,9 @@ use super::{Freeze, Install, NextExpiration, policy_sets};
 use crate::state::views::{Entry, LoginNames, Ordered, Views};
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
-    Documents, Kind, Outcome, RealmPath,
+    Documents, Kind, RealmPath,
     documents::{DocumentChange, DocumentCommand},
-    owners::{Owned, Task, run},
+    owners::{Decided, Owned, Task, run},
 };
 use std::{
     collections::{HashMap, HashSet},
@@ -20,8 +20,8 @@ pub struct ApplyDocuments(pub Vec<Task<DocumentCommand>>);
 
 /// Outcomes, and the changes that affect policy sets.
 pub struct Applied {
-    /// By position in the batch.
-    pub outcomes: Vec<(usize, Outcome)>,
+    /// Outcomes and reports.
+    pub decided: Decided,
     /// Whether any document changed.
     pub changed: bool,
     /// Changes for [`policy_sets::PolicySetsOwner`].
@@ -99,11 +99,11 @@ impl Handler<ApplyDocuments> for DocumentsOwner {
 
     fn handle(&mut self, ApplyDocuments(tasks): ApplyDocuments, _: &mut Self::Context) -> Self::Result {
         let mut changed = Vec::new();
-        let outcomes = run(&mut self.state, tasks, &mut changed);
+        let decided = run(&mut self.state, tasks, &mut changed);
         let policy = changed.iter().filter(|(key, _)| policy_sets::concerns(key)).cloned().collect();
         let any = !changed.is_empty();
         self.publish(changed);
-        MessageResult(Applied { outcomes, changed: any, policy })
+        MessageResult(Applied { decided, changed: any, policy })
     }
 }
 

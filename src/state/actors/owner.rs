@@ -58,9 +58,9 @@ impl<S: Published> Handler<Apply<S::Command>> for Owner<S> {
 
     fn handle(&mut self, Apply(tasks): Apply<S::Command>, _: &mut Self::Context) -> Self::Result {
         let mut changed = Vec::with_capacity(tasks.len());
-        let outcomes = run(&mut self.state, tasks, &mut changed);
+        let decided = run(&mut self.state, tasks, &mut changed);
         self.publish(changed);
-        MessageResult(outcomes)
+        MessageResult(decided)
     }
 }
 

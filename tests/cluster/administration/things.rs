@@ -542,6 +542,7 @@ pub const EXEMPT: &[(&str, &str)] = &[
     ("/realms/root/users/{user}/policies/{id}", "users write it, not administrators"),
     ("/realms/root/users/{user}/oauth2/applications/{id}", "what users granted: it ends, and is not configuration"),
     ("/realms/root/realm-config/agents/OAuth2Client/{client}/tokens", "tokens end, and are not configuration"),
+    ("/realms/root/realm-config/agents/streams/{id}", "receivers write them, not administrators"),
 ];
 
 /// Whether a path matches a template.

@@ -25,17 +25,12 @@ use crate::{
     app::{AppState, web_client::NoResponse},
     identity::base_url::RealmForm,
 };
-use actix_web::rt::time::{sleep, timeout};
-use http_body_util::Full;
+use actix_web::rt::time::sleep;
 use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Pauses before the attempts, seconds.
 const PAUSES: [u64; 5] = [0, 1, 5, 15, 40];
-/// Time for one attempt.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Largest response that is read, bytes.
-const MAX_BYTES: usize = 16 << 10;
 
 /// Waits for the end of the request, and notifies the client if it wants that.
 ///
@@ -95,11 +90,6 @@ async fn result(job: &Job, stored: &BackchannelRequest, client: AuthenticatedCli
 
 /// Makes one attempt, and returns the status of the response.
 async fn post(app: &AppState, url: &str, token: &str, body: &Value) -> std::result::Result<u16, NoResponse> {
-    let request = hyper::Request::post(url)
-        .header("authorization", format!("Bearer {token}"))
-        .header("content-type", "application/json")
-        .body(Full::from(body.to_string()))
-        .map_err(|error| NoResponse::Broken(error.to_string()))?;
-    let sent = timeout(PATIENCE, app.web_client().send(request, MAX_BYTES)).await;
-    Ok(sent.map_err(|_| NoResponse::Broken("no response in time".into()))??.status().as_u16())
+    let bearer = format!("Bearer {token}");
+    Ok(app.web_client().notify(url, Some(&bearer), "application/json", body.to_string()).await?.status().as_u16())
 }

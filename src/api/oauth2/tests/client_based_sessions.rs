@@ -10,7 +10,7 @@ use crate::{
     state::views::EndedSession,
 };
 
-async fn sign_in(world: &World, upgraded: Option<Caller>) -> (String, Caller) {
+pub(super) async fn sign_in(world: &World, upgraded: Option<Caller>) -> (String, Caller) {
     world.wait(1).await;
     let subject = DocumentKey::new(&"/alpha".into(), Kind::User, "demo");
     let new = New {
@@ -61,7 +61,7 @@ async fn every_end_reaches_tokens_and_clients() {
         assert_eq!(clients_to_tell(&world, &session), ["c"], "{way}");
         match way {
             "logout" => assert_eq!(sessions::end(app, &owner).await, Ok(true)),
-            "handle" => assert_eq!(sessions::end_by_key(app, owner.hash, None).await, Ok(true)),
+            "handle" => assert_eq!(sessions::end_by_key(app, owner.hash).await, Ok(true)),
             "all" => sessions::end_all(app, &owner.session.data.subject).await.expect("ends"),
             "others" => sessions::end_others(app, &sign_in(&world, None).await.1).await.expect("ends"),
             "upgrade" => assert_eq!(clients_to_tell(&world, &sign_in(&world, Some(owner.clone())).await.0), ["c"]),

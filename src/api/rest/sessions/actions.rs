@@ -138,7 +138,7 @@ async fn logout_by_handle(call: &Call<'_>, content: &Object) -> Result<Value, Er
             session.is_some_and(|session| may_act(call, asking, Endpoint::Configuration, &session.data.subject))
         });
         let ended = match place {
-            Some(hash) => sessions::end_by_key(call.app, hash, None).await?,
+            Some(hash) => sessions::end_by_key(call.app, hash).await?,
             None => false,
         };
         Ok::<_, Error>((handle.to_owned(), Value::Bool(ended)))

@@ -127,6 +127,7 @@ async fn each_needs_its_privilege() {
         ("POST", format!("{SHOP}?_action=history"), "AgentAdmin", 200),
         ("GET", format!("{SHOP}/tokens"), "AgentAdmin", 200),
         ("DELETE", format!("{SHOP}/tokens"), "AgentAdmin", 200),
+        ("GET", "/realm-config/agents/streams?_queryFilter=true".to_owned(), "AgentAdmin", 200),
         ("GET", "/applications/oauth2Scopes/questions".to_owned(), "PolicyAdmin", 200),
         ("POST", "/policies?_action=check".to_owned(), "PolicyAdmin", 400),
     ] {

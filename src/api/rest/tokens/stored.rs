@@ -18,6 +18,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use jiff::Timestamp;
 use quorate_raft::{
     AccessToken, ClientId, Command, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Refusal, Stamp, TokenHash,
+    events::{Event, Fact, Revocation},
     grant_sets::{RevokeAccess, RevokeGrant, refresh::StoredRefresh},
 };
 use serde_json::json;
@@ -182,7 +183,8 @@ impl StoredToken {
     pub async fn revoke(&self, app: &AppState) -> Result<(), Error> {
         let Self::Access(token) = self else { return self.revoke_grant(app).await };
         let (client, realm) = (self.client().clone(), self.realm().clone());
-        decide(app, Command::RevokeAccess(RevokeAccess { hint: self.hint(), hash: token.id.hash, client, realm })).await
+        let revoke = RevokeAccess { hint: self.hint(), hash: token.id.hash, client, realm };
+        revoked(app.propose(Command::RevokeAccess(revoke)).await?)
     }
 
     /// Revokes all tokens of the token's grant.
@@ -192,13 +194,16 @@ impl StoredToken {
             Self::Refresh(_, token) => token.access_until,
         };
         let until = behind::remembered(app, self.realm(), self.client().as_str(), last);
-        decide(app, Command::RevokeGrant(RevokeGrant { hint: self.hint(), grant: self.grant(), until })).await
+        let (grant, user) = (self.grant(), self.user(app).map(|_| self.owner().clone()));
+        let fact = Fact::TokenRevoked { client: self.client().clone(), user, grant, token: None };
+        let revocation = Revocation::Grant(RevokeGrant { hint: self.hint(), grant, until });
+        revoked(app.revoke(revocation, Event { realm: self.realm().clone(), fact }).await?)
     }
 }
 
-/// Has a revocation decided. A token that has ended meanwhile is no error.
-async fn decide(app: &AppState, revocation: Command) -> Result<(), Error> {
-    match app.propose(revocation).await? {
+/// Reads the outcome of a revocation. A token that has ended meanwhile is no error.
+fn revoked(outcome: Outcome) -> Result<(), Error> {
+    match outcome {
         Outcome::Done | Outcome::Refused(Refusal::UnknownToken) => Ok(()),
         Outcome::Refused(refusal) => Err(refusal.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(Unavailable::Unknown.into()),

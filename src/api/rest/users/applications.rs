@@ -27,7 +27,8 @@ use crate::{
 };
 use jiff::Timestamp;
 use quorate_raft::{
-    ClientId, Command, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Seq, Stamp,
+    ClientId, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Seq, Stamp,
+    events::{Event, Fact, Revocation},
     grant_sets::{Authorization, Code, RevokeGrant},
 };
 use serde_json::{Value, json};
@@ -160,8 +161,9 @@ async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &App
     let until = behind::remembered(app, realm, client.as_str(), held.expires);
     for (grant, owner) in &held.grants {
         let hint = grant_set_hint(realm, client, owner);
-        let command = RevokeGrant { hint, grant: *grant, until };
-        match app.propose(Command::RevokeGrant(command)).await? {
+        let revocation = Revocation::Grant(RevokeGrant { hint, grant: *grant, until });
+        let fact = Fact::TokenRevoked { client: client.clone(), user: Some(owner.clone()), grant: *grant, token: None };
+        match app.revoke(revocation, Event { realm: realm.clone(), fact }).await? {
             Outcome::Done => {}
             Outcome::Refused(refusal) => return Err(refusal.into()),
             Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),

@@ -1,0 +1,91 @@
+//! Events that follow from a change of a document. A moved fence ends everything that was issued in the document's name
+//! (ADR 3), and so does its deletion.
+//!
+//! This is the only place in this crate that looks into a document, and it reads only the members of `Members`.
+
+use super::{Document, DocumentKey, Documents, Kind, PROVIDER_DELETED};
+use crate::{
+    events::{Fact, Report, Whose},
+    ids::{ClientId, OwnerId, RealmPath, Seq},
+};
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Members of a document on which events depend.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Members {
+    /// Name of a user, spelled as in tokens.
+    username: Option<String>,
+    /// Verifier of a user's password.
+    userpassword: Value,
+    /// Attributes that a client or an agent takes from its group, by section (ADR 18).
+    #[serde(rename = "_inherited")]
+    inherited: BTreeMap<String, Vec<String>>,
+}
+
+impl Members {
+    fn of(document: &Document) -> Self {
+        serde_json::from_slice(&document.body).unwrap_or_default()
+    }
+
+    fn inherits_status(&self) -> bool {
+        self.inherited.values().flatten().any(|name| name == "status")
+    }
+}
+
+impl Documents {
+    /// Returns the reports for the document at `key`, which was `former` before the change at `seq`.
+    pub(super) fn reports_of(&self, seq: Seq, key: &DocumentKey, former: Option<&Document>) -> Vec<Report> {
+        let (realm, now) = (&key.realm, self.get(key).map(|now| &**now));
+        let fenced = former.filter(|former| now.is_none_or(|now| now.fence != former.fence));
+        let changed = |set: &DocumentKey, policy| {
+            Report::of(realm, Fact::PolicyChanged { set: set.id.clone(), policy, revision: seq })
+        };
+        match (key.kind, fenced) {
+            (Kind::PolicySet, _) => vec![changed(key, None)],
+            (Kind::Policy, _) => {
+                let references = former.into_iter().chain(now).flat_map(|policy| &policy.references);
+                let sets: BTreeSet<_> = references.filter(|target| target.kind == Kind::PolicySet).collect();
+                sets.into_iter().map(|set| changed(set, Some(key.id.clone()))).collect()
+            }
+            (Kind::Settings, _) if &*key.id == PROVIDER_DELETED => {
+                vec![Report::of(realm, Fact::TokensRevoked(Whose::Realm))]
+            }
+            (Kind::Realm, Some(_)) => all_ended(&RealmPath(key.id.clone()), Whose::Realm).into(),
+            (Kind::User, Some(former)) => {
+                let Members { username, userpassword, .. } = Members::of(former);
+                let user = username.map_or_else(|| OwnerId(key.id.clone()), OwnerId::from);
+                let has_other_password = now.is_some_and(|now| Members::of(now).userpassword != userpassword);
+                let password = has_other_password.then(|| Report::of(realm, Fact::PasswordChanged(user.clone())));
+                password.into_iter().chain(all_ended(realm, Whose::User(user))).collect()
+            }
+            (Kind::OAuth2Client | Kind::IdentityGateway | Kind::Agent, Some(_)) => {
+                let deleted = now.is_none().then(|| Report::Deleted(key.clone()));
+                application_ended(key).into_iter().chain(deleted).collect()
+            }
+            (Kind::AgentGroup, Some(_)) => {
+                let inherits =
+                    |member: &&DocumentKey| self.get(member).is_some_and(|it| Members::of(it).inherits_status());
+                self.referrers(key).filter(inherits).filter_map(application_ended).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+fn all_ended(realm: &RealmPath, whose: Whose) -> [Report; 2] {
+    [Fact::SessionsEnded { whose: whose.clone(), except: None }, Fact::TokensRevoked(whose)]
+        .map(|fact| Report::of(realm, fact))
+}
+
+/// Clients have tokens, agents have sessions. Ids with a control character only reserve a value, and name nobody.
+fn application_ended(key: &DocumentKey) -> Option<Report> {
+    let whose = Whose::Application(ClientId(key.id.clone()));
+    let fact = match key.kind {
+        Kind::OAuth2Client => Fact::TokensRevoked(whose),
+        _ => Fact::SessionsEnded { whose, except: None },
+    };
+    (!key.id.starts_with(char::is_control)).then(|| Report::of(&key.realm, fact))
+}

@@ -1,0 +1,344 @@
+//! Streams of events, and the events that they still need (ADR 34).
+//!
+//! | rule                                                                      | where                  |
+//! |---------------------------------------------------------------------------|------------------------|
+//! | events are kept in the order of the log, by the entry that caused them    | [`Signals::apply`]     |
+//! | a realm without streams keeps nothing                                     | `Signals::keep`        |
+//! | G8 an event goes when all streams have it, when it is old, or for room    | [`Feed`], `Signals`    |
+//! | a stream that has lost an event is behind [`Feed::dropped`]               | [`Stream::position`]   |
+//! | R-6 a copy of a proposal neither opens a stream again nor tells twice     | `Signals::once`        |
+//!
+//! The other owners work in parallel. This one follows them, because it needs what they report.
+
+mod feed;
+
+pub use feed::{Feed, Record, Status, Stream};
+
+use crate::{
+    buckets::Buckets,
+    command::{Outcome, Refusal},
+    documents::{DocumentKey, Kind},
+    events::{Event, Fact, Report, StreamId},
+    ids::{ProposalId, RealmPath, Seq},
+    limits::{
+        DRAFT_WINDOW_MS, MAX_ACKNOWLEDGED, MAX_ANSWERS, MAX_EVENTS, MAX_STREAM_BYTES, MAX_STREAMS, MAX_STREAMS_OF,
+        VERIFICATION_PAUSE_MS,
+    },
+    owners::{Committed, Reported, Task},
+    time::{Span, Stamp},
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Distance by which the numbers of a restored cluster lie after those of its backup: more than the lost cluster can
+/// have used since.
+const RESTORED: u64 = 1 << 40;
+
+/// Command to open, change, use or close a stream.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StreamCommand {
+    /// Realm of the stream.
+    pub realm: RealmPath,
+    /// Id of the stream.
+    pub id: StreamId,
+    /// Step to take.
+    pub step: StreamStep,
+}
+
+/// Step in the life of a stream. The order of the variants is part of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StreamStep {
+    /// Creates the stream. It gets the events of all later changes.
+    Open {
+        /// See [`Stream::receiver`].
+        receiver: DocumentKey,
+        /// See [`Stream::settings`].
+        settings: Arc<str>,
+    },
+    /// Replaces settings and status. Refused as [`Refusal::Stale`] if somebody else was faster.
+    Change {
+        /// Revision that the stream must have.
+        revision: Seq,
+        /// New status.
+        status: Status,
+        /// New settings.
+        settings: Arc<str>,
+    },
+    /// Deletes the stream.
+    Close,
+    /// Adds a [`Fact::Verification`] with this state. Refused as [`Refusal::Paused`] shortly after the last one.
+    Verify(Option<Arc<str>>),
+    /// Records what the receiver needs no more.
+    Acknowledge {
+        /// Number of the event up to which it needs none.
+        through: u64,
+        /// Numbers of later events that it has.
+        also: Vec<u64>,
+    },
+}
+
+/// Commands for signals.
+#[derive(Clone, Debug, PartialEq)]
+pub enum SignalCommand {
+    /// See [`StreamCommand`].
+    Stream(StreamCommand),
+    /// The event of an [`Announce`](crate::events::Announce). Its outcome is that of the revocation.
+    Tell(Event),
+}
+
+/// Feeds of the realms that have streams.
+pub type Feeds = BTreeMap<RealmPath, Arc<Feed>>;
+
+/// All streams and their events.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Signals {
+    feeds: Feeds,
+    /// First answers to proposals, kept until no copy can have an effect (R-6, ADR 9).
+    answers: Buckets<(Outcome, Stamp), ProposalId>,
+    // INVARIANT: derived from `answers`.
+    expirations: BTreeSet<(Stamp, ProposalId)>,
+}
+
+/// Part of a snapshot. The order of the variants is part of the snapshot format.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Stored {
+    /// A realm with streams, and the number of the last event that it no longer keeps.
+    Feed(RealmPath, u64),
+    Stream(RealmPath, StreamId, Stream),
+    /// The next event of a feed.
+    Event(RealmPath, Stamp, Fact),
+    Answer(ProposalId, Outcome, Stamp),
+}
+
+impl Signals {
+    /// Applies the tasks of a batch, and keeps what the other owners have reported meanwhile, all in the order of the
+    /// log. `outcomes` has the outcomes of those owners, and gets the remaining ones.
+    pub fn apply(&mut self, tasks: Vec<Task<SignalCommand>>, mut reports: Vec<Reported>, outcomes: &mut [Outcome]) {
+        reports.sort_by_key(|reported| reported.place);
+        let mut reports = reports.into_iter().peekable();
+        for task in tasks {
+            while let Some(earlier) = reports.next_if(|reported| reported.place <= task.place()) {
+                self.follow(earlier);
+            }
+            match task {
+                Task::Tick(_, at) => self.advance(at),
+                Task::Do(place, committed) => {
+                    if let Some(outcome) = outcomes.get_mut(place) {
+                        self.decide(committed, outcome);
+                    }
+                }
+            }
+        }
+        reports.for_each(|reported| self.follow(reported));
+    }
+
+    fn decide(&mut self, Committed { seq, at, id, command, .. }: Committed<SignalCommand>, outcome: &mut Outcome) {
+        match command {
+            SignalCommand::Tell(event) => {
+                if *outcome == Outcome::Done && self.feeds.contains_key(&event.realm) && self.answers.get(&id).is_none()
+                {
+                    self.keep(at, event);
+                    // Without room for the answer, a copy tells the event again, which is better than never.
+                    let _ = self.once(id, at, |_| Ok(()));
+                }
+            }
+            SignalCommand::Stream(command) => {
+                // Acknowledgements only ever add up, so their copies need no memory.
+                let decided = match command.step {
+                    StreamStep::Acknowledge { .. } => self.step(seq, at, command),
+                    _ => self.once(id, at, |signals| signals.step(seq, at, command)),
+                };
+                *outcome = decided.map_or_else(Outcome::Refused, |()| Outcome::Done);
+            }
+        }
+    }
+
+    /// Runs `effect` once per proposal. Copies get the first answer.
+    fn once(
+        &mut self,
+        id: ProposalId,
+        at: Stamp,
+        effect: impl FnOnce(&mut Self) -> Result<(), Refusal>,
+    ) -> Result<(), Refusal> {
+        match self.answers.get(&id) {
+            Some((Outcome::Refused(refusal), _)) => return Err(refusal.clone()),
+            Some(_) => return Ok(()),
+            None if self.answers.len() >= MAX_ANSWERS => return Err(Refusal::Full),
+            None => {}
+        }
+        let decided = effect(self);
+        let outcome = decided.clone().map_or_else(Outcome::Refused, |()| Outcome::Done);
+        self.remember(id, outcome, at + Span(DRAFT_WINDOW_MS));
+        decided
+    }
+
+    fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
+        self.expirations.insert((forget, id));
+        self.answers.insert(id, (outcome, forget));
+    }
+
+    fn step(&mut self, seq: Seq, at: Stamp, StreamCommand { realm, id, step }: StreamCommand) -> Result<(), Refusal> {
+        let feed = self.feeds.get(&realm);
+        let last = feed.map_or(0, |feed| feed.last());
+        let stored = feed.and_then(|feed| feed.streams.get(&id)).map(|stream| Stream::clone(stream));
+        let next = match (step, stored) {
+            (StreamStep::Open { settings, .. } | StreamStep::Change { settings, .. }, _)
+                if settings.len() > MAX_STREAM_BYTES =>
+            {
+                return Err(Refusal::Full);
+            }
+            (StreamStep::Open { .. }, Some(_)) => return Err(Refusal::Replayed),
+            (StreamStep::Open { receiver, settings }, None) => {
+                self.require_room(&receiver)?;
+                let (status, acknowledged) = (Status::Enabled, BTreeSet::new());
+                Some(Stream { receiver, settings, status, revision: seq, position: last, acknowledged, verified: None })
+            }
+            (_, None) => return Err(Refusal::UnknownToken),
+            (StreamStep::Change { revision, .. }, Some(stream)) if revision != stream.revision => {
+                return Err(Refusal::Stale { key: stream.receiver, found: stream.revision });
+            }
+            (StreamStep::Change { status, settings, .. }, Some(mut stream)) => {
+                if stream.status == Status::Disabled {
+                    (stream.position, stream.acknowledged) = (last, BTreeSet::new());
+                }
+                Some(Stream { settings, status, revision: seq, ..stream })
+            }
+            (StreamStep::Close, Some(_)) => None,
+            (StreamStep::Verify(state), Some(stream)) => {
+                if stream.verified.is_some_and(|verified| at < verified + Span(VERIFICATION_PAUSE_MS)) {
+                    return Err(Refusal::Paused);
+                }
+                self.keep(at, Event { realm: realm.clone(), fact: Fact::Verification { stream: id, state } });
+                Some(Stream { verified: Some(at), ..stream })
+            }
+            (StreamStep::Acknowledge { through, also }, Some(stream)) => {
+                let position = stream.position.max(through.min(last));
+                let all: BTreeSet<u64> = stream.acknowledged.iter().copied().chain(also).collect();
+                let later = all.into_iter().filter(|number| (position + 1..=last).contains(number));
+                Some(Stream { position, acknowledged: later.take(MAX_ACKNOWLEDGED).collect(), ..stream })
+            }
+        };
+        self.change(realm, |streams| match next {
+            Some(stream) => drop(streams.insert(id, Arc::new(stream))),
+            None => drop(streams.remove(&id)),
+        });
+        Ok(())
+    }
+
+    fn require_room(&self, receiver: &DocumentKey) -> Result<(), Refusal> {
+        let all = || self.feeds.values().flat_map(|feed| feed.streams.values());
+        if all().filter(|stream| stream.receiver == *receiver).count() >= MAX_STREAMS_OF {
+            return Err(Refusal::Quota);
+        }
+        if all().count() >= MAX_STREAMS { Err(Refusal::Full) } else { Ok(()) }
+    }
+
+    /// Changes the streams of a realm, and drops what they need no more.
+    fn change(&mut self, realm: RealmPath, change: impl FnOnce(&mut BTreeMap<StreamId, Arc<Stream>>)) {
+        let mut feed = self.feeds.remove(&realm).unwrap_or_default();
+        let changed = Arc::make_mut(&mut feed);
+        change(&mut changed.streams);
+        if !changed.streams.is_empty() {
+            changed.drop_acknowledged();
+            self.feeds.insert(realm, feed);
+        }
+    }
+
+    fn follow(&mut self, Reported { at, report, .. }: Reported) {
+        match report {
+            Report::Event(event) => self.keep(at, event),
+            Report::Deleted(key) if key.kind == Kind::Realm => drop(self.feeds.remove(&RealmPath(key.id))),
+            Report::Deleted(key) => {
+                self.change(key.realm.clone(), |streams| streams.retain(|_, stream| stream.receiver != key));
+            }
+        }
+    }
+
+    /// Keeps an event, if a stream reads its realm. At the limit, the realm with the most events loses its oldest one:
+    /// a revocation is never refused for the sake of a receiver.
+    fn keep(&mut self, at: Stamp, Event { realm, fact }: Event) {
+        let Some(feed) = self.feeds.get_mut(&realm).filter(|feed| feed.is_read()) else { return };
+        Arc::make_mut(feed).push(at, fact);
+        if self.feeds.values().map(|feed| feed.held()).sum::<u64>() > MAX_EVENTS
+            && let Some(longest) = self.feeds.values_mut().max_by_key(|feed| feed.held())
+        {
+            Arc::make_mut(longest).drop_oldest();
+        }
+    }
+
+    fn advance(&mut self, at: Stamp) {
+        for feed in self.feeds.values_mut() {
+            while feed.next_expiration().is_some_and(|when| when <= at) {
+                Arc::make_mut(feed).drop_oldest();
+            }
+        }
+        while let Some(&(when, id)) = self.expirations.first()
+            && when <= at
+        {
+            self.expirations.pop_first();
+            self.answers.remove(&id);
+        }
+    }
+
+    /// Returns the time of the next expiration. Only a tick removes what has expired.
+    pub fn next_expiration(&self) -> Option<Stamp> {
+        let events = self.feeds.values().filter_map(|feed| feed.next_expiration());
+        events.chain(self.expirations.first().map(|&(when, _)| when)).min()
+    }
+
+    /// Returns the feeds.
+    pub const fn feeds(&self) -> &Feeds {
+        &self.feeds
+    }
+
+    /// Returns a copy for a snapshot. This is fast.
+    #[must_use]
+    pub fn frozen(&self) -> Self {
+        Self { feeds: self.feeds.clone(), answers: self.answers.clone(), expirations: BTreeSet::new() }
+    }
+
+    /// Returns the state for a cluster that is made from a backup: the same streams, each of which has lost events.
+    #[must_use]
+    pub fn after_a_loss(&self) -> Self {
+        let emptied = |feed: &Feed| Arc::new(Feed::following(feed.last() + RESTORED, feed.streams.clone()));
+        Self {
+            feeds: self.feeds.iter().map(|(realm, feed)| (realm.clone(), emptied(feed))).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Returns feeds and streams for a snapshot. There are none in a cluster without streams, so that builds without
+    /// signals can read its snapshots (G10).
+    pub(crate) fn stored_streams(&self) -> impl Iterator<Item = Stored> {
+        self.feeds.iter().flat_map(|(realm, feed)| {
+            let streams = feed.streams.iter().map(|(id, it)| Stored::Stream(realm.clone(), *id, Stream::clone(it)));
+            std::iter::once(Stored::Feed(realm.clone(), feed.dropped())).chain(streams)
+        })
+    }
+
+    /// Returns events and answers, which follow the streams in a snapshot.
+    pub(crate) fn stored_events(&self) -> impl Iterator<Item = Stored> {
+        let events = self.feeds.iter().flat_map(|(realm, feed)| {
+            feed.after(0).map(|record| Stored::Event(realm.clone(), record.at, record.fact.clone()))
+        });
+        events.chain(self.answers.iter().map(|(id, (outcome, forget))| Stored::Answer(*id, outcome.clone(), *forget)))
+    }
+
+    /// Adds the next item of a snapshot. Returns `None` if it belongs to a feed that has not begun.
+    pub(crate) fn restore(&mut self, stored: Stored) -> Option<()> {
+        match stored {
+            Stored::Feed(realm, dropped) => {
+                self.feeds.insert(realm, Arc::new(Feed::following(dropped, BTreeMap::new())));
+            }
+            Stored::Stream(realm, id, stream) => {
+                Arc::make_mut(self.feeds.get_mut(&realm)?).streams.insert(id, Arc::new(stream));
+            }
+            Stored::Event(realm, at, fact) => Arc::make_mut(self.feeds.get_mut(&realm)?).push(at, fact),
+            Stored::Answer(id, outcome, forget) => self.remember(id, outcome, forget),
+        }
+        Some(())
+    }
+}
