@@ -5,7 +5,7 @@
 //! | events are kept in the order of the log, by the entry that caused them    | [`Signals::apply`]     |
 //! | a realm without streams keeps nothing                                     | `Signals::keep`        |
 //! | G8 an event goes when all streams have it, when it is old, or for room    | [`Feed`], `Signals`    |
-//! | a stream that has lost an event is behind [`Feed::dropped`]               | [`Stream::position`]   |
+//! | a stream that has lost an event is behind [`Feed::dropped()`]             | [`Stream::position`]   |
 //! | R-6 a copy of a proposal neither opens a stream again nor tells twice     | `Signals::once`        |
 //!
 //! The other owners work in parallel. This one follows them, because it needs what they report.

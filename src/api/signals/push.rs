@@ -4,7 +4,7 @@
 //! | rule                                                                        | implemented in   |
 //! |-----------------------------------------------------------------------------|------------------|
 //! | an event is sent once the former one of its subject was taken               | `round`          |
-//! | subjects do not wait for each other                                         | `AT_ONCE`        |
+//! | the subjects of a round are served side by side                             | `AT_ONCE`        |
 //! | RFC 8935 §2.3, §4: only an event that is invalid in itself is not repeated  | `send`           |
 //! | no address of this machine or of the local link, no redirects               | `WebClient`      |
 
