@@ -35,7 +35,7 @@ pub mod trail;
 
 pub use decisions::{Event as DecisionEvent, Principal, Purpose, named_set};
 pub use queue::{Full, WhenFull};
-pub use sample::{NoShare, Share};
+pub use sample::{NoShare, Sampler, Share};
 pub use topic::{Body, Component, Event, Head, Topic};
 
 use crate::{host, telemetry::log::LogFormat};
@@ -45,7 +45,6 @@ use files::{Directory, Writer};
 use queue::Recorder;
 use quorate_raft::RealmPath;
 use redact::{Allowed, Denied, Redactor};
-use sample::Sampler;
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 /// Reserved space in the queue for all events of one command or request: either all of them are recorded, or none.

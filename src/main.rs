@@ -66,6 +66,7 @@ fn run(command: Command) -> Exit {
         },
         Command::Demo(args) => cli::demo::run(&args),
         Command::Cluster(command) => operate::run(&command),
+        Command::Backups(command) => cli::backups::run(&command),
         Command::Config(command) => cli::config::run(&command),
         Command::Certs(command) => cli::certs::run(&command),
         Command::ResetPassword(reset) => cli::reset_password::run(&reset),

@@ -1,5 +1,6 @@
 //! The server process: command line, configuration, HTTP port, startup and shutdown of a node, cluster setup.
 
+pub mod backups;
 pub mod bootstrap;
 pub mod cli;
 pub mod config;
@@ -10,3 +11,4 @@ pub mod notices;
 pub mod operate;
 pub mod recovery;
 pub mod serve;
+pub mod traces;

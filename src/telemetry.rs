@@ -1,4 +1,5 @@
 //! Every metric by name, in one place, and how metrics leave the process: as Prometheus text. Log lines: [`log`].
+//! Spans of requests: [`trace`].
 //!
 //! Labels have few values the compiler knows ([`label`]); no token, secret, user or client name is
 //! ever a label.
@@ -11,6 +12,7 @@ mod cause;
 pub mod log;
 mod passing;
 mod targets;
+pub mod trace;
 
 pub use cause::Cause;
 pub use passing::GaugeSeries;
@@ -141,6 +143,16 @@ pub const DISK_BYTES: &str = "quorate_disk_bytes";
 pub const DISK_FREE_BYTES: &str = "quorate_disk_free_bytes";
 /// Free bytes below which writes are refused.
 pub const DISK_NEEDED_BYTES: &str = "quorate_disk_needed_bytes";
+/// Time since the cluster's last scheduled backup.
+pub const BACKUP_AGE: &str = "quorate_backup_age_seconds";
+/// Time between two of them.
+pub const BACKUP_INTERVAL: &str = "quorate_backup_interval_seconds";
+/// Size of the last one.
+pub const BACKUP_BYTES: &str = "quorate_backup_bytes";
+/// Attempts of this node to make one.
+pub const BACKUPS: &str = "quorate_backups_total";
+/// Spans of traces, sent or not.
+pub const SPANS: &str = "quorate_spans_total";
 
 /// Records errors of clocks, in milliseconds; `None`, while no majority agrees, leaves the last ones.
 pub fn record_clocks(clock: Option<i64>, log_time: Option<i64>) {
@@ -264,6 +276,26 @@ pub const METRICS: &[Metric] = &[
         Unit::Seconds,
         "Time until a certificate expires, by certificate: the setting that names its file",
     ),
+    metric(
+        BACKUP_AGE,
+        Kind::Gauge,
+        Unit::Seconds,
+        "Age of the cluster's last backup that passed its check; before the first, time since backups were switched on",
+    ),
+    metric(BACKUP_INTERVAL, Kind::Gauge, Unit::Seconds, "Time between two scheduled backups"),
+    metric(BACKUP_BYTES, Kind::Gauge, Unit::Bytes, "Size of the cluster's last scheduled backup"),
+    metric(
+        BACKUPS,
+        Kind::Counter,
+        Unit::Count,
+        "Scheduled backups of this node, by outcome: written, failed, not_removed (old ones stay)",
+    ),
+    metric(
+        SPANS,
+        Kind::Counter,
+        Unit::Count,
+        "Spans of traces, by outcome: sent, dropped (too many wait), failed (the collector did not take them)",
+    ),
 ];
 
 /// Counters that exist from the start, with their values of [`label::OUTCOME`]. Prometheus sees no increase in a series
@@ -277,6 +309,8 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
     (MAILS, &["failed"]),
     (DIRECTORY_REQUESTS, &["failed"]),
     (HTTP_CONNECTIONS_CLOSED, &["refused", "room", "stalled"]),
+    (BACKUPS, &["written", "failed", "not_removed"]),
+    (SPANS, &["sent", "dropped", "failed"]),
 ];
 
 /// Upper bounds of duration buckets, s: from an in-memory read to a lost leader.

@@ -2,6 +2,7 @@
 
 pub mod base32;
 pub mod file;
+pub mod hex;
 pub mod json;
 pub mod locales;
 pub mod network;

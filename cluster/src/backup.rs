@@ -20,7 +20,7 @@
 //! lost majority may have acknowledged it. The directory is only read, and keeps its data.
 
 use crate::{
-    AdminError, ClusterId,
+    AdminError, ClusterId, Node,
     admin::Client,
     types::{Entry, LogId, SnapshotMeta, TypeConfig, Vote},
     wire,
@@ -32,8 +32,8 @@ use openraft::{
     storage::{RaftLogReader as _, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine},
 };
 use quorate_raft::{
-    Committed, DocumentKey, GrantSets, Kind, Owned, Precondition, ProposalId, RealmPath, Seq, Sessions, Span, Stamp,
-    State, codec,
+    Committed, DocumentKey, GrantSets, Kind, Owned, Owners, Precondition, ProposalId, RealmPath, Seq, Sessions, Span,
+    Stamp, State, codec,
     documents::{Change, DocumentCommand, WriteDocuments},
     grant_sets::{GrantCommand, RevokeGrant},
     limits::DRAFT_WINDOW_MS,
@@ -134,6 +134,15 @@ fn crc(bytes: &[u8]) -> u32 {
     crc32fast::hash(bytes)
 }
 
+/// Writes one record.
+fn write_record(to: &mut impl io::Write, bytes: &[u8]) -> io::Result<()> {
+    let length = u32::try_from(bytes.len()).ok().filter(|length| *length <= MAX_RECORD);
+    let length = length.ok_or(io::ErrorKind::InvalidData)?;
+    to.write_all(&length.to_be_bytes())?;
+    to.write_all(&crc(bytes).to_be_bytes())?;
+    to.write_all(bytes)
+}
+
 /// Writes a backup. The file gets its final name only when it is complete and flushed.
 struct Output {
     file: BufWriter<File>,
@@ -161,11 +170,7 @@ impl Output {
     }
 
     fn record(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let length = u32::try_from(bytes.len()).ok().filter(|length| *length <= MAX_RECORD);
-        let length = length.ok_or(io::ErrorKind::InvalidData)?;
-        self.file.write_all(&length.to_be_bytes())?;
-        self.file.write_all(&crc(bytes).to_be_bytes())?;
-        self.file.write_all(bytes)
+        write_record(&mut self.file, bytes)
     }
 
     fn finish(self, path: &Path) -> io::Result<()> {
@@ -259,15 +264,23 @@ impl Input {
 /// # Errors
 /// See [`BackupError`].
 pub fn verify(path: &Path) -> Result<Summary, BackupError> {
+    read(path).map(|(summary, _)| summary)
+}
+
+/// Like [`verify`], and also returns the state that the backup holds.
+///
+/// # Errors
+/// See [`BackupError`].
+pub fn read(path: &Path) -> Result<(Summary, State), BackupError> {
     let mut input = Input::open(path)?;
     let mut builder = StateBuilder::default();
     while let Some(part) = input.part()? {
         builder.push(&part).map_err(|_| input.damaged("a part cannot be decoded"))?;
     }
-    let (_, clock) = builder.finish();
+    let (state, clock) = builder.finish();
     let Header { cluster, meta, sum } = input.header;
     let index = meta.last_log_id.map_or(0, |id| id.index);
-    Ok(Summary { cluster, index, at: clock.now(), parts: sum.parts, bytes: sum.bytes })
+    Ok((Summary { cluster, index, at: clock.now(), parts: sum.parts, bytes: sum.bytes }, state))
 }
 
 /// Identity of a restored cluster.
@@ -459,6 +472,60 @@ fn forget_bearers(state: &mut State) {
         let command = DocumentCommand::Write(WriteDocuments(vec![write]));
         let committed = Committed { seq: Seq::default(), at, id: ProposalId(n), deadline: at, command };
         state.documents.apply(committed, &mut Vec::new());
+    }
+}
+
+/// The bytes of a backup file, read from a node's snapshot piece by piece. It needs no room on the disk, and no second
+/// copy of the state in memory.
+pub struct BackupStream {
+    snapshot: Snapshot,
+    /// Beginning of the file, until it has been read.
+    head: Vec<u8>,
+    /// Number and size of the parts that have been read.
+    parts: u64,
+    bytes: u64,
+}
+
+impl BackupStream {
+    /// Returns the next piece, which has at least `size` bytes unless it is the last. Empty after the last one.
+    ///
+    /// # Errors
+    /// Errors of the disk; `InvalidData` if the snapshot is damaged.
+    pub async fn piece(&mut self, size: usize) -> io::Result<Vec<u8>> {
+        let (mut piece, sum) = (std::mem::take(&mut self.head), self.snapshot.snapshot.sum());
+        while piece.len() < size {
+            let parts = self.snapshot.snapshot.read(self.parts, size - piece.len()).await?;
+            if parts.is_empty() {
+                if (self.parts, self.bytes) != (sum.parts, sum.bytes) {
+                    return Err(io::Error::new(io::ErrorKind::InvalidData, "the snapshot lacks parts"));
+                }
+                break;
+            }
+            for Part(part) in parts {
+                self.parts += 1;
+                self.bytes += part.len() as u64;
+                write_record(&mut piece, &part)?;
+            }
+        }
+        Ok(piece)
+    }
+}
+
+impl<O: Owners> Node<O> {
+    /// Begins a backup: takes a new snapshot of this node.
+    ///
+    /// # Errors
+    /// If the node has no snapshot to give.
+    pub async fn backup(&self) -> io::Result<BackupStream> {
+        let snapshot = match self.0.excluded() {
+            None => self.0.fresh_snapshot().await,
+            Some(_) => None,
+        };
+        let snapshot = snapshot.ok_or_else(|| io::Error::other("the node has no snapshot to give now"))?;
+        let header = Header { cluster: self.cluster(), meta: snapshot.meta.clone(), sum: snapshot.snapshot.sum() };
+        let mut head = MAGIC.to_vec();
+        write_record(&mut head, &codec::encode(&header)?)?;
+        Ok(BackupStream { snapshot, head, parts: 0, bytes: 0 })
     }
 }
 

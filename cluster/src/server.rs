@@ -306,7 +306,7 @@ impl<O: Owners> Shared<O> {
 
     /// Takes a snapshot that contains everything that any node acknowledged before. Without a majority, this cannot be
     /// ensured. Then the snapshot contains what this node has, which is better than no backup.
-    async fn fresh_snapshot(&self) -> Option<Snapshot> {
+    pub async fn fresh_snapshot(&self) -> Option<Snapshot> {
         if let Err(error) = self.read_barrier().await {
             tracing::warn!(node = self.settings.node_id, %error, "this backup may lack what other nodes have written last");
         }

@@ -19,6 +19,10 @@ tests:
       - { series: 'quorate_authentications_total{job="q", instance="a", outcome="failure"}', values: 0+1x60 }
       - { series: 'quorate_authentications_total{job="q", instance="a", outcome="success"}', values: 0x60 }
       - { series: 'quorate_audit_events_total{job="q", instance="a", topic="config", outcome="recorded"}', values: 0+5x60 }
+      # The daily backup takes ten minutes, and one node hears of it late.
+      - { series: 'quorate_backup_interval_seconds{job="q", instance="a"}', values: 86400x60 }
+      - { series: 'quorate_backup_age_seconds{job="q", instance="a"}', values: 86400+60x10 600+60x49 }
+      - { series: 'quorate_backup_age_seconds{job="q", instance="b"}', values: 86400+60x60 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 50m, exp_samples: [] }

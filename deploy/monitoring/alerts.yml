@@ -1,5 +1,6 @@
 # Alerts for Prometheus. `summary` says what is wrong, `description` what to do first, `runbook` where to read on.
-# Each expression stands on one line: a test compares it with the metrics of real nodes. Others are in alerts.test.yml.
+# Each expression stands on one line: a test compares it with the metrics of real nodes. Another causes each alert's reason
+# (tests/cluster/alerts.rs). Texts, and evenings that must stay quiet, are in alerts.test.yml.
 
 groups:
   - name: quorate
@@ -124,7 +125,25 @@ groups:
           description: Correct all clocks first. Then read how to reset log time, which ends all sessions.
           runbook: docs/operating.md#a-wrong-clock
 
+      - alert: QuorateBackupMissing
+        expr: min by (job) (quorate_backup_age_seconds) > max by (job) (quorate_backup_interval_seconds) + 1800
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: There has been no good backup for {{ $value | humanizeDuration }}. If the cluster is lost, so is everything since.
+          description: Read in the leader's log why none is made, and repair that. Meanwhile run `quorate cluster backup`.
+          runbook: docs/operating.md#a-missing-backup
+
       # Somebody has to act within days.
+
+      - alert: QuorateBackupsFail
+        expr: sum by (job, outcome) (increase(quorate_backups_total{outcome=~"failed|not_removed"}[30m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Scheduled backups end with `{{ $labels.outcome }}`: new ones are not made, or old ones stay.'
+          description: Read in the leader's log what the place answers, and try it with `quorate backups list`.
+          runbook: docs/operating.md#a-missing-backup
 
       - alert: QuorateCertificateExpires
         expr: quorate_certificate_left_seconds < 14 * 86400
@@ -166,6 +185,15 @@ groups:
           summary: The {{ $labels.algorithm }} key that signs tokens is {{ $value | humanizeDuration }} old.
           description: Rotate it. Tokens stay valid if the old key is kept until they have expired.
           runbook: docs/operating.md#signing-keys
+
+      - alert: QuorateSpansLost
+        expr: sum by (job, instance) (rate(quorate_spans_total{outcome=~"dropped|failed"}[5m])) > 0
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: Traces of {{ $labels.instance }} do not reach the collector. Requests are not affected.
+          description: Look at the collector; the node's log has its answer. If it is only slow, lower `traces.per_second`.
+          runbook: docs/operating.md#lost-spans
 
       - alert: QuorateVersionsDiffer
         expr: count by (job) (count by (job, version) (quorate_build_info)) > 1

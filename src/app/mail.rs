@@ -18,7 +18,10 @@ pub use letter::{Content, Letter};
 pub use server::{Login, Security, Server};
 
 use crate::{
-    telemetry::{MAILS, label},
+    telemetry::{
+        MAILS, label,
+        trace::{Role, Span},
+    },
     text::reach::{AllowedHost, Reach},
 };
 use lettre::transport::smtp;
@@ -176,7 +179,7 @@ impl Mailer {
         claim: impl Future<Output = bool>,
     ) -> Result<(), Failure> {
         let Some(shared) = &self.0 else { return Ok(()) };
-        let sent = shared.deliver(server, letter, claim).await;
+        let sent = Span::begin("mail", Role::Client).outcome("not_sent", shared.deliver(server, letter, claim)).await;
         if sent != Err(Failure::NotClaimed) {
             counter!(MAILS, label::OUTCOME => if sent.is_ok() { "sent" } else { "failed" }).increment(1);
         }

@@ -3,7 +3,10 @@
 //! An address is checked after a name was resolved, and that address is connected to. Certificates are always verified,
 //! redirects are never followed, and the sizes of heads and bodies are limited.
 
-use crate::text::reach::Reach;
+use crate::{
+    telemetry::trace::{Role, Span, TRACEPARENT},
+    text::reach::Reach,
+};
 use futures_util::{FutureExt, future::BoxFuture};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::{Request, Response, Uri, body::Bytes};
@@ -82,7 +85,17 @@ impl WebClient {
     ///
     /// # Errors
     /// [`NoResponse`].
-    pub async fn send(&self, request: Request<Full<Bytes>>, most: usize) -> Result<Response<Bytes>, NoResponse> {
+    pub async fn send(&self, mut request: Request<Full<Bytes>>, most: usize) -> Result<Response<Bytes>, NoResponse> {
+        let mut span = traced(&mut request);
+        let response = span.outcome("no_response", self.exchange(request, most)).await?;
+        span.number("http.response.status_code", response.status().as_u16().into());
+        if response.status().is_client_error() || response.status().is_server_error() {
+            span.fail("refused");
+        }
+        Ok(response)
+    }
+
+    async fn exchange(&self, request: Request<Full<Bytes>>, most: usize) -> Result<Response<Bytes>, NoResponse> {
         let answer = self.0.request(request).await.map_err(|error| NoResponse::Broken(root_cause(&error)))?;
         let (head, body) = answer.into_parts();
         let body = Limited::new(body, most).collect().await.map_err(|error| {
@@ -105,6 +118,25 @@ impl WebClient {
             status => Err(format!("the server answered {status}")),
         }
     }
+}
+
+/// Begins the span of a request, and tells the server of the trace. Path and query may be secrets, so they are left out.
+fn traced(request: &mut Request<Full<Bytes>>) -> Span {
+    let mut span = Span::begin("HTTP", Role::Client);
+    span.method(request.method().as_str(), None);
+    span.text("server.address", request.uri().host().unwrap_or_default());
+    if let Some(port) = request.uri().port_u16() {
+        span.number("server.port", port.into());
+    }
+    // A script that sets `traceparent` has a trace of its own.
+    if !request.headers().contains_key(TRACEPARENT) {
+        for (name, value) in span.headers() {
+            if let Ok(value) = value.parse() {
+                request.headers_mut().entry(name).or_insert(value);
+            }
+        }
+    }
+    span
 }
 
 /// Returns the first cause of an error. Those above only say where it came from.

@@ -45,7 +45,7 @@ impl FromStr for Share {
 
 /// Selects a share of events.
 #[derive(Debug, Default)]
-pub(super) struct Sampler(AtomicU64);
+pub struct Sampler(AtomicU64);
 
 impl Sampler {
     /// Whether the next event is selected.

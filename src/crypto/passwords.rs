@@ -5,7 +5,7 @@
 //! the revision of the client's document, which avoids the slow hash for every token. User passwords are always
 //! verified with argon2id.
 
-use crate::{crypto::secrets, host, state::consensus::Unavailable, text::spelling};
+use crate::{crypto::secrets, host, state::consensus::Unavailable, telemetry::trace, text::spelling};
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version, password_hash::phc::PasswordHash};
 use aws_lc_rs::hmac;
 use futures_util::{
@@ -204,6 +204,7 @@ impl Passwords {
     /// # Errors
     /// [`Unavailable::Overloaded`] if the queue is full.
     pub async fn verify(&self, verifier: Option<&str>, password: &str) -> Result<bool, Unavailable> {
+        let _span = trace::Span::begin("check password", trace::Role::Internal);
         let fits = self.start_verify(verifier, password)?.await?;
         Ok(fits && verifier.is_some())
     }
@@ -240,6 +241,7 @@ impl Passwords {
         if known.into_iter().flatten().flatten().any(|known| secrets::equal(&known, &digest)) {
             return Ok(verifier.is_some());
         }
+        let _span = trace::Span::begin("check password", trace::Role::Internal);
         let check = (key.clone(), revision, digest);
         let fits = self.check(&check, verifier, secret)?.await?;
         lock(&self.checking).remove(&check);

@@ -23,6 +23,7 @@ use crate::{
     app::AppState,
     identity::origin::TransactionId,
     javascript::{Failure, Host, Job, Level, Limits},
+    telemetry::trace::{Role, Span},
 };
 use actix_web::HttpRequest;
 use futures_util::future::LocalBoxFuture;
@@ -102,7 +103,10 @@ impl Runner<'_> {
             limits,
             depth: http::depth(self.http),
         };
-        self.app.scripts().run(&job, &services).await.map_err(|failure| {
+        let mut span = Span::begin("script", Role::Internal);
+        span.text("quorate.script.name", &script.name);
+        span.text("quorate.script.context", &script.context);
+        span.outcome("script_failed", self.app.scripts().run(&job, &services)).await.map_err(|failure| {
             services.report(&failure);
             NoResult::Failed(failure)
         })

@@ -5,6 +5,7 @@
 //! | `quorate serve`          | [`Serve`]         | `serve::run`            |
 //! | `quorate demo`           | [`Demo`]          | [`demo::run`]           |
 //! | `quorate cluster …`      | [`Cluster`]       | `operate`               |
+//! | `quorate backups …`      | [`Backups`]       | [`backups::run`]        |
 //! | `quorate config …`       | [`ConfigCommand`] | [`config::run`]         |
 //! | `quorate certs …`        | [`Certs`]         | [`certs::run`]          |
 //! | `quorate reset-password` | [`ResetPassword`] | [`reset_password::run`] |
@@ -18,6 +19,7 @@
 //! Exit status: 0 success, 1 failure, 2 wrong usage or configuration.
 
 pub mod admin;
+pub mod backups;
 pub mod certs;
 pub mod config;
 pub mod demo;
@@ -29,6 +31,7 @@ pub mod reset_password;
 pub mod script;
 pub mod transfer;
 
+pub use backups::Backups;
 pub use esv::Esv;
 pub use export::Export;
 pub use import::Import;
@@ -100,6 +103,11 @@ pub enum Command {
     /// Look at a cluster and change it
     #[command(subcommand)]
     Cluster(Cluster),
+    /// List, check and fetch scheduled backups, and practise a restore
+    ///
+    /// These commands read the settings of a node (`backups.place`), and need no running cluster.
+    #[command(subcommand)]
+    Backups(Backups),
     /// Check or show the configuration `serve` would run with
     #[command(subcommand)]
     Config(ConfigCommand),

@@ -16,8 +16,11 @@
 //! | server-side scripts                     | [`scripts`]     |
 //! | outgoing mail                           | [`mail`]        |
 //! | LDAP directories                        | [`directories`] |
+//! | scheduled backups                       | [`backups`]     |
+//! | traces of requests                      | [`traces`]      |
 
 mod auditing;
+pub mod backups;
 pub mod bounds;
 pub mod directories;
 pub mod mail;
@@ -30,6 +33,7 @@ pub mod settings;
 pub mod site;
 pub mod source;
 pub mod tls;
+pub mod traces;
 
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -45,6 +49,7 @@ use crate::audit;
 use crate::crypto::passwords::Encoded;
 use crate::telemetry::log::{Log, LogFormat};
 
+pub use self::backups::Backups;
 pub use self::bounds::{Limits, RaftTiming};
 pub use self::directories::Directories;
 pub use self::mail::Mail;
@@ -56,6 +61,7 @@ pub use self::site::Site;
 use self::source::MergedSettings;
 pub use self::source::{Invalid, Sources};
 pub use self::tls::{ClientTls, HttpTls, PeerTls};
+pub use self::traces::Traces;
 
 /// Validated configuration.
 #[derive(Clone, Debug)]
@@ -96,6 +102,10 @@ pub struct Config {
     pub mail: Mail,
     /// Settings for LDAP directories.
     pub directories: Directories,
+    /// Scheduled backups; `None` if there are none.
+    pub backups: Option<Backups>,
+    /// Traces of requests; `None` if there are none.
+    pub traces: Option<Traces>,
     /// Rules for policy evaluation.
     pub decisions: rules::RuleSettings,
     /// Timing of Raft.
@@ -166,6 +176,8 @@ impl Config {
         let scripts = Scripts::read(reader);
         let mail = Mail::read(reader);
         let directories = Directories::read(reader);
+        let backups = Backups::read(reader, data_dir.as_deref());
+        let traces = Traces::read(reader);
         let decisions = decisions(reader);
         let raft = RaftTiming::read(reader);
         let limits = Limits::read(reader);
@@ -195,6 +207,8 @@ impl Config {
             scripts: scripts?,
             mail: mail?,
             directories: directories?,
+            backups: backups?,
+            traces: traces?,
             decisions: decisions?,
             raft: raft?,
             limits: limits?,

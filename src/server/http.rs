@@ -9,8 +9,8 @@ use crate::{
     app::AppState,
     crypto::keys::KeyError,
     identity::origin,
-    server::bootstrap,
-    telemetry::{self, Cause, Metrics, label},
+    server::{bootstrap, traces::Tracer},
+    telemetry::{self, Cause, Metrics, label, trace::Span},
     text::web::reading,
 };
 use actix_web::{
@@ -53,6 +53,7 @@ pub struct Status {
     followers: Arc<dyn Fn() -> Vec<Follower> + Send + Sync>,
     stopping: Arc<AtomicBool>,
     checks: Arc<Checks>,
+    tracer: Option<Arc<Tracer>>,
     app: AppState,
     data_dir: Arc<Path>,
 }
@@ -65,6 +66,7 @@ impl Status {
             followers: Arc::new(Vec::new),
             stopping: Arc::default(),
             checks: Arc::default(),
+            tracer: None,
             app,
             data_dir: data_dir.into(),
         }
@@ -74,6 +76,12 @@ impl Status {
     #[must_use]
     pub fn with_followers(self, followers: impl Fn() -> Vec<Follower> + Send + Sync + 'static) -> Self {
         Self { followers: Arc::new(followers), ..self }
+    }
+
+    /// Sets what traces requests.
+    #[must_use]
+    pub fn with_tracer(self, tracer: Option<Tracer>) -> Self {
+        Self { tracer: tracer.map(Arc::new), ..self }
     }
 
     /// Reports this node as not ready from now on.
@@ -210,23 +218,35 @@ fn count(route: &'static str, status: &'static str, took: Duration) {
     });
 }
 
-/// Counts a refused request. That is rare, so it may take a lookup.
-fn count_refusal<B>(route: &'static str, response: &HttpResponse<B>) {
+/// Counts a refused request, and returns the cause. That is rare, so it may take a lookup.
+fn count_refusal<B>(route: &'static str, response: &HttpResponse<B>) -> Cause {
     let said = response.extensions().get::<Cause>().copied();
     let cause = said.unwrap_or_else(|| Cause::of(response.status().as_u16()));
     counter!(telemetry::REFUSALS, label::ROUTE => route, label::CAUSE => cause.0).increment(1);
+    cause
 }
 
-/// Counts and times responses, and records requests in the audit.
+/// Settings of [`measure`].
+struct Measuring {
+    context_path: String,
+    tracer: Option<Arc<Tracer>>,
+}
+
+/// Counts and times responses, and records requests in traces and in the audit.
 async fn measure(
-    front: web::Data<String>,
+    measuring: web::Data<Measuring>,
     app: web::Data<AppState>,
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    let route = route(request.path(), &front);
+    let route = route(request.path(), &measuring.context_path);
     let start = Instant::now();
-    let response = origin::observe(&app, &front, request, next).await?;
+    let mut span = match &measuring.tracer {
+        Some(tracer) if route != "health" => tracer.begin(&app, request.request(), route),
+        _ => Span::NONE,
+    };
+    let response = span.around(origin::observe(&app, &measuring.context_path, request, next)).await?;
+    span.number("http.response.status_code", response.status().as_u16().into());
     let status = match response.status().as_u16() {
         200..300 => "2xx",
         300..400 => "3xx",
@@ -235,7 +255,11 @@ async fn measure(
     };
     count(route, status, start.elapsed());
     if response.status().is_client_error() || response.status().is_server_error() {
-        count_refusal(route, response.response());
+        let Cause(cause) = count_refusal(route, response.response());
+        span.text("quorate.refusal", cause);
+        if response.status().is_server_error() {
+            span.fail(cause);
+        }
     }
     Ok(response)
 }
@@ -255,10 +279,11 @@ pub fn service(
     >,
 > {
     let context = app.front().context_path.clone();
+    let measuring = Measuring { context_path: context.clone(), tracer: status.tracer.clone() };
     let service = App::new()
         .app_data(web::Data::new(app))
         .app_data(web::Data::new(status))
-        .app_data(web::Data::new(context.clone()))
+        .app_data(web::Data::new(measuring))
         .wrap(from_fn(cors::answer))
         .wrap(from_fn(measure))
         .service(

@@ -6,7 +6,10 @@ use crate::{
         actors::Actors,
         consensus::{Consensus, Unavailable},
     },
-    telemetry::{self, label},
+    telemetry::{
+        self, label,
+        trace::{Role, Span},
+    },
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
@@ -48,12 +51,25 @@ impl Clustered {
             looked: Mutex::default(),
         }
     }
+
+    /// Names the node that did the work of a span. Messages between nodes carry no trace: one of them serves many
+    /// requests, and released nodes could not read it.
+    fn name_leader(&self, span: &mut Span) {
+        if span.is_recorded()
+            && let Some(leader) = self.node.leader()
+        {
+            span.number("quorate.leader.id", leader);
+        }
+    }
 }
 
 impl Consensus for Clustered {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         async move {
+            let mut span = Span::begin("change", Role::Client);
+            span.text("quorate.command", command.label());
             if !self.node.has_room_for(&command) {
+                span.fail("disk_full");
                 counter!(telemetry::PROPOSALS, label::OUTCOME => "disk_full").increment(1);
                 return Err(Unavailable::DiskFull);
             }
@@ -69,6 +85,11 @@ impl Consensus for Clustered {
                 Err(ProposeError::NoQuorum) => "no_quorum",
                 Err(ProposeError::Unknown) => "unknown",
             };
+            self.name_leader(&mut span);
+            match &answer {
+                Ok(_) => span.text("quorate.outcome", label),
+                Err(_) => span.fail(label),
+            }
             match label {
                 "issued" => self.issued.increment(1), // the hot one, without a look-up
                 label => counter!(telemetry::PROPOSALS, label::OUTCOME => label).increment(1),
@@ -105,13 +126,26 @@ impl Consensus for Clustered {
     }
 
     fn ask_others(&self, question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {
-        inquiries::ask_others(&self.node, question).boxed()
+        async move {
+            let mut span = Span::begin("ask other nodes", Role::Client);
+            let answers = inquiries::ask_others(&self.node, question).await;
+            if answers.iter().any(|(_, answer)| answer.is_null()) {
+                span.fail("no_answer");
+            }
+            answers
+        }
+        .boxed()
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
         async move {
             let start = Instant::now();
+            let mut span = Span::begin("read barrier", Role::Client);
             let passed = self.node.read_barrier().await;
+            self.name_leader(&mut span);
+            if passed.is_err() {
+                span.fail("no_quorum");
+            }
             self.barrier_seconds.record(start.elapsed());
             passed.map_err(|error| match error {
                 ReadError::NoQuorum | ReadError::ShuttingDown => Unavailable::NoQuorum,

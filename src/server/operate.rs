@@ -44,7 +44,7 @@ pub fn run(command: &Cluster) -> Exit {
     }
 }
 
-fn failed(error: &dyn std::error::Error) -> Exit {
+pub(super) fn failed(error: &dyn std::error::Error) -> Exit {
     eprintln!("quorate: {error}");
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -223,7 +223,7 @@ async fn restore(file: &std::path::Path, node: &crate::server::cli::Serve) -> Ou
 }
 
 /// Summarizes the content of a backup in one line.
-fn summary(what: &str, summary: &Summary) -> String {
+pub(super) fn summary(what: &str, summary: &Summary) -> String {
     let Summary { index, at, parts, bytes, .. } = summary;
     let at = jiff::Timestamp::from_millisecond(i64::try_from(at.unix_millis()).unwrap_or(i64::MAX)).unwrap_or_default();
     format!("{what}: entry {index} of {at:.0}, {parts} parts, {bytes} bytes")

@@ -23,6 +23,7 @@ use crate::{
     javascript::{self, Launch},
     scripts::http::{HttpClient, outgoing::Outgoing},
     server::{
+        backups::{self, place::Place},
         bootstrap,
         config::{
             Bootstrap, Config, PeerSecurity,
@@ -40,7 +41,7 @@ use crate::{
         },
         node::Clustered,
         notices::Notices,
-        recovery,
+        recovery, traces,
     },
     state::{actors::Actors, views::Views},
     telemetry::{self, Metrics},
@@ -55,7 +56,6 @@ use quorate_raft::{RealmPath, store::Peer};
 use rustls::RootCertStore;
 use std::{
     io::{self, Write},
-    path::Path,
     process,
     rc::Rc,
     sync::{Arc, atomic::AtomicU64},
@@ -164,6 +164,10 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let renewal = Renewal::listen().during("waiting for signals")?;
     let master = config.master_key.open().during("opening the master key")?;
     let certificates = HttpCertificates::open(config).map_err(|error| ServeError::Tls(error.to_string()))?;
+    let backups = config.backups.as_ref().map(|backups| Ok((backups.clone(), Place::open(backups)?)));
+    let backups = backups.transpose().during("reading CA certificates (backups.ca)")?;
+    let traces = config.traces.as_ref().map(|traces| traces::start(traces, config.node_id));
+    let (tracer, exporter) = traces.transpose().during("reading CA certificates (traces.ca)")?.unzip();
     let arbiters: Vec<Arbiter> = (0..if cores() < 8 { 1 } else { 2 }).map(|_| Arbiter::new()).collect();
     let handles: Vec<_> = arbiters.iter().map(Arbiter::handle).collect();
     let views = Arc::new(Views::default());
@@ -175,9 +179,9 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
 
     let reach = if config.compat.backchannel_to_loopback { Reach::Anywhere } else { Reach::Outside };
     let trusted = trusted(config).during("reading CA certificates for requests to other servers")?;
-    let mail_authorities = authorities(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?;
+    let mail_authorities = roots::system_and(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?;
     let directory_authorities =
-        authorities(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?;
+        roots::system_and(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?;
     let app = AppState::new(Parts {
         consensus: Arc::new(Clustered::new(node.clone())),
         actors,
@@ -250,7 +254,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     .with_followers({
         let node = node.clone();
         move || node.followers()
-    });
+    })
+    .with_tracer(tracer);
     let outgoing = Outgoing::new(config.scripts.requests(&config.base_url(), &config.site.valid_hosts), trusted);
     let outgoing = Arc::new(outgoing);
     let backchannel = actix_web::rt::spawn({
@@ -290,6 +295,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         }
     });
     let recovery = actix_web::rt::spawn(recovery::watch(app.clone(), config.data_dir.clone()));
+    let backups =
+        backups.map(|(settings, place)| actix_web::rt::spawn(backups::run(app.clone(), node.clone(), settings, place)));
     tracing::info!(node.id = config.node_id, http = %config.http, "serving {}{}", config.base_url(), config.site.context_path);
 
     let ended = tokio::select! {
@@ -300,6 +307,9 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     setting_up.abort();
     upkeep.abort();
     recovery.abort();
+    if let Some(backups) = backups {
+        backups.abort();
+    }
     match &ended {
         Ok(()) => stop_gracefully(config, raft, &app, &node, &status, &servers, &connections).await,
         Err(error) => {
@@ -311,6 +321,9 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     }
     sweeping.abort();
     backchannel.abort();
+    if let Some(exporter) = exporter {
+        exporter.finish().await;
+    }
     // Writes the remaining audit events, whatever the reason for stopping.
     app.audit().settle(Duration::from_secs(1));
     for arbiter in arbiters {
@@ -411,16 +424,6 @@ fn trusted(config: &Config) -> io::Result<RootCertStore> {
         );
     }
     if let Some(ca) = &config.scripts.ca {
-        roots::add_file(&mut trusted, ca)?;
-    }
-    Ok(trusted)
-}
-
-/// Returns the CAs that the system trusts, and those in the file `ca`.
-fn authorities(ca: Option<&Path>) -> io::Result<RootCertStore> {
-    let mut trusted = RootCertStore::empty();
-    roots::add_system(&mut trusted)?;
-    if let Some(ca) = ca {
         roots::add_file(&mut trusted, ca)?;
     }
     Ok(trusted)

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use quorate::{
-    server::config::{Bootstrap, Config, Invalid, MasterKeySource, PeerSecurity, Sources},
+    server::config::{Bootstrap, Config, Invalid, MasterKeySource, PeerSecurity, Sources, backups::Destination},
     telemetry::log::LogFormat,
 };
 
@@ -438,4 +438,52 @@ fn the_settings_for_kubernetes_are_valid() {
         let config = case.load();
         assert_eq!(config.peers.bootstrap == Bootstrap::Join, join == "true");
     }
+}
+
+#[test]
+fn backups_go_to_a_folder_or_a_bucket() {
+    let bucket = |place: &str, more: &str| {
+        let keys = "access_key_id = 'id'\nsecret_access_key = 'hush-hush'\nregion = 'eu-west-1'";
+        Case::new().toml(&format!("[backups]\nplace = '{place}'\n{keys}\n{more}"))
+    };
+    for (place, more, url, prefix) in [
+        ("s3://vault", "", "https://vault.s3.eu-west-1.amazonaws.com/", ""),
+        ("s3://my.vault/a/b/", "", "https://s3.eu-west-1.amazonaws.com/my.vault/", "a/b/"),
+        ("s3://vault/a", "endpoint = 'http://[::1]:9000'", "http://[::1]:9000/vault/", "a/"),
+        ("s3://vault", "endpoint = 'http://store.test/s3'\nplaintext = true", "http://store.test/s3/vault/", ""),
+    ] {
+        let backups = bucket(place, more).load().backups.expect("backups");
+        assert!(!format!("{backups:?}").contains("hush-hush"));
+        assert_eq!((backups.schedule.every, backups.schedule.at), (86_400, 7200));
+        let Destination::Bucket(found) = backups.destination else { panic!("{place}") };
+        assert_eq!((found.url.as_str(), &*found.prefix), (url, prefix));
+    }
+    for (place, more, mistake) in [
+        ("s3://vault", "endpoint = 'http://store.test'", "backups.endpoint: must begin with https://"),
+        ("s3://vault", "endpoint = 'https://a:b@store.test'", "backups.endpoint: must have no name or password"),
+        ("s3://vault/../other", "", "backups.place: must be s3://BUCKET"),
+        ("https://store.test/vault", "", "backups.place: must be a folder or s3://"),
+        ("quorate-data/backups", "", "backups.place: must not be inside of `data_dir`"),
+        ("/backups", "endpoint = 'https://store.test'", "backups.endpoint: needs a `backups.place`"),
+        ("/backups", "every = '0s'", "backups.every: must be a number with"),
+        ("/backups", "every = 24", "backups.every: must be a number with"),
+        ("/backups", "at = '24:00'", "backups.at: must be HH:MM"),
+    ] {
+        let found = bucket(place, more).mistake();
+        assert!(found.starts_with(mistake), "{found}");
+    }
+    assert_eq!(Case::new().var("QUORATE_BACKUPS_PLACE", "s3://vault").mistakes().len(), 2, "no access key");
+}
+
+#[test]
+fn traces_need_a_collector() {
+    assert!(Case::new().load().traces.is_none());
+    let case =
+        |endpoint, headers| Case::new().var("QUORATE_TRACES_ENDPOINT", endpoint).var("QUORATE_TRACES_HEADERS", headers);
+    let traces = case("https://collector.test/otlp/v1/traces", "x-key=hush-hush, b=c").load().traces.expect("traces");
+    assert_eq!((traces.endpoint.path(), traces.headers.len()), ("/otlp/v1/traces", 2));
+    assert!(!format!("{traces:?}").contains("hush-hush"));
+    assert!(case("collector.test:4318", "a=b").mistake().contains("must be a URL"));
+    let mistake = case("http://collector.test", "hush-hush").mistake();
+    assert!(mistake.contains("must be NAME=VALUE") && !mistake.contains("hush-hush"), "{mistake}");
 }

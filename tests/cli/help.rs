@@ -52,6 +52,7 @@ fn every_command_is_listed() {
             ],
         ),
         (&["demo"], &["--exit", "--port-base <N>", "--scripts"]),
+        (&["backups"], &["list", "fetch", "drill"]),
         (&["cluster", "add"], &["<ID>", "<HOST:PORT>", "--peer", "--ca", "--cert", "--key"]),
         (&["cluster", "replace"], &["<ID>", "[HOST:PORT]", "--peer", "--ca", "--cert", "--key"]),
         (

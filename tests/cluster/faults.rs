@@ -186,10 +186,10 @@ async fn two_nodes_are_down() {
 }
 
 /// File system of a few MiB, unmounted on drop.
-struct SmallDisk(tempfile::TempDir);
+pub struct SmallDisk(pub tempfile::TempDir);
 
 impl SmallDisk {
-    fn mount() -> Option<Self> {
+    pub fn mount() -> Option<Self> {
         let dir = tempfile::tempdir().ok()?;
         let mount =
             |path: &Path| Command::new("mount").args(["-t", "tmpfs", "-o", "size=12m", "tmpfs"]).arg(path).status();

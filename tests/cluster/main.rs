@@ -4,8 +4,10 @@
 //! | file             | subject                                                                             |
 //! |------------------|-------------------------------------------------------------------------------------|
 //! | `administration` | two administrators at once; nodes lost between their writes                         |
+//! | `alerts`         | each alert fires when its reason is caused                                          |
 //! | `assertions`     | a signed assertion that is sent to all nodes at once                                |
 //! | `backchannel`    | a client asks for a user who is elsewhere; the leader dies meanwhile                |
+//! | `backups`        | scheduled backups while leaders die and stores fail; the restore drill              |
 //! | `consent`        | the response of a consent service, sent to all nodes at once                        |
 //! | `exchange`       | Alice lets Bob act for her; refusals, chains and revocation on every node           |
 //! | `faults`         | leader, follower, all nodes killed; nodes paused; quorum lost; disk full or hanging |
@@ -18,6 +20,7 @@
 //! | `refresh`        | refresh tokens that are used at all nodes at once                                   |
 //! | `registration`   | a client that registers, changes and deletes itself at different nodes              |
 //! | `sessions`       | sessions, quotas and failed attempts, written on one node, read on another          |
+//! | `traces`         | one request through nodes, scripts and other servers, as a collector sees it        |
 //! | `uma`            | a resource is shared and withdrawn; one ticket at all nodes at once                 |
 //! | `journeys`       | steps of one journey on different nodes, replays, leader crash                      |
 //! | `chaos`          | random faults under random load; the history is checked                             |
@@ -26,8 +29,10 @@
 mod harness;
 
 mod administration;
+mod alerts;
 mod assertions;
 mod backchannel;
+mod backups;
 mod chaos;
 mod consent;
 mod exchange;
@@ -43,4 +48,6 @@ mod pushed;
 mod refresh;
 mod registration;
 mod sessions;
+mod stand_in;
+mod traces;
 mod uma;

@@ -88,7 +88,8 @@ async fn served() -> Served {
     }
     let files = [("CA", "ca.pem"), ("CERT", "node.pem"), ("KEY", "node.key")];
     let files = files.map(|(setting, file)| (format!("QUORATE_PEER_TLS_{setting}"), pki.path().join(file)));
-    let variables = files.each_ref().map(|(name, path)| (name.as_str(), path.as_path()));
+    let mut variables: Vec<_> = files.iter().map(|(name, path)| (name.as_str(), path.as_path())).collect();
+    variables.push(("QUORATE_BACKUPS_PLACE", pki.path()));
     let mut cluster = Cluster::with(3, &variables).await;
     let leader = cluster.leader().await;
     let admin = cluster.admin(leader).await;

@@ -4,7 +4,10 @@
 //! next server at once, or fail at once if there is none. Then one of them tries the server again.
 
 use super::{Directory, DirectorySettings, Failure, Job, Login, Security, Server, ServerFailure, wire};
-use crate::telemetry::{DIRECTORY_REQUESTS, label};
+use crate::telemetry::{
+    DIRECTORY_REQUESTS, label,
+    trace::{Role, Span},
+};
 use ldap3::Ldap;
 use metrics::counter;
 use std::{
@@ -111,6 +114,7 @@ impl Pool {
     ) -> Result<J::Answer, Failure> {
         let (pool, directory) = (self.clone(), directory.clone());
         let end = Instant::now() + self.settings.total_time;
+        let mut span = Span::begin("directory", Role::Client);
         // A task of its own: the client panics at some messages that are no LDAP, and must not take a request with it.
         let asked = self.runtime.spawn(async move {
             let asked = timeout_at(end, pool.ask_in_order(&directory, &job));
@@ -120,6 +124,9 @@ impl Pool {
             tracing::warn!(%error, "a directory server answers something that cannot be read");
             Err(Failure::Away)
         });
+        if answer.is_err() {
+            span.fail("no_answer");
+        }
         counter!(DIRECTORY_REQUESTS, label::OUTCOME => if answer.is_ok() { "answered" } else { "failed" }).increment(1);
         answer
     }

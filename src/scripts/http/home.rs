@@ -8,6 +8,7 @@
 //! cannot change either by headers.
 
 use super::{Failure, HttpClient, MAX_RESPONSE, Origin, Request, Response, text};
+use crate::telemetry::trace;
 use actix_http::{
     Method, Payload,
     body::{BoxBody, to_bytes_limited},
@@ -63,7 +64,7 @@ impl Home {
         let application = self.application(url.scheme() == "https").await?.clone();
         // A task of its own, so that nested requests do not add up on the stack. It ends with this future.
         let mut task = JoinSet::new();
-        task.spawn_local(async move {
+        task.spawn_local(trace::carried(async move {
             let answer = match poll_fn(|context| application.poll_ready(context)).await {
                 Ok(()) => application.call(message).await,
                 Err(answer) => Err(answer),
@@ -73,7 +74,7 @@ impl Home {
             let body = body.map_err(|error| Failure::Broken(error.to_string()))?;
             let headers = head.headers().iter().map(|(name, value)| (name.to_string(), text(value.as_bytes())));
             Ok(Response { status: head.status().as_u16(), headers: headers.collect(), body: text(&body), cause: None })
-        });
+        }));
         let ended = task.join_next().await;
         ended.and_then(Result::ok).unwrap_or_else(|| Err(Failure::Broken("this server failed to respond".into())))
     }

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
 use figment::value::Value;
+use reqwest::Url;
 
 use super::secret::Secret;
 use super::source::{Invalid, MergedSettings};
@@ -90,6 +91,16 @@ impl<'a> Reader<'a> {
 
     pub(super) fn path(&mut self, key: &str) -> Option<Option<PathBuf>> {
         self.optional(key, |text| if text.is_empty() { Err("must not be empty") } else { Ok(PathBuf::from(text)) })
+    }
+
+    /// Parses the URL of a server. Its text never appears in a mistake, because it may contain a password.
+    pub(super) fn url(&mut self, key: &str) -> Option<Option<Url>> {
+        self.optional(key, |text| match Url::parse(text) {
+            Ok(url) if !url.username().is_empty() || url.password().is_some() => Err("must have no name or password"),
+            Ok(url) if url.query().is_some() || url.fragment().is_some() => Err("must have no `?` and no `#`"),
+            Ok(url) if matches!(url.scheme(), "http" | "https") && url.has_host() => Ok(url),
+            _ => Err("must be a URL that begins with https:// or http://"),
+        })
     }
 
     /// Parses each item of a list, and records all mistakes.

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Parses one or more networks, separated by spaces.
-fn networks(text: &str) -> Result<Vec<Network>, String> {
+pub(super) fn networks(text: &str) -> Result<Vec<Network>, String> {
     let text = text.split('/').map(str::trim).collect::<Vec<_>>().join("/");
     text.split_whitespace().map(str::parse).collect()
 }

@@ -23,6 +23,19 @@ pub fn add_system(roots: &mut RootCertStore) -> io::Result<bool> {
     Ok(true)
 }
 
+/// Returns the CAs that the system trusts, and those in the file `ca`.
+///
+/// # Errors
+/// If one of the files is unusable.
+pub fn system_and(ca: Option<&Path>) -> io::Result<RootCertStore> {
+    let mut trusted = RootCertStore::empty();
+    add_system(&mut trusted)?;
+    if let Some(ca) = ca {
+        add_file(&mut trusted, ca)?;
+    }
+    Ok(trusted)
+}
+
 /// Adds the CAs in a PEM file.
 ///
 /// # Errors

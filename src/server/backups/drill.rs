@@ -1,0 +1,95 @@
+//! A restore for practice. The restored node has no HTTP port and none of a server's tasks, so it sends no mail, tells
+//! no client, and makes no backups. It cannot meet the cluster either: it has another id, and no peer port.
+
+use crate::{
+    crypto::keys::{KeyRing, RING},
+    host,
+    server::{config::MasterKey, operate::summary},
+    state::{actors::Actors, views::Views},
+};
+use actix::Arbiter;
+use quorate_cluster::{
+    ClusterId, Node, Peer, Security, Settings,
+    backup::{self, NewCluster},
+};
+use quorate_raft::{Command, DocumentKey, Kind, RealmPath, documents::Documents};
+use std::{
+    error::Error,
+    net::{Ipv4Addr, SocketAddr},
+    path::Path,
+    sync::Arc,
+    time::Duration,
+};
+use tokio::{runtime::Handle, time::timeout};
+
+/// Time for the restored node to get ready.
+const PATIENCE: Duration = Duration::from_secs(300);
+
+/// Address in the settings of the restored node. Nobody is answered there.
+const NOWHERE: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
+
+type Failure = Box<dyn Error>;
+
+/// Restores the backup in `file` to `data_dir`, starts a node on it in the runtime `raft`, and compares what that serves
+/// with the backup. Calls `passed` after each step.
+///
+/// # Errors
+/// The step that failed, and why.
+pub async fn run(
+    file: &Path,
+    data_dir: &Path,
+    key: &MasterKey,
+    raft: &Handle,
+    passed: fn(&str),
+) -> Result<(), Failure> {
+    let (content, documents) = backup::read(file).map(|(content, state)| (content, state.documents))?;
+    passed(&summary("whole", &content));
+
+    let ring = documents.get(&DocumentKey::new(&RealmPath::root(), Kind::Keys, RING));
+    let ring = serde_json::from_slice(&ring.ok_or("the backup is of a cluster that was not set up")?.body)?;
+    if let Err(error) = KeyRing::new(key.expose())?.load_watched(&ring) {
+        return Err(format!("{}: a restored cluster could not read its secrets", error.reason()).into());
+    }
+    passed("the master key opens it");
+
+    let peer = Peer { addr: NOWHERE.to_string(), http: String::new() };
+    let new = NewCluster { cluster: ClusterId(host::random_id()), node_id: 1, peer: peer.clone() };
+    backup::restore(file, data_dir, new).await?;
+    passed("restored to an empty data directory");
+
+    let (arbiter, views) = (Arbiter::new(), Arc::new(Views::default()));
+    let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or("no thread for the state")?;
+    let (clock, random) = (Arc::new(host::now), Arc::new(host::random_id));
+    let settings = Settings::new(1, data_dir.into(), NOWHERE, peer, Security::Closed, clock, random);
+    let node = raft.spawn(quorate_cluster::start(settings, Arc::new(actors))).await??;
+    let served = serves(&node, &views, &documents).await;
+    raft.spawn(async move { node.shutdown().await }).await?;
+    arbiter.stop();
+    passed(&served?);
+    Ok(())
+}
+
+/// Checks that a node takes a change, and has every document but the signing keys, which a restore drops.
+async fn serves(node: &Node<Actors>, views: &Views, documents: &Documents) -> Result<String, Failure> {
+    let mut health = node.watch_health();
+    let ready = timeout(PATIENCE, health.wait_for(|health| health.ready)).await;
+    drop(ready.map_err(|_| "the restored node does not get ready")??);
+    node.propose(Command::Tick).await?;
+    node.read_barrier().await?;
+    let mut kinds = Vec::new();
+    for (key, document) in documents.iter().filter(|(key, _)| key.kind != Kind::Keys) {
+        if views.entry(&key).map(|entry| entry.document.clone()) != document {
+            return Err(format!("the restored node lacks {:?} {} in {}", key.kind, key.id, key.realm).into());
+        }
+        kinds.push(key.kind);
+    }
+    let count = |kind| kinds.iter().filter(|found| **found == kind).count();
+    Ok(format!(
+        "a node started on it, took a change, and has all {} objects (realms: {}, users: {}, clients: {}, policies: {})",
+        kinds.len(),
+        count(Kind::Realm) + 1,
+        count(Kind::User),
+        count(Kind::OAuth2Client),
+        count(Kind::Policy)
+    ))
+}

@@ -1,0 +1,172 @@
+//! `quorate backups list | fetch | drill`.
+
+use super::{Exit, Serve, config::report};
+use crate::{
+    host,
+    server::{
+        backups::{
+            drill,
+            name::Name,
+            place::{Found, Place},
+        },
+        config::{Config, MasterKeySource},
+        operate::failed,
+    },
+};
+use clap::Subcommand;
+use std::{
+    error::Error,
+    path::{Path, PathBuf},
+    time::Instant,
+};
+use tempfile::NamedTempFile;
+use tokio::runtime::{Builder, Handle};
+
+/// `quorate backups`
+#[derive(Clone, Debug, Subcommand)]
+pub enum Backups {
+    /// List the backups in their place, oldest first
+    List {
+        /// Read each one, and compare it with its checksum; status 1 if one is damaged
+        #[arg(long)]
+        check: bool,
+        /// Where the settings come from.
+        #[command(flatten)]
+        node: Serve,
+    },
+    /// Copy a backup from its place to a file, for `quorate cluster restore`
+    Fetch {
+        /// File to write; must not exist
+        #[arg(value_name = "FILE")]
+        file: PathBuf,
+        /// Backup to take [default: the newest]
+        #[arg(long, value_name = "NAME")]
+        name: Option<Name>,
+        /// Where the settings come from.
+        #[command(flatten)]
+        node: Serve,
+    },
+    /// Practise a restore: status 0 if a backup and the master key give a node that works
+    ///
+    /// Fetches a backup, checks it, restores it to a temporary directory, starts a node on it that
+    /// answers nobody, and compares that with the backup. The cluster and its data directories are not
+    /// touched. Needs as much memory as a node, and a bit more.
+    Drill {
+        /// Backup to take [default: the newest]
+        #[arg(long, value_name = "NAME")]
+        name: Option<Name>,
+        /// Take this file instead, such as one of `quorate cluster backup`
+        #[arg(long, value_name = "FILE", conflicts_with = "name")]
+        file: Option<PathBuf>,
+        /// Directory for temporary files, with room for three times the backup [default: that of the system]
+        #[arg(long, value_name = "DIR")]
+        work_dir: Option<PathBuf>,
+        /// Where the settings come from.
+        #[command(flatten)]
+        node: Serve,
+    },
+}
+
+type Outcome<T = ()> = Result<T, Box<dyn Error>>;
+
+/// Runs a subcommand and prints the result to standard output or error.
+pub fn run(command: &Backups) -> Exit {
+    let (Backups::List { node, .. } | Backups::Fetch { node, .. } | Backups::Drill { node, .. }) = command;
+    let config = match Config::load(&node.sources()) {
+        Ok(config) => config,
+        Err(mistakes) => return report(&mistakes),
+    };
+    let raft = match Builder::new_multi_thread().worker_threads(1).enable_all().build() {
+        Ok(raft) => raft,
+        Err(error) => return failed(&error),
+    };
+    let done = actix_web::rt::System::new().block_on(async {
+        match command {
+            Backups::List { check, .. } => list(&place(&config)?, *check).await,
+            Backups::Fetch { file, name, .. } => fetch(&place(&config)?, *name, file).await,
+            Backups::Drill { name, file, work_dir, .. } => {
+                let work_dir = work_dir.clone().unwrap_or_else(std::env::temp_dir);
+                practise(&config, *name, file.as_deref(), &work_dir, raft.handle()).await
+            }
+        }
+    });
+    done.map_or_else(|error| failed(&*error), |()| Exit::Done)
+}
+
+fn place(config: &Config) -> Outcome<Place> {
+    let unset = "`backups.place` is not set: give the settings of a node, with --config or as variables";
+    Ok(Place::open(config.backups.as_ref().ok_or(unset)?)?)
+}
+
+fn age(name: Name) -> String {
+    match host::now().unix_secs().saturating_sub(name.taken) / 60 {
+        minutes @ 0..120 => format!("{minutes} min old"),
+        minutes @ 120..2880 => format!("{} h old", minutes / 60),
+        minutes => format!("{} days old", minutes / 1440),
+    }
+}
+
+async fn list(place: &Place, check: bool) -> Outcome {
+    let (all, mut damaged) = (place.list().await?, 0);
+    if all.is_empty() {
+        println!("no backups in {place}");
+    }
+    for Found { name, is_checked } in all {
+        let state = match (is_checked, check) {
+            (false, _) => "unfinished".to_owned(),
+            (true, false) => "checked when written".to_owned(),
+            (true, true) => match place.check(name, None).await {
+                Ok(bytes) => format!("whole, {bytes} bytes"),
+                Err(error) => {
+                    damaged += 1;
+                    format!("DAMAGED: {error}")
+                }
+            },
+        };
+        println!("{name}  {:>13}  {state}", age(name));
+    }
+    if damaged == 0 { Ok(()) } else { Err(format!("backups that are damaged: {damaged}").into()) }
+}
+
+async fn fetch(place: &Place, name: Option<Name>, file: &Path) -> Outcome {
+    let about = |error: &dyn Error| format!("{}: {error}", file.display());
+    if file.symlink_metadata().is_ok() {
+        return Err(format!("{} exists already", file.display()).into());
+    }
+    let mut checked = place.list().await?.into_iter().filter(|found| found.is_checked).map(|found| found.name);
+    let name = match name {
+        Some(name) => checked.find(|found| *found == name).ok_or_else(|| format!("{place} has no whole {name}"))?,
+        None => checked.next_back().ok_or_else(|| format!("{place} has no backup"))?,
+    };
+    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let copy = NamedTempFile::new_in(folder).map_err(|error| about(&error))?; // mode 0600
+    let bytes = place.check(name, Some(copy.as_file())).await?;
+    copy.as_file().sync_all().map_err(|error| about(&error))?;
+    copy.persist_noclobber(file).map_err(|error| about(&error.error))?;
+    println!("fetched {name}: {}, {bytes} bytes, the checksum is right", age(name));
+    Ok(())
+}
+
+async fn practise(config: &Config, name: Option<Name>, file: Option<&Path>, work_dir: &Path, raft: &Handle) -> Outcome {
+    let start = Instant::now();
+    // Opening it would make a new one.
+    if matches!(&config.master_key, MasterKeySource::KeyFile { path, .. } if !path.exists()) {
+        return Err("there is no master key, and a restore needs it: set master_key or master_key_file".into());
+    }
+    let key = config.master_key.open()?;
+    let work = tempfile::Builder::new().prefix("quorate-drill-").tempdir_in(work_dir)?;
+    let fetched = work.path().join("backup");
+    let steps = async {
+        if file.is_none() {
+            fetch(&place(config)?, name, &fetched).await?;
+        }
+        drill::run(file.unwrap_or(&fetched), &work.path().join("data"), &key, raft, |step| println!("{step}")).await
+    };
+    tokio::select! {
+        done = steps => done?,
+        // The temporary files hold personal data, and are removed on the way out.
+        Ok(()) = tokio::signal::ctrl_c() => return Err("interrupted".into()),
+    }
+    println!("the drill passed in {:.1} s", start.elapsed().as_secs_f64());
+    Ok(())
+}
