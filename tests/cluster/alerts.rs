@@ -10,7 +10,7 @@ use crate::{
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     io::Write,
     path::{Path, PathBuf},
@@ -73,10 +73,24 @@ fn set_clock(trouble: &Path, ahead: u64) {
 }
 
 /// Metrics as Prometheus would have them: for each minute, the values by series.
-#[derive(Default)]
 struct Evening(Vec<BTreeMap<String, f64>>);
 
 impl Evening {
+    /// Begins with a look at a cluster that is well.
+    async fn begin(cluster: &mut Cluster) -> Self {
+        let mut evening = Self(Vec::new());
+        let is_well = |(series, value): (&String, &f64)| {
+            !series.starts_with("quorate_not_ready") && (value.is_finite() || !series.contains("_silence_"))
+        };
+        until("all nodes are ready and have answered their leader", async || {
+            evening.0.clear();
+            evening.look(cluster).await;
+            evening.0[0].iter().all(is_well)
+        })
+        .await;
+        evening
+    }
+
     /// Looks at all nodes that run.
     async fn look(&mut self, cluster: &mut Cluster) {
         let mut minute = BTreeMap::new();
@@ -84,7 +98,7 @@ impl Evening {
             let page = if cluster.nodes[node].is_running() { cluster.metrics(node).await } else { String::new() };
             for (series, value) in page.lines().filter_map(|line| line.rsplit_once(' ')) {
                 let (name, labels) = series.split_once('{').unwrap_or((series, "}"));
-                if name.starts_with("quorate_") && RULES.contains(name) {
+                if name.starts_with("quorate_") {
                     let series = format!("{name}{{job=\"q\",instance=\"{node}\",{labels}");
                     minute.insert(series, value.parse().expect("a number"));
                 }
@@ -93,11 +107,11 @@ impl Evening {
         self.0.push(minute);
     }
 
-    /// Returns the values of a series in promtool's notation. Counters go on as in the last minute.
+    /// Returns the values of a series in promtool's notation. Counters and lags grow as in the last minute.
     fn values(&self, series: &str) -> String {
         let seen: Vec<_> = self.0.iter().map(|minute| minute.get(series).copied()).collect();
         let [.., before, last] = seen[..] else { panic!("two looks at least") };
-        let counts = series.contains("_total{") || series.contains("_bucket{");
+        let counts = ["_total{", "_bucket{", "_lag_entries{"].iter().any(|end| series.contains(end));
         let step = last.filter(|_| counts).map_or(0.0, |last| (last - before.unwrap_or(0.0)).max(0.0));
         let after = (1..=MINUTES).map(|minute| last.map(|last| last + step * minute as f64));
         let all = std::iter::repeat_n(seen[0], MINUTES).chain(seen.iter().copied()).chain(after);
@@ -111,7 +125,10 @@ impl Evening {
         let Some(promtool) = places.iter().find(|place| Command::new(place).arg("--version").output().is_ok()) else {
             return eprintln!("skipped: the reasons were caused, but the rules need promtool");
         };
-        let series: std::collections::BTreeSet<_> = self.0.iter().flat_map(BTreeMap::keys).collect();
+        let rules: String =
+            RULES.split("- alert: ").filter(|rule| alerts.iter().any(|alert| rule.starts_with(alert))).collect();
+        let is_needed = |series: &&String| series.split('{').next().is_some_and(|name| rules.contains(name));
+        let series: BTreeSet<_> = self.0.iter().flat_map(BTreeMap::keys).filter(is_needed).collect();
         let series = series.iter().map(|series| json!({"series": series, "values": self.values(series)}));
         let firing = format!("ALERTS{{alertstate=\"firing\",alertname=~\"{}\"}}", alerts.join("|"));
         let fired = format!("group by (alertname) (max_over_time({firing}[1d]))");
@@ -145,8 +162,8 @@ fn every_alert_has_an_evening_here() {
 
 #[actix_web::test]
 async fn leaders_change_and_nodes_are_lost() {
-    let (mut cluster, mut evening) = (Cluster::of(3).await, Evening::default());
-    evening.look(&mut cluster).await;
+    let mut cluster = Cluster::of(3).await;
+    let mut evening = Evening::begin(&mut cluster).await;
     for _ in 0..4 {
         let term = value(&cluster.metrics(0).await, "quorate_raft_term");
         until("another leader", async || {
@@ -183,18 +200,20 @@ async fn a_disk_fills_up() {
     let Some(disk) = SmallDisk::mount() else {
         return eprintln!("skipped: mounting a small file system needs privileges that this run does not have");
     };
-    let (mut cluster, mut evening) = (Cluster::with_first_on(3, disk.0.path()).await, Evening::default());
+    let mut cluster = Cluster::with_first_on(3, disk.0.path()).await;
     let admin = cluster.admin(1).await;
     cluster.register(1, &admin, "root", "svc", json!({})).await;
-    evening.look(&mut cluster).await;
+    let mut evening = Evening::begin(&mut cluster).await;
     let free = rustix::fs::statvfs(disk.0.path()).map(|disk| disk.f_bavail * disk.f_frsize).expect("a disk");
     fs::write(disk.0.path().join("filler"), vec![0; free as usize - 300_000]).expect("writes");
     reaches(&cluster, 0, "quorate_disk_free_bytes", |free| free < 350_000.0).await;
     until("another node leads", async || cluster.leader().await != 0).await;
     let leader = cluster.leader().await;
-    for _ in 0..1010 {
+    evening.look(&mut cluster).await;
+    for _ in 0..20 {
         cluster.issue(leader, "svc").await.expect("the others go on");
     }
+    reaches(&cluster, leader, "quorate_member_lag_entries{member=\"1\"}", |lacks| lacks >= 20.0).await;
     evening.look(&mut cluster).await;
     evening.fires(&["QuorateDiskNearlyFull", "QuorateMemberBehind"]);
 }
@@ -203,14 +222,14 @@ async fn a_disk_fills_up() {
 async fn clocks_are_wrong() {
     let (dir, library) = trouble();
     let troubles = ["0", "1", "2"].map(|node| dir.path().join(node));
-    let (mut cluster, mut evening) = (Cluster::of(3).await, Evening::default());
+    let mut cluster = Cluster::of(3).await;
     for (node, trouble) in cluster.nodes.iter_mut().zip(&troubles) {
         fs::create_dir(trouble).expect("a directory");
         node.kill();
         node.start_with(&[("LD_PRELOAD", &library), ("TROUBLE", trouble)]);
     }
     cluster.all_ready().await;
-    evening.look(&mut cluster).await;
+    let mut evening = Evening::begin(&mut cluster).await;
     set_clock(&troubles[0], 8);
     reaches(&cluster, 0, "quorate_clock_error_seconds", |error| error > 7.0).await;
     evening.look(&mut cluster).await;
@@ -256,9 +275,9 @@ async fn a_node_is_neglected() {
         ("QUORATE_TRACES_ENDPOINT", Path::new(&collector)),
         ("QUORATE_TRACES_SHARE", Path::new("all")),
     ];
-    let (mut cluster, mut evening) = (Cluster::with(1, &settings).await, Evening::default());
+    let mut cluster = Cluster::with(1, &settings).await;
     reaches(&cluster, 0, "quorate_backup_bytes", |bytes| bytes > 0.0).await;
-    evening.look(&mut cluster).await;
+    let mut evening = Evening::begin(&mut cluster).await;
 
     for n in 0..4 {
         assert_eq!(cluster.login(0, "root", &format!("guess-{n}"), "a guess").await, None);
@@ -294,8 +313,8 @@ async fn a_node_is_neglected() {
 #[actix_web::test]
 async fn one_node_comes_back_with_few_files_and_another_version() {
     let (dir, library) = trouble();
-    let (mut cluster, mut evening) = (Cluster::of(2).await, Evening::default());
-    evening.look(&mut cluster).await;
+    let mut cluster = Cluster::of(2).await;
+    let mut evening = Evening::begin(&mut cluster).await;
     fs::write(dir.path().join("files"), "").expect("writes");
     cluster.nodes[1].kill();
     cluster.nodes[1].start_with(&[("LD_PRELOAD", &library), ("TROUBLE", dir.path())]);
