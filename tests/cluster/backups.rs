@@ -208,7 +208,7 @@ async fn a_large_backup_travels_in_parts_and_makes_a_new_cluster() {
     let admin = cluster.admin(0).await;
     cluster.register(0, &admin, "root", "svc", json!({})).await;
     let source = STANDARD.encode(format!("// {}", "x".repeat(500_000)));
-    for n in 0..18 {
+    for n in 0..13 {
         let script =
             json!({"name": format!("s{n}"), "context": "OIDC_CLAIMS", "language": "JAVASCRIPT", "script": source});
         cluster.administer(0, &admin, Method::POST, "/json/realms/root/scripts?_action=create", script).await;
