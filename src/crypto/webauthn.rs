@@ -7,7 +7,7 @@
 //! | §6.1            | authenticator data: relying party, flags, counter                          | [`authenticator::Data`] |
 //! | §6.5.1          | new credential: id of at most 1023 bytes, public key                       | [`authenticator::Data`] |
 //! | RFC 9053 §2, §7 | keys and algorithms                                                        | [`cose`]                |
-//! | §8.2, §8.7      | attestation: `packed` with the key itself, `none`                          | [`attestation`]         |
+//! | §8.2, 8.6, 8.7  | attestation: `packed`, `fido-u2f`, `none`                                  | [`attestation`]         |
 //! | §7.1            | registration                                                               | [`register`]            |
 //! | §7.2            | authentication                                                             | [`authenticate`]        |
 //! | §6.1.1          | a counter that does not grow hints at a copied key                         | whoever stores it       |
@@ -28,6 +28,7 @@ use super::{
     secrets::{equal, sha256},
 };
 use crate::text::json;
+use attestation::Attested;
 use authenticator::{Data, Flags};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::Value;
@@ -74,6 +75,9 @@ pub enum Refused {
     /// The attestation is invalid, or of a format that cannot be verified.
     #[error("the attestation is invalid, or cannot be verified here")]
     Attestation,
+    /// No trusted CA vouches for the authenticator.
+    #[error("no CA of trustStoreAlias has issued a certificate to the authenticator")]
+    Manufacturer,
     /// The signature is wrong.
     #[error("the signature is wrong")]
     Signature,
@@ -104,6 +108,8 @@ pub struct Credential {
     pub counter: u32,
     /// Flags of the authenticator data.
     pub flags: Flags,
+    /// Signer of its attestation.
+    pub attested: Attested,
 }
 
 /// A valid signature.
@@ -164,19 +170,23 @@ pub fn register(
     expected.presence(&data, &relying_party)?;
     let created = data.created.ok_or(Refused::AuthenticatorData)?;
     let (algorithm, key) = cose::key(created.key).ok_or(Refused::Key)?;
-    let public = PublicKey::parse(&key).filter(|public| accepted.contains(&algorithm) && public.serves(algorithm));
-    let public = public.ok_or(Refused::Key)?;
-    if is_attested && !object.is_valid(&public, algorithm, &sha256(client_data.as_bytes())) {
-        return Err(Refused::Attestation);
+    if !PublicKey::parse(&key).is_some_and(|public| accepted.contains(&algorithm) && public.serves(algorithm)) {
+        return Err(Refused::Key);
     }
-    Ok(Credential {
+    let mut credential = Credential {
         id: created.id.to_vec(),
         key,
         algorithm,
         model: *created.model,
         counter: data.counter,
         flags: data.flags,
-    })
+        attested: Attested::Not,
+    };
+    if is_attested {
+        let attested = object.verify(&credential, &sha256(client_data.as_bytes()));
+        credential.attested = attested.ok_or(Refused::Attestation)?;
+    }
+    Ok(credential)
 }
 
 /// Checks the answer to `navigator.credentials.get()` against the public key of the credential.

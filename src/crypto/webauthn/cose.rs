@@ -28,6 +28,11 @@ pub const fn number(algorithm: Algorithm) -> i64 {
     }
 }
 
+/// Returns the algorithm of public keys that has this number.
+pub fn algorithm(named: i64) -> Option<Algorithm> {
+    Algorithm::ASYMMETRIC.into_iter().find(|algorithm| number(*algorithm) == named)
+}
+
 /// Value of a member.
 enum Member<'k> {
     Number(i64),
@@ -63,8 +68,7 @@ pub fn key(key: &[u8]) -> Option<(Algorithm, Value)> {
         Some(Member::Bytes(bytes)) => Some(URL_SAFE_NO_PAD.encode(bytes)),
         _ => None,
     };
-    let named = number_of(3)?;
-    let algorithm = Algorithm::ASYMMETRIC.into_iter().find(|algorithm| number(*algorithm) == named)?;
+    let algorithm = algorithm(number_of(3)?)?;
     let jwk = match (number_of(1)?, number_of(-1)) {
         (1, Some(6)) => json!({"kty": "OKP", "crv": "Ed25519", "x": text(-2)?}),
         (2, Some(curve)) => {

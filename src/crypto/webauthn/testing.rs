@@ -7,6 +7,7 @@ use aws_lc_rs::{
     signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair, RSA_PKCS1_SHA256, RsaKeyPair},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use rcgen::{BasicConstraints, CertificateParams, CustomExtension, DnType, IsCa, Issuer, SigningKey};
 
 /// Somebody was there, and is verified.
 pub(crate) const VERIFIED: u8 = 0b101;
@@ -36,7 +37,45 @@ pub(crate) struct Authenticator {
     pub relying_party: String,
     /// Origin of the page.
     pub origin: String,
+    /// Signer of its attestations; without one, the credential signs.
+    pub series: Option<Series>,
     key: Key,
+}
+
+/// CA of a manufacturer of authenticators.
+pub(crate) struct Manufacturer {
+    /// Its certificate.
+    pub pem: String,
+    issuer: Issuer<'static, rcgen::KeyPair>,
+}
+
+/// Key of a series of authenticators, with its certificate.
+pub(crate) struct Series {
+    key: rcgen::KeyPair,
+    certificate: Vec<u8>,
+}
+
+impl Manufacturer {
+    pub(crate) fn new() -> Self {
+        let (key, mut params) = (rcgen::KeyPair::generate().expect("a key"), CertificateParams::default());
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        Self { pem: params.self_signed(&key).expect("a certificate").pem(), issuer: Issuer::new(params, key) }
+    }
+
+    /// Certifies a series of the model of [`Authenticator`]. `change` may spoil the certificate.
+    pub(crate) fn series(&self, change: impl Fn(&mut CertificateParams)) -> Series {
+        let (key, mut params) = (rcgen::KeyPair::generate().expect("a key"), CertificateParams::default());
+        params.distinguished_name.push(DnType::OrganizationalUnitName, "Authenticator Attestation");
+        params.custom_extensions = vec![model(7)];
+        change(&mut params);
+        let certificate = params.signed_by(&key, &self.issuer).expect("a certificate").der().to_vec();
+        Series { key, certificate }
+    }
+}
+
+/// Returns the extension for the model whose id repeats `byte`.
+pub(crate) fn model(byte: u8) -> CustomExtension {
+    CustomExtension::from_oid_content(&[1, 3, 6, 1, 4, 1, 45724, 1, 1, 4], [&[4, 16], &[byte; 16][..]].concat())
 }
 
 /// Writes the head of a CBOR item (RFC 8949 §3).
@@ -139,6 +178,7 @@ impl Authenticator {
             flags: VERIFIED,
             relying_party: relying_party.to_owned(),
             origin: origin.to_owned(),
+            series: None,
             key,
         }
     }
@@ -157,14 +197,26 @@ impl Authenticator {
         [&hash[..], &[self.flags | more], &self.counter.to_be_bytes()].concat()
     }
 
-    /// Creates the credential. Returns client data, and an attestation object of the format `none` or `packed`.
+    /// Creates the credential. Returns client data, and an attestation object of this format.
     pub(crate) fn create(&self, challenge: &[u8], format: &str) -> (String, Vec<u8>) {
         let client_data = self.client_data("webauthn.create", challenge);
         let length = u16::try_from(self.id.len()).expect("a short id").to_be_bytes();
         let data = [&self.data(CREDENTIAL), &[7; 16][..], &length, &self.id, &self.key.public()].concat();
-        let signature = self.key.sign(&[&*data, &sha256(client_data.as_bytes())].concat());
-        let statement = match format {
-            "packed" => map(&[(text("alg"), int(self.key.algorithm())), (text("sig"), bytes(&signature))]),
+        let hash = sha256(client_data.as_bytes());
+        let message = [&*data, &hash].concat();
+        let by = |series: &Series, message: &[u8]| {
+            let signature = bytes(&series.key.sign(message).expect("signs"));
+            vec![(text("sig"), signature), (text("x5c"), [head(4, 1), bytes(&series.certificate)].concat())]
+        };
+        let statement = match (format, &self.series, &self.key) {
+            ("packed", None, key) => {
+                map(&[(text("alg"), int(key.algorithm())), (text("sig"), bytes(&key.sign(&message)))])
+            }
+            ("packed", Some(series), _) => map(&[vec![(text("alg"), int(-7))], by(series, &message)].concat()),
+            ("fido-u2f", Some(series), Key::Curve(pair)) => {
+                map(&by(series, &[&[0], &data[..32], &hash, &self.id, pair.public_key().as_ref()].concat()))
+            }
+            ("tpm", ..) => map(&[(text("ver"), text("2.0"))]),
             _ => map(&[]),
         };
         let members = [(text("fmt"), text(format)), (text("attStmt"), statement), (text("authData"), bytes(&data))];

@@ -1,8 +1,11 @@
+mod vectors;
+
 use super::{
-    testing::{Authenticator, Key, bytes, int, map, text},
+    testing::{Authenticator, Key, Manufacturer, bytes, int, map, model, text},
     *,
 };
 use proptest::prelude::*;
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa};
 
 const ORIGIN: &str = "https://login.example.org";
 const CHALLENGE: &[u8] = &[7; 32];
@@ -128,6 +131,32 @@ fn attestations_count_only_if_they_can_be_verified() {
         assert_eq!(attested(&object, true), Err(Refused::Attestation), "{format}");
         // Nobody has asked for one, so what it says does not matter.
         assert_eq!(attested(&object, false), Ok(()), "{format}");
+    }
+}
+
+#[test]
+fn security_keys_attest_with_a_certificate_for_their_model() {
+    let (manufacturer, mut authenticator) = (Manufacturer::new(), authenticator());
+    let signer = |authenticator: &Authenticator, format| registered(authenticator, format).map(|it| it.attested);
+    assert_eq!(signer(&authenticator, "packed"), Ok(Attested::BySelf));
+    assert_eq!(signer(&authenticator, "tpm"), Ok(Attested::Not));
+    authenticator.series = Some(manufacturer.series(|_| {}));
+    for format in ["packed", "fido-u2f"] {
+        assert!(matches!(signer(&authenticator, format), Ok(Attested::By(chain)) if chain.len() == 1), "{format}");
+        let (client_data, object) = authenticator.create(CHALLENGE, format);
+        let other = client_data.replace('é', "e");
+        assert_eq!(register(&expected(), &other, &object, &[Algorithm::ES256], true), Err(Refused::Attestation));
+    }
+    type Change = fn(&mut CertificateParams);
+    let rows: [(&str, Change); 4] = [
+        ("another model", |it| it.custom_extensions = vec![model(8)]),
+        ("critical", |it| it.custom_extensions[0].set_criticality(true)),
+        ("a CA", |it| it.is_ca = IsCa::Ca(BasicConstraints::Unconstrained)),
+        ("another purpose", |it| it.distinguished_name.push(DnType::OrganizationalUnitName, "Web")),
+    ];
+    for (what, change) in rows {
+        authenticator.series = Some(manufacturer.series(change));
+        assert_eq!(signer(&authenticator, "packed"), Err(Refused::Attestation), "{what}");
     }
 }
 

@@ -13,9 +13,10 @@ use super::{
 use crate::{
     authn::journey::nodes::{Fault, Node, Step, Visit},
     crypto::{
+        authorities::Authorities,
         keys::Algorithm,
         secrets::sha256,
-        webauthn::{Credential, Refused, cose, register},
+        webauthn::{Credential, Refused, attestation::Attested, cose, register},
     },
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -46,8 +47,15 @@ enum Attachment {
     CrossPlatform,
 }
 
-/// `WebAuthnRegistrationNode`. Certificates of manufacturers are never accepted, so the settings for them
-/// (`trustStoreAlias`, `enforceRevocationCheck`, `validateFidoU2fAaguid`) have nothing to decide.
+/// Beginning of a certificate in PEM.
+const PEM: &str = "-----BEGIN ";
+
+/// Whether the setting `trustStoreAlias` contains certificates. In AM it names a file with them.
+pub fn has_authorities(trust_store: &str) -> bool {
+    trust_store.contains(PEM)
+}
+
+/// `WebAuthnRegistrationNode`. `enforceRevocationCheck` and `validateFidoU2fAaguid` have no effect.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct WebAuthnRegistration {
@@ -55,6 +63,7 @@ pub struct WebAuthnRegistration {
     ceremony: Ceremony,
     relying_party_name: String,
     attestation_preference: Attestation,
+    trust_store_alias: String,
     accepted_signing_algorithms: Vec<String>,
     authenticator_attachment: Attachment,
     exclude_credentials: bool,
@@ -72,6 +81,7 @@ impl Default for WebAuthnRegistration {
             ceremony: Ceremony::default(),
             relying_party_name: "ForgeRock".to_owned(),
             attestation_preference: Attestation::None,
+            trust_store_alias: String::new(),
             accepted_signing_algorithms: ["ES256", "RS256"].map(str::to_owned).to_vec(),
             authenticator_attachment: Attachment::Unspecified,
             exclude_credentials: false,
@@ -95,6 +105,20 @@ impl WebAuthnRegistration {
         } else {
             Ok(known)
         }
+    }
+
+    /// Returns the CAs of the accepted manufacturers; `None` if all are accepted.
+    fn authorities(&self) -> Result<Option<Authorities>, Fault> {
+        if !has_authorities(&self.trust_store_alias) {
+            return Ok(None);
+        }
+        let each = self.trust_store_alias.match_indices(PEM).map(|(at, _)| &self.trust_store_alias[at..]);
+        Authorities::parse(each).map(Some).ok_or_else(|| Fault::of("trustStoreAlias has a certificate that is invalid"))
+    }
+
+    /// Returns what to ask the browser for. It passes on certificates only for `Direct`.
+    fn attestation(&self) -> Attestation {
+        if has_authorities(&self.trust_store_alias) { Attestation::Direct } else { self.attestation_preference }
     }
 
     /// Returns the user handle: the user's id, so that a resident key tells it. Long ones do not fit.
@@ -152,7 +176,7 @@ impl WebAuthnRegistration {
             user_id: &user_id,
             user_name: &name,
             display_name: &display_name,
-            attestation: match self.attestation_preference {
+            attestation: match self.attestation() {
                 Attestation::None => "none",
                 Attestation::Indirect => "indirect",
                 Attestation::Direct => "direct",
@@ -164,18 +188,28 @@ impl WebAuthnRegistration {
     }
 
     /// Checks the answer. Returns the credential, and the name that the user has given to the device.
-    fn credential(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<(Credential, Option<String>), Refused> {
+    fn credential(
+        &self,
+        visit: &mut Visit<'_, '_>,
+        done: &Done,
+        authorities: Option<&Authorities>,
+    ) -> Result<(Credential, Option<String>), Refused> {
         let accepted = self.algorithms().map_err(|_| Refused::Key)?;
-        let is_attested = self.attestation_preference != Attestation::None;
+        let (is_attested, now) = (self.attestation() != Attestation::None, visit.scene.now.unix_secs());
         self.ceremony.check(visit, |expected| {
             let answer = done.registered().ok_or(Refused::ClientData)?;
             let credential = register(expected, answer.client_data, &answer.attestation, &accepted, is_attested)?;
-            Ok((credential, answer.name))
+            match (authorities, &credential.attested) {
+                (None, _) => Ok((credential, answer.name)),
+                (Some(known), Attested::By(chain)) if known.have_issued(chain, now) => Ok((credential, answer.name)),
+                (Some(_), _) => Err(Refused::Manufacturer),
+            }
         })
     }
 
     async fn store(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Step, Fault> {
-        let (credential, name) = match self.credential(visit, done) {
+        let authorities = self.authorities()?;
+        let (credential, name) = match self.credential(visit, done, authorities.as_ref()) {
             Ok(credential) => credential,
             Err(refused) => {
                 report(visit, &refused);
@@ -184,8 +218,15 @@ impl WebAuthnRegistration {
         };
         if self.store_attestation_data_in_transient_state {
             let model = Uuid::from_bytes(credential.model).to_string();
+            let attestation_type = match credential.attested {
+                Attested::Not => "NONE",
+                Attested::BySelf => "SELF",
+                Attested::By(_) if authorities.is_some() => "CA",
+                Attested::By(_) => "BASIC",
+            };
             let state = &mut visit.journey.state;
             state.put_transient("webauthnAttestationInfo", facts(credential.flags, done.attachment.as_deref()));
+            state.put_transient("webauthnAttestationType", attestation_type);
             state.put_transient("webauthnDeviceAaguid", model);
         }
         let device = Device::new(credential, name, visit.scene.now);

@@ -4,7 +4,7 @@ use crate::{
         journey::testing::{Am, PASSWORD, Plan, answered, token, types},
         profile::WEBAUTHN_DEVICES,
     },
-    crypto::webauthn::testing::{Authenticator, Key},
+    crypto::webauthn::testing::{Authenticator, Key, Manufacturer},
 };
 use base64::{
     Engine,
@@ -76,7 +76,11 @@ fn authenticator() -> Authenticator {
 
 /// Returns the answer to a registration, as AM's clients write it.
 fn created(authenticator: &Authenticator, challenge: &[u8]) -> String {
-    let (client_data, object) = authenticator.create(challenge, "none");
+    attested(authenticator, challenge, "none")
+}
+
+fn attested(authenticator: &Authenticator, challenge: &[u8], format: &str) -> String {
+    let (client_data, object) = authenticator.create(challenge, format);
     format!("{client_data}::{}::{}", numbers(&object), URL_SAFE_NO_PAD.encode(&authenticator.id))
 }
 
@@ -426,4 +430,34 @@ async fn devices_are_stored_later() {
         }
     }
     assert_eq!(am.profile("late")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(1));
+}
+
+#[actix_web::test]
+async fn only_keys_of_trusted_manufacturers_register() {
+    let am = Am::new().await;
+    let [first, second, stranger] = [(); 3].map(|()| Manufacturer::new());
+    let trusting = json!({"asScript": false, "trustStoreAlias": format!("{}{}", first.pem, second.pem)});
+    let curious = json!({"asScript": false, "attestationPreference": "DIRECT", "trustStoreAlias": "trustalias"});
+    let rows = [
+        (&trusting, Some(&first), "packed", "success"),
+        (&trusting, Some(&second), "fido-u2f", "success"),
+        (&trusting, Some(&stranger), "packed", "failure"),
+        (&trusting, None, "packed", "failure"),
+        (&trusting, None, "none", "failure"),
+        (&trusting, None, "tpm", "failure"),
+        (&curious, Some(&stranger), "packed", "success"),
+        (&curious, None, "tpm", "success"),
+    ];
+    for (row, (config, manufacturer, format, expected)) in rows.into_iter().enumerate() {
+        let mut authenticator = authenticator();
+        authenticator.id = format!("key {row}").into();
+        authenticator.series = manufacturer.map(|manufacturer| manufacturer.series(|_| {}));
+        let step = start(&am, REGISTRATION, config.clone()).await;
+        assert_eq!(question(&step)["attestationPreference"], "direct");
+        let done = am.answer(&step, &[attested(&authenticator, &challenge(&step), format).into()]).await;
+        assert_eq!(outcome(&done), expected, "row {row}");
+    }
+    let broken = json!({"asScript": false, "trustStoreAlias": first.pem.replace("MII", "AAA")});
+    let step = start(&am, REGISTRATION, broken).await;
+    assert_eq!(am.answer(&step, &[created(&authenticator(), &challenge(&step)).into()]).await.status, 401);
 }
