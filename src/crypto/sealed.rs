@@ -51,7 +51,7 @@ impl Place<'_> {
     }
 }
 
-/// Decrypts the secret `attribute` of a document; `None` if there is none.
+/// Decrypts the secret `attribute` of a document, which may be `section/name`; `None` if there is none.
 ///
 /// # Errors
 /// See [`Place::open`].
@@ -61,6 +61,10 @@ pub fn reveal(
     stored: &Object,
     attribute: &str,
 ) -> Result<Option<Zeroizing<String>>, KeyError> {
-    let sealed = stored.get(&sealed_name(attribute)).and_then(Value::as_str);
+    let sealed = match attribute.split_once('/') {
+        Some((section, name)) => stored.get(section).and_then(|section| section.get(sealed_name(name))),
+        None => stored.get(&sealed_name(attribute)),
+    };
+    let sealed = sealed.and_then(Value::as_str);
     sealed.map(|sealed| Place { key, attribute }.open(keys, sealed)).transpose()
 }

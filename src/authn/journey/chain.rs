@@ -55,7 +55,7 @@ impl Verifier {
         match kind {
             "datastore" => Ok(Self::Users),
             "ldap" => Ok(Self::Directory(Source::of_module(scene.app, scene.realm, name)?)),
-            "oauth2" => Ok(Self::Provider),
+            "oauth2" | "authSocialOAuth2" | "authSocialOpenID" => Ok(Self::Provider),
             _ => Err(Fault::of(format!("module {name} is unsupported here"))),
         }
     }
@@ -111,7 +111,7 @@ pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, answers: Vec
         let module = module.ok_or_else(|| Fault::of(format!("there is no module {}", link.module)))?;
         let verifier = Verifier::of(scene, &module.kind, &module.name)?;
         let proved = match (&verifier, given.take()) {
-            (Verifier::Provider, _) => match elsewhere(scene, journey, &module.name).await? {
+            (Verifier::Provider, _) => match elsewhere(scene, journey, &module.kind, &module.name).await? {
                 Ok(right) => Ok(right),
                 Err(prompt) => return Ok(asks(journey, prompt)),
             },
@@ -173,11 +173,12 @@ fn asks(journey: &mut Journey, prompt: Prompt) -> Halt {
 async fn elsewhere(
     scene: &JourneyContext<'_>,
     journey: &mut Journey,
+    kind: &str,
     module: &str,
 ) -> Result<Result<bool, Prompt>, Fault> {
     let before = journey.subject.take();
     let mut visit = Visit { scene, journey, id: module, answers: &[] };
-    let provider = social::Module::read(&visit, module);
+    let provider = social::Module::read(&visit, kind, module);
     let met = provider.run(&mut visit).await?;
     let Ok(right) = met else {
         journey.subject = before;

@@ -155,7 +155,8 @@ pub fn single(module: &str) -> Chain {
 }
 
 /// Module types, as in the ids of their documents.
-pub(super) const MODULE_TYPES: [&str; 4] = ["datastore", "ldap", "amster", "oauth2"];
+pub(super) const MODULE_TYPES: [&str; 6] =
+    ["datastore", "ldap", "amster", "oauth2", "authSocialOAuth2", "authSocialOpenID"];
 
 /// Returns the key of a module's document. Names ignore case: AM exports `datastore` for the `DataStore` of its chains.
 pub fn module_key(app: &AppState, realm: &RealmPath, kind: &str, name: &str) -> DocumentKey {
@@ -168,12 +169,18 @@ pub fn module_key(app: &AppState, realm: &RealmPath, kind: &str, name: &str) -> 
     }
 }
 
+/// Returns an attribute of a stored module. Some types keep their attributes in sections.
+pub fn module_setting<'m>(stored: &'m Value, name: &str) -> &'m Value {
+    let in_section = || stored.as_object()?.values().find_map(|section| section.get(name));
+    stored.get(name).or_else(in_section).unwrap_or(&Value::Null)
+}
+
 /// Returns the module with this name.
 pub fn module(app: &AppState, realm: &RealmPath, name: &str) -> Option<Module> {
     MODULE_TYPES.into_iter().find_map(|kind| {
         let key = module_key(app, realm, kind, name);
         let (entry, name) = (app.views().entry(&key)?, key.id.split_once('/')?.1.to_owned());
-        let level = entry.json().get("authenticationLevel").and_then(Value::as_i64).unwrap_or_default();
+        let level = module_setting(entry.json(), "authenticationLevel").as_i64().unwrap_or_default();
         Some(Module { name, kind: kind.to_owned(), level: i32::try_from(level).unwrap_or_default() })
     })
 }

@@ -111,8 +111,9 @@ pub enum Challenge {
 
 /// Returns the secret in the document of a provider or node.
 pub fn secret(app: &AppState, key: &DocumentKey, stored: &Value) -> Option<Zeroizing<String>> {
-    let stored = stored.as_object()?;
-    reveal(app.keys(), key, stored, "clientSecret").unwrap_or_else(|error| {
+    // Some modules have it in a section.
+    let attribute = if stored.get("core").is_some() { "core/clientSecret" } else { "clientSecret" };
+    reveal(app.keys(), key, stored.as_object()?, attribute).unwrap_or_else(|error| {
         tracing::error!(realm = %key.realm, id = &*key.id, %error, "the secret for a provider cannot be decrypted");
         None
     })

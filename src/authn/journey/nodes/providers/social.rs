@@ -1,6 +1,6 @@
 //! Older nodes that have their provider in them: `SocialGoogleNode`, `SocialFacebookNode`, `SocialNode` for other providers
-//! with OAuth 2.0, and `SocialOpenIdConnectNode`. The still older module of type `oauth2` has the same settings under other
-//! names.
+//! with OAuth 2.0, and `SocialOpenIdConnectNode`. The still older modules of the types `oauth2`, `authSocialOAuth2` and
+//! `authSocialOpenID` have the same settings under other names.
 //!
 //! | attribute of AM                              | meaning here                                                                |
 //! |----------------------------------------------|-----------------------------------------------------------------------------|
@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     authn::{
-        journey::{nodes::mail::ADDRESS, state::Inputs},
+        journey::{model::module_setting, nodes::mail::ADDRESS, state::Inputs},
         providers::{
             Profile, Provider,
             settings::{Method, ProviderSettings, secret},
@@ -103,7 +103,7 @@ impl Social {
         let scopes = or(&self.scope_string, usual.scope).split([' ', ',']).filter(|scope| !scope.is_empty());
         let value = self.open_id_validation_value.clone();
         let (well_known, jwks_uri) = match self.open_id_validation_method.to_ascii_lowercase().as_str() {
-            "well_known_url" => (value, String::new()),
+            "well_known_url" | ".well-known/openid-configuration_url" => (value, String::new()),
             "jwk_url" => (String::new(), value),
             _ => Default::default(),
         };
@@ -143,8 +143,9 @@ impl Social {
         for (claim, attribute) in &self.cfg_account_mapper_configuration {
             let Some(attribute) = attribute.as_str().filter(|name| *name != ALIASES) else { continue };
             let value = match claim.as_str() {
-                claim if claim == id || claim == "sub" => Some(profile.subject.as_str()),
+                // An address needs the realm's trust even if the provider uses it as the id.
                 "email" => profile.trusted_mail(app, realm),
+                claim if claim == id || claim == "sub" => Some(profile.subject.as_str()),
                 claim => {
                     let cause = format!("people choose the claim {claim} themselves, so it cannot find a user");
                     return Err(Fault::of(cause));
@@ -239,42 +240,63 @@ social! {
     SocialOpenIdConnect: OPENID, "SocialOpenIdConnectNode";
 }
 
-/// Module of type `oauth2`.
+/// Module that asks another provider.
 pub struct Module {
     social: Social,
+    usual: &'static Defaults,
     key: DocumentKey,
     /// Whether people without an account here get one.
     creates: bool,
 }
 
 impl Module {
-    /// Reads the module `name`.
-    pub fn read(visit: &Visit<'_, '_>, name: &str) -> Self {
-        let key = DocumentKey::new(visit.scene.realm, Kind::AuthenticationModule, &format!("oauth2/{name}"));
+    /// Reads the module `name` of the type `kind`.
+    pub fn read(visit: &Visit<'_, '_>, kind: &str, name: &str) -> Self {
+        let key = DocumentKey::new(visit.scene.realm, Kind::AuthenticationModule, &format!("{kind}/{name}"));
         let entry = visit.scene.app.views().entry(&key);
         let stored = entry.as_deref().map_or(&Value::Null, Entry::json);
-        let text = |name: &str| stored.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
+        let setting = |name: &str| module_setting(stored, name);
+        let text = |name: &str| setting(name).as_str().unwrap_or_default().to_owned();
+        let texts = |name: &str| setting(name).as_array().into_iter().flatten().filter_map(Value::as_str);
         // `sub=iplanet-am-user-alias-list`
         let pairs = |name: &str| {
-            let pairs = stored.get(name).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
-            let pairs = pairs.filter_map(|pair| pair.split_once('='));
+            let pairs = texts(name).filter_map(|pair| pair.split_once('='));
             pairs.map(|(claim, attribute)| (claim.trim().to_owned(), attribute.trim().into())).collect()
+        };
+        let own = match kind {
+            "oauth2" => Social {
+                authorize_endpoint: text("authenticationEndpointUrl"),
+                token_endpoint: text("accessTokenEndpointUrl"),
+                user_info_endpoint: text("userProfileServiceUrl"),
+                scope_string: text("scope"),
+                provider: name.to_owned(),
+                basic_auth: Some(false),
+                ..Social::default()
+            },
+            _ => Social {
+                authorize_endpoint: text("authorizeEndpoint"),
+                token_endpoint: text("tokenEndpoint"),
+                user_info_endpoint: text("userInfoEndpoint"),
+                scope_string: texts("scope").collect::<Vec<_>>().join(" "),
+                provider: or(&text("provider"), name).to_owned(),
+                basic_auth: setting("usesBasicAuth").as_bool(),
+                authentication_id_key: text("subjectProperty"),
+                issuer: text("issuerName"),
+                open_id_validation_method: text("cryptoContextType"),
+                open_id_validation_value: text("cryptoContextValue"),
+                ..Social::default()
+            },
         };
         let social = Social {
             client_id: text("clientId"),
-            authorize_endpoint: text("authenticationEndpointUrl"),
-            token_endpoint: text("accessTokenEndpointUrl"),
-            user_info_endpoint: text("userProfileServiceUrl"),
-            scope_string: text("scope"),
             redirect_uri: text("ssoProxyUrl"),
-            provider: name.to_owned(),
-            basic_auth: Some(false),
             cfg_account_mapper_class: text("accountMapperClass"),
             cfg_account_mapper_configuration: pairs("accountMapperConfiguration"),
             cfg_attribute_mapping_configuration: pairs("attributeMapperConfiguration"),
-            ..Social::default()
+            ..own
         };
-        Self { social, key, creates: stored.get("createAccount") != Some(&Value::Bool(false)) }
+        let usual = if kind == "authSocialOpenID" { &OPENID } else { &OTHER };
+        Self { social, usual, key, creates: *setting("createAccount") != false }
     }
 
     /// Sends the caller to the provider, or says whether the caller is signed in. Creates a user if the module is to.
@@ -282,7 +304,7 @@ impl Module {
     /// # Errors
     /// If the provider cannot be asked, or its answer proves nothing.
     pub async fn run(&self, visit: &mut Visit<'_, '_>) -> Result<Result<bool, Prompt>, Fault> {
-        match self.social.run(visit, &OTHER, self.key.clone()).await? {
+        match self.social.run(visit, self.usual, self.key.clone()).await? {
             Step::Ask(prompt) => Ok(Err(prompt)),
             Step::Outcome(met) if met == outcome(true) => Ok(Ok(true)),
             _ if self.creates => ProvisionDynamicAccount {}.visit(visit).await.map(|_| Ok(true)),

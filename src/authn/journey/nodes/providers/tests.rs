@@ -357,3 +357,41 @@ async fn a_module_of_a_chain_can_ask_a_provider() {
     let profile = am.profile("ann@example.com");
     assert_eq!((&profile[ALIASES], &profile["sn"]), (&json!(["There-7"]), &json!(["Lie"])));
 }
+
+#[actix_web::test]
+async fn social_modules_find_people_by_the_id_at_the_provider() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    am.user("kim", json!({ "cn": ["Kim"], "mail": ["kim@example.com"] })).await;
+    let at = |path: &str| format!("{}/{path}", there.url);
+    let oauth2 = |subject: &str| {
+        json!({ "authorizeEndpoint": at("authorize"), "tokenEndpoint": at("token"), "userInfoEndpoint": at("userinfo"),
+            "scope": ["cn"], "subjectProperty": subject })
+    };
+    let openid = json!({ "cryptoContextType": ".well-known/openid-configuration_url",
+        "cryptoContextValue": at(".well-known/openid-configuration") });
+    let kim = json!({ "sub": "kim", "cn": "Kim", "email": "kim@example.com" });
+    let rows = [
+        ("authSocialOAuth2", oauth2("cn"), "cn=cn", &kim, true),
+        ("authSocialOAuth2", oauth2("cn"), "cn=cn", &json!({ "cn": "Stranger" }), false),
+        ("authSocialOAuth2", oauth2("email"), "email=mail", &kim, false),
+        ("authSocialOpenID", openid, "sub=uid", &kim, true),
+    ];
+    for (row, (kind, mut core, mapper, claims, is_kim)) in rows.into_iter().enumerate() {
+        (core["clientId"], core["clientSecret"]) = ("us".into(), crate::authn::providers::testing::SECRET.into());
+        core["usesBasicAuth"] = false.into();
+        let accounts = json!({ "accountMapperConfiguration": [mapper], "createAccount": false });
+        let path = format!("/realm-config/authentication/modules/{kind}/There{row}");
+        let reply = am.rig.send("PUT", &path, json!({ "core": core, "accountProvisioning": accounts })).await;
+        assert_eq!((reply.status, reply.header("Warning")), (201, None), "{}", reply.text);
+        assert_eq!(reply.json["core"]["clientSecret"], Value::Null);
+        let link = json!({ "module": format!("There{row}"), "criteria": "REQUIRED", "options": {} });
+        am.put(Kind::Chain, "elsewhere", &json!({ "authChainConfiguration": [link] })).await;
+        let step = am.start("elsewhere").await;
+        let end = back(&am, &step, &there.sign_in(&address(&step), claims)).await;
+        match is_kim {
+            true => assert_eq!(name(&am, &end), "kim", "row {row}"),
+            false => assert_eq!(end.status, 401, "row {row}"),
+        }
+    }
+}
