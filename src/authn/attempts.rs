@@ -85,6 +85,17 @@ impl Attempt {
         }
     }
 
+    /// Returns the attempt with a second factor for `account`. It has counters of its own.
+    pub fn second_factor(account: &DocumentKey, from: Option<IpAddr>) -> Self {
+        // Names contain no line breaks, so this cannot be the name of an account.
+        Self::new(DocumentKey::new(&account.realm, account.kind, &format!("{}\nsecond factor", account.id)), from)
+    }
+
+    /// Returns the remaining time of the longest pause on its counters, whether or not it keeps this caller out.
+    pub fn pause(&self, app: &AppState) -> Option<Span> {
+        self.counts(&app.guard().limits).pause(app)
+    }
+
     fn is_for_administrator(&self) -> bool {
         is_administrator(&self.account)
     }

@@ -63,7 +63,12 @@ const MINUTE: u64 = 60_000;
 
 /// Whether the account is temporarily locked at `now`.
 pub fn is_locked(entry: &Entry, now: Stamp) -> bool {
-    Attempts::of(entry.json().get(INVALID_ATTEMPTS)).locked_until > now.0
+    locked_until(entry.json().get(INVALID_ATTEMPTS), now).is_some()
+}
+
+/// Returns the end of the temporary lockout that holds at `now`. `stored` is the member [`INVALID_ATTEMPTS`] of a user.
+pub fn locked_until(stored: Option<&Value>, now: Stamp) -> Option<Stamp> {
+    Some(Stamp(Attempts::of(stored).locked_until)).filter(|until| *until > now)
 }
 
 fn count(rules: &Lockout, attempts: &mut Attempts, now: Stamp) -> Counted {

@@ -23,13 +23,14 @@ impl Right {
             (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
                 Self::Modify
             }
-            (Endpoint::Users, "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset") => {
-                Self::Modify
-            }
+            (
+                Endpoint::Users,
+                "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset" | "unlock",
+            ) => Self::Modify,
             (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "rotate" | "test") => {
                 Self::Modify
             }
-            (Endpoint::Configuration, "rotations") => Self::Read,
+            (Endpoint::Configuration, "rotations" | "check") | (Endpoint::Users, "lockout") => Self::Read,
             (_, "copy" | "move" | "clone") => Self::Modify,
             (
                 _,

@@ -9,6 +9,7 @@
 //! | who may change which attributes of which user               | `Users::may_write`              |
 //! | PATCH of password and security questions, by administrators | [`patch`]                       |
 //! | actions                                                     | [`actions`]                     |
+//! | lockout and pauses after failed logins                      | [`lockout`]                     |
 //! | groups of a user                                            | [`memberships`]                 |
 //! | applications of a user                                      | [`applications`]                |
 //! | services of a user                                          | [`services`]                    |
@@ -24,6 +25,7 @@
 pub mod actions;
 pub mod applications;
 pub mod devices;
+pub mod lockout;
 pub mod memberships;
 pub mod patch;
 pub mod profile;
@@ -236,6 +238,8 @@ impl Resource for Users {
             .action(ActionDescription::new("idFromSession", "Who the caller is"))
             .action(ActionDescription::new("template", "Defaults of a user"))
             .action(ActionDescription::new("schema", "The JSON schema of a user"))
+            .action(ActionDescription::new("lockout", "Until when failed logins keep the user out").on_instance())
+            .action(ActionDescription::new("unlock", "Ends a temporary lockout").on_instance())
             .action(ActionDescription::new("changePassword", "Changes the caller's own password").on_instance().takes(
                 json!({"type": "object", "required": ["currentpassword", "userpassword"], "properties": {
                     "currentpassword": {"type": "string"}, "userpassword": {"type": "string"},

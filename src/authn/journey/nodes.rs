@@ -194,10 +194,7 @@ impl Visit<'_, '_> {
     /// # Errors
     /// If attempts are blocked, or no decision was possible.
     pub async fn guarded(&self, verify: impl Future<Output = Result<bool, Fault>>) -> Result<bool, Fault> {
-        let DocumentKey { realm, kind, id } = self.subject()?;
-        // Names contain no line breaks, so this cannot be the name of an account.
-        let account = DocumentKey::new(&realm, kind, &format!("{id}\nsecond factor"));
-        let attempt = Attempt::new(account, self.scene.request.from);
+        let attempt = Attempt::second_factor(&self.subject()?, self.scene.request.from);
         let app = self.scene.app;
         if let Some(pause) = attempts::blocked(app, &attempt) {
             return Err(Stopped::Paused(pause).into());
@@ -382,6 +379,7 @@ nodes! {
     "PollingWaitNode" => PollingWait: presentation::PollingWait,
     "PushAuthenticationSenderNode" => PushSender: push::PushSender,
     "PushResultVerifierNode" => PushResultVerifier: push::PushResultVerifier,
+    "PushWaitNode" => PushWait: push::PushWait,
     "MetadataNode" => Metadata: presentation::Metadata,
     "SetSuccessUrlNode" => SetSuccessUrl: flow::SetSuccessUrl,
     "SetFailureUrlNode" => SetFailureUrl: flow::SetFailureUrl,

@@ -1,9 +1,9 @@
-//! Which stored nodes and trees cannot run here, for those who write them. Journeys themselves fail where they reach such
-//! a node.
+//! Which stored nodes and trees cannot run here, or do less than in AM, for those who write them. Journeys themselves
+//! fail where they reach a node that cannot run.
 
 use super::{
     model::MODULE_TYPES,
-    nodes::{amster, push, runs},
+    nodes::{amster, push, runs, webauthn::registration::has_authorities},
     objects::is_users,
 };
 use serde_json::{Map, Value};
@@ -33,8 +33,37 @@ pub fn of_node(node_type: &str, config: &Map<String, Value>) -> Option<String> {
     if config.get("attestation") == Some(&Value::Bool(true)) && node_type == "DeviceBindingNode" {
         return Some("the attestation of phones cannot be checked here".to_owned());
     }
+    if text("fidoCertificationLevel").is_some_and(|level| level != "OFF") {
+        return Some(
+            "there is no metadata for fidoCertificationLevel: put CAs into trustStoreAlias instead".to_owned(),
+        );
+    }
     let resource = text("identityResource").filter(|resource| !is_users(resource));
     resource.map(|resource| format!("it works on {resource}, and there are only users here"))
+}
+
+/// Returns what a node that runs does not do here.
+pub fn limit_of_node(node_type: &str, config: &Map<String, Value>) -> Option<&'static str> {
+    let text = |name: &str| config.get(name).and_then(Value::as_str).unwrap_or_default();
+    Some(match node_type {
+        "ConsentNode" => "it asks nothing, because no data go to other systems",
+        "RequiredAttributesDecisionNode" => "only a user name is required here",
+        "product-CaptchaNode" => "the pages of this server show no captcha: it needs an application with AM's SDKs",
+        "DeviceProfileCollectorNode" => "the pages of this server send no profile: their devices are always unknown",
+        "WebAuthnRegistrationNode" if has_authorities(text("trustStoreAlias")) => {
+            config.get("enforceRevocationCheck").filter(|enforces| **enforces == true)?;
+            "it does not look for revoked certificates"
+        }
+        "WebAuthnRegistrationNode" if matches!(text("attestationPreference"), "DIRECT" | "INDIRECT") => {
+            "it accepts keys of all manufacturers: paste the certificates of those you trust into trustStoreAlias"
+        }
+        _ => return None,
+    })
+}
+
+/// Returns the note about a node that fails or has a limit.
+pub fn note_on_node(node_type: &str, config: &Map<String, Value>) -> Option<String> {
+    of_node(node_type, config).or_else(|| limit_of_node(node_type, config).map(str::to_owned))
 }
 
 /// Returns the reason why a module fails where a chain reaches it.
@@ -67,18 +96,34 @@ pub fn fails_at(what: &str, names: BTreeSet<&str>) -> Option<String> {
     (!names.is_empty()).then(|| format!("it fails where it reaches {what}: {}", names.join(", ")))
 }
 
-/// Returns the note about a tree with nodes that fail. `config` returns a stored node by type and id.
-pub fn of_tree(tree: &Map<String, Value>, config: impl Fn(&str, &str) -> Option<Map<String, Value>>) -> Option<String> {
-    let mut failing = BTreeSet::new();
-    for (id, node_type) in listed(tree) {
-        let node = config(&node_type, &id).unwrap_or_default();
-        let fails = |(id, node_type): &(String, String)| {
-            of_node(node_type, &config(node_type, id).unwrap_or_default()).is_some()
-        };
-        failing.extend(listed(&node).into_iter().filter(fails).map(|(_, node_type)| node_type));
-        if of_node(&node_type, &node).is_some() {
-            failing.insert(node_type);
-        }
+/// Node of a tree, or of one of its pages.
+pub struct PlacedNode {
+    /// Id of the node.
+    pub id: String,
+    /// Its type.
+    pub node_type: String,
+    /// Its settings; `None` if it is not stored.
+    pub config: Option<Map<String, Value>>,
+}
+
+impl PlacedNode {
+    /// Returns the nodes of a tree and of its pages. `config` returns a stored node by type and id.
+    pub fn all(tree: &Map<String, Value>, config: impl Fn(&str, &str) -> Option<Map<String, Value>>) -> Vec<Self> {
+        let placed = |(id, node_type): (String, String)| Self { config: config(&node_type, &id), id, node_type };
+        let mut all: Vec<Self> = listed(tree).into_iter().map(placed).collect();
+        let on_pages: Vec<_> = all.iter().filter_map(|node| node.config.as_ref()).flat_map(listed).collect();
+        all.extend(on_pages.into_iter().map(placed));
+        all
     }
-    fails_at(NOT_RUN, failing.iter().map(String::as_str).collect())
+
+    /// See [`of_node`].
+    pub fn obstacle(&self) -> Option<String> {
+        of_node(&self.node_type, self.config.as_ref().unwrap_or(&Map::new()))
+    }
+}
+
+/// Returns the note about a tree with nodes that fail.
+pub fn of_tree(nodes: &[PlacedNode]) -> Option<String> {
+    let failing = nodes.iter().filter(|node| node.obstacle().is_some());
+    fails_at(NOT_RUN, failing.map(|node| node.node_type.as_str()).collect())
 }

@@ -60,6 +60,22 @@ impl Groups {
         shared && self.0.unique.is_none_or(|unique| unique.name != name)
     }
 
+    /// Returns the schema of the agents, without attributes that a group cannot have.
+    fn schema(&self) -> Value {
+        let mut schema = self.0.schema.explained(super::effects::always_without_effect);
+        for section in self.0.schema.sections {
+            let place = match section.name {
+                "" => "/properties".to_owned(),
+                name => format!("/properties/{name}/properties"),
+            };
+            let Some(shown) = schema.pointer_mut(&place).and_then(Value::as_object_mut) else { continue };
+            for attribute in section.attributes.iter().filter(|it| !self.says(it.name, it.is_shared())) {
+                shown.remove(attribute.name);
+            }
+        }
+        schema
+    }
+
     fn read_body(&self, content: &Object) -> Result<Object, Error> {
         let Read { mut stored, secret } = self.0.schema.read(content, LeftOut::Default)?;
         if self.strip(&mut stored) || secret.is_some() {
@@ -151,7 +167,7 @@ impl Resource for Groups {
                 self.strip(&mut template);
                 Ok(Value::Object(template).into())
             }
-            (None, "schema") => Ok(self.0.schema.explained(super::effects::always_without_effect).into()),
+            (None, "schema") => Ok(self.schema().into()),
             (None, "getType") => Ok(self.0.marker().into()),
             (Some(_), "nextdescendents") => Ok(json!({"result": []}).into()),
             _ => Err(Error::unsupported_action(name)),

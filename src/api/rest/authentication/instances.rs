@@ -237,7 +237,7 @@ impl OfType {
     }
 
     fn write(&self, call: &Call<'_>, id: &str, when: Precondition, stored: &Object) -> Write {
-        let obstacle = if self.family.nodes { obstacles::of_node } else { obstacles::of_module };
+        let obstacle = if self.family.nodes { obstacles::note_on_node } else { obstacles::of_module };
         if let Some(why) = obstacle(&self.name, stored) {
             warnings::warn(call.request, why);
         }

@@ -7,6 +7,7 @@
 //! | entry and connections must name a node or a static id | `Targets`       |
 //! | unknown attributes: 400 with `validAttributes`        | [`checked`]     |
 //! | nodes that do not run here: a header `Warning`        | `warn`          |
+//! | `check`: whether each node runs; AM has no such API   | `verdict`       |
 //! | `schema`, `template`, `getType`, …                    | `Trees::action` |
 //!
 //! A document holds the tree as it is shown, without `_id`, `_rev` and `_type`.
@@ -14,8 +15,14 @@
 use crate::{
     api::rest::warnings,
     app::{delete, put},
-    authn::journey::obstacles,
-    crest::{Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version},
+    authn::journey::{
+        nodes::NodeConfig,
+        obstacles::{self, PlacedNode},
+    },
+    crest::{
+        ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
+        Shape, Totals, Version,
+    },
     state::principal::is_name,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
@@ -187,7 +194,8 @@ fn node_of_tree(value: &Value) -> Option<Object> {
 
 fn coordinate(value: Option<&Value>) -> Option<Value> {
     match value {
-        None => Some(0.into()),
+        // Nodes that AM adds in its debug mode have `null`.
+        None | Some(Value::Null) => Some(0.into()),
         Some(number @ Value::Number(_)) => Some(number.clone()),
         Some(_) => None,
     }
@@ -258,15 +266,39 @@ fn key(call: &Call<'_>, id: &str) -> DocumentKey {
     DocumentKey::new(call.realm, Kind::Tree, id)
 }
 
-/// Warns of nodes with which a tree fails.
-fn warn(call: &Call<'_>, tree: &Object) {
-    let config = |of_type: &str, id: &str| {
+fn placed(call: &Call<'_>, tree: &Object) -> Vec<PlacedNode> {
+    PlacedNode::all(tree, |of_type, id| {
         let key = DocumentKey::new(call.realm, Kind::Node, &format!("{of_type}/{id}"));
         call.app.views().entry(&key)?.json().as_object().cloned()
-    };
-    if let Some(why) = obstacles::of_tree(tree, config) {
+    })
+}
+
+/// Warns of nodes with which a tree fails.
+fn warn(call: &Call<'_>, tree: &Object) {
+    if let Some(why) = obstacles::of_tree(&placed(call, tree)) {
         warnings::warn(call.request, why);
     }
+}
+
+/// Tells whether a node runs, runs with a limit, or fails, and why.
+fn verdict(call: &Call<'_>, node: &PlacedNode) -> Value {
+    let unusable = || {
+        let Some(config) = &node.config else { return Some("its settings are not stored: save them".to_owned()) };
+        match NodeConfig::parse(&node.node_type, &config.clone().into()) {
+            NodeConfig::Unusable(cause) => Some(cause),
+            NodeConfig::InnerTree(inner) if call.app.views().entry(&key(call, &inner.tree)).is_none() => {
+                Some(format!("there is no journey {}", inner.tree))
+            }
+            _ => None,
+        }
+    };
+    let limit = node.config.as_ref().and_then(|config| obstacles::limit_of_node(&node.node_type, config));
+    let (verdict, reason) = match (node.obstacle().or_else(unusable), limit) {
+        (Some(reason), _) => ("fails", Some(reason)),
+        (None, Some(limit)) => ("limited", Some(limit.to_owned())),
+        (None, None) => ("runs", None),
+    };
+    json!({"_id": node.id, "nodeType": node.node_type, "verdict": verdict, "reason": reason})
 }
 
 fn marker() -> Value {
@@ -285,6 +317,11 @@ impl Resource for Trees {
 
     fn shape(&self) -> Shape {
         Shape::Collection
+    }
+
+    fn describe(&self) -> Description {
+        let check = ActionDescription::new("check", "Whether each node runs, runs with a limit or fails, and why");
+        Description::of(self.shape()).action(check.on_instance())
     }
 
     fn versions(&self) -> &[Version] {
@@ -330,6 +367,10 @@ impl Resource for Trees {
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
+            (Some(id), "check") => {
+                let nodes = placed(call, &self.read(call, id).await?.content);
+                Ok(json!({"result": nodes.iter().map(|node| verdict(call, node)).collect::<Vec<_>>()}).into())
+            }
             (None, "schema") => Ok(schema().into()),
             (None, "template") => Ok(json!({
                 "identityResource": "null", "description": "null", "uiConfig": {}, "enabled": true,

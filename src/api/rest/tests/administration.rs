@@ -154,3 +154,14 @@ async fn schemas_have_every_help_text_and_tell_what_has_no_effect() {
     assert!(all.contains(r#""noEffect":"every authorization response names its issuer"#));
     assert!(all.contains(r#""noEffect":"the server loads no Java classes""#));
 }
+
+#[actix_web::test]
+async fn schemas_of_groups_of_agents_offer_nothing_that_is_refused() {
+    let rig = Rig::new().await;
+    for of_type in ["OAuth2Client", "IdentityGatewayAgent"] {
+        let path = format!("/realm-config/agents/groups/{of_type}?_action=schema");
+        let schema = rig.send("POST", &path, json!({})).await.text;
+        let has = |name: &str| schema.contains(&format!("\"{name}\":"));
+        assert_eq!(["status", "userpassword", "agentgroup"].map(has), [true, false, false], "{of_type}");
+    }
+}

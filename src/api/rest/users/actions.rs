@@ -7,9 +7,10 @@
 //! | `validateGoto`                          | any session    | `validate_goto`    |
 //! | `forgotPassword` and other self-service | anyone         | `self_service`     |
 //! | `setGroups`                             | administrators | `memberships::set` |
+//! | `lockout`, `unlock`                     | administrators | [`lockout`]        |
 //! | `template`, `schema`, from version 4    | administrators | `schema`           |
 
-use super::{Stored, check_password, find, memberships, not_found, outranked};
+use super::{Stored, check_password, find, lockout, memberships, not_found, outranked};
 use crate::{
     api::rest::{
         identity::is_secret,
@@ -43,6 +44,8 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
             memberships::set(call, id, content).await?;
             Ok(json!({}))
         }
+        (Some(id), "lockout") => lockout::read(call, id, content),
+        (Some(id), "unlock") => lockout::unlock(call, id).await,
         (None, "idFromSession") => id_from_session(call),
         (None, "validateGoto") => validate_goto(call, content),
         (None, open) if OPEN.contains(&open) => Err(self_service(open, content)),

@@ -225,6 +225,17 @@ impl Default for PollingWait {
     }
 }
 
+impl PollingWait {
+    /// Creates a wait that the user can leave.
+    pub fn exitable(
+        seconds_to_wait: u64,
+        waiting_message: Map<String, Value>,
+        exit_message: Map<String, Value>,
+    ) -> Self {
+        Self { seconds_to_wait, waiting_message, exit_message, exitable: true, ..Self::default() }
+    }
+}
+
 impl Node for PollingWait {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         let (until, early) = (format!("{}.until", visit.id), format!("{}.early", visit.id));

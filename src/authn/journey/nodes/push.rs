@@ -1,12 +1,13 @@
 //! AM's push nodes, in backchannel authentication. No message goes to a phone: the user answers on the account page. A
-//! refusal there ends the request at once, so the verifier never takes its outcome `FALSE`.
+//! refusal there ends the request at once, so the verifier never takes its outcome `FALSE`. In other logins
+//! nothing can be sent: the sender takes its outcome `FAILURE` if it has one, and else fails.
 
-use super::{Fault, Node, Step, Visit};
+use super::{Fault, Node, Step, Visit, presentation::PollingWait};
 use quorate_raft::TokenHash;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-/// Types of these nodes.
+/// Types of the nodes that need backchannel authentication.
 pub const TYPES: [&str; 2] = ["PushAuthenticationSenderNode", "PushResultVerifierNode"];
 
 /// Key in shared state: the time until which the user can answer, milliseconds.
@@ -26,10 +27,16 @@ fn approval(visit: &Visit<'_, '_>) -> Result<TokenHash, Fault> {
 #[serde(rename_all = "camelCase")]
 pub struct PushSender {
     message_timeout: Option<u64>,
+    #[serde(default)]
+    capture_failure: bool,
 }
 
 impl Node for PushSender {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        if self.capture_failure && approval(visit).is_err() {
+            visit.journey.state.put_shared("PushAuthFailureReason", "TRANSMISSION_FAILURE");
+            return Step::to("FAILURE");
+        }
         approval(visit)?;
         let until = visit.scene.now.0.saturating_add(self.message_timeout.unwrap_or(TIMEOUT));
         visit.journey.state.put_shared(UNTIL, until);
@@ -49,6 +56,51 @@ impl Node for PushResultVerifier {
             Some(_) if is_approved => Step::to("TRUE"),
             Some(until) if until <= visit.scene.now.0 => Step::to("EXPIRED"),
             Some(_) => Step::to("WAITING"),
+        }
+    }
+}
+
+/// `PushWaitNode`: a wait that the user can always leave.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PushWait {
+    seconds_to_wait: Option<u64>,
+    waiting_message: Map<String, Value>,
+    exit_message: Map<String, Value>,
+}
+
+impl Node for PushWait {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let Self { seconds_to_wait, waiting_message, exit_message } = self.clone();
+        PollingWait::exitable(seconds_to_wait.unwrap_or(5), waiting_message, exit_message).visit(visit).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::authn::journey::testing::{Am, types};
+    use serde_json::json;
+
+    #[actix_web::test]
+    async fn a_login_goes_on_without_push_only_by_the_outcome_for_failures() {
+        let am = Am::new().await;
+        for (captures, status) in [(false, 401), (true, 200)] {
+            let ways =
+                [("SENT", "SUCCESS"), ("NOT_REGISTERED", "SUCCESS"), ("SKIPPED", "SUCCESS"), ("FAILURE", "wait")];
+            am.tree(
+                "Push",
+                &[
+                    ("name", "UsernameCollectorNode", json!({}), &[("outcome", "send")]),
+                    ("send", "PushAuthenticationSenderNode", json!({"captureFailure": captures}), &ways),
+                    ("wait", "PushWaitNode", json!({}), &[("DONE", "FAILURE"), ("EXITED", "FAILURE")]),
+                ],
+            )
+            .await;
+            let reply = am.answer(&am.start("Push").await, &[json!("demo")]).await;
+            assert_eq!(reply.status, status, "{}", reply.text);
+            if captures {
+                assert_eq!(types(&reply), ["PollingWaitCallback", "ConfirmationCallback"]);
+            }
         }
     }
 }

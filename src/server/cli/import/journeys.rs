@@ -35,11 +35,12 @@ struct Node {
 impl Journeys {
     /// Records a node and whether it exists on the server. Returns a note for the report.
     pub fn node(&mut self, item: &Item, is_there: bool) -> Option<String> {
-        let obstacle = obstacles::of_node(item.subtype.as_deref().unwrap_or_default(), &item.body);
+        let node_type = item.subtype.as_deref().unwrap_or_default();
+        let fails = obstacles::of_node(node_type, &item.body).is_some();
         let tree = item.body.get("tree").and_then(Value::as_str).map(str::to_owned);
-        let node = Node { is_missing: !is_there, fails: obstacle.is_some(), inner: listed(&item.body), tree };
+        let node = Node { is_missing: !is_there, fails, inner: listed(&item.body), tree };
         self.nodes.insert((item.realm.clone(), item.id.clone()), node);
-        obstacle.filter(|_| is_there)
+        obstacles::note_on_node(node_type, &item.body).filter(|_| is_there)
     }
 
     /// Records a module and whether it exists on the server. Returns a note for the report.
@@ -146,6 +147,8 @@ mod tests {
         let role = json!({"identityResource": "managed/alpha_role"});
         let note = journeys.node(&node("CreateObjectNode", "role", role), true);
         assert_eq!(note.as_deref(), Some("it works on managed/alpha_role, and there are only users here"));
+        let note = journeys.node(&node("ConsentNode", "limited", json!({})), true);
+        assert_eq!(note.as_deref(), Some("it asks nothing, because no data go to other systems"));
         let user = json!({"identityResource": "managed/alpha_user"});
         assert_eq!(journeys.node(&node("CreateObjectNode", "user", user), true), None);
         let mut tree = |id: &str, of_type: &str| {
@@ -158,6 +161,7 @@ mod tests {
         ] {
             assert_eq!(tree(id, of_type), [format!("it fails where it reaches nodes that do not run here: {failing}")]);
         }
+        assert_eq!(tree("limited", "ConsentNode"), [""; 0]);
         assert_eq!(tree("user", "CreateObjectNode"), [""; 0]);
         let unseen = item("trees", None, "New", json!({"nodes": {"name": of("x"), "new": of("MessageNode")}}));
         assert_eq!(journeys.unseen_nodes(&unseen), [("MessageNode".to_owned(), "new".to_owned())]);

@@ -146,6 +146,20 @@ pub const TYPES: &[ConfigType] = &[
         Outcomes::Fixed(&[("TRUE", "Success"), ("FALSE", "Failure"), ("EXPIRED", "Expired"), ("WAITING", "Waiting")]),
         []
     ),
+    node!(
+        "PushWaitNode",
+        "Push Wait Node",
+        &["mfa"],
+        "Lets the client wait for the answer to a push message.",
+        Outcomes::Fixed(&[("DONE", "Done"), ("EXITED", "Exit")]),
+        [
+            A::int("secondsToWait", "Seconds To Wait", 1, 5),
+            A::map("waitingMessage", "Waiting Message"),
+            A::map("challengeMessage", "Push Challenge Message"),
+            A::map("exitMessage", "Exit Message"),
+        ],
+        open: true
+    ),
 ];
 
 fn length(config: &Object) -> Result<(), Error> {
@@ -167,5 +181,6 @@ fn verifier(config: &Object) -> Vec<Outcome> {
 fn push(config: &Object) -> Vec<Outcome> {
     let skipped = (!flag(config, "mandatory")).then(|| Outcome::new("SKIPPED", "Skipped"));
     let fixed = [Outcome::new("SENT", "Sent"), Outcome::new("NOT_REGISTERED", "Not Registered")];
-    fixed.into_iter().chain(skipped).collect()
+    let failure = flag(config, "captureFailure").then(|| Outcome::new("FAILURE", "Failure"));
+    fixed.into_iter().chain(skipped).chain(failure).collect()
 }

@@ -246,6 +246,11 @@ async fn the_catalogue_row_by_row() {
         ),
         ("PushResultVerifierNode", nothing.clone(), &["TRUE", "FALSE", "EXPIRED", "WAITING"]),
         (
+            "PushWaitNode",
+            json!({"secondsToWait": 5, "waitingMessage": {}, "challengeMessage": {}, "exitMessage": {}}),
+            &["DONE", "EXITED"],
+        ),
+        (
             "AttributeCollectorNode",
             json!({"attributesToCollect": [], "identityAttribute": "userName", "required": false,
                 "validateInputs": false}),
@@ -423,6 +428,11 @@ async fn outcomes_follow_the_configuration() {
             ]),
         ),
         ("PushAuthenticationSenderNode", json!({"mandatory": true}), json!(["SENT", "NOT_REGISTERED"])),
+        (
+            "PushAuthenticationSenderNode",
+            json!({"mandatory": true, "captureFailure": true}),
+            json!(["SENT", "NOT_REGISTERED", "FAILURE"]),
+        ),
         ("SelectIdPNode", json!({"includeLocalAuthentication": false}), json!(["socialAuthentication"])),
         ("PageNode", json!({"nodes": [child("DataStoreDecisionNode", ID), zero]}), json!(["outcome"])),
         ("PageNode", json!({"nodes": [zero, child("DataStoreDecisionNode", ID)]}), json!(["true", "false"])),

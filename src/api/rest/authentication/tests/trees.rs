@@ -309,6 +309,9 @@ async fn what_does_not_run_is_said() {
     };
     let said = |text: &str| Some(format!("299 Quorate \"{text}\""));
     assert_eq!(created(&format!("{TREES}/Fine"), login()).await, None);
+    let mut unplaced = login();
+    unplaced["nodes"][ENTRY]["x"] = Value::Null;
+    assert_eq!(created(&format!("{TREES}/Unplaced"), unplaced).await, None);
     assert_eq!(created(&node("MessageNode"), json!({})).await, None);
     let push = created(&node("PushAuthenticationSenderNode"), json!({})).await;
     assert_eq!(push, said("push nodes run only in backchannel authentication, and ask on the account page"));
@@ -319,4 +322,22 @@ async fn what_does_not_run_is_said() {
     let page = json!({"nodes": [{"_id": "a", "nodeType": "product-Saml2Node", "displayName": "a"}]});
     assert_eq!(created(&node("PageNode"), page).await, None);
     assert_eq!(created(&format!("{TREES}/Page"), tree("PageNode")).await, fails("product-Saml2Node"));
+
+    let limit = created(&node("ConsentNode"), json!({})).await;
+    assert_eq!(limit, said("it asks nothing, because no data go to other systems"));
+    assert_eq!(created(&node("InnerTreeEvaluatorNode"), json!({"tree": "Gone"})).await, None);
+    for (of_type, id, verdict, reason) in [
+        ("MessageNode", ENTRY, "runs", None),
+        ("ConsentNode", ENTRY, "limited", Some("it asks nothing, because no data go to other systems")),
+        ("PageNode", "a", "fails", Some("nodes of type product-Saml2Node are kept and do not run here")),
+        ("InnerTreeEvaluatorNode", ENTRY, "fails", Some("there is no journey Gone")),
+        ("MeterNode", ENTRY, "fails", Some("its settings are not stored: save them")),
+    ] {
+        let path = format!("{TREES}/With{of_type}");
+        created(&path, tree(of_type)).await;
+        let checked = rig.send("POST", &format!("{path}?_action=check"), json!({})).await;
+        let told = checked.json["result"].as_array().and_then(|all| all.iter().find(|node| node["_id"] == id));
+        let told = told.expect(&checked.text);
+        assert_eq!((told["verdict"].as_str(), told["reason"].as_str()), (Some(verdict), reason), "{of_type}");
+    }
 }
