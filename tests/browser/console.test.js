@@ -53,8 +53,8 @@ const go = (page, ...screens) => page.evaluate(async (addresses) => {
 }, screens);
 
 /** A login from another browser. */
-async function session(name) {
-  const headers = { 'X-OpenAM-Username': name, 'X-OpenAM-Password': PASSWORD, 'Accept-API-Version': 'resource=2.1' };
+async function session(name, password = PASSWORD) {
+  const headers = { 'X-OpenAM-Username': name, 'X-OpenAM-Password': password, 'Accept-API-Version': 'resource=2.1' };
   return (await (await fetch(`${am.base}/am/json/authenticate`, { method: 'POST', headers })).json()).tokenId;
 }
 
@@ -248,6 +248,22 @@ test('everything that the API has can be opened', async () => {
   assert.deepEqual(refused.filter((one) => !one.includes('is not enabled')), []);
 });
 
+test('lists are searched by the names that they show', async () => {
+  await am.put('/node-designer/node-type/ab12-1', { serviceName: 'ab12', displayName: 'Greeting', outcomes: ['done'], script: '' });
+  await says(await open('/list/node-designer/node-type?filter=greet'), 'ab12-1');
+});
+
+test('a policy gets a condition, and loses it', async () => {
+  const page = await open('/edit/policies/write-stock');
+  const person = at(page);
+  for (const condition of [{ type: 'AuthLevel', authLevel: 2 }, undefined]) {
+    await person.fill('condition', JSON.stringify(condition) ?? '');
+    await person.click('Save');
+    await page.locator('form[data-changed]').waitFor({ state: 'detached' });
+    assert.deepEqual((await read(page, '/policies/write-stock')).condition, condition);
+  }
+});
+
 test('two administrators lose nothing', async () => {
   const page = await open(`/edit${CLIENTS}/batch`);
   await am.put(`${CLIENTS}/batch`, { coreOAuth2ClientConfig: { scopes: ['theirs'] } });
@@ -296,6 +312,65 @@ test('a journey gets a new step', async () => {
   await says(page, 'Saved.');
   await page.goto(`${am.base}/am/UI/Login?service=Short&ForceAuth=true`);
   await page.getByLabel('Password', { exact: true }).waitFor();
+});
+
+test('a journey is made, tried as somebody else and deleted, and says which steps fail', async () => {
+  const page = await open('/journeys');
+  const person = at(page);
+  await person.fill('New journey', 'Fresh');
+  await person.click('Create');
+  await says(page, 'Fresh is created');
+  for (const type of ['Username Collector', 'Push Sender']) {
+    await person.choose('New step', type);
+    await person.click('Add');
+    await page.getByLabel(`After ${type}`).first().waitFor();
+  }
+  await person.choose(/^After Username Collector/, 'signed in');
+  await person.click('Save');
+  await says(page, 'Fails here: push nodes run only in backchannel authentication');
+  const [trial] = await Promise.all([page.context().waitForEvent('page'), person.click('Try it', 'link')]);
+  await trial.getByLabel('User name').fill('babs');
+  await trial.keyboard.press('Enter');
+  await says(trial, 'The trial ended with success.');
+  await person.click('Delete');
+  await says(page, 'Fresh is deleted.');
+});
+
+test('a lockout and a pause are shown, and the lockout can be ended', async () => {
+  const lockout = (isOn) => am.put('/realm-config/authentication', {
+    accountlockout: { loginFailureLockoutMode: isOn, loginFailureCount: 3, lockoutDuration: 30 },
+  });
+  await lockout(true);
+  const page = await open();
+  for (const [name, failures] of [['lars', 3], ['pia', 5]]) {
+    await am.put(`/users/${name}`, { username: name, userpassword: PASSWORD }, '4.1');
+    for (let count = 0; count < failures; count++) await session(name, 'wrong');
+  }
+  await go(page, '/people/lars');
+  await says(page, 'Locked until');
+  await at(page).click('Unlock');
+  await says(page, 'lars can sign in again.');
+  assert.ok(await session('lars'));
+  await go(page, '/people/pia');
+  await says(page, 'After too many wrong attempts, until');
+  await lockout(false);
+});
+
+test('an outage does not look as if somebody held nothing', async () => {
+  const page = await open();
+  await page.route('**/oauth2/applications?*', (route) => route.fulfill({ status: 503 }));
+  assert.match((await go(page, '/people/babs')).join(), /Too few nodes are up/);
+});
+
+test('an access token is explained, also after it was revoked', async () => {
+  await service('curious');
+  const token = (await oauth2('access_token', 'curious', GRANT)).access_token;
+  const page = await open();
+  await at(page).find(token);
+  await says(page, 'An access token, which is valid');
+  await oauth2('token/revoke', 'curious', { token }).catch(() => null); // the answer has no body
+  await at(page).click('Explain it');
+  await says(page, 'It expired, was revoked, or is none of ours.');
 });
 
 test('an export fits the server that made it, and an import reads no file of the server', async () => {
@@ -377,6 +452,7 @@ const COLOURFUL = ['/clients/shop', '/ask?set=stock&who=shop&what=api://stock/wr
 const SCREENS = [
   '', ...COLOURFUL, '/new-client', '/people/babs', '/scripts/new', '/token', '/list/policies', `/edit${CLIENTS}/shop`,
   '/audit', `/history${CLIENTS}?id=batch`, '/keys', '/cluster', '/new-policy', '/sessions?of=amadmin', '/new-person', '/transfer',
+  '/edit/policies/write-stock', '/journeys',
 ];
 
 test('axe finds nothing, light and dark, and no screen is wider than a phone', async () => {

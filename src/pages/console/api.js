@@ -9,7 +9,7 @@ import { CONTEXT, realm } from './address.js';
  * @property {Record<string, string>} [query]
  * @property {any} [body] JSON, or a form as URLSearchParams
  * @property {string} [version] of the resource
- * @property {string} [revision] the object must still have
+ * @property {string} [revision] the object must still have; `*` for any
  * @property {boolean} [isNew] the object must not exist
  * @property {Record<string, string>} [headers]
  */
@@ -34,6 +34,15 @@ export class Refused extends Error {
     this.detail = data?.detail;
   }
 }
+
+/**
+ * Returns a handler that takes refusals with these statuses for "there is none". An outage must never look like that.
+ * @param {...number} statuses
+ */
+export const noneIf = (...statuses) => (/** @type {unknown} */ error) => {
+  if (error instanceof Refused && statuses.includes(error.status)) return null;
+  throw error;
+};
 
 /** What 503 means. */
 const NO_QUORUM = { message: 'Too few nodes are up to decide this. Nothing is lost: try again in a moment.' };
@@ -114,7 +123,7 @@ export function headersOf(path, request) {
     }),
     ...(request.body !== undefined && !(request.body instanceof URLSearchParams)
       && { 'Content-Type': 'application/json' }),
-    ...(request.revision && { 'If-Match': `"${request.revision}"` }),
+    ...(request.revision && { 'If-Match': request.revision === '*' ? '*' : `"${request.revision}"` }),
     ...(request.isNew && { 'If-None-Match': '*' }),
     ...request.headers,
   };
@@ -146,6 +155,9 @@ const PAGED = [
   /^realm-config\/environment\/\w+$/,
 ];
 
+/** @param {string} name of a collection */
+export const isPaged = (name) => PAGED.some((names) => names.test(name));
+
 /**
  * Objects of a collection, a page at a time.
  * @param {string} name
@@ -153,7 +165,7 @@ const PAGED = [
  * @returns {Promise<Page>}
  */
 export async function query(name, { filter = 'true', from, fields, size = 50, version } = {}) {
-  const paging = PAGED.some((names) => names.test(name)) ? { _pageSize: String(size), ...from } : {};
+  const paging = isPaged(name) ? { _pageSize: String(size), ...from } : {};
   const parameters = { _queryFilter: filter, ...(fields && { _fields: fields }), ...paging };
   const { data } = await ask(path(name), { query: parameters, version });
   const { result, pagedResultsCookie, remainingPagedResults } = data;

@@ -1,7 +1,7 @@
 // @ts-check
 // What there is to administer, as the API describes itself (`?_api`, OpenAPI), and which screen shows it.
 import { to } from './address.js';
-import { act, ask, path, query, quoted, Refused } from './api.js';
+import { act, ask, isPaged, noneIf, path, query, quoted, Refused } from './api.js';
 
 /**
  * @typedef {object} Kind a collection, or the settings of one thing
@@ -22,6 +22,8 @@ import { act, ask, path, query, quoted, Refused } from './api.js';
 /** Collections with screens made by hand. @type {Record<string, string>} */
 const SCREENS = {
   'realm-config/agents/OAuth2Client': 'clients',
+  // The older API for realms lists only their paths.
+  'realms': 'list/global-config/realms',
   'users': 'people',
   'scripts': 'scripts',
   'sessions': 'sessions',
@@ -32,7 +34,7 @@ const SCREENS = {
 /** Address of a collection, or of settings. @param {Kind} kind */
 export function openingOf({ name, isCollection }) {
   const own = SCREENS[name];
-  return to(own ? [own] : [isCollection ? 'list' : 'settings', ...name.split('/')]);
+  return to(own ? own.split('/') : [isCollection ? 'list' : 'settings', ...name.split('/')]);
 }
 
 /** Address of an object. @param {string} name @param {string} id */
@@ -137,16 +139,13 @@ export function addressOf({ name, paths }, row) {
 }
 
 /** Filters that find a text in the names of objects, where `_id co` does not.
- * @type {Record<string, (text: string) => string | null>} */
+ * @type {Record<string, (text: string) => string>} */
 const FILTERS = {
   'users': (text) => `_id co ${quoted(text)} or mail co ${quoted(text)} or cn co ${quoted(text)}`,
   'policies': (text) => `name eq ${quoted(`*${text}*`)}`,
   'applications': (text) => `name co ${quoted(text)}`,
   'resourcetypes': (text) => `name co ${quoted(text)}`,
   'scripts': (text) => `name co ${quoted(text)}`,
-  // These are few, and their API lists all at once.
-  'realm-config/authentication/authenticationtrees/trees': () => null,
-  'realm-config/services': () => null,
 };
 
 /** Whether somebody wrote a filter of the API, such as `mail sw "babs"`. @param {string} text */
@@ -162,7 +161,8 @@ export async function search(name, text, options = {}) {
   const wanted = text.trim();
   if (!wanted) return query(name, options);
   const by = FILTERS[name] ?? ((/** @type {string} */ text) => `_id co ${quoted(text)}`);
-  const filter = isFilter(wanted) ? wanted : by(wanted);
+  // Short collections are searched here, also by the names that their lists show.
+  const filter = isFilter(wanted) ? wanted : isPaged(name) && by(wanted);
   try {
     if (filter) return await query(name, { ...options, filter });
   } catch (error) {
@@ -171,17 +171,9 @@ export async function search(name, text, options = {}) {
   }
   const page = await query(name, { ...options, size: 1000 });
   const fits = (/** @type {any} */ row) =>
-    JSON.stringify([row._id, row.name]).toLowerCase().includes(wanted.toLowerCase());
+    JSON.stringify([row._id, row.name, row.displayName]).toLowerCase().includes(wanted.toLowerCase());
   return { ...page, result: page.result.filter(fits) };
 }
 
 /** Runs `schema` or `template`, where a collection has it. @param {Kind} kind @param {string} action */
-export async function described(kind, action) {
-  const { name } = kind;
-  try {
-    return await act(name, action, {}, { version: kind.version });
-  } catch (error) {
-    if (error instanceof Refused && [400, 404, 405, 501].includes(error.status)) return null;
-    throw error;
-  }
-}
+export const described = ({ name, version }, action) => act(name, action, {}, { version }).catch(noneIf(400, 404, 405, 501));

@@ -72,7 +72,8 @@ function json(value) {
   const text = value === undefined ? '' : JSON.stringify(value, null, 2);
   const rows = Math.min(text.split('\n').length + 1, 24);
   const input = h('textarea.id', { rows, value: text, spellcheck: 'false' });
-  return { input, read: () => (input.value.trim() ? parsed(input.value) : undefined) };
+  const nothing = value === undefined ? undefined : null;
+  return { input, read: () => (input.value.trim() ? parsed(input.value) : nothing) };
 }
 
 /** @param {string} text */

@@ -49,7 +49,7 @@ function schemaOf(value) {
   if (typeof value === 'boolean') return { type: 'boolean' };
   if (typeof value === 'number') return { type: 'integer' };
   if (Array.isArray(value)) return { type: 'array', items: { type: isTexts(value) ? 'string' : 'object' } };
-  return { type: isObject(value) ? 'object' : 'string' };
+  return { type: isObject(value) || value === undefined ? 'object' : 'string' };
 }
 
 /** Members in the order of the schema, or else of the object. @param {Schema | null} schema @param {any} object */

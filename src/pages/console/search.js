@@ -71,10 +71,12 @@ export function searchBox() {
       return show([option('Token', 'What is this token?', () => {
         pasted = text;
         go(to(['token']));
-      })]);
+      })], true);
     }
     /** @type {HTMLElement[][]} */
     const results = PLACES.map(() => []);
+    const isExact = (/** @type {HTMLElement} */ one) => one.firstChild?.textContent?.toLowerCase() === text.toLowerCase();
+    let left = PLACES.length;
     await Promise.all(PLACES.map(async ([kind, name], at) => {
       // What one may not read is not found.
       const page = await search(name, text, { size: 5, fields: '_id,name' }).catch(() => ({ result: [] }));
@@ -82,11 +84,12 @@ export function searchBox() {
         option(kind, row.name && row.name !== row._id && typeof row.name === 'string' ? row.name : row._id,
           () => go(screenOf(name, row._id)))
       );
-      if (mine === asked) show(results.flat());
+      left--;
+      if (mine !== asked) return;
+      const all = results.flat().sort((a, b) => Number(isExact(b)) - Number(isExact(a)));
+      show(all, left === 0);
+      if (left === 0 && !all.length) fill(found, h('li', { role: 'option', 'aria-disabled': 'true' }, 'Nothing fits.'));
     }));
-    if (mine === asked && results.flat().length === 0) {
-      fill(found, h('li', { role: 'option', 'aria-disabled': 'true' }, 'Nothing fits.'));
-    }
   }
 
   /** @param {string} kind @param {string} text @param {() => void} open */
@@ -99,13 +102,13 @@ export function searchBox() {
     return item;
   }
 
-  /** @param {HTMLElement[]} options */
-  function show(options) {
+  /** @param {HTMLElement[]} options @param {boolean} isComplete no other answer can come before the first one */
+  function show(options, isComplete) {
     fill(found, options);
     found.hidden = false;
     input.ariaExpanded = 'true';
     choose(options[0] ?? null);
-    if (isDue && options[0]) options[0].click();
+    if (isDue && isComplete) options[0]?.click();
   }
 
   /** @param {Element | null} option */

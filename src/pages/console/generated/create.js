@@ -24,8 +24,8 @@ export async function create(...parts) {
   const object = STARTS[name] ?? told.template ?? (told.schema ? {} : await example(name));
   // A realm needs its list of aliases, even an empty one.
   if (name === 'global-config/realms') object.aliases ??= [];
-  // What has a name of its own gets its id from the server.
-  const isNamed = 'name' in object || Boolean(told.schema?.properties?.name);
+  // These have a name of their own, and get their id from the server.
+  const isNamed = name === 'global-config/realms' || 'name' in (STARTS[name] ?? {});
   const id = h('input', { autocomplete: 'off', spellcheck: 'false' });
 
   /** @param {string} chosen @param {any} content */

@@ -1,5 +1,6 @@
 // @ts-check
 // Collections without a schema: a new object starts from these members, and they stand first in the form.
+// `undefined` is an object that may be left out.
 
 /** @type {Record<string, Record<string, any>>} */
 export const STARTS = {
@@ -24,11 +25,13 @@ export const STARTS = {
     resources: [],
     actionValues: { GET: true },
     subject: { type: 'AuthenticatedUsers' },
+    condition: undefined,
   },
 };
 
 /** @param {string} name of the collection @param {any} object */
 export function inOrder(name, object) {
-  const first = Object.keys(STARTS[name] ?? {}).filter((member) => member in object);
+  const start = STARTS[name] ?? {};
+  const first = Object.keys(start).filter((member) => member in object || start[member] === undefined);
   return { ...Object.fromEntries(first.map((member) => [member, object[member]])), ...object };
 }

@@ -1,10 +1,11 @@
 // @ts-check
 // How people sign in: the steps of a journey in order, and where each outcome leads.
-import { CONTEXT, go, realm, to } from '../address.js';
-import { act, ask, path, query } from '../api.js';
+import { CONTEXT, go, parameter, realm, to } from '../address.js';
+import { act, ask, path, query, Refused } from '../api.js';
 import { historyLink } from '../audit/history.js';
 import { search } from '../catalogue.js';
-import { attempt, button, field, fill, h, link, select, submitted } from '../dom.js';
+import { deleting } from '../delete.js';
+import { attempt, button, field, fill, h, link, message, select, submitted } from '../dom.js';
 import { warnings } from '../generated/shape.js';
 import { list } from '../list.js';
 import { notice } from '../notice.js';
@@ -38,7 +39,21 @@ export async function journeys(name) {
     ],
   });
   const settings = link('Which one is used?', to(['settings', 'realm-config', 'authentication']), 'button');
-  return { title: 'Journeys', actions: [settings], content: [rows.element] };
+  return { title: 'Journeys', actions: [settings], content: [rows.element, creation()] };
+}
+
+/** The form for a new journey. Without steps, it refuses everybody. */
+function creation() {
+  const [input, said] = [h('input', { required: true, autocomplete: 'off', spellcheck: 'false' }), h('div')];
+  const create = attempt(said, async () => {
+    const [name, body] = [input.value.trim(), { entryNodeId: REFUSED, nodes: {} }];
+    await ask(path(TREES, name), { method: 'PUT', body, isNew: true }).catch((error) => {
+      throw error instanceof Refused && error.status === 412 ? new Error(`There is already a journey ${name}.`) : error;
+    });
+    notice(`${name} is created. Add its steps.`);
+    go(to(['journeys', name]));
+  });
+  return h('form.sheet.ask', { onsubmit: submitted(create) }, field('New journey', input), h('button', 'Create'), said);
 }
 
 /** Steps as people meet them, and those that nobody can reach. @param {any} tree */
@@ -65,7 +80,8 @@ const uuid = () => 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'
 /** @param {string} name @returns {Promise<import('../main.js').Screen>} */
 async function journey(name) {
   const read = async () => (await ask(path(TREES, name))).data;
-  const [stored, found, types] = await Promise.all([read(), query(NODES).catch(() => null), act(NODES, 'getAllTypes')]);
+  const check = ask(path(TREES, name), { query: { _action: 'check' }, body: {} });
+  const [stored, found, types, checked] = await Promise.all([read(), query(NODES).catch(() => null), act(NODES, 'getAllTypes'), check]);
   const tree = structuredClone(stored);
   const nodes = new Map((found?.result ?? []).map((node) => [node._id, node]));
   /** Steps that were added, and are not stored yet. @type {Set<string>} */
@@ -107,19 +123,29 @@ async function journey(name) {
     changed('entry');
   }
 
+  /** Says why a node fails here, or what it leaves out. @param {string} id */
+  function trouble(id) {
+    const { verdict, reason } = checked.data.result.find((/** @type {any} */ one) => one._id === id) ?? {};
+    return reason && h('div', verdict === 'fails' ? h('span.mark.no', 'Fails here') : h('span.mark.off', 'Limited'), `: ${reason}.`);
+  }
+
+  /** @param {string} id @param {{ displayName: string, nodeType: string }} node */
+  const opening = (id, { displayName, nodeType }) => link(displayName, to(['edit', ...NODES.split('/'), nodeType, id]));
+
   /** @param {Step} step @param {boolean} isLost */
   function row(step, isLost) {
     const { id, displayName, nodeType, connections } = step;
     // Fields of a page are nodes of their own.
-    const inside = (nodes.get(id)?.nodes ?? []).map((/** @type {any} */ node) => node.displayName);
+    const inside = (nodes.get(id)?.nodes ?? []).map((/** @type {any} */ node) => h('li', opening(node._id, node), trouble(node._id)));
     const ways = outcomes(step).map(([outcome, text], at) => h('li.beside', h('span.tag', text), '→',
       target(`${id}-${at}`, connections, outcome, { 'aria-label': `After ${displayName}: ${text}` })));
     return h('li.step',
       h('div',
-        added.has(id) ? displayName : link(displayName, to(['edit', ...NODES.split('/'), nodeType, id])), ' ',
+        added.has(id) ? displayName : opening(id, step), ' ',
         h('span.hint', nodeType.replace(/Node$/, '')), ' ',
         isLost && button('Remove', () => remove(id), { 'aria-label': `Remove ${displayName}` }),
-        inside.length > 0 && h('div.hint', `asks for: ${inside.join(', ')}`)),
+        trouble(id),
+        inside.length > 0 && h('ul.links', { 'aria-label': `On the page ${displayName}` }, inside)),
       h('ul.outcomes', ways));
   }
 
@@ -131,6 +157,7 @@ async function journey(name) {
     nodes.set(id, { settings, _outcomes });
     added.add(id);
     const connections = Object.fromEntries(_outcomes.map((/** @type {any} */ one) => [one.id, REFUSED]));
+    if (tree.entryNodeId === REFUSED) tree.entryNodeId = id;
     tree.nodes[id] = { displayName, nodeType, connections };
     changed(`${id}-0`);
   });
@@ -157,7 +184,7 @@ async function journey(name) {
     delete form.dataset.changed;
     fill(said);
     notice('Saved. ', warnings(headers));
-    go(location.href);
+    go(to(['journeys', name]));
   });
   const save = attempt(said, async () => {
     for (const id of added) await ask(path(`${NODES}/${tree.nodes[id].nodeType}`, id), { method: 'PUT', body: nodes.get(id).settings });
@@ -166,12 +193,15 @@ async function journey(name) {
   const form = h('form', { onsubmit: submitted(save) }, body);
   draw();
 
-  const login = { realm: realm(), service: name, ForceAuth: 'true', goto: `${CONTEXT}/account` };
+  // The trial ignores the administrator's session and starts none, so it can be made as anybody.
+  const login = { realm: realm(), service: name, arg: 'newsession', noSession: 'true', goto: to(['journeys', name], { tried: 'yes' }) };
+  const tried = parameter('tried') && message('yes', 'The trial ended with success. It has signed nobody in.');
+  const discard = button('Delete', () => deleting(TREES, name, stored, { above: to(['journeys']), around: said }));
   const trial = h('a.button', { target: '_blank', href: `${CONTEXT}/UI/Login?${new URLSearchParams(login)}` }, 'Try it');
   return {
     title: name,
     hint: link('Journeys', to(['journeys'])),
-    actions: [trial, historyLink(TREES, name), link('Edit', to(['edit', ...TREES.split('/'), name]), 'button')],
-    content: [form, said],
+    actions: [trial, historyLink(TREES, name), link('Edit', to(['edit', ...TREES.split('/'), name]), 'button'), discard],
+    content: [tried, form, said],
   };
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // What belongs to a person and can be taken away: connected applications and second factors.
-import { ask, path, query } from '../api.js';
+import { ask, noneIf, path, query } from '../api.js';
 import { attempt, button, fill, h, message, moment } from '../dom.js';
 
 /** @typedef {import('../dom.js').Child} Child */
@@ -30,7 +30,7 @@ const below = (name) => `users/${encodeURIComponent(name)}`;
  * @returns {Promise<any[]>}
  */
 export async function of(name, what) {
-  const page = await query(`${below(name)}/${what}`).catch(() => null);
+  const page = await query(`${below(name)}/${what}`).catch(noneIf(403, 404));
   return page?.result ?? [];
 }
 
@@ -59,7 +59,7 @@ export async function applications(name) {
     id: one._id,
     text: [h('b', one.name ?? one._id), ' ', ...scopes(one), one.expiryDateTime && h('div.hint', `until ${moment(one.expiryDateTime)}`)],
     verb: 'Withdraw',
-    done: `${one._id} holds nothing of ${name} any more`,
+    done: `${one._id} holds nothing of ${name} any more, on all nodes`,
   })));
 }
 

@@ -1,7 +1,7 @@
 // @ts-check
 // One person, with everything that help desks are asked for.
 import { to } from '../address.js';
-import { ask, path } from '../api.js';
+import { act, ask, path } from '../api.js';
 import { events } from '../audit/events.js';
 import { deleting } from '../delete.js';
 import { attempt, button, facts, fill, h, link, message, moment } from '../dom.js';
@@ -18,13 +18,29 @@ export const text = (values) => [values ?? []].flat().join(', ');
 /** `20261220120508Z`, as directories write it. @param {string} [time] */
 const stamp = (time) => time?.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d).*/, '$1-$2-$3T$4:$5:$6Z');
 
+/** @param {string} name */
+const refusals = (name) => ({ topics: ['authentication'], person: name, result: 'FAILED' });
+
+/**
+ * Until when failed logins keep somebody out. Pauses are per address: the audit trail tells which to ask about.
+ * @param {string} name
+ * @returns {Promise<{ lockedUntil: string | null, pausedUntil: string | null }>}
+ */
+async function lockout(name) {
+  const from = new Date(Date.now() - 86_400_000).toJSON();
+  const found = await act('realm-audit/trail', 'search', { ...refusals(name), from }).catch(() => ({ result: [] }));
+  const addresses = [...new Set(found.result.flatMap((/** @type {any} */ one) => one.entries?.[0]?.info?.ipAddress ?? []))];
+  return (await ask(path('users', name), { query: { _action: 'lockout' }, body: { addresses } })).data;
+}
+
 /** @param {string} name @returns {Promise<import('../main.js').Screen>} */
 export async function person(name) {
   const place = path('users', name);
   const said = h('div');
   const about = h('section.sheet.detail', { 'aria-label': 'About' });
-  const [user, groups, ...others] = await Promise.all([
+  const [user, limits, groups, ...others] = await Promise.all([
     ask(place),
+    lockout(name),
     of(name, 'groups'),
     factors(name),
     applications(name),
@@ -34,13 +50,19 @@ export async function person(name) {
 
   /** @param {Record<string, any>} attributes */
   async function change(attributes) {
-    now = (await ask(place, { method: 'PUT', body: attributes, revision: now._rev })).data;
+    // Only these attributes are written, so no other change is lost, and the person's own attempts are no conflict.
+    now = (await ask(place, { method: 'PUT', body: attributes, revision: '*' })).data;
     show();
   }
   async function lock() {
-    await change({ inetUserStatus: [isActive(now) ? 'Inactive' : 'Active'] });
-    const done = isActive(now) ? `${name} can sign in again.` : `${name} is locked: every session and token ended.`;
-    fill(said, message('yes', done));
+    await change({ inetUserStatus: ['Inactive'] });
+    fill(said, message('yes', `${name} is locked: every session and token ended.`));
+  }
+  async function unlock() {
+    await ask(place, { query: { _action: 'unlock' }, body: {} });
+    limits.lockedUntil = null;
+    await change({ inetUserStatus: ['Active'] });
+    fill(said, message('yes', `${name} can sign in again${limits.pausedUntil ? ' when the pause is over' : ''}.`));
   }
   async function renew() {
     const password = newSecret().slice(0, 16);
@@ -49,9 +71,13 @@ export async function person(name) {
   }
 
   function show() {
+    const { lockedUntil, pausedUntil } = limits;
+    const isOpen = isActive(now) && !lockedUntil;
+    const timed = lockedUntil && isActive(now) && h('span.mark.no', `Locked until ${moment(lockedUntil)}`);
     fill(about,
       facts([
-        ['State', state(now)],
+        ['State', timed || state(now)],
+        ['Paused', pausedUntil && `After too many wrong attempts, until ${moment(pausedUntil)}. This ends by itself.`],
         ['Name', text(now.cn)],
         ['Mail', text(now.mail)],
         ['Phone', text(now.telephoneNumber)],
@@ -59,13 +85,13 @@ export async function person(name) {
         ['Changed', moment(stamp(now.modifyTimestamp?.[0]))],
       ]),
       h('div.buttons',
-        button(isActive(now) ? 'Lock' : 'Unlock', attempt(said, lock)),
+        button(isOpen ? 'Lock' : 'Unlock', attempt(said, isOpen ? lock : unlock)),
         button('New password', attempt(said, renew))));
   }
   show();
 
   const [second, held, sessions] = others;
-  const failures = events('Refused sign-ins', { topics: ['authentication'], person: name, result: 'FAILED' }, 'None is recorded.');
+  const failures = events('Refused sign-ins', refusals(name), 'None is recorded.');
   return {
     title: now.username ?? name,
     isName: true,

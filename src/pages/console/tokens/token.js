@@ -1,7 +1,7 @@
 // @ts-check
 // Whose token is this, and what may it do? It is sent to the server, and kept nowhere.
 import { to } from '../address.js';
-import { act, ask, path, Refused } from '../api.js';
+import { act, ask, noneIf, path } from '../api.js';
 import { decoded } from '../base64.js';
 import { screenOf } from '../catalogue.js';
 import { CLIENTS } from '../clients/settings.js';
@@ -23,12 +23,13 @@ const person = (realm, name, text) => link(text, to(['people', name], { realm })
 
 /** @param {string} token */
 async function session(token) {
-  const answer = await act('sessions', 'getSessionInfo', { tokenId: token }, { version: '5.1' }).catch(() => null);
+  const answer = await act('sessions', 'getSessionInfo', { tokenId: token }, { version: '5.1' }).catch(noneIf(400, 403, 404));
   if (!answer?.username) return null;
-  const end = button('End this session', async () => {
+  const end = h('div');
+  fill(end, button('End this session', attempt(end, async () => {
     const { milliseconds } = await ask(path('sessions'), { query: { _action: 'logout' }, body: { tokenId: token } });
-    end.replaceWith(message('yes', `The session ended on all nodes, in ${milliseconds} ms.`));
-  });
+    fill(end, message('yes', `The session ended on all nodes, in ${milliseconds} ms.`));
+  })));
   return [h('h2', 'A session'), facts([
     ['Of', person(answer.realm, answer.username, answer.username)],
     ['Realm', answer.realm],
@@ -40,10 +41,7 @@ async function session(token) {
 
 /** @param {string} token */
 async function access(token) {
-  const answer = await ask('/oauth2/tokeninfo', { headers: { Authorization: `Bearer ${token}` } }).catch((error) => {
-    if (error instanceof Refused && [400, 401].includes(error.status)) return null;
-    throw error;
-  });
+  const answer = await ask('/oauth2/tokeninfo', { headers: { Authorization: `Bearer ${token}` } }).catch(noneIf(400, 401));
   if (!answer) return null;
   const { data } = answer;
   const owner = data.sub ?? data.user_id;
