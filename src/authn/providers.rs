@@ -44,8 +44,11 @@ use zeroize::Zeroizing;
 /// Time for which metadata and keys are kept.
 const MAX_AGE: Duration = Duration::from_secs(3600);
 
-/// Shortest time between two requests for them.
+/// Shortest time between two requests for keys.
 const PAUSE: Duration = Duration::from_secs(60);
+
+/// Time after which metadata that could not be fetched are tried again. Without them, nobody signs in.
+const METADATA_PAUSE: Duration = Duration::from_secs(5);
 
 /// Largest number of values in a profile.
 const MAX_VALUES: usize = 4096;
@@ -169,7 +172,7 @@ impl Provider {
     /// Creates a provider from its settings.
     pub fn new(settings: ProviderSettings) -> Self {
         let url = Url::parse(&settings.well_known).ok();
-        let metadata = url.map(|url| Published::new(url, &METADATA, MAX_AGE, PAUSE));
+        let metadata = url.map(|url| Published::new(url, &METADATA, MAX_AGE, METADATA_PAUSE));
         Self { settings, metadata, keys: RwLock::default() }
     }
 

@@ -100,10 +100,17 @@ test('a provider that goes away before its code is redeemed signs in nobody, unt
   await page.route(/\/UI\/Login\?.*\bcode=/, (route) => employer.nodes[0].kill().then(() => route.continue()), { times: 1 });
   await signIn(page);
   await page.getByRole('button', { name: 'Allow', exact: true }).click();
-  await page.getByText('did not confirm who you are').waitFor();
+  const refusal = page.getByText('did not confirm who you are');
+  await refusal.waitFor();
   await employer.nodes[0].start();
-  await start('Employer', page);
-  await page.getByRole('button', { name: 'Allow', exact: true }).click();
+  // A node that has found the provider away waits a few seconds before it looks again.
+  await until('the provider is asked again', async () => {
+    await start('Employer', page);
+    if (await refusal.count()) return false;
+    await page.getByRole('button', { name: 'Allow', exact: true }).click();
+    await refusal.or(page.locator('[name=IDToken1]')).waitFor();
+    return !(await refusal.count());
+  });
   await submit(page, 'babs-of-example');
   await shows(page, 'Your account');
 });

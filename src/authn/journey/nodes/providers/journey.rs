@@ -114,7 +114,7 @@ impl ProviderLogin<'_> {
     pub async fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         let back = format!("{}/UI/Login", visit.scene.base_url().deployment());
         let asked = self.provider.request(visit.scene.app, self.name, back).await;
-        let (request, url) = asked.map_err(|cause| Fault::of(format!("provider {}: {cause}", self.name)))?;
+        let (request, url) = asked.map_err(|cause| failed(visit, format!("provider {}: {cause}", self.name)))?;
         let callback = match self.is_native {
             false => Callback::redirect(&url, None, true),
             true => {

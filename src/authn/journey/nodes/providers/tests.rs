@@ -395,3 +395,13 @@ async fn social_modules_find_people_by_the_id_at_the_provider() {
         }
     }
 }
+
+#[actix_web::test]
+async fn a_provider_that_cannot_be_asked_is_not_taken_for_a_wrong_password() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    let config = json!({ "clientId": "us", "openIdValidationMethod": "WELL_KNOWN_URL",
+        "openIdValidationValue": format!("{}/nothing", there.url) });
+    am.tree("Away", &[("there", "SocialOpenIdConnectNode", config, &[("ACCOUNT_EXISTS", "SUCCESS")])]).await;
+    assert_eq!(am.start("Away").await.error(), (401, super::NOT_SIGNED_IN));
+}
