@@ -16,13 +16,14 @@ use crate::{
     api::rest::warnings,
     app::{delete, put},
     authn::journey::{
-        nodes::NodeConfig,
+        nodes::{NodeConfig, designed},
         obstacles::{self, PlacedNode},
     },
     crest::{
         ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
         Shape, Totals, Version,
     },
+    scripts,
     state::principal::is_name,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
@@ -288,6 +289,13 @@ fn verdict(call: &Call<'_>, node: &PlacedNode) -> Value {
             NodeConfig::Unusable(cause) => Some(cause),
             NodeConfig::InnerTree(inner) if call.app.views().entry(&key(call, &inner.tree)).is_none() => {
                 Some(format!("there is no journey {}", inner.tree))
+            }
+            NodeConfig::Designed(_) if designed::find(call.app, &node.node_type).is_none() => {
+                Some(format!("there is no node type {}: import it", node.node_type))
+            }
+            NodeConfig::ScriptedDecision(_) | NodeConfig::Configured(_) => {
+                let script = config.get("script")?.as_str()?;
+                scripts::find(call.app, call.realm, script).is_none().then(|| format!("there is no script {script}"))
             }
             _ => None,
         }

@@ -326,11 +326,17 @@ async fn what_does_not_run_is_said() {
     let limit = created(&node("ConsentNode"), json!({})).await;
     assert_eq!(limit, said("it asks nothing, because no data go to other systems"));
     assert_eq!(created(&node("InnerTreeEvaluatorNode"), json!({"tree": "Gone"})).await, None);
+    created(&node("designer-gone"), json!({})).await;
+    let gone = "5d0c7a52-0b1e-4c57-9f3a-000000000001";
+    created(&node("ScriptedDecisionNode"), json!({"script": gone, "outcomes": ["true"]})).await;
+    let no_script = format!("there is no script {gone}");
     for (of_type, id, verdict, reason) in [
         ("MessageNode", ENTRY, "runs", None),
         ("ConsentNode", ENTRY, "limited", Some("it asks nothing, because no data go to other systems")),
         ("PageNode", "a", "fails", Some("nodes of type product-Saml2Node are kept and do not run here")),
         ("InnerTreeEvaluatorNode", ENTRY, "fails", Some("there is no journey Gone")),
+        ("designer-gone", ENTRY, "fails", Some("there is no node type designer-gone: import it")),
+        ("ScriptedDecisionNode", ENTRY, "fails", Some(no_script.as_str())),
         ("MeterNode", ENTRY, "fails", Some("its settings are not stored: save them")),
     ] {
         let path = format!("{TREES}/With{of_type}");
