@@ -330,7 +330,8 @@ async fn a_token_ends_with_the_session_of_its_actor() {
         assert_eq!(world.post("/service/introspect", &own, &token).await.1["act"], json!({"sub": "bob"}));
         if by == "logout" {
             let caller = caller::session(&world.app, &bob).expect("a session");
-            assert!(SessionReference::of(&caller).end(&world.app).await.expect("decides"));
+            let owner = (caller.realm(), quorate_raft::events::Whose::User(caller.name().into()));
+            assert!(SessionReference::of(&caller).end(&world.app, owner).await.expect("decides"));
         } else {
             world.write(Kind::User, "bob", json!({"username": "bob", "inetUserStatus": ["Inactive"]})).await;
         }
