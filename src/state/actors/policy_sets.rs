@@ -12,7 +12,10 @@ use crate::{
 use actix::{Actor, Context, Handler, Message};
 use quorate_raft::{Document, DocumentKey, Kind, RealmPath, documents::DocumentChange};
 use serde_json::Value;
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// Changed documents, in order. Sent by the owner of the documents.
 #[derive(Message)]
@@ -57,21 +60,30 @@ impl PolicySetsOwner {
         Self { realms: BTreeMap::new(), views }
     }
 
-    fn change(&mut self, (key, document): DocumentChange) {
+    /// Applies changes, and then publishes each set that they touched: no decision sees a part of a log entry.
+    fn change_all(&mut self, changes: Vec<DocumentChange>) {
+        let mut touched = BTreeSet::new();
+        for change in changes {
+            let realm = change.0.realm.clone();
+            touched.extend(self.change(change).into_iter().map(|set| (realm.clone(), set)));
+        }
+        touched.iter().for_each(|(realm, set)| self.publish(realm, set));
+    }
+
+    /// Applies a change; returns the ids of the sets that it touched.
+    fn change(&mut self, (key, document): DocumentChange) -> Vec<Arc<str>> {
         let realm = self.realms.entry(key.realm.clone()).or_default();
         match key.kind {
             Kind::PolicySet => {
                 let set = document.and_then(|document| read(&key, &document, PolicySet::from_stored));
                 realm.set(&key.id, set.as_ref());
-                self.publish(&key.realm, &key.id);
+                vec![key.id]
             }
             Kind::Policy => {
                 let policy = document.and_then(|document| read(&key, &document, Policy::from_stored));
-                for set in realm.policy(&key.id, policy.map(Arc::new)) {
-                    self.publish(&key.realm, &set);
-                }
+                realm.policy(&key.id, policy.map(Arc::new))
             }
-            _ => {}
+            _ => Vec::new(),
         }
     }
 
@@ -137,7 +149,7 @@ impl Handler<Changed> for PolicySetsOwner {
     type Result = ();
 
     fn handle(&mut self, Changed(changes): Changed, _: &mut Self::Context) {
-        changes.into_iter().for_each(|change| self.change(change));
+        self.change_all(changes);
     }
 }
 
@@ -148,7 +160,7 @@ impl Handler<Install<Vec<DocumentChange>>> for PolicySetsOwner {
     fn handle(&mut self, Install(mut documents): Install<Vec<DocumentChange>>, _: &mut Self::Context) {
         let gone = std::mem::take(&mut self.realms);
         documents.sort_by_key(|(key, _)| key.kind != Kind::Policy);
-        documents.into_iter().for_each(|change| self.change(change));
+        self.change_all(documents);
         for (path, realm) in gone {
             for set in realm.sets.keys() {
                 self.publish(&path, set);
