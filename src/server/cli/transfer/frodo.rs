@@ -271,6 +271,7 @@ fn journey(contents: &mut Contents, realm: &str, id: &str, members: &Object) {
 /// cannot be imported.
 pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
     let is_shipped = item.kind.member == "script" && built_in::find(&item.id).is_some() && !is_edited(&item.body);
+    let is_default = item.body.get("default") == Some(&Value::Bool(true));
     for artefact in ARTEFACTS {
         item.body.remove(*artefact);
     }
@@ -313,6 +314,13 @@ pub(super) fn prepared(mut item: Item) -> Result<Item, SkippedObject> {
             let context = item.body.get("context").and_then(Value::as_str);
             if context.is_some_and(|context| contexts::find(context).is_none()) {
                 return Err(left("nothing here uses scripts of its type"));
+            }
+            // AM ships two generations of some scripts under one name, and names are unique here.
+            let name = item.body.get("name").and_then(Value::as_str).unwrap_or_default();
+            if is_default && built_in::SCRIPTS.iter().any(|own| own.name == name && own.id != item.id) {
+                let name = format!("{name} ({})", item.id);
+                notes.push(format!("a shipped script has its name, so it is called {name}"));
+                item.body.insert("name".into(), name.into());
             }
             let text = item.body.get("script").ok_or_else(|| left("it has no text"))?;
             if scripts::file_of(text).is_none() {
@@ -434,6 +442,17 @@ mod tests {
             "/realms/root/realms/alpha/realm-config/services/SocialIdentityProviders/oidcConfig/okta"
         );
         assert_eq!(all.left.len(), 1);
+    }
+
+    #[test]
+    fn a_second_shipped_script_of_one_name_gets_another() {
+        let name = built_in::find(SHIPPED_ID).expect("a script").name;
+        let imported = |default: bool| {
+            let script = json!({"_id": "older", "name": name, "default": default, "script": ["a"]});
+            contents(json!({"script": {"older": script}})).items.remove(0).body["name"].clone()
+        };
+        assert_eq!(imported(true), format!("{name} (older)"));
+        assert_eq!(imported(false), name, "an administrator's own script is refused by the server");
     }
 
     #[test]
