@@ -10,7 +10,7 @@
 //! | line ends of a script                      | equal                                             |
 //! | a member that the server does not know     | ignored: it cannot be stored                      |
 //! | a member that nobody can change            | ignored, but reported                             |
-//! | a member that the file leaves out          | its default, if an update resets it               |
+//! | a member that the file leaves out          | its default or none, if an update resets it       |
 //! | passwords                                  | not readable: checked in another way, or reported |
 
 use super::{Kind, scripts};
@@ -19,7 +19,7 @@ use serde_json::{Map, Value};
 use std::collections::HashSet;
 
 /// Whether a member is metadata.
-fn is_meta(name: &str) -> bool {
+pub fn is_meta(name: &str) -> bool {
     matches!(name, "_id" | "_rev" | "_type" | "_provider" | "_outcomes")
 }
 
@@ -29,7 +29,7 @@ pub fn is_secret(name: &str) -> bool {
 }
 
 /// Returns the value of an attribute without its wrapper; `None` if it is empty.
-fn value(of: &Value) -> Option<&Value> {
+pub fn value(of: &Value) -> Option<&Value> {
     let inner = match of {
         Value::Object(members) if members.get("inherited").is_some_and(Value::is_boolean) => members.get("value")?,
         other => other,
@@ -97,17 +97,13 @@ pub struct Described {
 impl Described {
     /// Whether the server knows the attribute; true if the schema is missing.
     fn knows(&self, section: Option<&str>, name: &str) -> bool {
-        let properties = |schema: &Object| schema.get("properties").and_then(Value::as_object).cloned();
-        let Some(top) = self.schema.as_ref().and_then(properties) else {
+        let Some(top) = self.schema.as_ref().and_then(|schema| schema.get("properties")?.as_object()) else {
             return true;
         };
         match section {
             None => top.contains_key(name),
             // If the schema does not list the attributes of a section, all are allowed.
-            Some(section) => match top.get(section).and_then(Value::as_object).and_then(properties) {
-                Some(own) => own.contains_key(name),
-                None => true,
-            },
+            Some(section) => self.section(section).is_none_or(|own| own.contains_key(name)),
         }
     }
 
@@ -145,6 +141,8 @@ pub struct Difference {
     pub unknown: Vec<String>,
     /// Attributes with different values that cannot be changed.
     pub settled: Vec<String>,
+    /// Whether the server has values that the file leaves out, and of which only an update shows whether they stay.
+    pub is_open: bool,
 }
 
 impl Difference {
@@ -178,7 +176,9 @@ impl Difference {
         let place = || section.map_or_else(|| name.to_owned(), |section| format!("{section}/{name}"));
         let fits = match (wanted.map(value), current.and_then(value)) {
             // The file does not contain the attribute.
+            (None, Some(_)) if is_replaced(kind, section, name) => false,
             (None, theirs) => {
+                self.is_open |= theirs.is_some() && !(kind.resets && described.template.is_some());
                 let default = described.default_of(section, name).and_then(value);
                 !kind.resets
                     || described.template.is_none()
@@ -226,6 +226,14 @@ impl Difference {
     }
 }
 
+/// Whether an update removes an attribute that it leaves out.
+fn is_replaced(kind: &Kind, section: Option<&str>, name: &str) -> bool {
+    kind.replaced.iter().any(|replaced| match section {
+        Some(section) => replaced.strip_suffix('/') == Some(section),
+        None => *replaced == name,
+    })
+}
+
 /// Whether these objects are sections with attributes, as opposed to attributes whose value is an object.
 fn is_section(own: &Object, theirs: &Object) -> bool {
     !own.contains_key("inherited") && !theirs.contains_key("inherited")
@@ -259,6 +267,20 @@ mod tests {
         let at = |x: u32| json!({"nodes": {"n": {"nodeType": "PageNode", "x": x, "y": 0}}});
         assert_eq!(differs("trees", old.clone(), at(0)), [""; 0]);
         assert_eq!(differs("trees", old, at(7)), ["nodes/n"]);
+    }
+
+    #[test]
+    fn what_a_file_takes_out_of_a_policy_or_journey_differs() {
+        let current = json!({"actionValues": {"GET": true, "POST": true}, "condition": {"type": "AuthLevel"}});
+        assert_eq!(
+            differs("policy", json!({"actionValues": {"GET": true}}), current),
+            ["actionValues/POST", "condition"]
+        );
+        let node = json!({"nodeType": "PageNode"});
+        assert_eq!(
+            differs("trees", json!({"nodes": {"a": node}}), json!({"nodes": {"a": node, "b": node}})),
+            ["nodes/b"]
+        );
     }
 
     #[test]

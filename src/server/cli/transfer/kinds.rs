@@ -60,6 +60,8 @@ pub struct Kind {
     pub ignored: &'static [&'static str],
     /// Members that cannot be changed after the creation.
     pub settled: &'static [&'static str],
+    /// Members that an update removes if it leaves them out; with a final `/`, the same for each of their entries.
+    pub replaced: &'static [&'static str],
 }
 
 const STAMPS: &[&str] =
@@ -83,6 +85,7 @@ const BASE: Kind = Kind {
     ignores_case: false,
     ignored: &[],
     settled: &[],
+    replaced: &[],
 };
 
 /// All kinds, in the order of import.
@@ -206,6 +209,7 @@ pub const KINDS: &[Kind] = &[
         path: "resourcetypes",
         version: "protocol=1.0,resource=1.0",
         id: "uuid",
+        replaced: &["actions/"],
         ignored: STAMPS,
         ..BASE
     },
@@ -227,6 +231,7 @@ pub const KINDS: &[Kind] = &[
         file: "policy",
         entities: &["Policies"],
         path: "policies",
+        replaced: &["actionValues/", "condition", "resourceAttributes"],
         version: "protocol=1.0,resource=2.1",
         id: "name",
         ignored: STAMPS,
@@ -360,6 +365,7 @@ const TREE: Kind = Kind {
     file: "journey",
     entities: &["AuthTree"],
     path: "realm-config/authentication/authenticationtrees/trees",
+    replaced: &["nodes/"],
     ordered: true,
     ..BASE
 };
