@@ -2,6 +2,7 @@
 //!
 //! Rule (G2): a handler that makes a security decision calls [`AppState::barrier`] once, before it reads views.
 
+pub mod difference;
 pub mod directory;
 pub mod front;
 pub mod guard;
@@ -9,6 +10,7 @@ pub mod mail;
 pub mod published;
 pub mod retries;
 pub mod rules;
+pub mod staged;
 pub mod trial;
 pub mod web_client;
 
@@ -118,14 +120,19 @@ impl AppState {
     ///
     /// # Errors
     /// If the system cannot start a thread.
-    pub fn over(&self, consensus: Arc<dyn Consensus>, actors: Arc<Actors>, views: Arc<Views>) -> io::Result<Self> {
-        let Parts { passwords, keys, rules, guard, front, audit_process, scripts, web_client, directories, .. } =
-            &*self.0;
+    pub fn over(
+        &self,
+        consensus: Arc<dyn Consensus>,
+        actors: Arc<Actors>,
+        views: Arc<Views>,
+        passwords: Passwords,
+    ) -> io::Result<Self> {
+        let Parts { keys, rules, guard, front, audit_process, scripts, web_client, directories, .. } = &*self.0;
         Ok(Self::new(Parts {
             consensus,
             actors,
             views,
-            passwords: passwords.blind()?,
+            passwords,
             keys: keys.clone(),
             audit: Audit::start(Default::default(), LogFormat::Text)?,
             rules: Rules::new(&rules::RuleSettings { strict: rules.strict, ..Default::default() }),

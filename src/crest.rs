@@ -95,6 +95,7 @@
 pub mod body;
 pub mod cookie;
 pub mod describe;
+mod edits;
 pub mod error;
 pub mod filter;
 mod history;
@@ -225,6 +226,7 @@ impl Call<'_> {
     /// As [`write`](Self::write).
     pub async fn write_all(&self, mut writes: Vec<Write>) -> Result<Seq, WriteError> {
         history::amend(self, &mut writes);
+        edits::amend(self, &mut writes);
         let revisions = self.app.write(writes).await?;
         let revision = revisions.first().copied().ok_or(WriteError::Unavailable(Unavailable::Unknown))?;
         self.written.set(Some(revision));

@@ -3,6 +3,7 @@
 
 use crate::{
     buckets::Buckets,
+    codec,
     command::{Outcome, Refusal},
     ids::{ProposalId, RealmPath, Seq},
     limits::{DRAFT_WINDOW_MS, MAX_ANSWERS},
@@ -123,6 +124,9 @@ pub enum Change {
     Delete,
     /// Changes nothing: only checks the condition for the other writes of the proposal, for example that a name is unused.
     Keep,
+    /// Deletes the document, whose body is an encoded list of writes, and makes those writes in its place. So a proposal
+    /// can change more than fits into it. The list cannot unpack further documents.
+    Unpack,
 }
 
 /// Change of one document, under a condition.
@@ -184,7 +188,9 @@ impl Owned for Documents {
         }
         let mark = changed.len();
         let outcome = match command {
-            DocumentCommand::Write(WriteDocuments(writes)) => self.write_all(seq, writes, changed),
+            DocumentCommand::Write(WriteDocuments(writes)) => {
+                self.unpacked(writes).and_then(|writes| self.write_all(seq, writes, changed))
+            }
             DocumentCommand::DeleteRealm(realm) => self.delete_realm(seq, &realm, Precondition::Present, changed),
             DocumentCommand::RemoveRealm(RemoveRealm { realm, when }) => self.delete_realm(seq, &realm, when, changed),
         }
@@ -223,6 +229,22 @@ impl Documents {
     fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
         self.expirations.insert((forget, id));
         self.answers.insert(id, (outcome, forget));
+    }
+
+    /// Replaces each [`Change::Unpack`] by the deletion of its document and the writes in it.
+    fn unpacked(&self, writes: Vec<Write>) -> Result<Vec<Write>, Refusal> {
+        let mut all = Vec::with_capacity(writes.len());
+        for write in writes {
+            if write.change != Change::Unpack {
+                all.push(write);
+                continue;
+            }
+            let packed = self.get(&write.key).ok_or_else(|| Refusal::Missing(write.key.clone()))?;
+            let inner: Vec<Write> = codec::decode(&packed.body).map_err(|_| Refusal::Protected(write.key.clone()))?;
+            all.push(Write { change: Change::Delete, ..write });
+            all.extend(inner);
+        }
+        Ok(all)
     }
 
     /// Applies all writes in order, or none: after a refusal, the previous contents are restored in reverse order.
@@ -284,6 +306,7 @@ impl Documents {
                 })))
             }
             Change::Keep => Ok(stored.cloned()),
+            Change::Unpack => Err(Refusal::Protected(key.clone())),
             Change::Delete => {
                 if stored.is_none() {
                     return Err(Refusal::Missing(key.clone()));

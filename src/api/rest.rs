@@ -12,6 +12,7 @@
 //! | `global-config/services[/…]`                                    | services of the cluster                             | [`services`]       |
 //! | `global-config/secrets/stores/…`                                | keys and their purposes                             | [`stores`]         |
 //! | `global-config/trials[/…]`                                      | the same API on a copy of the state, to try changes | [`trials`]         |
+//! | `{realm}/realm-config/applied`                                  | the last `quorate apply`, and changes since         | [`applied`]        |
 //! | `global-config/cluster`                                         | state of the nodes                                  | [`cluster`]        |
 //! | `{realm}/realm-audit/trail`                                     | search in the audit files of all nodes              | [`trail`]          |
 //! | `{realm}/dashboard/…`                                           | applications that a console offers                  | [`dashboard`]      |
@@ -47,6 +48,7 @@
 
 pub mod absent;
 pub mod agents;
+pub mod applied;
 pub mod audit;
 pub mod authenticate;
 pub mod authentication;
@@ -120,6 +122,7 @@ pub fn routes() -> Routes {
         .below(Scope::Realm, "users/{user}/services", |ids| users::services::UserServices { user: ids.concat() })
         .resource(Scope::Realm, "groups", groups::Groups)
         .resource(Scope::Global, "global-config/cluster", cluster::ClusterState)
+        .resource(Scope::Realm, applied::PATH, applied::Applied)
         .resource(Scope::Realm, "realm-audit/trail", trail::AuditTrail)
         .below(Scope::Realm, "applications/{set}/questions", |ids| authorization::SavedQuestions(ids.concat()))
         .resource(Scope::Realm, "dashboard", dashboard::Dashboard)
@@ -210,8 +213,8 @@ async fn answer(
     let below = path.strip_prefix(context.as_str()).unwrap_or(path);
     let path = below.strip_prefix("/json").unwrap_or(below);
     let copy;
-    let (app, path, is_trial) = match trials::asked(path) {
-        None => (app, path, false),
+    let (app, path, trial) = match trials::asked(path) {
+        None => (app, path, None),
         Some(asked) => {
             check_origin(app, request).await?;
             let trials::TrialRequest::Within(id, path) = asked else {
@@ -219,7 +222,7 @@ async fn answer(
                 return trials::manage(app, request, &asked).await;
             };
             copy = trials::find(app, request, id).await?;
-            (&copy, path, true)
+            (&copy.app, path, Some(&copy))
         }
     };
     if let Some(wanted) = descriptors::wanted(request) {
@@ -227,8 +230,8 @@ async fn answer(
         return descriptors::answer(app, routes, request, path, wanted).await;
     }
     let Found { target, realm, rest, path: endpoint } = routes.find(path)?;
-    if is_trial {
-        trials::check(&endpoint, request)?;
+    if let Some(trial) = trial {
+        trials::admit(trial, &endpoint, request)?;
     }
     match target {
         Target::Plain { csrf, handler, .. } => {

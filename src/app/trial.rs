@@ -4,9 +4,15 @@
 //! that is rejected or adapted in a trial would be rejected or adapted in production for the same reason. A copy
 //! contains no tokens and only the caller's session, accepts no password
 //! ([`Passwords::blind`](crate::crypto::passwords::Passwords::blind)), and records nothing.
+//!
+//! A trial of files ([`Purpose`]) also keeps its [`writes`]. So it can tell what they change, and they can be made in the
+//! cluster, all or none (ADR 34).
+
+pub mod writes;
 
 use crate::{
     app::AppState,
+    crypto::passwords::NewSecrets,
     host,
     state::{
         actors::Actors,
@@ -18,7 +24,8 @@ use actix::Arbiter;
 use actix_web::rt;
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_raft::{
-    Command, Outcome, Owned, Owners, Seq, SessionData, State, TokenHash, owners::Clock, sessions::CreateSession,
+    Command, Outcome, Owned, Owners, Seq, SessionData, State, TokenHash, codec, limits::MAX_DRAFT_BYTES, owners::Clock,
+    sessions::CreateSession,
 };
 use std::{
     collections::HashMap,
@@ -27,6 +34,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use writes::TrialWrites;
 
 /// Maximum number of concurrent trials on a node. Each copies the node's index of documents, but not their content.
 pub const MOST: usize = 2;
@@ -43,8 +51,41 @@ struct Shared {
     room: Arc<Semaphore>,
 }
 
+/// Use of a trial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Shows how requests would be answered.
+    DryRun,
+    /// Also deletes, compares secrets, and tells which documents change.
+    Plan,
+    /// Like a plan, and can be committed.
+    Apply,
+}
+
+impl Purpose {
+    /// Returns the name in requests.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::DryRun => "dryRun",
+            Self::Plan => "plan",
+            Self::Apply => "apply",
+        }
+    }
+}
+
+/// State of a trial.
+#[derive(Clone)]
+pub struct TrialState {
+    /// Application state on the copy.
+    pub app: AppState,
+    /// Use of the trial.
+    pub purpose: Purpose,
+    /// Writes so far; a dry run keeps none.
+    pub writes: Option<Arc<TrialWrites>>,
+}
+
 struct Trial {
-    app: AppState,
+    state: TrialState,
     /// Session that began the trial.
     owner: TokenHash,
     used: Instant,
@@ -86,14 +127,15 @@ impl Trials {
         app: &AppState,
         owner: TokenHash,
         session: Option<Arc<SessionData>>,
+        purpose: Purpose,
     ) -> Result<String, NotBegun> {
         let room = self.0.room.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;
-        let copy = copy(app).await?;
+        let state = copy(app, purpose).await?;
         if let Some(data) = session {
-            copy.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
+            state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
         }
         let id = format!("{:032x}", host::random_id());
-        self.running().insert(id.clone(), Trial { app: copy, owner, used: Instant::now(), _room: room });
+        self.running().insert(id.clone(), Trial { state, owner, used: Instant::now(), _room: room });
         let trials = self.clone();
         rt::spawn(async move {
             while trials.has_some() {
@@ -104,11 +146,11 @@ impl Trials {
     }
 
     /// Returns the state of a trial that `owner` began.
-    pub fn find(&self, id: &str, owner: &TokenHash) -> Option<AppState> {
+    pub fn find(&self, id: &str, owner: &TokenHash) -> Option<TrialState> {
         let mut running = self.running();
         let trial = running.get_mut(id).filter(|trial| trial.owner == *owner)?;
         trial.used = Instant::now();
-        Some(trial.app.clone())
+        Some(trial.state.clone())
     }
 
     /// Ends a trial that `owner` began; returns whether it existed.
@@ -127,8 +169,15 @@ impl Trials {
 }
 
 /// Creates a state on a copy of the documents.
-async fn copy(app: &AppState) -> Result<AppState, NotBegun> {
+async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> {
+    let has_older_nodes = app.has_older_nodes().await;
     let documents = app.actors().copy_of_documents().await;
+    let writes = (purpose != Purpose::DryRun).then(|| Arc::new(TrialWrites::on(documents.frozen())));
+    let passwords = match purpose {
+        Purpose::DryRun => app.passwords().blind()?,
+        Purpose::Plan => app.passwords().for_files(NewSecrets::Dropped)?,
+        Purpose::Apply => app.passwords().for_files(NewSecrets::Hashed)?,
+    };
     let last = documents.iter().filter_map(|(_, document)| Some(document?.revision)).max().unwrap_or(Seq(0));
     let clock = Clock::at(documents.now());
     // Uses its own thread: publishing all documents takes a while, and must not delay the node's owners.
@@ -137,19 +186,37 @@ async fn copy(app: &AppState) -> Result<AppState, NotBegun> {
     let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or_else(|| io::Error::other("no thread"))?;
     let actors = Arc::new(actors);
     actors.install(State { documents, ..State::default() }).await;
-    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter };
-    Ok(app.over(Arc::new(log), actors, views)?)
+    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone(), has_older_nodes };
+    Ok(TrialState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
 }
 
 /// Log of a trial. When it is dropped, the thread of the owners ends.
 struct Log {
     solo: Solo,
     arbiter: Arbiter,
+    writes: Option<Arc<TrialWrites>>,
+    has_older_nodes: bool,
 }
 
 impl Consensus for Log {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
-        self.solo.decide(command, host::now()).boxed()
+        let decided = async move {
+            if !codec::encode(&command).is_ok_and(|bytes| bytes.len() <= MAX_DRAFT_BYTES) {
+                return Err(Unavailable::TooLarge);
+            }
+            let outcome = self.solo.decide(command.clone(), host::now()).await?;
+            if let (Some(kept), Command::WriteDocuments(writes), Outcome::Written(_)) =
+                (&self.writes, command, &outcome)
+            {
+                kept.add(writes.0);
+            }
+            Ok(outcome)
+        };
+        decided.boxed()
+    }
+
+    fn has_older_nodes(&self) -> BoxFuture<'_, bool> {
+        async { self.has_older_nodes }.boxed()
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {

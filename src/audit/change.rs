@@ -23,6 +23,7 @@ use super::{
 use crate::{
     host,
     state::{
+        applied::is_edits,
         groups::group_id,
         history::is_history,
         principal::universal_id,
@@ -110,7 +111,7 @@ impl Change {
 
 /// Returns the names of members that differ, those of sections as `section/member`. Password verifiers appear as
 /// `userpassword`.
-fn changed(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
+pub fn changed(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
     let empty = Object::new();
     let of = |state: Option<&Value>| state.and_then(Value::as_object).cloned();
     let (before, after) = (of(before), of(after));
@@ -276,12 +277,12 @@ impl Pending<'_> {
 
     fn document(&mut self, views: &Views, key: &DocumentKey, change: &DocumentChange) -> Result<(), Full> {
         let (topic, name, component) = place(key.kind);
-        if !self.topics.records(topic) || is_history(key) {
+        if !self.topics.records(topic) || is_history(key) || is_edits(key) {
             return Ok(());
         }
         let before = views.entry(key);
         let (operation, after) = match change {
-            DocumentChange::Keep => return Ok(()),
+            DocumentChange::Keep | DocumentChange::Unpack => return Ok(()),
             DocumentChange::Put { body, .. } if before.is_some() => (Operation::Update, Some(body.clone())),
             DocumentChange::Put { body, .. } => (Operation::Create, Some(body.clone())),
             DocumentChange::Delete => (Operation::Delete, None),

@@ -343,7 +343,8 @@ fn digest(value: &Value) -> String {
     format!("sha256:{}", URL_SAFE_NO_PAD.encode(sha256(value.to_string().as_bytes())))
 }
 
-fn names_secret(name: &str) -> bool {
+/// Whether the name of a member indicates a secret value.
+pub fn names_secret(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     SECRET_NAMES.iter().any(|part| name.contains(part))
 }

@@ -73,7 +73,7 @@ pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
     let following = |write: &Write| -> Option<Write> {
         let key = history::key(&write.key);
         match &write.change {
-            Change::Keep => None,
+            Change::Keep | Change::Unpack => None,
             Change::Delete => views.entry(&key).map(|_| delete(key.clone(), Precondition::Any)),
             Change::Put { body, .. } => {
                 let mut content = extensions.get::<Before>().filter(|before| before.0 == write.key)?.1.clone();

@@ -14,7 +14,7 @@ use futures_util::{
 };
 use quorate_raft::{DocumentKey, Seq};
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     io,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
@@ -42,6 +42,9 @@ const MOST_ENCODED: (u32, u32, u32) = (64 * 1024, 8, 4);
 /// they hash thousands of passwords.
 const MEMORY_KIB: u32 = if cfg!(test) { 256 } else { 19 * 1024 };
 const PASSES: u32 = 2;
+
+/// Maximum number of secrets from files whose hashes are remembered as fitting.
+const MAX_COMPARED: usize = 1 << 16;
 
 enum Job {
     Hash(Zeroizing<String>, oneshot::Sender<Option<String>>),
@@ -76,6 +79,19 @@ pub struct Passwords {
     checking: Mutex<HashMap<Check, WeakChecking>>,
     /// Hash to verify for unknown accounts, so that the response takes the same time.
     decoy: String,
+    /// Keyed digests of secrets from files, each with the hash that it fits.
+    compared: Arc<Mutex<HashSet<[u8; 32]>>>,
+    /// In a trial of files: the node's own threads, and whether they also hash new secrets.
+    of_files: Option<(SyncSender<Job>, NewSecrets)>,
+}
+
+/// Handling of new secrets in a trial of files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NewSecrets {
+    /// Not stored.
+    Dropped,
+    /// Hashed as usual, because the trial may be committed.
+    Hashed,
 }
 
 fn argon2() -> Argon2<'static> {
@@ -146,7 +162,8 @@ impl Passwords {
         }
         let decoy = hash_now("no account has this password").unwrap_or_default();
         let key = hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>());
-        Ok(Self { encoded, jobs, key, verified: papaya::HashMap::new(), checking: Mutex::default(), decoy })
+        let (verified, checking, compared) = (papaya::HashMap::new(), Mutex::default(), Arc::default());
+        Ok(Self { encoded, jobs, key, verified, checking, decoy, compared, of_files: None })
     }
 
     /// Creates a service for trials: it stores no password and accepts none, so that trials cannot be used to guess
@@ -173,7 +190,48 @@ impl Passwords {
             verified: papaya::HashMap::new(),
             checking: Mutex::default(),
             decoy,
+            compared: Arc::default(),
+            of_files: None,
         })
+    }
+
+    /// Creates a service for trials of files. It accepts no password either, but it tells a write whether its secret is
+    /// [set already](Self::is_set_already).
+    ///
+    /// # Errors
+    /// Same as [`start`](Self::start).
+    pub fn for_files(&self, new: NewSecrets) -> io::Result<Self> {
+        let (key, compared, of_files) = (self.key.clone(), self.compared.clone(), Some((self.jobs.clone(), new)));
+        Ok(Self { key, compared, of_files, ..self.blind()? })
+    }
+
+    /// Whether a write in a trial of files sends the secret that `verifier` holds. Such a write keeps the verifier, and so
+    /// ends no session or token. Always false elsewhere.
+    ///
+    /// # Errors
+    /// [`Unavailable::Overloaded`] if the queue is full.
+    pub async fn is_set_already(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Unavailable> {
+        let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
+        let is_brought = self.encoded == Encoded::Kept && secrets::equal(verifier.as_bytes(), secret.as_bytes());
+        if is_brought || lock(&self.compared).contains(&self.digest(Some(verifier), secret)) {
+            return Ok(true);
+        }
+        let (answer, verified) = oneshot::channel();
+        let password = Zeroizing::new(secret.to_owned());
+        submit(threads, Job::Verify { verifier: verifier.to_owned(), password, answer })?;
+        let fits = verified.await.map_err(|_| Unavailable::Overloaded)?;
+        if fits {
+            self.remember(verifier, secret);
+        }
+        Ok(fits)
+    }
+
+    fn remember(&self, verifier: &str, secret: &str) {
+        let mut compared = lock(&self.compared);
+        if compared.len() >= MAX_COMPARED {
+            compared.clear();
+        }
+        compared.insert(self.digest(Some(verifier), secret));
     }
 
     /// Hashes `password` as a PHC string.
@@ -182,8 +240,13 @@ impl Passwords {
     /// [`Unavailable::Overloaded`] if the queue is full.
     pub async fn hash(&self, password: &str) -> Result<String, Unavailable> {
         let (answer, hashed) = oneshot::channel();
-        self.submit(Job::Hash(Zeroizing::new(password.to_owned()), answer))?;
-        hashed.await.ok().flatten().ok_or(Unavailable::Overloaded)
+        let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
+        submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), answer))?;
+        let verifier = hashed.await.ok().flatten().ok_or(Unavailable::Overloaded)?;
+        if of_node.is_some() {
+            self.remember(&verifier, password);
+        }
+        Ok(verifier)
     }
 
     /// Returns the hash to store when an administrator sets a password: the hash of the password, or the text itself if
@@ -218,7 +281,7 @@ impl Passwords {
             let _ = answer.send(false); // read below
         } else {
             let password = Zeroizing::new(password.to_owned());
-            self.submit(Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, answer })?;
+            submit(&self.jobs, Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, answer })?;
         }
         Ok(verified.map(|fits| fits.map_err(|_| Unavailable::Overloaded)))
     }
@@ -282,12 +345,12 @@ impl Passwords {
         digest.copy_from_slice(context.sign().as_ref());
         digest
     }
+}
 
-    fn submit(&self, job: Job) -> Result<(), Unavailable> {
-        self.jobs.try_send(job).map_err(|error| match error {
-            TrySendError::Full(_) | TrySendError::Disconnected(_) => Unavailable::Overloaded,
-        })
-    }
+fn submit(threads: &SyncSender<Job>, job: Job) -> Result<(), Unavailable> {
+    threads.try_send(job).map_err(|error| match error {
+        TrySendError::Full(_) | TrySendError::Disconnected(_) => Unavailable::Overloaded,
+    })
 }
 
 #[cfg(test)]

@@ -10,12 +10,15 @@
 //! | `quorate reset-password` | [`ResetPassword`] | [`reset_password::run`] |
 //! | `quorate import`         | [`Import`]        | [`import::run`]         |
 //! | `quorate export`         | [`Export`]        | [`export::run`]         |
+//! | `quorate plan`           | [`Plan`]          | [`plan::plan`]          |
+//! | `quorate apply`          | [`Plan`]          | [`plan::apply`]         |
+//! | `quorate drift`          | [`Directory`]     | [`plan::drift`]         |
 //! | `quorate esv …`          | [`Esv`]           | [`esv::run`]            |
 //! | `quorate script …`       | [`Script`]        | [`script::run`]         |
 //! | `quorate completions`    | [`Completions`]   | [`manual`]              |
 //! | `quorate manual`         | [`Manual`]        | [`manual`]              |
 //!
-//! Exit status: 0 success, 1 failure, 2 wrong usage or configuration.
+//! Exit status: 0 success, 1 failure, 2 wrong usage or configuration, 3 differences.
 
 pub mod admin;
 pub mod certs;
@@ -25,6 +28,7 @@ pub mod esv;
 pub mod export;
 pub mod import;
 pub mod manual;
+pub mod plan;
 pub mod reset_password;
 pub mod script;
 pub mod transfer;
@@ -33,6 +37,7 @@ pub use esv::Esv;
 pub use export::Export;
 pub use import::Import;
 pub use manual::{Completions, Manual};
+pub use plan::{Directory, Plan};
 pub use script::Script;
 
 use std::fmt::Write as _;
@@ -52,6 +57,8 @@ pub enum Exit {
     Failed,
     /// Wrong usage or configuration.
     Misused,
+    /// The server differs from the files.
+    Differs,
 }
 
 impl From<Exit> for std::process::ExitCode {
@@ -60,6 +67,7 @@ impl From<Exit> for std::process::ExitCode {
             Exit::Done => 0,
             Exit::Failed => 1,
             Exit::Misused => 2,
+            Exit::Differs => 3,
         })
     }
 }
@@ -122,6 +130,19 @@ pub enum Command {
     Import(Import),
     /// Write the configuration of a running node to files that frodo and `quorate import` read
     Export(Export),
+    /// Show what `apply` would change to make a running cluster match a directory of files
+    ///
+    /// Reads what `import` reads, and tries it on a copy of the configuration. Secrets are named and never shown.
+    #[command(after_long_help = "Exit status: 0 nothing to change, 3 changes, 1 `apply` would fail, 2 wrong usage.")]
+    Plan(Plan),
+    /// Make a running cluster match a directory of files, each realm completely or not at all
+    ///
+    /// Objects that were removed from the directory stay on the server unless --prune is given.
+    #[command(after_long_help = "Exit status: 0 all realms match, 1 one was not applied, 2 wrong usage.")]
+    Apply(Plan),
+    /// Show how a running cluster differs from a directory of files, and who has changed what since `apply`
+    #[command(after_long_help = "Exit status: 0 no drift, 3 drift, 1 it cannot be told, 2 wrong usage.")]
+    Drift(Directory),
     /// Set variables and secrets for scripts, which read them with `systemEnv`
     ///
     /// AM calls them environment secrets and variables (ESVs).

@@ -14,7 +14,7 @@ use std::{
     process::Output,
 };
 
-fn fixture(name: &str) -> PathBuf {
+pub fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/import").join(name)
 }
 
@@ -26,7 +26,7 @@ fn run(cluster: &Cluster, n: usize, args: &[&str]) -> Output {
     command.output().expect("the binary runs")
 }
 
-fn text(output: &Output) -> String {
+pub fn text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 

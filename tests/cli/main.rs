@@ -3,6 +3,7 @@
 mod backup;
 mod certs;
 mod config;
+mod files;
 #[path = "../harness/mod.rs"]
 mod harness;
 mod help;

@@ -461,6 +461,7 @@ fn writes() -> Vec<(&'static str, Write)> {
         ("delete present", when(Precondition::Present)),
         ("delete revision", when(Precondition::Revision(Seq::new(300, 2)))),
         ("keep", Write { key: key(), when: Precondition::Absent, change: Change::Keep }),
+        ("unpack", Write { key: key(), when: Precondition::Absent, change: Change::Unpack }),
     ]
 }
 

@@ -7,16 +7,32 @@
 //! | `… /trials/{id}/{path}`        | response of `/json/{path}` on the copy; `GET`, `PUT` and some `POST` only |
 //! | `DELETE …/trials/{id}`         | 200; an unused trial expires                                              |
 //!
-//! Callers with any administrative privilege in the top-level realm may start a trial. Within it they have the same
+//! A trial of files begins with `purpose=plan` or `purpose=apply`. It supports `DELETE` within realms, and two actions:
+//!
+//! | request                              | response                                                       |
+//! |--------------------------------------|----------------------------------------------------------------|
+//! | `POST …/trials/{id}?_action=changes` | the `documents` that the latest write in the trial has changed |
+//! | `POST …/trials/{id}?_action=commit`  | 200 if the cluster has made all changes; 409 if it made none   |
+//!
+//! It shows whether a secret is the stored one, so only administrators of the top-level realm may start it.
+//!
+//! Callers with any administrative privilege in the top-level realm may start a dry run. Within a trial they have the same
 //! privileges as outside. Only the session that started a trial can use it.
 
 use crate::{
-    app::{AppState, trial::NotBegun},
+    app::{
+        AppState, WriteError,
+        staged::MAX_STAGED_BYTES,
+        trial::{NotBegun, Purpose, TrialState},
+    },
     crest::{Error, Params},
     identity::caller::{self, SessionStorage},
+    state::{applied, consensus::Unavailable},
+    text::file::Size,
 };
 use actix_web::{HttpRequest, HttpResponse, http::Method};
-use serde_json::json;
+use quorate_raft::{RealmPath, Refusal};
+use serde_json::{Value, json};
 
 /// Path of trials, below `/json`.
 pub const PATH: &str = "/global-config/trials";
@@ -46,8 +62,8 @@ const ACTIONS: [&str; 7] =
 pub enum TrialRequest<'p> {
     /// Start a trial.
     Begin,
-    /// End a trial.
-    End(&'p str),
+    /// End a trial, or act on it.
+    One(&'p str),
     /// Request a resource in a trial: id and path.
     Within(&'p str, &'p str),
 }
@@ -62,7 +78,7 @@ pub fn asked(path: &str) -> Option<TrialRequest<'_>> {
     Some(match id.find('/') {
         Some(end) => TrialRequest::Within(id.get(..end)?, id.get(end..)?),
         None if id.is_empty() => TrialRequest::Begin,
-        None => TrialRequest::End(id),
+        None => TrialRequest::One(id),
     })
 }
 
@@ -74,12 +90,12 @@ async fn caller(app: &AppState, request: &HttpRequest) -> Result<caller::Caller,
 ///
 /// # Errors
 /// 401 without a session, 404 for a trial that has ended or belongs to another session.
-pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<AppState, Error> {
+pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<TrialState, Error> {
     let owner = caller(app, request).await?.hash;
     app.trials().find(id, &owner).ok_or_else(|| Error::new(404, ENDED))
 }
 
-/// Starts or ends a trial.
+/// Starts or ends a trial, or acts on it.
 ///
 /// # Errors
 /// 401, 403, 404; 503 if too many trials are running.
@@ -88,17 +104,39 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<
     let action = Params::parse(request.query_string())?;
     match asked {
         TrialRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
-            if caller.privileges_in(caller.realm()).is_empty() {
-                return Err(Error::insufficient_privileges());
-            }
+            let named = action.get("purpose").unwrap_or(Purpose::DryRun.name());
+            let purpose = [Purpose::DryRun, Purpose::Plan, Purpose::Apply].into_iter().find(|it| it.name() == named);
+            let purpose = purpose.ok_or_else(|| Error::bad_request("The purpose is dryRun, plan or apply"))?;
+            permit(&caller, purpose)?;
             let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
-            match app.trials().begin(app, caller.hash, session).await {
+            match app.trials().begin(app, caller.hash, session, purpose).await {
                 Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),
                 Err(NotBegun::Unavailable(unavailable)) => Err(unavailable.into()),
                 Err(error) => Err(Error::new(503, error.to_string())),
             }
         }
-        TrialRequest::End(id) if *request.method() == Method::DELETE => match app.trials().end(id, &caller.hash) {
+        TrialRequest::One(id) if *request.method() == Method::POST => {
+            let TrialState { app: copy, purpose, writes } = find(app, request, id).await?;
+            permit(&caller, purpose)?;
+            match (action.get("_action"), writes) {
+                (Some("changes"), Some(writes)) => {
+                    let changed = writes.of_latest(&copy).into_iter();
+                    let documents =
+                        changed.map(|(key, it)| json!({"name": applied::name(&key), "secrets": it.secrets}));
+                    Ok(HttpResponse::Ok().json(json!({"documents": Value::from_iter(documents)})))
+                }
+                (Some("commit"), Some(writes)) if purpose == Purpose::Apply => {
+                    // Ended first, so that a repeated request cannot commit it again.
+                    if !app.trials().end(id, &caller.hash) {
+                        return Err(Error::new(404, ENDED));
+                    }
+                    app.write_large(writes.for_cluster(&copy)).await.map_err(not_committed)?;
+                    Ok(HttpResponse::Ok().json(json!({"_id": id})))
+                }
+                _ => Err(Error::unsupported()),
+            }
+        }
+        TrialRequest::One(id) if *request.method() == Method::DELETE => match app.trials().end(id, &caller.hash) {
             true => Ok(HttpResponse::Ok().json(json!({"_id": id}))),
             false => Err(Error::new(404, ENDED)),
         },
@@ -106,32 +144,68 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<
     }
 }
 
-/// Checks that a trial supports a request. `endpoint` is its path without the realm.
+fn permit(caller: &caller::Caller, purpose: Purpose) -> Result<(), Error> {
+    let may = match purpose {
+        Purpose::DryRun => !caller.privileges_in(caller.realm()).is_empty(),
+        Purpose::Plan | Purpose::Apply => caller.administers(&RealmPath::root()),
+    };
+    if may { Ok(()) } else { Err(Error::insufficient_privileges()) }
+}
+
+/// Returns the error for a commit. The copy has accepted each write, so a refusal means that the cluster has changed since.
+fn not_committed(error: WriteError) -> Error {
+    match error {
+        WriteError::Refused(
+            Refusal::Exists(key)
+            | Refusal::Missing(key)
+            | Refusal::Dangling(key)
+            | Refusal::Stale { key, .. }
+            | Refusal::Referenced { by: key, .. },
+        ) => Error::new(409, format!("{} was changed since the trial began: try again", applied::name(&key))),
+        WriteError::Unavailable(Unavailable::TooLarge) => {
+            let most = Size(MAX_STAGED_BYTES as u64);
+            Error::new(
+                413,
+                format!("A realm changes by at most {most} at once, and by 2 MiB beside a node of release 0.1"),
+            )
+        }
+        other => other.into(),
+    }
+}
+
+/// Lets a request into a trial, if the trial supports it. `endpoint` is its path without the realm.
 ///
 /// # Errors
 /// 501 if it does not.
-pub fn check(endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
+pub fn admit(trial: &TrialState, endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
     let params = Params::parse(request.query_string())?;
     let first = endpoint.split('/').next().unwrap_or_default();
     let may = match *request.method() {
         Method::GET | Method::PUT => true,
         Method::POST => params.get("_action").is_none_or(|action| ACTIONS.contains(&action)),
+        Method::DELETE => trial.purpose != Purpose::DryRun && !first.eq_ignore_ascii_case("global-config"),
         _ => false,
     };
     let is_configured = CONFIGURED.iter().any(|known| known.eq_ignore_ascii_case(first));
-    if may && is_configured { Ok(()) } else { Err(Error::unsupported()) }
+    if !may || !is_configured {
+        return Err(Error::unsupported());
+    }
+    let may_write = *request.method() != Method::GET && params.get("_action").is_none_or(|action| action == "create");
+    if let Some(writes) = trial.writes.as_ref().filter(|_| may_write) {
+        writes.begin_request();
+    }
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::api::rest::testing::Rig;
-    use serde_json::Value;
 
     #[test]
     fn paths_of_trials() {
         assert_eq!(asked("/global-config/trials"), Some(TrialRequest::Begin));
-        assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::End("a")));
+        assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::One("a")));
         assert_eq!(
             asked("/global-config/trials/a/realms/root/users/b"),
             Some(TrialRequest::Within("a", "/realms/root/users/b"))
@@ -186,6 +260,35 @@ mod tests {
         assert_eq!(rig.get(&format!("{trial}{ann}")).await.error(), (404, ENDED));
     }
 
+    async fn begin_for(rig: &Rig, purpose: &str) -> String {
+        let begun = rig.send("POST", &format!("{PATH}?_action=create&purpose={purpose}"), json!({})).await;
+        format!("{PATH}/{}", begun.json["_id"].as_str().expect("an id"))
+    }
+
+    #[actix_web::test]
+    async fn a_commit_makes_all_changes_or_none() {
+        let rig = Rig::new().await;
+        rig.user("/realms/root", "ann").await;
+        let mail = |address: &str| json!({"mail": [address]});
+        let commit = async |purpose: &str, meanwhile: Option<Value>| {
+            let trial = begin_for(&rig, purpose).await;
+            let bob = json!({"username": "bob", "userpassword": "correct horse"});
+            assert_eq!(rig.send("PUT", &format!("{trial}/users/bob"), bob).await.status, 201);
+            assert_eq!(rig.send("PUT", &format!("{trial}/users/ann"), mail("files@example.com")).await.status, 200);
+            if let Some(change) = meanwhile {
+                assert_eq!(rig.send("PUT", "/users/ann", change).await.status, 200);
+            }
+            let status = rig.send("POST", &format!("{trial}?_action=commit"), json!({})).await.status;
+            rig.admin("DELETE", &trial).go().await;
+            (status, rig.get("/users/bob").await.status, rig.get("/users/ann").await.json["mail"][0].clone())
+        };
+        assert_eq!(commit("apply", Some(mail("hand@example.com"))).await, (409, 404, json!("hand@example.com")));
+        for purpose in ["plan", "dryRun"] {
+            assert_eq!(commit(purpose, None).await, (501, 404, json!("hand@example.com")));
+        }
+        assert_eq!(commit("apply", None).await, (200, 200, json!("files@example.com")));
+    }
+
     #[actix_web::test]
     async fn trials_are_few_and_their_owners_own() {
         let rig = Rig::new().await;
@@ -208,6 +311,10 @@ mod tests {
         assert_eq!(hers.status, 201, "administrators of other realms have trials, too: {}", hers.text);
         let path = format!("/global-config/trials/{}", hers.json["_id"].as_str().expect("an id"));
         assert_eq!(rig.ask("DELETE", &path).session(&cleo).go().await.status, 200);
+        for session in [&ann, &cleo] {
+            let of_files = rig.ask("POST", "/global-config/trials?_action=create&purpose=plan").session(session);
+            assert_eq!(of_files.json_owned(json!({})).await.status, 403, "it would compare secrets");
+        }
         let begun = create(ann.clone()).await;
         assert_eq!(begun.status, 201, "{}", begun.text);
         let trial = format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"));

@@ -362,12 +362,16 @@ impl Resource for Users {
         if turned && is_administrator(&key) {
             return Err(Error::plain(403)); // nobody could sign in to undo it
         }
+        let mut fence = turned;
         if let Some(password) = password {
             check_password(password)?;
-            body.insert(PASSWORD.into(), call.app.passwords().verifier(password).await?.into());
+            let passwords = call.app.passwords();
+            if !passwords.is_set_already(body.get(PASSWORD).and_then(Value::as_str), password).await? {
+                body.insert(PASSWORD.into(), passwords.verifier(password).await?.into());
+                fence = true;
+            }
         }
         stamped(&mut body);
-        let fence = turned || password.is_some();
         let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), fence);
         let mut item = shown(&key, call.write(write).await?, &body);
         if let Some(caller) = call.caller.filter(|_| is_own) {

@@ -8,6 +8,7 @@ pub mod transport;
 
 use crate::{
     api::rest::trials::{ENDED as TRIAL_ENDED, PATH as TRIALS},
+    app::trial::Purpose,
     authn::settings::ADMIN_SERVICE,
     server::config::Secret,
     state::principal::ADMINISTRATOR,
@@ -171,6 +172,8 @@ pub struct Session {
     password: Secret,
     /// Path of the trial below `/json`; empty if changes are real.
     trial: String,
+    /// Use of the trial, if there is one.
+    purpose: Purpose,
 }
 
 impl Session {
@@ -197,6 +200,7 @@ impl Session {
             user: user.clone(),
             password: Secret::new(""),
             trial: String::new(),
+            purpose: Purpose::DryRun,
         };
         let info = session.ask("GET", "/json/serverinfo/*", &[("Accept-API-Version", "resource=1.1")], None)?;
         let cookie = info.json.get("cookieName").and_then(Value::as_str).ok_or(Unreachable::Stranger(url.clone()))?;
@@ -217,6 +221,7 @@ impl Session {
             user: String::new(),
             password: Secret::new(""),
             trial: String::new(),
+            purpose: Purpose::DryRun,
         }
     }
 
@@ -245,18 +250,33 @@ impl Session {
         }
     }
 
-    /// Switches to a trial: [`send`](Self::send) then works on a copy of the server's documents and changes nothing.
+    /// Switches to a new trial: [`send`](Self::send) then works on a copy of the server's documents and changes nothing.
     ///
     /// # Errors
     /// [`Unreachable::NoTrial`] if the server does not support trials.
-    pub fn try_out(&mut self) -> Result<(), Unreachable> {
-        let reply = self.send("POST", &format!("{TRIALS}?_action=create"), "resource=1.0", Some(&json!({})))?;
+    pub fn try_out(&mut self, purpose: Purpose) -> Result<(), Unreachable> {
+        self.end_trial();
+        let path = format!("{TRIALS}?_action=create&purpose={}", purpose.name());
+        let reply = self.send("POST", &path, "resource=1.0", Some(&json!({})))?;
         match reply.json.get("_id").and_then(Value::as_str).filter(|_| reply.status == 201) {
             Some(id) => {
-                self.trial = format!("{TRIALS}/{id}");
+                (self.trial, self.purpose) = (format!("{TRIALS}/{id}"), purpose);
                 Ok(())
             }
             None => Err(Unreachable::NoTrial { url: self.url(), message: reply.message() }),
+        }
+    }
+
+    /// Whether the server finds out by itself that a written secret is the stored one.
+    pub fn compares_secrets(&self) -> bool {
+        !self.trial.is_empty() && self.purpose != Purpose::DryRun
+    }
+
+    /// Ends the trial, if there is one. A trial that cannot be ended now expires by itself.
+    fn end_trial(&mut self) {
+        let trial = std::mem::take(&mut self.trial);
+        if !trial.is_empty() {
+            drop(self.send_once("DELETE", &trial, "resource=1.0", None));
         }
     }
 
@@ -370,11 +390,8 @@ impl Session {
 impl Drop for Session {
     fn drop(&mut self) {
         if !self.token.is_empty() {
-            // A session or trial that cannot be ended now expires by itself.
-            let trial = std::mem::take(&mut self.trial);
-            if !trial.is_empty() {
-                drop(self.send_once("DELETE", &trial, "resource=1.0", None));
-            }
+            self.end_trial();
+            // A session that cannot be ended now expires by itself.
             if !self.http.is_local() {
                 drop(self.send_once("POST", "/realms/root/sessions?_action=logout", "resource=2.0", Some(&json!({}))));
             }

@@ -21,14 +21,16 @@ use super::{
     Exit,
     admin::{Admin, Session, Unreachable},
     transfer::{
-        Item, Realm, Shape,
+        Item, Realm, Shape, SkippedObject,
         frodo::path_of_realm,
-        placeholders, realm_named,
+        realm_named,
         report::{Entry, Report, Unfinished},
     },
 };
+use crate::app::trial::Purpose;
 use clap::Args;
 use serde_json::Value;
+use sources::{FileOptions, Sources};
 use std::{
     io::{self, Write},
     path::PathBuf,
@@ -44,12 +46,9 @@ pub struct Import {
     /// How to reach a node, and as whom.
     #[command(flatten)]
     pub admin: Admin,
-    /// Realm of files that name none
-    #[arg(long, value_name = "REALM", default_value = "/")]
-    pub realm: String,
-    /// Value for the placeholder &{NAME} in the files; may be repeated
-    #[arg(long = "set", value_name = "NAME=VALUE", value_parser = placeholders::assignment)]
-    pub values: Vec<(String, String)>,
+    /// What the files leave open.
+    #[command(flatten)]
+    pub options: FileOptions,
     /// Report what would be done, and write nothing
     #[arg(long)]
     pub dry_run: bool,
@@ -102,10 +101,9 @@ pub fn run(import: &Import) -> Exit {
 
 /// Runs the import; calls `tell` with the result of each object.
 fn perform(import: &Import, tell: &mut dyn FnMut(&Entry)) -> Result<Report, Stopped> {
-    let mut found = sources::collect(&import.files).map_err(Stopped::Unreadable)?;
-    found.values.clone_from(&import.values);
+    let found = sources::collect(&import.files, &import.options).map_err(Stopped::Unreadable)?;
     let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
-    apply(Session::start(&import.admin)?, found, &import.realm, import.dry_run, &mut step, tell)
+    apply(Session::start(&import.admin)?, found, &import.options.realm, import.dry_run, &mut step, tell)
 }
 
 /// Imports files that were read. `step` imports one object, or leaves it out.
@@ -114,22 +112,18 @@ fn perform(import: &Import, tell: &mut dyn FnMut(&Entry)) -> Result<Report, Stop
 /// If the import cannot begin.
 pub fn apply(
     mut session: Session,
-    found: sources::Sources,
+    found: Sources,
     realm: &str,
     dry_run: bool,
     step: &mut impl FnMut(&mut Work, &Item) -> Result<Option<Entry>, Unreachable>,
     tell: &mut dyn FnMut(&Entry),
 ) -> Result<Report, Stopped> {
     if dry_run {
-        session.try_out()?;
+        session.try_out(Purpose::DryRun)?;
     }
-    let known = realms(&mut session)?;
-    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
-    let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
-    let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
-    let mut work = Work::new(session, realms, &contents.left);
+    let (mut work, items, left) = prepare(session, found, realm)?;
     let mut report = Report { dry_run, ..Report::default() };
-    let mut items = order::ordered(contents.items).into_iter();
+    let mut items = items.into_iter();
     while let Some(item) = items.next() {
         match step(&mut work, &item) {
             Ok(None) => {}
@@ -143,11 +137,27 @@ pub fn apply(
             }
         }
     }
-    for entry in contents.left.iter().map(Entry::from) {
+    for entry in left.iter().map(Entry::from) {
         tell(&entry);
         report.entries.push(entry);
     }
     Ok(report)
+}
+
+/// Returns the state of an import, the objects of the files in their order, and those that cannot be imported.
+///
+/// # Errors
+/// If the import cannot begin.
+pub fn prepare(
+    mut session: Session,
+    found: Sources,
+    realm: &str,
+) -> Result<(Work, Vec<Item>, Vec<SkippedObject>), Stopped> {
+    let known = realms(&mut session)?;
+    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
+    let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
+    let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
+    Ok((Work::new(session, realms, &contents.left), order::ordered(contents.items), contents.left))
 }
 
 /// Returns the realms of a server.

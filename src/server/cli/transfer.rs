@@ -1,4 +1,4 @@
-//! Common code of `import` and `export`: the kinds of objects and the two file formats.
+//! Common code of `import`, `export` and `plan`: the kinds of objects and the two file formats.
 //!
 //! | format     | example                                                                    | module     |
 //! |------------|----------------------------------------------------------------------------|------------|
@@ -20,6 +20,7 @@ pub mod kinds;
 pub mod managed_users;
 pub mod microservices;
 pub mod placeholders;
+pub mod references;
 pub mod report;
 pub mod scripts;
 

@@ -298,6 +298,7 @@ fn put_or_delete(all: &mut BTreeMap<DocumentKey, Document>, seq: Seq, write: &Wr
             all.insert(key.clone(), document);
         }
         Change::Keep => {}
+        Change::Unpack => unreachable!("random logs unpack nothing"),
         Change::Delete => {
             if stored.is_none() {
                 return Err(Refusal::Missing(key.clone()));

@@ -32,7 +32,10 @@ pub async fn written(
     let is_same = match (&former, sent) {
         (_, None) => true,
         (None, Some(_)) => false,
-        (Some(former), Some(sent)) => passwords.verify(Some(&former.verifier), sent).await?,
+        (Some(former), Some(sent)) => {
+            let verifier = Some(&*former.verifier);
+            passwords.is_set_already(verifier, sent).await? || passwords.verify(verifier, sent).await?
+        }
     };
     let verifier = match (&former, sent) {
         (_, Some(sent)) if !is_same => passwords.hash(sent).await?,

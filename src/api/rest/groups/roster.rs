@@ -160,7 +160,7 @@ pub(super) fn cost(write: &Write) -> usize {
         Change::Put { body, references, .. } => {
             body.len() + references.iter().map(|key| reference_cost(&key.realm, &key.id)).sum::<usize>()
         }
-        Change::Delete | Change::Keep => 0,
+        Change::Delete | Change::Keep | Change::Unpack => 0,
     };
     reference_cost(&write.key.realm, &write.key.id) + content
 }

@@ -20,6 +20,41 @@ async fn results(rig: &Rig, path: &str, body: Value) -> Vec<Value> {
 }
 
 #[actix_web::test]
+async fn edits_are_kept_from_one_apply_to_the_next() {
+    const APPLIED: &str = "/realm-config/applied";
+    let rig = Rig::new().await;
+    let edited = async || {
+        let all = rig.get(APPLIED).await.json["edited"].as_array().expect("a list").clone();
+        let edits = |it: &Value| it["edits"].as_array().expect("edits").clone();
+        all.iter().map(|it| (it["document"].clone(), edits(it).len())).collect::<Vec<_>>()
+    };
+    let scope = async |name: String| rig.send("PUT", SHOP, json!({CORE: {"scopes": [name]}})).await;
+    scope("before".into()).await;
+    assert_eq!(edited().await, [], "nothing is kept in a realm that was never applied");
+
+    let objects = json!({"objects": {"user": ["ann"]}});
+    assert_eq!(rig.send("PUT", APPLIED, objects.clone()).await.status, 200);
+    scope("before".into()).await;
+    assert_eq!(edited().await, [], "a write that changes nothing is no edit");
+    for n in 0..12 {
+        scope(format!("s{n}")).await;
+    }
+    for name in ["ann", "bob"] {
+        rig.user("/realms/root", name).await;
+    }
+    assert_eq!(edited().await, [(json!("OAuth2Client shop"), 10), (json!("User ann"), 1)]);
+    assert_eq!(rig.admin("DELETE", "/users/ann").go().await.status, 200);
+    assert_eq!(edited().await.len(), 1, "what came and went leaves nothing behind");
+
+    let bob = rig.session(&RealmPath::root(), Kind::User, "bob").await;
+    assert_eq!(rig.ask("GET", APPLIED).session(&bob).go().await.status, 403);
+    assert_eq!(rig.ask("PUT", APPLIED).session(&bob).json(&objects).await.status, 403);
+    assert_eq!(rig.send("PUT", APPLIED, json!({"objects": ["ann"]})).await.status, 400);
+    assert_eq!(rig.send("PUT", APPLIED, objects).await.status, 200);
+    assert_eq!(edited().await, []);
+}
+
+#[actix_web::test]
 async fn going_back_revives_nothing() {
     let rig = Rig::new().await;
     let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "shop");

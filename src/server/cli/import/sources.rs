@@ -8,10 +8,11 @@ use crate::{
     crest::Object,
     scripts::model::MAX_SOURCE_BYTES,
     server::cli::transfer::{
-        self, Contents, Item, Place, Realm, SkippedObject, Unreadable, managed_users, microservices, realm_of_key,
-        scripts,
+        self, Contents, Item, Place, Realm, SkippedObject, Unreadable, managed_users, microservices, placeholders,
+        realm_of_key, references, scripts,
     },
 };
+use clap::Args;
 use std::{
     collections::{BTreeMap, HashMap, hash_map::Entry},
     fs, io,
@@ -23,6 +24,20 @@ const MAX_FILE: u64 = 256 << 20;
 
 /// Maximum directory depth, because symbolic links may form cycles.
 const MAX_DEPTH: usize = 16;
+
+/// Values that files leave open.
+#[derive(Clone, Debug, Default, Args)]
+pub struct FileOptions {
+    /// Realm of files that name none
+    #[arg(long, value_name = "REALM", default_value = "/")]
+    pub realm: String,
+    /// Value for the placeholder &{NAME} in the files; may be repeated
+    #[arg(long = "set", value_name = "NAME=VALUE", value_parser = placeholders::assignment)]
+    pub values: Vec<(String, String)>,
+    /// Directory with a file NAME for each &{secret:NAME} [default: the variables SECRET_NAME]
+    #[arg(long, value_name = "DIR")]
+    pub secrets: Option<PathBuf>,
+}
 
 /// File that was read.
 struct Source {
@@ -37,8 +52,7 @@ struct Source {
 pub struct Sources {
     files: Vec<Source>,
     left: Vec<SkippedObject>,
-    /// Values of placeholders, by name.
-    pub values: Vec<(String, String)>,
+    options: FileOptions,
     /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
     uploaded: Option<BTreeMap<String, String>>,
 }
@@ -47,8 +61,8 @@ pub struct Sources {
 ///
 /// # Errors
 /// The mistakes in all files named on the command line.
-pub fn collect(named: &[PathBuf]) -> Result<Sources, Vec<String>> {
-    let (mut sources, mut bad) = (Sources::default(), Vec::new());
+pub fn collect(named: &[PathBuf], options: &FileOptions) -> Result<Sources, Vec<String>> {
+    let (mut sources, mut bad) = (Sources { options: options.clone(), ..Sources::default() }, Vec::new());
     for path in named {
         let collected = match path.is_dir() {
             true => sources.directory(path, 0).map_err(|error| error.to_string()),
@@ -92,7 +106,7 @@ impl Sources {
             let object = parsed(text).map_err(|error| format!("{name}: {error}"))?;
             files.push(Source { path: PathBuf::from(name), named: true, object });
         }
-        Ok(Self { files, left: Vec::new(), values: Vec::new(), uploaded: Some(texts) })
+        Ok(Self { files, uploaded: Some(texts), ..Self::default() })
     }
 
     fn directory(&mut self, directory: &Path, depth: usize) -> io::Result<()> {
@@ -133,8 +147,13 @@ impl Sources {
                 Ok(contents) => {
                     left_out.extend(contents.left);
                     for mut item in contents.items {
-                        item.body.values_mut().for_each(|value| transfer::placeholders::fill(value, &self.values));
-                        match with_text(item, &path, self.uploaded.as_ref()) {
+                        item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
+                        item.id = placeholders::filled(&item.id, &self.options.values);
+                        let item = match self.uploaded {
+                            Some(_) => Ok(item),
+                            None => with_secrets(item, self.options.secrets.as_deref()),
+                        };
+                        match item.and_then(|item| with_text(item, &path, self.uploaded.as_ref())) {
                             Ok(item) => items.push((item, path.clone())),
                             Err(missing) => left_out.push(missing),
                         }
@@ -165,6 +184,19 @@ fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Place
     Place::Realm(named.unwrap_or_else(|| realm.to_owned()))
 }
 
+/// Creates the entry for an object with a mistake.
+fn broken(item: Item, why: String) -> SkippedObject {
+    SkippedObject { realm: item.realm, what: item.kind.name.into(), id: item.id, why, broken: true }
+}
+
+/// Replaces references to secrets by their values.
+fn with_secrets(mut item: Item, directory: Option<&Path>) -> Result<Item, SkippedObject> {
+    match references::resolve(&mut item.body, &|name| references::secret(name, directory)) {
+        Ok(()) => Ok(item),
+        Err(why) => Err(broken(item, why)),
+    }
+}
+
 /// Adds the text of a script, which frodo may have written to a separate file near `file`.
 fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, String>>) -> Result<Item, SkippedObject> {
     let text = item.body.get("script").filter(|_| ["script", "nodeTypes"].contains(&item.kind.member));
@@ -181,13 +213,7 @@ fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, Str
             item.body.insert("script".into(), text);
             Ok(item)
         }
-        Err(error) => Err(SkippedObject {
-            realm: item.realm,
-            what: item.kind.name.into(),
-            id: item.id,
-            why: format!("its text is in {name}, which cannot be read: {error}"),
-            broken: true,
-        }),
+        Err(error) => Err(broken(item, format!("its text is in {name}, which cannot be read: {error}"))),
     }
 }
 
@@ -256,7 +282,7 @@ mod tests {
     }
 
     fn contents(named: &[PathBuf]) -> Result<Contents, Vec<String>> {
-        collect(named)?.contents("/", &["/".to_owned()])
+        collect(named, &FileOptions::default())?.contents("/", &["/".to_owned()])
     }
 
     #[test]
@@ -335,6 +361,16 @@ mod tests {
             assert!(*broken && why.ends_with("it lies outside of the directory of the export"), "{id}: {why}");
         }
         assert_eq!(told.len(), 3);
+    }
+
+    #[test]
+    fn ids_may_be_placeholders() {
+        let directory = tempfile::tempdir().expect("a directory");
+        written(directory.path(), &[("client.json", br#"{"application": {"&{client}": {"_id": "&{client}"}}}"#)]);
+        let options = FileOptions { values: vec![("client".into(), "shop".into())], ..FileOptions::default() };
+        let found = collect(&[directory.path().to_owned()], &options).and_then(|found| found.contents("/", &[]));
+        let item = found.expect("contents").items.remove(0);
+        assert_eq!((item.id.as_str(), &item.body["_id"]), ("shop", &json!("shop")));
     }
 
     #[test]

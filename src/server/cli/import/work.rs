@@ -23,7 +23,10 @@ use crate::{
     text::percent,
 };
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
 
 /// Maximum number of wrong secrets that are tried, because each counts as a failed login. Later secrets are written
 /// without a check.
@@ -35,7 +38,7 @@ const ATTEMPTS: usize = 24;
 /// State of the import.
 pub struct Work {
     session: Session,
-    described: BTreeMap<(String, Option<String>), Described>,
+    described: BTreeMap<(String, Option<String>), Rc<Described>>,
     /// Realms that exist or are in the files.
     realms: BTreeSet<Realm>,
     /// Scripts in the files that are not imported, by realm and id.
@@ -44,6 +47,8 @@ pub struct Work {
     wrong_secrets: usize,
     /// Intended result for the current object, if the server stopped responding. The write may have succeeded.
     underway: Option<Verdict>,
+    /// Server's version of the current object before it was written; empty if there was none.
+    former: Object,
 }
 
 /// Action for an object.
@@ -67,6 +72,7 @@ impl Work {
             journeys: Journeys::default(),
             wrong_secrets: 0,
             underway: None,
+            former: Object::new(),
         }
     }
 
@@ -76,7 +82,7 @@ impl Work {
     /// # Errors
     /// If the server does not respond for too long.
     pub fn persist(&mut self, item: &Item) -> Result<Entry, Unreachable> {
-        self.underway = None;
+        (self.underway, self.former) = (None, Object::new());
         let mut patience = RetryTimer::default();
         loop {
             match self.item(item.clone()) {
@@ -84,6 +90,16 @@ impl Work {
                 Err(error) => patience.wait_after(error)?,
             }
         }
+    }
+
+    /// Returns the session.
+    pub fn session(&mut self) -> &mut Session {
+        &mut self.session
+    }
+
+    /// Returns the version that the server had of the last object; empty if it had none.
+    pub const fn former(&self) -> &Object {
+        &self.former
     }
 
     /// Returns the server's version of an object; null if it has none.
@@ -177,8 +193,12 @@ impl Work {
         let described = self.described(item)?;
         let found = Difference::of(item.kind, &item.body, &current, &described);
         let is_there = found.is_none();
+        // A trial of files tells whether a write has changed anything, so doubts are settled by writing.
+        let is_doubtful = secret(&item.body).is_some() || (found.is_open && !merges(item.kind));
         let mut notes: Vec<String> = found.notes().collect();
         let plan = match is_there {
+            true if self.session.compares_secrets() && !is_doubtful => Plan::Nothing,
+            true if self.session.compares_secrets() => placeholders_in(item).map_or(Plan::Update, failed),
             true if signs_in_no_more(item, &current) => {
                 notes.extend(secret(&item.body).map(|_| UNTRIED.to_owned()));
                 Plan::Nothing
@@ -186,13 +206,17 @@ impl Work {
             true if self.has_its_secret(item)? => Plan::Nothing,
             _ => placeholders_in(item).map_or(Plan::Update, failed),
         };
+        self.former = current;
         Ok((plan, notes))
     }
 
     /// Returns the server's description of a kind of object. Each is requested only once.
-    fn described(&mut self, item: &Item) -> Result<Described, Unreachable> {
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn described(&mut self, item: &Item) -> Result<Rc<Described>, Unreachable> {
         if !item.kind.described {
-            return Ok(Described::default());
+            return Ok(Rc::default());
         }
         // Each service has its own description.
         let own = if item.kind.shape == Shape::Service { Some(item.id.clone()) } else { item.subtype.clone() };
@@ -209,7 +233,7 @@ impl Work {
                 self.session.send("POST", &format!("{path}?_action={action}"), item.kind.version, Some(&json!({})))?;
             Ok(reply.json.as_object().filter(|_| reply.is_ok()).cloned())
         };
-        let described = Described { schema: ask("schema")?, template: ask("template")? };
+        let described = Rc::new(Described { schema: ask("schema")?, template: ask("template")? });
         // Not cached for a realm that does not exist yet: its later description may differ.
         if described.schema.is_some() || described.template.is_some() {
             self.described.insert(key, described.clone());
@@ -228,7 +252,8 @@ impl Work {
         let fits = match item.kind.member {
             "application" => self.session.knows_client(&item.realm, &item.id, secret)?,
             "user" => self.session.knows_password(&item.realm, "ldapService", &item.id, secret)?,
-            _ => self.session.knows_password(&item.realm, "Agent", &item.id, secret)?,
+            "agent" => self.session.knows_password(&item.realm, "Agent", &item.id, secret)?,
+            _ => return Ok(false), // nobody signs in with it
         };
         self.wrong_secrets += usize::from(!fits);
         Ok(fits)
@@ -281,9 +306,12 @@ impl Work {
                 let kept = reply.json.as_object().cloned().unwrap_or_default();
                 let described = self.described(item)?;
                 let found = Difference::of(item.kind, &body, &kept, &described);
-                notes.extend(found.differs.iter().map(|name| match sounds_secret(name) {
-                    true => format!("{name} is a secret that cannot be compared: each import writes it"),
-                    false => format!("{name} is kept in another form"),
+                let is_compared = |name: &str| self.session.compares_secrets() && sounds_secret(name);
+                notes.extend(found.differs.iter().filter(|name| !is_compared(name)).map(|name| {
+                    match sounds_secret(name) {
+                        true => format!("{name} is a secret that cannot be compared: each import writes it"),
+                        false => format!("{name} is kept in another form"),
+                    }
                 }));
                 notes.extend(found.notes());
                 return Ok(Ok(()));
@@ -311,6 +339,9 @@ impl Work {
         let exists = reply.is_ok();
         let current = reply.json.as_object().cloned().unwrap_or_default();
         let found = Difference::of(item.kind, &item.body, &current, &Described::default());
+        if exists {
+            self.former = current;
+        }
         let verdict = match exists {
             true if found.is_none() => {
                 return Ok(shown(self.underway.take().unwrap_or(Verdict::Unchanged), Vec::new()));
@@ -344,6 +375,11 @@ impl Work {
         };
         Ok((!reply.is_ok()).then(|| reply.message()))
     }
+}
+
+/// Whether an update keeps all attributes that it leaves out.
+fn merges(kind: &Kind) -> bool {
+    kind.shape != Shape::Collection || kind.member == "user"
 }
 
 /// Returns the path of nodes of a type.

@@ -37,20 +37,22 @@ pub fn assignment(text: &str) -> Result<(String, String), &'static str> {
     text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("write it as NAME=VALUE")
 }
 
-/// Replaces the placeholders that have a value in `given`, or else a default of their own.
+/// Returns a text without the placeholders that have a value in `given`, or else a default of their own.
+pub fn filled(text: &str, given: &[(String, String)]) -> String {
+    let filled = |piece: &str| {
+        let Some(placeholder) = in_text(piece).pop_first() else { return piece.to_owned() };
+        let inner = placeholder.trim_start_matches("&{").trim_end_matches('}');
+        let (name, default) = inner.split_once('|').map_or((inner, None), |(name, default)| (name, Some(default)));
+        let own = given.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.as_str());
+        piece.replace(placeholder, own.or(default).unwrap_or(placeholder))
+    };
+    text.split_inclusive('}').map(filled).collect()
+}
+
+/// Replaces the placeholders in all strings of a value, as [`filled`] does.
 pub fn fill(value: &mut Value, given: &[(String, String)]) {
     match value {
-        Value::String(text) => {
-            let filled = |piece: &str| {
-                let Some(placeholder) = in_text(piece).pop_first() else { return piece.to_owned() };
-                let inner = placeholder.trim_start_matches("&{").trim_end_matches('}');
-                let (name, default) =
-                    inner.split_once('|').map_or((inner, None), |(name, default)| (name, Some(default)));
-                let own = given.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.as_str());
-                piece.replace(placeholder, own.or(default).unwrap_or(placeholder))
-            };
-            *text = text.split_inclusive('}').map(filled).collect();
-        }
+        Value::String(text) => *text = filled(text, given),
         Value::Array(items) => items.iter_mut().for_each(|item| fill(item, given)),
         Value::Object(members) => {
             members.values_mut().for_each(|member| fill(member, given));
