@@ -5,7 +5,7 @@
 
 use crate::{
     command::Command,
-    documents::{Change, DocumentKey, Kind, Precondition, Write},
+    documents::{Change, DocumentKey, Kind, Precondition, Write, WriteDocuments},
     ids::RealmPath,
 };
 use std::sync::Arc;
@@ -22,7 +22,10 @@ pub fn switch() -> Write {
 }
 
 /// Whether release 0.1 can read `command`. Its nodes stop at the first command that they cannot read.
-pub const fn is_old(command: &Command) -> bool {
+pub fn is_old(command: &Command) -> bool {
+    if let Command::WriteDocuments(WriteDocuments(writes)) = command {
+        return writes.iter().all(|write| matches!(write.change, Change::Put { .. } | Change::Delete | Change::Keep));
+    }
     matches!(
         command,
         Command::Tick
@@ -35,7 +38,6 @@ pub const fn is_old(command: &Command) -> bool {
             | Command::CreateSession(_)
             | Command::TouchSession(_)
             | Command::DestroySession(_)
-            | Command::WriteDocuments(_)
             | Command::DeleteRealm(_)
             | Command::Spend(_)
             | Command::StartSession(_)
@@ -46,4 +48,18 @@ pub const fn is_old(command: &Command) -> bool {
             | Command::RemoveRealm(_)
             | Command::Transact(_)
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{journeys::Suspend, time::Span, token::TokenHash};
+
+    #[test]
+    fn later_commands_and_changes_are_not_old() {
+        let write = |change| Command::WriteDocuments(WriteDocuments(vec![switch(), Write { change, ..switch() }]));
+        let suspend = Suspend { hash: TokenHash([0; 32]), state: Vec::new().into(), life: Span(1) };
+        let commands = [Command::Tick, write(Change::Keep), write(Change::Unpack), Command::Suspend(suspend)];
+        assert_eq!(commands.map(|command| is_old(&command)), [true, true, false, false]);
+    }
 }
