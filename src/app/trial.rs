@@ -170,7 +170,7 @@ impl Trials {
 
 /// Creates a state on a copy of the documents.
 async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> {
-    let has_older_nodes = app.keeps_old_formats();
+    let keeps_old_formats = app.keeps_old_formats();
     let documents = app.actors().copy_of_documents().await;
     let writes = (purpose != Purpose::DryRun).then(|| Arc::new(TrialWrites::on(documents.frozen())));
     let passwords = match purpose {
@@ -186,7 +186,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> 
     let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or_else(|| io::Error::other("no thread"))?;
     let actors = Arc::new(actors);
     actors.install(State { documents, ..State::default() }).await;
-    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone(), has_older_nodes };
+    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone(), keeps_old_formats };
     Ok(TrialState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
 }
 
@@ -195,7 +195,7 @@ struct Log {
     solo: Solo,
     arbiter: Arbiter,
     writes: Option<Arc<TrialWrites>>,
-    has_older_nodes: bool,
+    keeps_old_formats: bool,
 }
 
 impl Consensus for Log {
@@ -215,8 +215,8 @@ impl Consensus for Log {
         decided.boxed()
     }
 
-    fn has_older_nodes(&self) -> BoxFuture<'_, bool> {
-        async { self.has_older_nodes }.boxed()
+    fn keeps_old_formats(&self) -> bool {
+        self.keeps_old_formats
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
