@@ -40,7 +40,7 @@ impl AppState {
     /// Writes all documents or none, like [`write`](Self::write), up to [`MAX_STAGED_BYTES`].
     ///
     /// # Errors
-    /// As [`write`](Self::write). While a node of release 0.1 is in the cluster, the writes must fit one log entry.
+    /// As [`write`](Self::write). Until the formats are switched, the writes must fit one log entry.
     pub async fn write_large(&self, writes: Vec<Write>) -> Result<(), WriteError> {
         self.remove_abandoned().await;
         let parts = parts(&writes)?;

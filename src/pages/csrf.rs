@@ -44,7 +44,7 @@ struct Proof<'p> {
 pub struct Decision<'d> {
     /// Kind of the form, a constant of its endpoint.
     pub form: &'static str,
-    /// Session, as in [`Caller::hash`](crate::identity::caller::Caller::hash).
+    /// Session, as in [`CallerData::hash`](crate::identity::caller::CallerData::hash).
     pub session: &'d TokenHash,
     /// Everything that the decision depends on: a change makes the proof worthless.
     pub about: &'d str,
