@@ -89,7 +89,7 @@ class Cluster:
         sys.exit(f"node {node} does not get ready:\n" + (self.folder / f"{node}.log").read_text()[-2000:])
 
     def start_balancer(self):
-        settings = (Path(__file__).parents[2] / "deploy/haproxy.cfg").read_text().split("\nresolvers docker")[0]
+        settings = (Path(__file__).parents[2] / "deploy/haproxy.cfg").read_text().split("resolvers docker\n    nameserver")[0]
         settings = settings.replace(" resolvers docker", "").replace("bind :8080", f"bind 127.0.0.1:{self.front}")
         settings = re.sub(r"node(\d):8080", lambda found: f"127.0.0.1:{self.http[int(found[1])]}", settings)
         settings = settings.replace("global\n", f"global\n    stats socket {self.folder}/balancer level admin\n", 1)
@@ -116,6 +116,12 @@ class Cluster:
 
     def switch_formats(self, binary):
         return subprocess.run([binary, "cluster", "upgrade", "--peer", f"127.0.0.1:{self.peer[1]}"], capture_output=True, text=True)
+
+    def write_snapshots(self, binary):
+        """A backup makes its node write a snapshot."""
+        for node, port in self.peer.items():
+            command = [binary, "cluster", "backup", self.folder / f"{node}.backup", "--peer", f"127.0.0.1:{port}"]
+            subprocess.run(command, check=True, capture_output=True)
 
     def register_clients(self):
         node = connect(self.http[1])
@@ -153,6 +159,8 @@ class Load:
         while not self.is_over:
             try:
                 token = oauth(connection, client, "access_token", "grant_type=client_credentials")["access_token"]
+                if (token.count(".") == 2 and token.startswith("eyJ")) != CLIENTS[client]:
+                    self.faults.append(f"{client}: a token of the other form")
                 if not is_kept:
                     oauth(connection, client, "token/revoke", f"token={token}")
                 self.tokens.append((client, token, is_kept))
@@ -183,6 +191,7 @@ def run(cluster, old, new, clients, pause):
         print(f"{title}: {len(load.tokens)} tokens and {len(load.faults)} faults so far", flush=True)
 
     roll("upgraded", new)
+    cluster.write_snapshots(new)
     roll("back at the release", old)
     roll("two of three upgraded", new, NODES[:2])
     if "older build" not in cluster.switch_formats(new).stderr:

@@ -543,6 +543,7 @@ pub const EXEMPT: &[(&str, &str)] = &[
     ("/realms/root/users/{user}/oauth2/applications/{id}", "what users granted: it ends, and is not configuration"),
     ("/realms/root/realm-config/agents/OAuth2Client/{client}/tokens", "tokens end, and are not configuration"),
     ("/realms/root/realm-config/agents/streams/{id}", "receivers write them, not administrators"),
+    ("/realms/root/realm-config/applied", "the record of the last apply: each one replaces it, in its own entry"),
 ];
 
 /// Whether a path matches a template.
