@@ -43,6 +43,6 @@ impl Resource for Streams {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        query.answer_all(all(call), Totals::Unpaged)
+        query.answer_all(all(call), Totals::Exact)
     }
 }
