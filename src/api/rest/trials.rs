@@ -166,7 +166,7 @@ fn not_committed(error: WriteError) -> Error {
             let most = Size(MAX_STAGED_BYTES as u64);
             Error::new(
                 413,
-                format!("A realm changes by at most {most} at once, and by 2 MiB beside a node of release 0.1"),
+                format!("A realm changes by at most {most} at once, and by 2 MiB until `quorate cluster upgrade`"),
             )
         }
         other => other.into(),

@@ -28,7 +28,7 @@ use quorate_raft::{
 use serde_json::Value;
 use std::sync::Arc;
 
-/// What a request does with streams.
+/// Access that a request needs to streams.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Access {
     Read,

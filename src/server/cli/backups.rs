@@ -30,7 +30,7 @@ pub enum Backups {
         /// Read each one, and compare it with its checksum; status 1 if one is damaged
         #[arg(long)]
         check: bool,
-        /// Where the settings come from.
+        /// Sources of the settings.
         #[command(flatten)]
         node: Serve,
     },
@@ -42,7 +42,7 @@ pub enum Backups {
         /// Backup to take [default: the newest]
         #[arg(long, value_name = "NAME")]
         name: Option<Name>,
-        /// Where the settings come from.
+        /// Sources of the settings.
         #[command(flatten)]
         node: Serve,
     },
@@ -61,7 +61,7 @@ pub enum Backups {
         /// Directory for temporary files, with room for three times the backup [default: that of the system]
         #[arg(long, value_name = "DIR")]
         work_dir: Option<PathBuf>,
-        /// Where the settings come from.
+        /// Sources of the settings.
         #[command(flatten)]
         node: Serve,
     },

@@ -46,7 +46,7 @@ pub struct Import {
     /// How to reach a node, and as whom.
     #[command(flatten)]
     pub admin: Admin,
-    /// What the files leave open.
+    /// Values that the files leave open.
     #[command(flatten)]
     pub options: FileOptions,
     /// Report what would be done, and write nothing

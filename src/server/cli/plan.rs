@@ -42,7 +42,7 @@ pub struct Directory {
     /// How to reach a node, and as whom.
     #[command(flatten)]
     pub admin: Admin,
-    /// What the files leave open.
+    /// Values that the files leave open.
     #[command(flatten)]
     pub options: FileOptions,
     /// Leave out all other realms; may be repeated
