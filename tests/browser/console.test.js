@@ -386,6 +386,14 @@ test('an export fits the server that made it, and an import reads no file of the
   await says(page, 'cannot be read: send it with the export');
 });
 
+test('a new object is offered only where one can be made', async () => {
+  for (const [list, offers] of [['/global-config/services/scripting/contexts', 0], ['/resourcetypes', 1], ['/realm-config/agents/WebAgent', 1]]) {
+    const page = await open(`/list${list}`);
+    await page.locator('main:not([aria-busy]) .rows:not(:empty)').waitFor();
+    assert.equal(await page.getByRole('link', { name: 'New', exact: true }).count(), offers, list);
+  }
+});
+
 test('an ended session keeps the form', async () => {
   const page = await open('/edit/users/babs');
   await page.getByLabel('mail', { exact: true }).fill('new@example.com');

@@ -157,12 +157,17 @@ pub fn types() -> Vec<Exchange> {
 
 /// Describes the script contexts and their engines.
 pub fn script_contexts() -> Vec<Exchange> {
-    vec![
+    let mut exchanges = vec![
         configuration("", "get", "All contexts"),
         configuration("", "post", "An action on all contexts"),
         configuration("/{context}", "get", "Reads a context"),
         configuration("/{context}", "put", "Updates a context"),
         configuration("/{context}/engineConfiguration", "get", "Reads the engine of a context"),
         configuration("/{context}/engineConfiguration", "put", "Updates the engine of a context"),
-    ]
+    ];
+    // The list of contexts is fixed.
+    for exchange in &mut exchanges {
+        exchange.answers.retain(|(status, _)| *status != 201);
+    }
+    exchanges
 }

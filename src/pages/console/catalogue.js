@@ -73,7 +73,7 @@ function kindOf(paths, name) {
   const item = isCollection ? find(paths, `${name}/{id}`)?.methods : own.methods;
   const tag = (get ?? post)?.tags?.[0] ?? name;
   const schema = item?.put?.requestBody?.content?.['application/json']?.schema;
-  const creates = parameterOf(post, '_action')?.schema?.enum?.includes('create') || (isCollection && item?.put);
+  const creates = parameterOf(post, '_action')?.schema?.enum?.includes('create') || item?.put?.responses?.['201'];
   return {
     name,
     title: tag.includes('/') || tag === name ? words(name.split('/').at(-1) ?? name) : tag,
