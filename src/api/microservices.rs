@@ -32,6 +32,7 @@ use crate::{
     app::AppState,
     audit::context,
     identity::{base_url::RealmForm, realms},
+    text::web::reading,
 };
 use actix_web::{
     HttpRequest, HttpResponse,
@@ -72,7 +73,7 @@ pub fn configure(config: &mut web::ServiceConfig) {
 pub fn configure_root(config: &mut web::ServiceConfig) {
     configure(config);
     for path in PINGS {
-        config.route(&format!("/{path}"), web::get().to(ping));
+        config.route(&format!("/{path}"), reading().to(ping));
     }
 }
 

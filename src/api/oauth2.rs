@@ -120,6 +120,7 @@ use crate::{
         base_url::{BaseUrl, RealmForm},
         realms::{self, InPath, NoRealm},
     },
+    text::web::answered_as,
     text::web::reading,
 };
 use actix_web::{
@@ -496,9 +497,7 @@ fn fail(
 async fn receive(endpoint: Endpoint, http: &HttpRequest, payload: web::Payload) -> Result<web::Bytes> {
     let (required, allow) = endpoint.methods();
     let method = http.method();
-    // HEAD is allowed wherever GET is.
-    let meant = if method == Method::HEAD { "GET" } else { method.as_str() };
-    let allowed = allow.split(", ").any(|name| name == meant);
+    let allowed = allow.split(", ").any(|name| answered_as(http) == name);
     if !allowed {
         let found: String = method.as_str().chars().take(20).collect();
         return Err(Error::method(required, allow, &found));

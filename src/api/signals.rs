@@ -38,6 +38,7 @@ use crate::{
         realms::{self, InPath},
     },
     text::json,
+    text::web::answered_as,
 };
 use actix_web::{HttpRequest, HttpResponse, web};
 use receiver::{Access, Receiver};
@@ -96,7 +97,7 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload, pat
     let addressed = realms::address(path, |rest| named(rest).is_some());
     let addressed = addressed.filter(|it| !matches!(it.realm, InPath::Relative(_))).ok_or(Error::of(Code::NotFound))?;
     let (endpoint, allowed) = named(addressed.rest).ok_or(Error::of(Code::NotFound))?;
-    let method = http.method().as_str();
+    let method = answered_as(http).as_str();
     if !allowed.split(", ").any(|name| name == method) {
         return Err(Error::method(allowed, allowed, &method.chars().take(20).collect::<String>()));
     }

@@ -14,6 +14,7 @@ use super::{
     item::MediaType,
     query::Query,
 };
+use crate::text::web::answered_as;
 use actix_web::{
     HttpRequest,
     http::header::{self, HeaderMap, HeaderName},
@@ -110,7 +111,7 @@ enum Method {
 impl Method {
     /// Determines the method. The override works for POST only, so that safe methods never change anything.
     fn of(request: &HttpRequest) -> Result<Self, Error> {
-        let real = request.method().as_str();
+        let real = answered_as(request).as_str();
         let name = match one(request.headers(), &METHOD_OVERRIDE)? {
             Some(name) if real == "POST" => name,
             _ => real,
@@ -394,7 +395,7 @@ mod tests {
             ask("PATCH", "/x", &[JSON, V2_1, ("If-Match", "\"7\"")], "[]"),
             Ok(Verb::Patch(nothing(), Match::Revision("7".into())))
         );
-        assert_eq!(ask("HEAD", "/x", &[V2_1], ""), failed(501, "Method HEAD not supported"));
+        assert_eq!(ask("HEAD", "/x", &[V2_1], ""), Ok(Verb::Read(None)));
         assert_eq!(ask("TRACE", "/x", &[V2_1], ""), failed(501, "Method TRACE not supported"));
     }
 

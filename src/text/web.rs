@@ -1,6 +1,6 @@
 //! Syntax of URLs, headers and routes.
 
-use actix_web::{Route, guard, web};
+use actix_web::{HttpRequest, Route, guard, http::Method, web};
 use std::{fmt, str::FromStr};
 
 /// Origin `scheme://host[:port]` for issuers and links, without the context path.
@@ -86,6 +86,12 @@ pub fn is_token(text: &str) -> bool {
 /// Creates a route for GET and HEAD (RFC 9110 §9.3.2).
 pub fn reading() -> Route {
     web::route().guard(guard::Any(guard::Get()).or(guard::Head()))
+}
+
+/// Returns the method by which a request is answered: GET for HEAD, whose body the HTTP layer leaves out.
+pub fn answered_as(request: &HttpRequest) -> &Method {
+    static GET: Method = Method::GET;
+    if request.method() == Method::HEAD { &GET } else { request.method() }
 }
 
 #[cfg(test)]

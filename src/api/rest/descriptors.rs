@@ -15,6 +15,7 @@ use crate::{
         response::{self, Answer, ResponseFormat},
     },
     identity::{base_url::BaseUrl, caller},
+    text::web::answered_as,
 };
 use actix_web::{HttpRequest, HttpResponse};
 use serde_json::json;
@@ -40,7 +41,7 @@ pub(super) fn wanted(request: &HttpRequest) -> Option<DescriptorFormat> {
     let is_query = ["_queryId", "_queryExpression", "_queryFilter"].iter().any(|name| params.has(name));
     if params.has("_api") {
         Some(DescriptorFormat::OpenApi)
-    } else if params.has("_crestapi") && request.method() == "GET" && !is_query {
+    } else if params.has("_crestapi") && answered_as(request) == "GET" && !is_query {
         Some(DescriptorFormat::Native)
     } else {
         None

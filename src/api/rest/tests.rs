@@ -224,8 +224,27 @@ async fn answers_look_as_they_should() {
     assert_eq!(listed.header("Content-API-Version"), Some("protocol=2.1,resource=4.1"));
     let nowhere = rig.get("/realms/root/nosuch/x").await;
     assert_eq!(nowhere.text, r#"{"code":404,"reason":"Not Found","message":"Resource 'nosuch/x' not found"}"#);
-    let head = rig.admin("HEAD", "/realms/root/users").go().await;
-    assert_eq!(head.status, 501);
+}
+
+/// RFC 9110 §9.3.2: HEAD gets the status and the headers of GET, and has its permissions.
+#[actix_web::test]
+async fn head_is_answered_like_get() {
+    let rig = Rig::new().await;
+    for (path, status) in [
+        ("/serverinfo/*", 200),
+        ("/realms/root/users/amAdmin", 200),
+        ("/realms/root/users?_queryFilter=true", 200),
+        ("/realms/root/users?_crestapi", 200),
+        ("/realms/root/realm-config/agents/OAuth2Client?_queryFilter=true", 200),
+        ("/realms/root/users/nobody", 404),
+    ] {
+        let (get, head) = (rig.get(path).await, rig.admin("HEAD", path).go().await);
+        assert_eq!((get.status, head.status), (status, status), "{path}");
+        for name in ["ETag", "Content-Type", "Content-API-Version"] {
+            assert_eq!(head.header(name), get.header(name), "{name} of {path}");
+        }
+    }
+    assert_eq!(rig.bare("HEAD", "/realms/root/users/amAdmin").go().await.status, 401);
 }
 
 /// All forms of addressing a realm, and their precedence.

@@ -29,6 +29,7 @@ use crate::{
         sessions,
     },
     state::views::Entry,
+    text::web::answered_as,
 };
 use actix_web::{
     HttpRequest, HttpResponse,
@@ -235,7 +236,7 @@ async fn answer(call: &PlainCall) -> Result<Value, Error> {
     }
     let content = thing.content(call).await?;
     caller::touch(&call.app, &thing.caller);
-    match (call.request.method(), action) {
+    match (answered_as(&call.request), action) {
         (&Method::GET, "") => thing.attributes(call),
         (&Method::POST, "get_access_token") => thing.access_token(call, &content).await,
         (&Method::POST, "introspect_token") => thing.introspection(call, &content),

@@ -29,6 +29,7 @@ use crate::{
     identity::caller::{self, SessionStorage},
     state::{applied, consensus::Unavailable},
     text::file::Size,
+    text::web::answered_as,
 };
 use actix_web::{HttpRequest, HttpResponse, http::Method};
 use quorate_raft::{RealmPath, Refusal};
@@ -180,7 +181,8 @@ fn not_committed(error: WriteError) -> Error {
 pub fn admit(trial: &TrialState, endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
     let params = Params::parse(request.query_string())?;
     let first = endpoint.split('/').next().unwrap_or_default();
-    let may = match *request.method() {
+    let method = answered_as(request);
+    let may = match *method {
         Method::GET | Method::PUT => true,
         Method::POST => params.get("_action").is_none_or(|action| ACTIONS.contains(&action)),
         Method::DELETE => trial.purpose != Purpose::DryRun && !first.eq_ignore_ascii_case("global-config"),
@@ -190,7 +192,7 @@ pub fn admit(trial: &TrialState, endpoint: &str, request: &HttpRequest) -> Resul
     if !may || !is_configured {
         return Err(Error::unsupported());
     }
-    let may_write = *request.method() != Method::GET && params.get("_action").is_none_or(|action| action == "create");
+    let may_write = method != Method::GET && params.get("_action").is_none_or(|action| action == "create");
     if let Some(writes) = trial.writes.as_ref().filter(|_| may_write) {
         writes.begin_request();
     }

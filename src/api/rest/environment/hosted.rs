@@ -18,6 +18,7 @@ use crate::{
         request::ACCEPT_API_VERSION,
     },
     scripts::variables::{self, Stored},
+    text::web::answered_as,
 };
 use actix_web::{
     body::{BoxBody, MessageBody, to_bytes},
@@ -45,7 +46,7 @@ fn as_query(request: &ServiceRequest) -> Option<Uri> {
     let is_collection =
         ["variables", "secrets", "versions"].iter().any(|name| request.path().ends_with(&format!("/{name}")));
     let query = request.query_string();
-    if *request.method() != Method::GET || !is_collection || query.contains("_query") {
+    if answered_as(request.request()) != Method::GET || !is_collection || query.contains("_query") {
         return None;
     }
     let filter = if query.contains("_onlyPending=true") { "false" } else { "true" };

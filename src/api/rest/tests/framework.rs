@@ -227,7 +227,6 @@ async fn errors_are_those_of_the_catalogue() {
         ("PUT", "/single", Some(json!({})), 400, "The singleton resource cannot be created"),
         ("GET", "/users?_queryExpression=x", None, 501, "Query not supported: null"),
         ("OPTIONS", "/notes", None, 501, "Method OPTIONS not supported"),
-        ("HEAD", "/notes/n", None, 501, "Method HEAD not supported"),
         ("TRACE", "/notes/n", None, 501, "Method TRACE not supported"),
         ("POST", "/notes?_action=fly", None, 501, "Action fly not implemented for this resource"),
         ("GET", "/global-config/realms?_queryFilter=name+eq+'x'", None, 501, "Query not supported: /name eq \"x\""),
