@@ -5,7 +5,7 @@
 //! | differences between versions                                | `Users::query`, `Users::action` |
 //! | attributes of a user                                        | [`profile`]                     |
 //! | create: defaults, required members                          | `Users::create`                 |
-//! | update merges; PUT cannot change one's own password         | `Users::update`                 |
+//! | update merges; only `amAdmin` sets its own password by PUT  | `Users::update`                 |
 //! | who may change which attributes of which user               | `Users::may_write`              |
 //! | PATCH of password and security questions, by administrators | [`patch`]                       |
 //! | actions                                                     | [`actions`]                     |
@@ -351,7 +351,8 @@ impl Resource for Users {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
         let password = changes.password;
-        if password.is_some() && is_own {
+        // The built-in administrator has nobody else to set it, and may do the same by PATCH.
+        if password.is_some() && is_own && !is_administrator(&stored.key) {
             return Err(Error::bad_request(
                 "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.",
             ));

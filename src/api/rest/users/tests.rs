@@ -258,12 +258,10 @@ async fn the_administrator_is_neither_deleted_nor_disabled() {
     assert_eq!(read.json["roles"], json!(["ui-global-admin", "ui-realm-admin"]), "one's own profile");
     assert_eq!(rig.admin("DELETE", path).go().await.error(), (403, "Forbidden"));
     assert_eq!(rig.send("PUT", path, json!({"inetUserStatus": "Inactive"})).await.error(), (403, "Forbidden"));
-    let text = "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.";
-    assert_eq!(rig.send("PUT", path, json!({"userpassword": "another horse"})).await.error(), (400, text));
     assert_eq!(rig.send("PUT", path, json!({"mail": "root@example.com"})).await.status, 200);
 }
 
-/// Like every user: by an action that needs the old password, or by a PATCH.
+/// By an action that needs the old password, by a PATCH, or by a PUT.
 #[actix_web::test]
 async fn the_administrator_changes_the_own_password() {
     let mut rig = Rig::new().await;
@@ -283,6 +281,14 @@ async fn the_administrator_changes_the_own_password() {
     let stored = rig.app.document(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).expect("stored");
     let verifier = stored.json()["userpassword"].as_str();
     assert_eq!(rig.app.passwords().verify(verifier, "third horse").await, Ok(true));
+
+    rig.admin = rig.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
+    let short = rig.send("PUT", path, json!({"userpassword": "short"})).await;
+    assert_eq!(short.error(), (400, "Minimum password length is 8."));
+    let put = rig.send("PUT", path, json!({"userpassword": "fourth horse"})).await;
+    assert_eq!(put.status, 200, "{}", put.text);
+    assert_eq!(rig.get(path).await.status, 401, "the session went with the password");
+    assert_eq!(rig.sign_in("/realms/root", "ldapService", "amAdmin", "fourth horse").await.status, 200);
 }
 
 /// An accented letter can be one or two characters, depending on the keyboard.
