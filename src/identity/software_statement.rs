@@ -1,14 +1,12 @@
 //! Software statements: what a publisher attests about all instances of a program (RFC 7591 §2.3).
 //!
-//! A publisher is an agent `SoftwarePublisher` of the realm, which names its issuer, its keys and its algorithm.
+//! A publisher is an agent `SoftwarePublisher` of the realm, which names its issuer, its keys and its algorithm. With `HS256`
+//! and its like, the key is its secret.
 
-use super::{agents, party_keys::PartyKeys};
+use super::{agent_secret::StoredSecret, agents, party_keys::PartyKeys};
 use crate::{
     app::AppState,
-    crypto::{
-        jose::{Signed, validity::Validity},
-        keys::Algorithm,
-    },
+    crypto::jose::{SignatureAlgorithm, Signed, validity::Validity},
     state::{
         inheritance,
         settings::Attributes,
@@ -20,6 +18,9 @@ use serde_json::{Map, Value};
 
 /// Type of the agents that publish software.
 const PUBLISHER: &str = "SoftwarePublisher";
+
+/// Attribute with the algorithm of a publisher.
+pub const ALGORITHM: &str = "softwareStatementSigningAlgorithm";
 
 /// Reason why a statement does not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,11 +34,11 @@ pub enum Refused {
 }
 
 /// Returns the algorithm with which a publisher signs.
-fn algorithm(views: &Views, publisher: &Entry) -> Option<Algorithm> {
+fn algorithm(views: &Views, publisher: &Entry) -> Option<SignatureAlgorithm> {
     let group = inheritance::group(views, publisher);
     let settings = inheritance::merged(publisher.json(), group.as_deref().map(Entry::json));
-    let name = Attributes::of(&settings).text("softwareStatementSigningAlgorithm").unwrap_or("RS256");
-    Algorithm::parse_asymmetric(name)
+    let name = Attributes::of(&settings).text(ALGORITHM).unwrap_or("RS256");
+    SignatureAlgorithm::parse(name)
 }
 
 /// Returns the claims of a statement that a publisher of the realm has signed.
@@ -49,8 +50,18 @@ pub async fn verified(app: &AppState, realm: &RealmPath, whole: &str) -> Result<
     let issuer = signed.says("iss").ok_or(Refused::Invalid)?;
     let views = app.views();
     let publisher = agents::by_unique(views, realm, PUBLISHER, issuer).ok_or(Refused::Unapproved)?;
-    let keys = PartyKeys::of_agent(views, &publisher).keys_for(app, &signed).await;
-    let claims = signed.verify(&keys, algorithm(views, &publisher).as_slice()).ok_or(Refused::Invalid)?;
+    let claims = match algorithm(views, &publisher).filter(|algorithm| *algorithm == signed.algorithm) {
+        Some(SignatureAlgorithm::Key(algorithm)) => {
+            let keys = PartyKeys::of_agent(views, &publisher).keys_for(app, &signed).await;
+            signed.verify(&keys, &[algorithm])
+        }
+        Some(SignatureAlgorithm::Secret(_)) => {
+            let secret = StoredSecret::of(publisher.json()).and_then(|stored| stored.open(app.keys()));
+            secret.and_then(|secret| signed.verify_with_secret(&secret))
+        }
+        None => None,
+    };
+    let claims = claims.ok_or(Refused::Invalid)?;
     let (now, validity) = (views.now().unix_secs(), Validity::of(claims).ok_or(Refused::Invalid)?);
     match validity.has_ended(now) || validity.is_to_come(now) {
         true => Err(Refused::Invalid),

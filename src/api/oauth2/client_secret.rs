@@ -11,10 +11,8 @@
 use super::{attributes::Attributes, issue::now, remote_consent};
 use crate::{
     app::AppState,
-    crypto::{
-        jose::{SignatureAlgorithm, decryption, encryption::Encryption},
-        keys::{KeyError, KeyRing},
-    },
+    crypto::jose::{SignatureAlgorithm, decryption, encryption::Encryption},
+    identity::software_statement,
     state::consensus::Unavailable,
     telemetry::log::LogLimiter,
 };
@@ -24,34 +22,13 @@ use serde_json::Value;
 use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
-/// Member of a client's document with the hash of its secret.
-pub const VERIFIER: &str = "_verifier";
-
-/// Member with the encrypted secret, if it is a key.
-pub const SEALED: &str = "_sealed";
+pub use crate::identity::agent_secret::{SEALED, StoredSecret, VERIFIER, seal};
 
 /// Member with the secret before the last change.
 pub const FORMER: &str = "_former";
 
 /// Longest time for which a former secret counts, seconds: 90 days.
 const MAX_LIFETIME: u64 = 90 * 24 * 3600;
-
-/// Secret as it is stored.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoredSecret {
-    /// Hash, as PHC string.
-    pub verifier: Box<str>,
-    /// The secret itself, encrypted, if it is a key.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sealed: Option<Box<str>>,
-}
-
-impl StoredSecret {
-    /// Returns the secret itself; `None` if only its hash is stored.
-    fn open(&self, keys: &KeyRing) -> Option<Zeroizing<Vec<u8>>> {
-        keys.open(&label(&self.verifier), self.sealed.as_deref()?).ok()
-    }
-}
 
 /// Secret that was replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,30 +49,29 @@ pub struct Secrets {
     pub former: Option<FormerSecret>,
 }
 
-/// Returns the label that binds an encrypted secret to its hash.
-fn label(verifier: &str) -> String {
-    format!("client secret {verifier}")
-}
-
-/// Encrypts a secret for the document that also has the hash `verifier`.
-///
-/// # Errors
-/// [`KeyError::Crypto`].
-pub fn seal(keys: &KeyRing, verifier: &str, secret: &str) -> Result<String, KeyError> {
-    keys.seal(&label(verifier), secret.as_bytes())
-}
-
-/// Whether a client or consent service with this document signs or decrypts with its secret.
+/// Whether a client, consent service or software publisher with this document signs or decrypts with its secret.
 pub fn is_key(document: &Value) -> bool {
     let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
-    let signing = document.get("signEncOAuth2ClientConfig").and_then(Value::as_object);
-    let texts = signing.into_iter().flatten().filter_map(|(_, value)| value.as_str());
-    let mut texts = texts.chain(remote_consent::service::algorithms(document));
     let is_shared = |name: &str| {
         matches!(SignatureAlgorithm::parse(name), Some(SignatureAlgorithm::Secret(_)))
             || Encryption::parse(Some(name), None).is_some_and(Encryption::is_shared)
     };
-    advanced.text("tokenEndpointAuthMethod") == Some("client_secret_jwt") || texts.any(is_shared)
+    advanced.text("tokenEndpointAuthMethod") == Some("client_secret_jwt") || algorithms(document).any(is_shared)
+}
+
+/// Returns an algorithm of this document for which `secret` is too short.
+pub fn too_short_for<'d>(document: &'d Value, secret: &str) -> Option<&'d str> {
+    algorithms(document).find(|name| {
+        matches!(SignatureAlgorithm::parse(name), Some(SignatureAlgorithm::Secret(mac)) if !mac.accepts(secret.as_bytes()))
+    })
+}
+
+/// Returns the values of a document that may name an algorithm.
+fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
+    let signing = document.get("signEncOAuth2ClientConfig").and_then(Value::as_object);
+    let of_client = signing.into_iter().flatten().filter_map(|(_, value)| value.as_str());
+    let of_publisher = Attributes::of(document).text(software_statement::ALGORITHM);
+    of_client.chain(remote_consent::service::algorithms(document)).chain(of_publisher)
 }
 
 /// Returns the time for which a replaced secret still counts.
@@ -107,10 +83,8 @@ pub fn lifetime_of_former(document: &Value) -> Span {
 impl Secrets {
     /// Reads the hidden members of a client's document.
     pub fn compile(document: &Value) -> Self {
-        let text = |name: &str| document.get(name).and_then(Value::as_str).map(Into::into);
         let former = document.get(FORMER).and_then(|former| FormerSecret::deserialize(former).ok());
-        let current = text(VERIFIER).map(|verifier| StoredSecret { verifier, sealed: text(SEALED) });
-        Self { current, former }
+        Self { current: StoredSecret::of(document), former }
     }
 
     /// Returns the former secret if it still counts.

@@ -2,7 +2,7 @@
 
 use super::{
     AgentType, Unique,
-    checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES, SIGNATURES_OF_CLIENTS, jwk_set, web_url},
+    checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES_OF_CLIENTS, jwk_set, web_url},
 };
 use crate::{
     api::rest::schema::{Attribute as A, Default, Schema, Section},
@@ -121,8 +121,12 @@ const PUBLISHER: &[A] = &[
     A::group("agentgroup", "Group"),
     A::secret("userpassword", "Software publisher secret"),
     A::checked("issuer", "Software publisher issuer", issuer),
-    // Symmetric algorithms are not offered: they use the secret as key, but only its hash is stored (G5).
-    A::choice("softwareStatementSigningAlgorithm", "Software statement signing Algorithm", SIGNATURES, "RS256"),
+    A::choice(
+        "softwareStatementSigningAlgorithm",
+        "Software statement signing Algorithm",
+        SIGNATURES_OF_CLIENTS,
+        "RS256",
+    ),
     KEY_LOCATION,
     JWKS_URI,
     JWK_SET,

@@ -42,6 +42,11 @@ pub async fn written(
         (Some(former), _) => former.verifier.to_string(),
         (None, _) => return Ok((Object::new(), false)),
     };
+    if let Some(algorithm) = sent.and_then(|sent| client_secret::too_short_for(document, sent)) {
+        let says =
+            format!("userpassword is too short to be a key of {algorithm}: make it as long as the algorithm's hash");
+        warnings::warn(call.request, says);
+    }
     let mut members = Object::new();
     if client_secret::is_key(document) {
         let kept = former.as_ref().and_then(|former| former.sealed.as_deref()).filter(|_| is_same);

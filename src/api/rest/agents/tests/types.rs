@@ -187,7 +187,7 @@ async fn what_an_agent_cannot_be_is_refused() {
         ("TrustedJwtIssuer/x", json!({"issuer": "x".repeat(2049)}), "JWT Issuer"),
         (
             "SoftwarePublisher/x",
-            json!({"softwareStatementSigningAlgorithm": "HS256"}),
+            json!({"softwareStatementSigningAlgorithm": "none"}),
             "Software statement signing Algorithm",
         ),
         ("SoftwarePublisher/x", json!({"publicKeyLocation": "x509"}), "Public key selector"),
@@ -308,4 +308,31 @@ async fn an_issuer_shows_saml_certificates_once_it_has_some() {
     let pem = rcgen::generate_simple_self_signed([]).expect("a certificate").cert.pem();
     assert_eq!(put(&rig, "TrustedJwtIssuer/b", with(pem.trim())).await.status, 201);
     assert_eq!(get(&rig, "TrustedJwtIssuer/b").await.json["samlCertificates"]["value"], json!([pem.trim()]));
+}
+
+/// RFC 7591 §2.3: a statement is signed, or has a MAC.
+#[actix_web::test]
+async fn a_publisher_signs_with_its_secret() {
+    use crate::{
+        crypto::jose::{SignatureAlgorithm, sign_with_secret},
+        identity::software_statement::verified,
+    };
+    const SECRET: &str = "a secret of the publisher that is long enough for each of the hashes";
+    let (rig, root) = (Rig::new().await, quorate_raft::RealmPath::root());
+    let publisher = json!({"issuer": "https://shop.example.com", "userpassword": SECRET,
+        "softwareStatementSigningAlgorithm": "HS256"});
+    let put = rig.send("PUT", "/realms/root/realm-config/agents/SoftwarePublisher/shop", publisher).await;
+    assert_eq!((put.status, put.header("Warning")), (201, None), "{}", put.text);
+    let weak = json!({"userpassword": "secret", "softwareStatementSigningAlgorithm": "HS256"});
+    let weak = rig.send("PUT", "/realms/root/realm-config/agents/SoftwarePublisher/weak", weak).await;
+    assert!(weak.header("Warning").is_some_and(|says| says.contains("too short to be a key of HS256")));
+    let stored = rig.app.document(&root, quorate_raft::Kind::Agent, "shop").expect("stored");
+    assert!(!put.text.contains(SECRET) && !stored.json().to_string().contains(SECRET));
+    let other = SECRET.to_uppercase();
+    for (algorithm, secret, counts) in [("HS256", SECRET, true), ("HS256", &other, false), ("HS512", SECRET, false)] {
+        let Some(SignatureAlgorithm::Secret(mac)) = SignatureAlgorithm::parse(algorithm) else { panic!("{algorithm}") };
+        let claims = json!({"iss": "https://shop.example.com"});
+        let statement = sign_with_secret(mac, secret.as_bytes(), "JWT", &claims).expect("signs");
+        assert_eq!(verified(&rig.app, &root, &statement).await.is_ok(), counts, "{algorithm}");
+    }
 }
