@@ -59,7 +59,7 @@ const FOREIGN: &[(&str, &str)] = &[
 const PART_OF_SERVICE: &str = "it is part of the service";
 
 /// Reason for skipping a script that was not changed since it was shipped.
-pub const SHIPPED: &str = "it is shipped with the service";
+pub const SHIPPED: &str = "AM ships it, and nobody has changed it: this server keeps its own";
 
 /// Reads the objects of a file.
 ///
