@@ -52,6 +52,8 @@ pub struct Compat {
     pub pkce_plain: bool,
     /// Lets `tokeninfo` take the token from the query.
     pub tokeninfo_query_token: bool,
+    /// Lets the password grant authenticate by any tree or chain that the client names.
+    pub auth_chain_any: bool,
     /// Sends logout tokens also to addresses of this machine and of the local link, and fetches keys from there.
     pub backchannel_to_loopback: bool,
 }

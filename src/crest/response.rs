@@ -81,7 +81,8 @@ impl From<Value> for Returned {
     }
 }
 
-static CONTENT_API_VERSION: HeaderName = HeaderName::from_static("content-api-version");
+/// Response header with the version that has answered.
+pub static CONTENT_API_VERSION: HeaderName = HeaderName::from_static("content-api-version");
 
 /// Security headers for browsers. Names and values are parsed once.
 static SECURITY: [(HeaderName, HeaderValue); 6] = [

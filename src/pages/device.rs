@@ -1,4 +1,6 @@
 //! Pages that connect a device without keyboard (RFC 8628 §3.3): enter its code, confirm, done.
+//!
+//! Programs that decide without a browser find the result in `pageData`, as on AM's pages.
 
 use super::{Cache, Frame, speech::Text};
 use actix_web::{HttpResponse, http::StatusCode};
@@ -21,6 +23,7 @@ struct Enter<'p> {
     action: &'p str,
     code: &'p str,
     problem: Option<String>,
+    is_unknown: bool,
 }
 
 /// Returns the page that asks for the code of a device. It sends `user_code` by GET to `action`; `code` is filled in.
@@ -33,7 +36,8 @@ pub fn enter(frame: &Frame, action: &str, code: &str, problem: Option<Problem>) 
         Some(Problem::Paused(_)) => StatusCode::TOO_MANY_REQUESTS,
         Some(Problem::Unknown) | None => StatusCode::OK,
     };
-    let page = Enter { frame, title: frame.say(Text::DeviceTitle), action, code, problem: told };
+    let is_unknown = problem == Some(Problem::Unknown);
+    let page = Enter { frame, title: frame.say(Text::DeviceTitle), action, code, problem: told, is_unknown };
     frame.send(status, Cache::ForBack, &page)
 }
 
@@ -67,11 +71,19 @@ pub fn confirm(frame: &Frame, ask: &Waiting<'_>) -> HttpResponse {
     frame.send(StatusCode::OK, Cache::ForBack, &Confirm { frame, title, ask })
 }
 
+#[derive(Template)]
+#[template(path = "device-done.html")]
+struct Done<'p> {
+    frame: &'p Frame,
+    title: String,
+    text: String,
+}
+
 /// Returns the last page: the person goes on at the device.
 pub fn done(frame: &Frame, is_allowed: bool) -> HttpResponse {
     let (title, text) = match is_allowed {
         true => (Text::DeviceConnected, Text::DeviceConnectedAdvice),
         false => (Text::DeviceRefused, Text::DeviceRefusedAdvice),
     };
-    frame.note(StatusCode::OK, title, text, None)
+    frame.send(StatusCode::OK, Cache::Never, &Done { frame, title: frame.say(title), text: frame.say(text) })
 }

@@ -179,6 +179,7 @@ impl Config {
         let encoded = reader.switch("compat.pre_encoded_passwords");
         let redirect_schemes_without_dot = reader.switch("compat.redirect_schemes_without_dot");
         let tokeninfo_query_token = reader.switch("compat.tokeninfo_query_token");
+        let auth_chain_any = reader.switch("compat.auth_chain_any");
         let pkce_plain = reader.switch("compat.pkce_plain");
         let backchannel_to_loopback = reader.switch("compat.backchannel_to_loopback");
         let scripts = Scripts::read(reader);
@@ -211,6 +212,7 @@ impl Config {
             compat: Compat {
                 redirect_schemes_without_dot: redirect_schemes_without_dot?,
                 pkce_plain: pkce_plain?,
+                auth_chain_any: auth_chain_any?,
                 tokeninfo_query_token: tokeninfo_query_token?,
                 backchannel_to_loopback: backchannel_to_loopback?,
             },

@@ -20,6 +20,9 @@ use serde_json::{Map, Value};
 /// Longest `cnf_key`, bytes.
 const MAX_BYTES: usize = 4 << 10;
 
+/// Optional members of a JWK that a resource server needs for its challenge (RFC 7517 §4).
+const LABELS: [&str; 3] = ["alg", "kid", "use"];
+
 /// Key to which a token is bound.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Confirmation {
@@ -61,7 +64,7 @@ impl Confirmation {
     }
 }
 
-/// Returns the required members of a public RSA or EC key; `None` for any other key.
+/// Returns the required members of a public RSA or EC key, and its [`LABELS`]; `None` for any other key.
 fn public_key(key: Map<String, Value>) -> Option<Value> {
     let names: &[&str] = match key.get("kty")?.as_str()? {
         "EC" => &["crv", "kty", "x", "y"],
@@ -70,7 +73,8 @@ fn public_key(key: Map<String, Value>) -> Option<Value> {
     };
     let key = Value::Object(key);
     PublicKey::parse(&key)?;
-    let members = names.iter().map(|name| Some(((*name).to_owned(), key.get(name)?.clone())));
+    let labels = LABELS.iter().filter(|name| key.get(name).is_some_and(Value::is_string));
+    let members = names.iter().chain(labels).map(|name| Some(((*name).to_owned(), key.get(name)?.clone())));
     members.collect::<Option<_>>().map(Value::Object)
 }
 
@@ -98,11 +102,13 @@ mod tests {
             key[name] = value;
             key
         };
+        let labelled = with(&with(&with(&rsa, "kid", json!("mine")), "alg", json!("RS256")), "use", json!("enc"));
         let thumbprint = Thumbprint::try_from(THUMBPRINT.to_owned()).expect("a thumbprint");
         for (sent, read) in [
             (json!({"x5t#S256": THUMBPRINT}), Some(Confirmation::Certificate(thumbprint))),
             (json!({"jwk": ec}), Some(Confirmation::Key(ec.clone()))),
-            (json!({"JWK": with(&ec, "kid", json!("mine"))}), Some(Confirmation::Key(ec.clone()))),
+            (json!({"JWK": with(&ec, "more", json!("mine"))}), Some(Confirmation::Key(ec.clone()))),
+            (json!({"jwk": labelled}), Some(Confirmation::Key(labelled.clone()))),
             (json!({"jwk": rsa}), Some(Confirmation::Key(rsa.clone()))),
             (json!({"jwk": with(&ec, "d", json!("AQ"))}), None),
             (json!({"jwk": with(&ec, "x", json!("AQ"))}), None),

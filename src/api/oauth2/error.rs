@@ -194,7 +194,7 @@ impl Code {
             Self::RelativeRedirectUri => "The redirection URI provided is not absolute.",
             Self::RequestNotSupported => "Request objects have to be signed.",
             Self::ServerError => "The server failed to process the request.",
-            Self::SlowDown => "The device must wait longer between two requests.",
+            Self::SlowDown => "The polling interval has not elapsed since the last request",
             Self::TemporarilyUnavailable => "The service is temporarily unavailable, try again later.",
             Self::UnapprovedSoftwareStatement => "The realm accepts no software statements of this issuer.",
             Self::UnauthorizedClient => {
@@ -310,6 +310,13 @@ impl Error {
     pub fn no_bearer(realm: &RealmPath) -> Self {
         let challenge = format!("Bearer realm=\"{}\"", quotable(realm.as_str()));
         Self { head: Head::Challenge(challenge), ..Self::of(Code::InvalidToken) }
+    }
+
+    /// Error for a token in the query, where it does not count.
+    pub fn bearer_in_query(realm: &RealmPath) -> Self {
+        let says = "Send the access token in the header Authorization. The server takes it from the query with its setting \
+                    compat.tokeninfo_query_token.";
+        Self { head: Self::no_bearer(realm).head, ..Self::new(Code::InvalidToken, says) }
     }
 
     pub fn method(required: &'static str, allow: &'static str, found: &str) -> Self {

@@ -259,6 +259,12 @@ pub fn claimed(client_id: &str, claims: &Map<String, Value>) -> Option<Params<'s
     params.push("client_id", client_id.to_owned());
     let is_param = |name: &str| consent::is_asked(name) && !ABOUT.contains(&name) && name != "client_id";
     for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
+        // AM's clients may write the scope as a list.
+        let words = value.as_array().filter(|_| name == "scope");
+        if let Some(words) = words.and_then(|words| words.iter().map(Value::as_str).collect::<Option<Vec<_>>>()) {
+            params.push(name.clone(), words.join(" "));
+            continue;
+        }
         let values = match value {
             Value::Array(values) if REPEATABLE.contains(&&**name) => values.iter().collect(),
             value => vec![value],

@@ -50,8 +50,10 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         return Err(Error::invalid_request("Access Token cannot be provided in both query and header"));
     }
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
-    let presented = presented.or(in_query.filter(|_| app.front().compat.tokeninfo_query_token));
-    let presented = presented.ok_or_else(|| Error::no_bearer(&request.realm))?;
+    if in_query.is_some() && !app.front().compat.tokeninfo_query_token {
+        return Err(Error::bearer_in_query(&request.realm));
+    }
+    let presented = presented.or(in_query).ok_or_else(|| Error::no_bearer(&request.realm))?;
     let token = holder::find(app, request.http, presented).await?.ok_or_else(invalid)?;
     let facts = token.facts();
     let realm = RealmPath::from(facts.realm);

@@ -19,7 +19,7 @@ use crate::{
         },
     },
     crest::{
-        Error, Object, Params, RestSettings, Version, body,
+        Accepted, Error, Object, Params, RestSettings, Version, body,
         response::{self, ResponseFormat},
     },
     identity::sessions::cookies,
@@ -35,21 +35,38 @@ use serde_json::{Map, Value, json};
 
 const VERSIONS: [Version; 2] = [Version(1, 2), Version(2, 1)];
 
+/// Version that most clients ask for. It answers like 2.1, under its own number.
+const USUAL: Version = Version(2, 0);
+
 /// Serves the endpoint.
 pub async fn handle(call: PlainCall) -> HttpResponse {
     let header = call.request.headers().get("Accept-API-Version").and_then(|value| value.to_str().ok());
     let settings = RestSettings::of(&call.app);
-    let selected = settings.accepted(header).and_then(|accepted| settings.select(&VERSIONS, accepted.resource));
-    let version = match selected {
-        Ok(version) => version,
+    let select = |accepted: Accepted| match accepted.resource {
+        Some(USUAL) => Ok((accepted, USUAL)),
+        asked => settings.select(&VERSIONS, asked).map(|version| (accepted, version)),
+    };
+    let (accepted, version) = match settings.accepted(header).and_then(select) {
+        Ok(selected) => selected,
         Err(error) => return response::fail(&error, ResponseFormat::default()),
     };
     let reply = attempt(&call).await;
     count(&reply);
+    let mut answered = respond(&call, version, reply);
+    // As in AM, this version also repeats the protocol.
+    let both = (version == USUAL && accepted.protocol_named)
+        .then(|| format!("protocol={},resource={version}", accepted.protocol));
+    if let Some(both) = both.and_then(|both| both.try_into().ok()) {
+        answered.headers_mut().insert(response::CONTENT_API_VERSION.clone(), both);
+    }
+    answered
+}
+
+fn respond(call: &PlainCall, version: Version, reply: Result<Reply, Failure>) -> HttpResponse {
     match reply {
         Ok(Reply::Step { auth_id, prompt, chain }) => step(version, Some(auth_id), prompt, chain),
         Ok(Reply::Suspended(prompt)) => step(version, None, prompt, false),
-        Ok(Reply::Success(success)) => succeeded(&call, version, success),
+        Ok(Reply::Success(success)) => succeeded(call, version, success),
         Ok(
             Reply::Kept(UnchangedSession { token, success_url })
             | Reply::Unconfirmed(UnchangedSession { token, success_url }),

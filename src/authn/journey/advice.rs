@@ -116,13 +116,18 @@ fn scene_advices(scene: &JourneyContext<'_>, pairs: &[(String, String)]) -> Vec<
         Some((realm, rest)) if realm.starts_with('/') => (realm == scene.realm.as_str()).then(|| rest.to_owned()),
         _ => Some(value.to_owned()),
     };
+    // A realm is named by its path, with or without the first slash.
+    let is_here = |named: &str| {
+        let path = scene.realm.as_str();
+        named == path || (!named.is_empty() && path.strip_prefix('/') == Some(named))
+    };
     let wanted = |(name, value): &(String, String)| match name.as_str() {
         "AuthLevelConditionAdvice" => own(value)?.parse().ok().map(RequestedService::Level),
         "AuthenticateToServiceConditionAdvice" | "AuthenticateToTreeConditionAdvice" => {
             own(value).map(RequestedService::Service)
         }
         "AuthSchemeConditionAdvice" => own(value).map(RequestedService::Module),
-        "AuthenticateToRealmConditionAdvice" => (value == scene.realm.as_str()).then_some(RequestedService::Default),
+        "AuthenticateToRealmConditionAdvice" => is_here(value).then_some(RequestedService::Default),
         _ => None,
     };
     pairs.iter().filter_map(wanted).take(MAX_ADVICES).collect()

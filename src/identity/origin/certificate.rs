@@ -49,7 +49,7 @@ impl Certificate {
 /// Form in which a proxy writes a certificate into a header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// PEM, percent-encoded: nginx's `$ssl_client_escaped_cert`.
+    /// PEM, percent-encoded as by nginx's `$ssl_client_escaped_cert`, or with spaces for line breaks as by Apache.
     UrlEncodedPem,
     /// DER in base64, perhaps between colons: the header `Client-Cert` (RFC 9440 §2.1).
     Base64,
@@ -74,7 +74,7 @@ impl Format {
 }
 
 fn from_pem(escaped: &str) -> Option<Certificate> {
-    let pem = percent::decode(escaped)?;
+    let pem = percent::decode(escaped)?.replace("----- ", "-----\n").replace(" -----", "\n-----");
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).take(MAX_CHAIN + 1).collect();
     Certificate::new(&chain.ok()?)
 }
@@ -126,6 +126,7 @@ mod tests {
         let rows: &[(&str, Format, &[&str], bool)] = &[
             ("10.0.0.1", escaped, &[&pem], true),
             ("10.0.0.1", escaped, &[&both], true),
+            ("10.0.0.1", escaped, &[&own.pem().replace('\n', " ")], true),
             ("10.0.0.1", coded, &[&base64], true),
             ("10.0.0.1", coded, &[&format!(":{base64}:")], true),
             ("10.0.0.1", listed, &[&envoy], true),

@@ -301,6 +301,13 @@ pub const SETTINGS: &[Setting] = &[
         "whether `tokeninfo` takes `?access_token=`, which leaves tokens in the logs of proxies",
     ),
     setting(
+        "compat.auth_chain_any",
+        Switch,
+        Some("false"),
+        None,
+        "whether `auth_chain` of the password grant may name any tree or chain, also one that asks for less than the usual one",
+    ),
+    setting(
         "compat.backchannel_to_loopback",
         Switch,
         Some("false"),

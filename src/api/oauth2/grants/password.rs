@@ -6,6 +6,7 @@
 //! | 6749 §4.3.2 | `username` and `password` REQUIRED, `scope` OPTIONAL    | [`grant`]            |
 //! | 6749 §4.3.2 | protected against brute force                           | the journey          |
 //! | AM          | `passwordGrantAuthService`, else the realm's default    | [`direct::identify`] |
+//! | AM          | another `auth_chain` needs `compat.auth_chain_any`      | `service`            |
 //! | AM          | a journey that asks for more than a password is a fault | [`grant`]            |
 
 use crate::{
@@ -18,9 +19,12 @@ use crate::{
         token::TokenRequest,
         user_tokens::UserTokens,
     },
-    authn::journey::{
-        direct::{self, Identified},
-        failure::Failure,
+    authn::{
+        journey::{
+            direct::{self, Identified},
+            failure::Failure,
+        },
+        settings::AuthenticationSettings,
     },
     crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id},
     identity::caller,
@@ -38,11 +42,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let required =
         |name: &str| params.get(name).ok_or_else(|| Error::invalid_request(format!("Missing parameter, '{name}'")));
     let credentials = (required("username")?, required("password")?);
-    let service = provider.password_service.as_deref();
-    if params.get("auth_chain").is_some_and(|chain| Some(chain) != service) {
-        // Otherwise clients could choose the weakest one.
-        return Err(Error::invalid_request("auth_chain must be the one that the provider is configured with"));
-    }
+    let service = service(asked)?;
     if app.keeps_old_formats() {
         return Err(Error::upgrading());
     }
@@ -78,6 +78,23 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     });
     let tokens = UserTokens::prepare(asked, GrantType::Password, authorization.clone(), entry, scope).await?;
     tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(DRAFT_WINDOW_MS)).await
+}
+
+/// Returns the tree or chain that authenticates; `None` for the realm's default. Clients do not choose another one,
+/// because they could choose the weakest.
+fn service<'r>(asked: &'r TokenRequest<'_>) -> Result<Option<&'r str>> {
+    let (app, configured) = (asked.http.app, asked.provider.password_service.as_deref());
+    let Some(named) = asked.http.params.get("auth_chain") else { return Ok(configured) };
+    let is_usual = match configured {
+        Some(configured) => named == configured,
+        None => named == AuthenticationSettings::of(app, &asked.http.realm).core.org_config,
+    };
+    if is_usual || app.front().compat.auth_chain_any {
+        return Ok(Some(named));
+    }
+    Err(Error::invalid_request(
+        "auth_chain must be the one that the realm is configured with, unless the server has the setting compat.auth_chain_any",
+    ))
 }
 
 /// Returns the error for a failed journey: one text for all reasons, unless the provider reveals the journey's message.

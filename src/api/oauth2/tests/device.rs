@@ -81,7 +81,7 @@ async fn a_device_waits_between_polls_and_learns_of_the_end() {
     assert_eq!(poll(&world, &device, &[]).await.error().1, "authorization_pending");
     assert_eq!(
         poll(&world, &device, &[]).await.error(),
-        error(400, "slow_down", "The device must wait longer between two requests.")
+        error(400, "slow_down", "The polling interval has not elapsed since the last request")
     );
     world.wait(11).await;
     assert_eq!(poll(&world, &device, &[]).await.error().1, "authorization_pending");
@@ -166,5 +166,20 @@ async fn a_device_that_was_allowed_learns_of_the_logout() {
         let device = start(&world, &[]).await;
         press(&world, &session, &device, &open(&world, &session, &device).await, decision).await;
         assert_eq!(client_based_sessions::clients_to_tell(&world, &session), told);
+    }
+}
+
+#[actix_web::test]
+async fn a_program_reads_the_result_of_its_decision() {
+    let world = world().await;
+    let session = world.session("demo").await;
+    for decision in ["allow", "deny"] {
+        let device = start(&world, &[]).await;
+        let code = device["user_code"].as_str().expect("a code");
+        let pairs = [("user_code", code), ("csrf", &session), ("decision", decision)];
+        for result in ["done: true", r#"errorCode: "not_found""#] {
+            let page = world.send(with_session(post(&format!("{ALPHA}/device/user"), &pairs), &session)).await;
+            assert!(page.body.contains(&format!(r#"pageData = {{ locale: "en", {result} }}"#)), "{}", page.body);
+        }
     }
 }

@@ -3,7 +3,10 @@
 use super::*;
 
 async fn world() -> World {
-    let world = World::new().await;
+    prepared(World::new().await).await
+}
+
+async fn prepared(world: World) -> World {
     let password = world.app.passwords().hash("Ch4ng31t!").await.expect("hashes");
     let body = json!({ "username": "Zoë", "uid": ["Zoë"], "inetUserStatus": ["Active"], "userpassword": password });
     world.write("/", Kind::User, "zoë", body).await;
@@ -49,4 +52,27 @@ async fn it_is_off_by_default() {
     let world = world().await;
     world.write("/", Kind::Service, provider::PROVIDER, json!({})).await;
     assert_eq!(login(&world, "zoë", "Ch4ng31t!").await.error().1, "unsupported_grant_type");
+}
+
+#[actix_web::test]
+async fn another_chain_than_the_usual_one_needs_a_switch() {
+    let by = async |world: &World, chain: &str| {
+        let user = [("grant_type", "password"), ("username", "zoë"), ("password", "Ch4ng31t!"), ("scope", "read")];
+        let client = [("client_id", "old"), ("client_secret", SECRET), ("auth_chain", chain)];
+        world.send(post("/am/oauth2/access_token", &[&user[..], &client[..]].concat())).await
+    };
+    let strict = world().await;
+    assert_eq!(by(&strict, "ldapService").await.status, 200);
+    let (status, code, says) = by(&strict, "Example").await.error();
+    assert_eq!((status, &*code), (400, "invalid_request"));
+    assert!(says.contains("compat.auth_chain_any"), "{says}");
+    let provider = json!({ "grantTypes": ["password"], "passwordGrantAuthService": "Example" });
+    strict.write("/", Kind::Service, provider::PROVIDER, json!({ "advancedOAuth2Config": provider })).await;
+    assert_eq!((by(&strict, "Example").await.status, by(&strict, "ldapService").await.status), (200, 400));
+
+    let mut front = testing::front();
+    front.compat.auth_chain_any = true;
+    let lax = prepared(World::with_front(front).await).await;
+    assert_eq!(by(&lax, "Example").await.status, 200);
+    assert_eq!(by(&lax, "nosuch").await.status, 400, "the named one is asked, and no other");
 }

@@ -71,6 +71,14 @@ async fn what_the_client_has_signed_wins_over_the_address() {
 }
 
 #[actix_web::test]
+async fn the_scope_may_be_a_list() {
+    let (world, session) = world(json!({ "requestObjectProcessing": "JAR" })).await;
+    let object = signed(&world, Algorithm::ES256, &merged(claims(), &json!({ "scope": ["read", "write"] })));
+    let answer = allow(&world, &session, &open(&world, &session, &object, &[]).await).await;
+    assert_eq!(world.redeem("c", &answer["code"], &[]).await.json()["scope"], "read write");
+}
+
+#[actix_web::test]
 async fn a_signed_request_can_demand_a_fresh_login() {
     let (world, old) = world(json!({ "requestObjectProcessing": "JAR" })).await;
     let mut said = claims();

@@ -62,7 +62,9 @@ async fn what_is_not_presented_properly_is_invalid() {
         assert_eq!(reply.header("www-authenticate"), "Bearer realm=\"/\", error=\"invalid_token\"");
     }
     let uri = format!("/am/oauth2/tokeninfo?access_token={token}");
-    assert_eq!(world.get(&uri).await.error(), invalid, "not from the URI");
+    let (status, code, says) = world.get(&uri).await.error();
+    assert_eq!((status, &*code), (401, "invalid_token"), "not from the URI");
+    assert!(says.contains("compat.tokeninfo_query_token"), "{says}");
     let both = world.send(with_bearer(TestRequest::get().uri(&uri), &token)).await;
     let says = "Access Token cannot be provided in both query and header";
     assert_eq!(both.error(), error(400, "invalid_request", says));

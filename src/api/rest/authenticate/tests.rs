@@ -28,7 +28,8 @@ async fn the_endpoint_answers_as_in_am() {
     assert_eq!(am.bare().header("X-Requested-With", "curl").go().await.status, 200);
 
     for (asked, answers) in [
-        ("resource=2.0, protocol=1.0", "resource=2.1"),
+        ("resource=2.0, protocol=1.0", "protocol=1.0,resource=2.0"),
+        ("resource=2.0", "resource=2.0"),
         ("protocol=1.0,resource=2.1", "resource=2.1"),
         ("resource=1.0", "resource=1.2"),
         ("resource=1.2", "resource=1.2"),
@@ -93,6 +94,20 @@ async fn bodies_are_read_as_in_am() {
     part["callbacks"] = json!([{"type": "NameCallback", "input": [{"value": "x"}]}]);
     assert_eq!(failed(&am.ask("").json(&part).await), (400, kind));
     assert!(!token(&am.answer(&step, &[json!(PASSWORD)]).await).is_empty());
+}
+
+#[actix_web::test]
+async fn advice_names_a_realm_with_or_without_its_slash() {
+    let am = Am::new().await;
+    am.rig.realm("alpha").await;
+    for (named, status) in [("/alpha", 200), ("alpha", 200), ("beta", 400), ("/", 400)] {
+        let advice = crate::text::percent::encode(&format!(
+            "<Advices><AttributeValuePair><Attribute name=\"AuthenticateToRealmConditionAdvice\"/><Value>{named}</Value>\
+             </AttributeValuePair></Advices>"
+        ));
+        let query = format!("?authIndexType=composite_advice&authIndexValue={advice}");
+        assert_eq!(am.at("/realms/root/realms/alpha", &query).go().await.status, status, "{named}");
+    }
 }
 
 /// Parameters, and the index types.

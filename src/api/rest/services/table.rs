@@ -190,7 +190,7 @@ const PROVIDERS: &[A] = &[
         "CTS_ONE_TO_ONE_MODEL",
     ),
     A::flag("jwtTokenLifetimeValidationEnabled", "Enforce JWT Unreasonable Lifetime", true),
-    A::int("jwtTokenUnreasonableLifetime", "JWT Unreasonable Lifetime (seconds)", 1, 86_400),
+    A::int("jwtTokenUnreasonableLifetime", "JWT Unreasonable Lifetime (seconds)", 1, 1800),
     A::list("jwtTokenRequiredClaims", "Required Claims in JWTs"),
     A::flag("allowUnauthorisedAccessToUserCodeForm", "Allow Unauthorised Access To User Code Form", false),
 ];

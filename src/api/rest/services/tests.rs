@@ -210,7 +210,7 @@ async fn realms_take_the_defaults_of_the_cluster_at_creation() {
     assert_eq!(put.status, 200, "{}", put.text);
     assert_eq!(
         (&put.json["blacklistCacheSize"], &put.json["jwtTokenUnreasonableLifetime"]),
-        (&json!(10_000), &json!(86_400))
+        (&json!(10_000), &json!(1800))
     );
     assert_eq!(put.json["defaults"]["deviceCodeConfig"]["deviceCodeLifetime"], 300);
     let alpha = RealmPath::from("/alpha");

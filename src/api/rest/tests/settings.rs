@@ -276,7 +276,7 @@ async fn plain_endpoints_have_the_configured_version() {
     assert_eq!((authenticate(None).await, attributes().await.status), (newest.clone(), 200));
     set(&rig, json!({"defaultVersion": "Oldest"})).await;
     assert_eq!((authenticate(None).await, attributes().await.status), ((200, "resource=1.2".to_owned()), 200));
-    assert_eq!(authenticate(Some("resource=2.0")).await, newest);
+    assert_eq!(authenticate(Some("resource=2.0")).await, (200, "resource=2.0".to_owned()));
     let refused = rig.admin("PUT", PATH).header("Accept-API-Version", "protocol=2.1,resource=1.0");
     assert_eq!(refused.json(&json!({"defaultVersion": "None"})).await.status, 200);
     let none = (400, "No requested version specified and behavior set to NONE.");
