@@ -113,6 +113,7 @@ pub mod request;
 pub mod response;
 pub mod scan;
 pub mod serve;
+mod served;
 pub mod settings;
 mod text;
 pub mod version;
@@ -127,7 +128,8 @@ pub use patch::Patch;
 pub use query::{Listing, Query, Totals};
 pub use request::{Head, Match, Verb};
 pub use response::Returned;
-pub use serve::{Served, serve};
+pub use serve::serve;
+pub use served::Served;
 pub use settings::RestSettings;
 pub use version::{Accepted, Protocol, Version};
 

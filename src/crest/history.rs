@@ -4,13 +4,12 @@
 //! the change, and deleted with the resource. To go back, callers PUT its content: that is checked like any other change,
 //! and fences never move backwards (G3).
 
-use super::{Call, Object, Resource};
+use super::{Call, Object, Served};
 use crate::{
     app::{delete, put},
     state::history::{self, EarlierVersion},
 };
 use actix_web::HttpMessage;
-use futures_util::future::LocalBoxFuture;
 use quorate_raft::{DocumentKey, Precondition, Write, documents::Change};
 use serde_json::{Value, json};
 
@@ -58,13 +57,11 @@ fn with_current(content: &mut Object, current: &Value) {
 }
 
 /// Reads a resource that is about to be changed, for [`amend`].
-pub(super) fn note<'c, R: Resource>(resource: &'c R, call: &'c Call<'c>, id: &'c str) -> LocalBoxFuture<'c, ()> {
-    Box::pin(async move {
-        let Some(key) = resource.versioned(call.realm, id) else { return };
-        if let Ok(item) = resource.read(call, id).await {
-            call.request.extensions_mut().insert(Before(key, item.content));
-        }
-    })
+pub(super) async fn note(resource: &dyn Served, call: &Call<'_>, id: &str) {
+    let Some(key) = resource.versioned(call.realm, id) else { return };
+    if let Ok(item) = resource.read(call, id).await {
+        call.request.extensions_mut().insert(Before(key, item.content));
+    }
 }
 
 /// Adds the writes that keep the histories of the written documents up to date.

@@ -1,8 +1,7 @@
 //! Calls the method of a resource for a request, and converts the result to HTTP.
 
 use super::{
-    ActionDescription, Call, Create, Description, Error, Head, Item, Match, Object, Operation, Resource, RestSettings,
-    Shape, Verb, Version, body,
+    Call, Create, Error, Head, Item, Match, Object, Operation, RestSettings, Served, Shape, Verb, body,
     cookie::Position,
     history,
     item::MediaType,
@@ -20,41 +19,8 @@ use crate::{
     text::percent,
 };
 use actix_web::{HttpRequest, HttpResponse};
-use futures_util::future::LocalBoxFuture;
 use quorate_raft::RealmPath;
 use std::cell::Cell;
-
-/// Object-safe form of [`Resource`] for the routing table.
-pub trait Served: 'static {
-    /// Returns the shape of the resource.
-    fn shape(&self) -> Shape;
-
-    /// See [`Resource::is_public`].
-    fn is_public(&self) -> bool;
-
-    /// See [`Resource::describe`].
-    fn describe(&self) -> Description;
-
-    /// See [`Resource::versions`].
-    fn versions(&self) -> &[Version];
-
-    /// See [`Resource::without_body`].
-    fn without_body(&self) -> Option<Error>;
-
-    /// Selects the version for a request, and the format of the response.
-    ///
-    /// # Errors
-    /// 404 if no version matches; 400 if the caller must name a version but has not.
-    fn manner(&self, head: &Head) -> Result<ResponseFormat, Error>;
-
-    /// Runs the requested operation.
-    fn run<'s>(
-        &'s self,
-        call: &'s Call<'s>,
-        at: Place<'s>,
-        asked: RequestedOperation<'s>,
-    ) -> LocalBoxFuture<'s, Result<Answer, Error>>;
-}
 
 /// Position of a request in the paths of a resource.
 #[derive(Clone, Copy, Debug)]
@@ -66,13 +32,13 @@ pub struct Place<'p> {
 }
 
 /// Requested operation and format.
-pub struct RequestedOperation<'v> {
+struct RequestedOperation<'v> {
     /// The operation.
-    pub verb: &'v Verb,
+    verb: &'v Verb,
     /// Whether the path contains the id of a new resource.
-    pub put: bool,
+    put: bool,
     /// Media type for a single field (`_mimeType`).
-    pub media_type: Option<&'v MediaType>,
+    media_type: Option<&'v MediaType>,
 }
 
 /// Request for which a resource was found.
@@ -125,7 +91,7 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
             written: Cell::default(),
         };
         let asked = RequestedOperation { verb: &verb, put: head.is_put(), media_type: head.media_type.as_ref() };
-        let answer = resource.run(&call, place, asked).await?;
+        let answer = run(resource, &call, place, asked).await?;
         Ok::<_, Error>((answer, call.written.get()))
     };
     match answer.await {
@@ -164,123 +130,82 @@ async fn session(app: &AppState, request: &HttpRequest, public: bool) -> Result<
     Ok(caller::of_request(app, request))
 }
 
-impl<R: Resource> Served for R {
-    fn shape(&self) -> Shape {
-        Resource::shape(self)
+/// Runs the requested operation.
+async fn run(
+    resource: &dyn Served,
+    call: &Call<'_>,
+    at: Place<'_>,
+    asked: RequestedOperation<'_>,
+) -> Result<Answer, Error> {
+    let id = at.id.unwrap_or_default();
+    if matches!(asked.verb, Verb::Action(name, _) if name == history::ACTION)
+        && let Some(key) = resource.versioned(call.realm, id)
+    {
+        resource.permit(call, at.id, &Verb::Read(None))?;
+        let current = resource.read(call, id).await?.whole();
+        return Ok(Answer::Result(history::list(call, &key, current).into()));
     }
-
-    fn is_public(&self) -> bool {
-        Resource::is_public(self)
-    }
-
-    fn describe(&self) -> Description {
-        let mut description = Resource::describe(self);
-        if self.versioned(&RealmPath::root(), "").is_some() {
-            let action = ActionDescription::new(history::ACTION, "Earlier versions, newest first; PUT one to go back");
-            let on_instance = Resource::shape(self) == Shape::Collection;
-            description.actions.push(ActionDescription { on_instance, ..action });
+    resource.permit(call, at.id, asked.verb)?;
+    placed(resource.shape(), at, asked.verb, asked.put)?;
+    let shown = |item: Item| Answer::Item(call.fields.apply(item));
+    let created = |item: Item| {
+        let url = url(call);
+        let url = url.trim_end_matches('/');
+        let location = match (asked.put, resource.shape()) {
+            (true, _) | (_, Shape::Singleton) => url.to_owned(),
+            (false, Shape::Collection | Shape::List) => format!("{url}/{}", percent::encode(&item.id)),
+        };
+        Answer::Created(call.fields.apply(item), location)
+    };
+    Ok(match asked.verb {
+        Verb::Create(content) => {
+            let id = at.id.filter(|_| asked.put).or((asked.put && at.id.is_none()).then_some(""));
+            created(resource.create(call, Create { id, content }).await?)
         }
-        description
-    }
-
-    fn versions(&self) -> &[Version] {
-        Resource::versions(self)
-    }
-
-    fn without_body(&self) -> Option<Error> {
-        Resource::without_body(self)
-    }
-
-    fn manner(&self, head: &Head) -> Result<ResponseFormat, Error> {
-        let version = head.settings.select(Resource::versions(self), head.accepted.resource)?;
-        Ok(ResponseFormat {
-            pretty: head.pretty,
-            protocol: head.accepted.protocol,
-            version: Some(version),
-            cache_control: self.cache_control(),
-            id_in_v1: self.shows_id_in_protocol_1(),
-            written: None,
-        })
-    }
-
-    fn run<'s>(
-        &'s self,
-        call: &'s Call<'s>,
-        at: Place<'s>,
-        asked: RequestedOperation<'s>,
-    ) -> LocalBoxFuture<'s, Result<Answer, Error>> {
-        Box::pin(async move {
-            let id = at.id.unwrap_or_default();
-            if matches!(asked.verb, Verb::Action(name, _) if name == history::ACTION)
-                && let Some(key) = self.versioned(call.realm, id)
-            {
-                self.permit(call, at.id, &Verb::Read(None))?;
-                let current = self.read(call, id).await?.whole();
-                return Ok(Answer::Result(history::list(call, &key, current).into()));
+        Verb::Put(content) if !resource.put_creates() => {
+            let when = &Match::Any;
+            shown(changed(resource, call, at, when, async || resource.update(call, id, content, when).await).await?)
+        }
+        Verb::Put(content) => match upsert(resource, call, at, content).await? {
+            (item, true) => created(item),
+            (item, false) => shown(item),
+        },
+        Verb::Update(content, when) => {
+            shown(changed(resource, call, at, when, async || resource.update(call, id, content, when).await).await?)
+        }
+        Verb::Read(known) => {
+            let item = resource.read(call, id).await?;
+            match (known, &item.revision, asked.media_type) {
+                (Some(known), Some(revision), _) if known == revision => Answer::NotModified(revision.clone()),
+                (_, _, None) => shown(item),
+                (_, _, Some(media_type)) => {
+                    let item = call.fields.apply(item);
+                    Answer::Field(media_type.bytes(&item)?, media_type.clone(), item.revision)
+                }
             }
-            self.permit(call, at.id, asked.verb)?;
-            placed(Resource::shape(self), at, asked.verb, asked.put)?;
-            let shown = |item: Item| Answer::Item(call.fields.apply(item));
-            let created = |item: Item| {
-                let url = url(call);
-                let url = url.trim_end_matches('/');
-                let location = match (asked.put, Resource::shape(self)) {
-                    (true, _) | (_, Shape::Singleton) => url.to_owned(),
-                    (false, Shape::Collection | Shape::List) => format!("{url}/{}", percent::encode(&item.id)),
-                };
-                Answer::Created(call.fields.apply(item), location)
-            };
-            Ok(match asked.verb {
-                Verb::Create(content) => {
-                    let id = at.id.filter(|_| asked.put).or((asked.put && at.id.is_none()).then_some(""));
-                    created(self.create(call, Create { id, content }).await?)
-                }
-                Verb::Put(content) if !self.put_creates() => {
-                    let when = &Match::Any;
-                    shown(changed(self, call, at, when, async || self.update(call, id, content, when).await).await?)
-                }
-                Verb::Put(content) => match upsert(self, call, at, content).await? {
-                    (item, true) => created(item),
-                    (item, false) => shown(item),
-                },
-                Verb::Update(content, when) => {
-                    shown(changed(self, call, at, when, async || self.update(call, id, content, when).await).await?)
-                }
-                Verb::Read(known) => {
-                    let item = self.read(call, id).await?;
-                    match (known, &item.revision, asked.media_type) {
-                        (Some(known), Some(revision), _) if known == revision => Answer::NotModified(revision.clone()),
-                        (_, _, None) => shown(item),
-                        (_, _, Some(media_type)) => {
-                            let item = call.fields.apply(item);
-                            Answer::Field(media_type.bytes(&item)?, media_type.clone(), item.revision)
-                        }
-                    }
-                }
-                Verb::Delete(when) => shown(self.delete(call, id, when).await?),
-                Verb::Patch(Ok(changes), when) => {
-                    shown(changed(self, call, at, when, async || self.patch(call, id, changes, when).await).await?)
-                }
-                Verb::Patch(Err(error), _) => {
-                    let can = Resource::describe(self).has(Operation::Patch);
-                    return Err(if can { error.clone() } else { Error::unsupported() });
-                }
-                Verb::Query(query) => {
-                    let listing = self.query(call, query).await?;
-                    let next = listing.next.as_ref();
-                    let cookie = next.and_then(|next| next.seal(call.app, &cookie_of(call.realm, at, query)));
-                    Answer::Listing(listing, cookie, call.fields.clone())
-                }
-                Verb::Action(name, content) => Answer::Result(self.action(call, at.id, name, content).await?),
-            })
-        })
-    }
+        }
+        Verb::Delete(when) => shown(resource.delete(call, id, when).await?),
+        Verb::Patch(Ok(changes), when) => {
+            shown(changed(resource, call, at, when, async || resource.patch(call, id, changes, when).await).await?)
+        }
+        Verb::Patch(Err(error), _) => {
+            let can = resource.describe().has(Operation::Patch);
+            return Err(if can { error.clone() } else { Error::unsupported() });
+        }
+        Verb::Query(query) => {
+            let listing = resource.query(call, query).await?;
+            let next = listing.next.as_ref();
+            let cookie = next.and_then(|next| next.seal(call.app, &cookie_of(call.realm, at, query)));
+            Answer::Listing(listing, cookie, call.fields.clone())
+        }
+        Verb::Action(name, content) => Answer::Result(resource.action(call, at.id, name, content).await?),
+    })
 }
 
 /// Changes a resource. If the caller named no revision, the operation is repeated when another request has changed the
 /// resource in the meantime.
-async fn changed<R: Resource>(
-    resource: &R,
+async fn changed(
+    resource: &dyn Served,
     call: &Call<'_>,
     at: Place<'_>,
     when: &Match,
@@ -304,8 +229,8 @@ async fn changed<R: Resource>(
 
 /// Creates a resource, or updates it if it exists. Retries if it is deleted in between. The second value tells whether
 /// it was created.
-async fn upsert<R: Resource>(
-    resource: &R,
+async fn upsert(
+    resource: &dyn Served,
     call: &Call<'_>,
     at: Place<'_>,
     content: &Object,
