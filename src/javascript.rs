@@ -10,15 +10,16 @@
 //! | a script that …                          | ends by                                                              |
 //! |------------------------------------------|----------------------------------------------------------------------|
 //! | computes or waits for too long           | the interrupt handler of the worker; then the pool kills the process |
-//! | needs too much memory or stack           | an error of the engine; the worker starts the engine again           |
+//! | needs too much memory or stack           | an error of the engine                                               |
 //! | crashes the engine                       | its process; the request fails, the node goes on                     |
-//! | changes built-in objects or sets globals | its own realm: each run has a new one, the library is frozen         |
+//! | changes built-in objects or sets globals | nothing: all memory of the engine is set back after each run         |
 //! | wants files, sockets, the environment    | nothing: its process has none of them and may open none              |
 //!
 //! QuickJS is written in C, so it runs in processes of its own (`quorate script-worker`). They hold no key, no secret
 //! and no connection but the one to their node. Policies in [Rego](worker::rego) run there, too.
 
 mod pool;
+mod process;
 mod wire;
 pub mod worker;
 
@@ -29,7 +30,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{future::Future, sync::Arc, time::Duration};
 
-pub use pool::{COMMAND, Engine, Launch};
+pub use pool::Engine;
+pub use process::{COMMAND, Launch};
 
 /// Levels of scripts that run inside each other, when a script calls this server and that runs a script again.
 pub const MAX_DEPTH: usize = 3;
@@ -70,6 +72,8 @@ pub struct Job<'j> {
     pub source: Arc<str>,
     /// Data for the bindings.
     pub input: Value,
+    /// Further members of the input, which are the same in each run. The engine keeps them with the compiled script.
+    pub setting: Value,
     /// Limits.
     pub limits: Limits,
     /// Number of scripts that wait for this one.

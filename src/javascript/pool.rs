@@ -2,33 +2,26 @@
 
 use super::{
     Failure, Host, Job, Level, Limit, MAX_DEPTH,
-    wire::{self, Kind, Message},
-    worker,
+    process::{Ended, Launch, Talk, Worker},
+    wire::Kind,
 };
 use serde_json::Value;
 use std::{
     io,
-    os::{fd::OwnedFd, unix::net::UnixStream as Socket},
-    process::{Child, Command, Stdio},
     sync::{Arc, Mutex, PoisonError},
     thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    net::UnixStream,
-    sync::Semaphore,
-    time::timeout,
-};
-
-/// Argument of this program that makes it run scripts.
-pub const COMMAND: &str = "script-worker";
+use tokio::{runtime::Handle, sync::Semaphore, time::timeout};
 
 /// Time after which an idle process ends.
 const IDLE: Duration = Duration::from_secs(60);
 
 /// Time that a worker gets beyond a script's own limit to report that it was reached.
 const GRACE: Duration = Duration::from_millis(500);
+
+/// Time that a script gets to end after its request was given up.
+const ABANDONED: Duration = Duration::from_millis(250);
 
 /// Longest wait for a free process.
 const QUEUE: Duration = Duration::from_secs(5);
@@ -41,18 +34,6 @@ const PLACES: usize = 32;
 const TURN: Duration = Duration::from_millis(10);
 const FIRST_TURN: Duration = Duration::from_millis(150);
 
-/// Stack of a thread that runs scripts, bytes.
-const THREAD_STACK: usize = 4 << 20;
-
-/// Way to run scripts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Launch {
-    /// In processes of their own.
-    Process,
-    /// On threads of this process: for tests, whose program has no such command.
-    Thread,
-}
-
 /// Runs scripts. Cheap to clone.
 #[derive(Clone)]
 pub struct Engine(Arc<Inner>);
@@ -64,49 +45,6 @@ struct Inner {
     /// Two for each processor. A script keeps one until its first message, so short scripts share a few processes whose
     /// memory is in the caches. Only scripts that wait or take long cause more processes.
     turns: Semaphore,
-}
-
-/// A worker that is doing nothing.
-struct Worker {
-    socket: Socket,
-    process: Option<Running>,
-    since: Instant,
-}
-
-/// A process, which ends with this value.
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Worker {
-    fn start(launch: Launch) -> io::Result<Self> {
-        let (socket, theirs) = Socket::pair()?;
-        let process = match launch {
-            Launch::Thread => {
-                let serve = move || {
-                    if let Err(error) = worker::serve(theirs) {
-                        tracing::debug!(%error, "a script engine ended");
-                    }
-                };
-                thread::Builder::new().name("scripts".into()).stack_size(THREAD_STACK).spawn(serve)?;
-                None
-            }
-            // This very program, even if its file was replaced meanwhile.
-            Launch::Process => {
-                let mut command = Command::new("/proc/self/exe");
-                command.arg(COMMAND).env_clear().current_dir("/");
-                command.stdin(Stdio::from(OwnedFd::from(theirs))).stdout(Stdio::null()).stderr(Stdio::null());
-                Some(Running(command.spawn()?))
-            }
-        };
-        socket.set_nonblocking(true)?;
-        Ok(Self { socket, process, since: Instant::now() })
-    }
 }
 
 impl Engine {
@@ -151,28 +89,32 @@ impl Engine {
             Some(worker) => (worker, TURN),
             None => (Worker::start(self.0.launch).map_err(unavailable)?, FIRST_TURN),
         };
-        // Dropped in the middle of a run, the worker ends: it would answer a question of the next one.
-        let mut socket = UnixStream::from_std(worker.socket).map_err(unavailable)?;
-        let run = async {
-            send(&mut socket, kind, job).await?;
-            let _ = timeout(longest, socket.readable()).await;
+        let mut run = Run { engine: self, talk: Some(Talk::begin(worker, kind, job).map_err(unavailable)?) };
+        let ended = timeout(job.limits.time + GRACE, async {
+            let talk = run.talk.as_mut().ok_or(io::ErrorKind::NotConnected)?;
+            talk.first_word(longest).await?;
             drop(turn);
-            talk(&mut socket, host).await
-        };
-        let ended = match timeout(job.limits.time + GRACE, run).await {
-            Ok(Ok(Ended { result, is_last: true })) => return result,
-            Ok(Ok(Ended { result, .. })) => result,
-            Ok(Err(error)) => {
+            talk.until_end(host).await
+        })
+        .await;
+        match (ended, run.talk.take()) {
+            (Ok(Ok(ended)), Some(talk)) => self.take_back(talk, ended),
+            (Ok(Err(error)), _) => {
                 tracing::warn!(%error, "a script engine ended in the middle of a script");
-                return Err(Failure::Crashed);
+                Err(Failure::Crashed)
             }
-            Err(_) => return Err(Failure::Stopped(Limit::Time)),
-        };
-        if let Ok(socket) = socket.into_std() {
-            let worker = Worker { socket, process: worker.process, since: Instant::now() };
+            _ => Err(Failure::Stopped(Limit::Time)),
+        }
+    }
+
+    /// Keeps the worker of a script that has ended for the next one. Returns the result of the script.
+    fn take_back(&self, talk: Talk, ended: Ended) -> Result<Value, Failure> {
+        if !ended.is_last
+            && let Ok(worker) = talk.end()
+        {
             self.idle_workers(|idle| idle.push(worker));
         }
-        ended
+        ended.result
     }
 
     fn idle_workers<T>(&self, what: impl FnOnce(&mut Vec<Worker>) -> T) -> T {
@@ -189,12 +131,33 @@ impl Engine {
     /// Ends workers that have been idle for a while. Call this regularly.
     pub fn tidy(&self) {
         let old: Vec<Worker> =
-            self.idle_workers(|idle| idle.extract_if(.., |worker| worker.since.elapsed() > IDLE).collect());
+            self.idle_workers(|idle| idle.extract_if(.., |worker| worker.idle_for() > IDLE).collect());
         drop(old);
     }
 }
 
-/// Host of scripts that do not run.
+/// Script that runs for a request.
+struct Run<'e> {
+    engine: &'e Engine,
+    /// `None` after its end.
+    talk: Option<Talk>,
+}
+
+/// The request was given up. Its script gets a moment to end, without answers: a new process would cost as much as
+/// hundreds of scripts, and any client could cause that by closing its connection.
+impl Drop for Run<'_> {
+    fn drop(&mut self) {
+        let (Some(mut talk), Ok(runtime)) = (self.talk.take(), Handle::try_current()) else { return };
+        let engine = self.engine.clone();
+        runtime.spawn(async move {
+            if let Ok(Ok(ended)) = timeout(ABANDONED, talk.until_end(&Nobody)).await {
+                drop(engine.take_back(talk, ended));
+            }
+        });
+    }
+}
+
+/// Host of scripts that do not run, or for which nobody waits.
 struct Nobody;
 
 impl Host for Nobody {
@@ -203,71 +166,4 @@ impl Host for Nobody {
     }
 
     fn log(&self, _: Level, _: &str) {}
-}
-
-/// End of a script.
-struct Ended {
-    result: Result<Value, Failure>,
-    /// Whether the worker ends, too.
-    is_last: bool,
-}
-
-/// Gives a script to a worker.
-async fn send(socket: &mut UnixStream, kind: Kind, job: &Job<'_>) -> io::Result<()> {
-    let input = job.input.to_string();
-    let limits = serde_json::to_string(&job.limits)?;
-    socket.write_all(&Message::encode(kind, &[job.context, &job.source, &input, &limits])?).await
-}
-
-/// Answers the questions of a script until it ends.
-async fn talk(socket: &mut UnixStream, host: &impl Host) -> io::Result<Ended> {
-    loop {
-        let message = receive(socket).await?;
-        let ended = |result| Ok(Ended { result, is_last: message.part(1) == wire::LAST });
-        match message.kind {
-            Kind::Ask => {
-                let input = serde_json::from_str(message.part(1))?;
-                let answer = match host.ask(message.part(0), input).await {
-                    Ok(answer) => Message::encode(Kind::Answer, &[&answer.to_string()]),
-                    Err(error) => Message::encode(Kind::Refusal, &[&error]),
-                };
-                socket.write_all(&answer?).await?;
-            }
-            Kind::Log => host.log(Level::parse(message.part(0)), message.part(1)),
-            Kind::Done => return ended(Ok(serde_json::from_str(message.part(0))?)),
-            Kind::Failed => return ended(Err(serde_json::from_str(message.part(0))?)),
-            Kind::Run | Kind::Compile | Kind::Rego | Kind::Answer | Kind::Refusal => {
-                return Err(io::Error::other("the worker sent no result"));
-            }
-        }
-    }
-}
-
-async fn receive(socket: &mut UnixStream) -> io::Result<Message> {
-    let mut head = [0; 4];
-    socket.read_exact(&mut head).await?;
-    let mut bytes = vec![0; Message::size(head)?];
-    socket.read_exact(&mut bytes).await?;
-    Message::decode(&bytes)
-}
-
-impl Level {
-    /// Returns the name.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Error => "error",
-            Self::Warning => "warning",
-            Self::Info => "info",
-            Self::Debug => "debug",
-        }
-    }
-
-    fn parse(name: &str) -> Self {
-        match name {
-            "error" => Self::Error,
-            "warn" => Self::Warning,
-            "info" => Self::Info,
-            _ => Self::Debug,
-        }
-    }
 }

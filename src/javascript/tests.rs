@@ -19,7 +19,8 @@ impl Host for Echo {
 }
 
 fn job(source: &str) -> Job<'static> {
-    Job { context: "value", source: source.into(), input: json!({"n": 2}), limits: Limits::default(), depth: 0 }
+    let (input, setting) = (json!({"n": 2}), Value::Null);
+    Job { context: "value", source: source.into(), input, setting, limits: Limits::default(), depth: 0 }
 }
 
 async fn result(source: &str) -> Result<Value, Failure> {
@@ -168,6 +169,69 @@ async fn promises_of_former_scripts_take_no_memory() {
     for _ in 0..4 {
         assert_eq!(engine.run(&job(source), &host).await, Ok(json!(1)));
     }
+}
+
+#[tokio::test]
+async fn each_run_declares_its_own_names_and_draws_its_own_numbers() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    let job = job("let first = typeof seen; const all = [first, Math.random()]; class C {} seen = 1; all");
+    let mut drawn = Vec::new();
+    for _ in 0..4 {
+        let result = engine.run(&job, &host).await.expect("a result");
+        let number = result[1].as_f64().expect("a number");
+        assert!(result[0] == "undefined" && (0.0..1.0).contains(&number) && !drawn.contains(&number), "{result}");
+        drawn.push(number);
+    }
+}
+
+#[tokio::test]
+async fn more_scripts_run_than_stay_compiled() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    for n in (0..300).chain(0..3) {
+        let job = Job { setting: json!({"k": n % 2}), ..job(&format!("k + ' {}'", n / 2)) };
+        assert_eq!(engine.run(&job, &host).await, Ok(json!(format!("{} {}", n % 2, n / 2))));
+    }
+}
+
+/// Host that never answers.
+struct Silent;
+
+impl Host for Silent {
+    async fn ask(&self, _: &str, _: Value) -> Result<Value, String> {
+        std::future::pending().await
+    }
+
+    fn log(&self, _: Level, _: &str) {}
+}
+
+#[tokio::test]
+async fn a_request_that_is_given_up_leaves_the_next_script_its_own_answers() {
+    let engine = Engine::new(Launch::Thread);
+    let setting = json!({"script": {"id": "1", "name": "s", "levels": []}, "realm": "/", "classes": {"allowed": [], "forbidden": []}});
+    let asking = |name: &str| {
+        let source = format!("function f() {{ return [requestProperties.get('realm') + ' {name}'] }}");
+        let input =
+            json!({"request": true, "function": "f", "requestedScopes": [], "defaultScopes": [], "allowedScopes": []});
+        Job { context: "OAUTH2_VALIDATE_SCOPE", input, setting: setting.clone(), ..job(&source) }
+    };
+    for pause in [0, 1, 20, 300] {
+        let given_up = asking("given up");
+        tokio::time::timeout(Duration::from_millis(pause), engine.run(&given_up, &Silent)).await.expect_err("waits");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        assert_eq!(engine.run(&asking("next"), &InAlpha).await, Ok(json!(["/alpha next"])));
+    }
+}
+
+/// Host that holds back a request.
+struct InAlpha;
+
+impl Host for InAlpha {
+    async fn ask(&self, name: &str, input: Value) -> Result<Value, String> {
+        assert_eq!((name, input), ("input", json!({"name": "request"})));
+        Ok(json!({"uri": "/", "realm": "/alpha"}))
+    }
+
+    fn log(&self, _: Level, _: &str) {}
 }
 
 /// Host that has nothing.

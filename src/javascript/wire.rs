@@ -12,7 +12,7 @@ pub const LAST: &str = "last";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Kind {
-    /// To the worker: context, source, input, limits.
+    /// To the worker: context, source, input, limits, setting.
     Run = 1,
     /// From the worker: name and input of a question.
     Ask = 2,

@@ -7,6 +7,7 @@
 //! | `user`                 | the user with a name or universal id                           |
 //! | `attributes`, `groups` | about a user, group or client of the realm: see [`identities`] |
 //! | `evaluate`, `…Tree`    | decisions by the policies of the realm                         |
+//! | `input`                | a member of the input that was not sent with the script        |
 //! | `library`              | the source of a library, for `require`                         |
 //!
 //! Running a script changes nothing by itself: the caller decides what its result may change.
@@ -31,6 +32,7 @@ use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
 use std::{
     cell::RefCell,
+    mem,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -53,6 +55,10 @@ pub type PolicyEvaluator = for<'r> fn(Runner<'r>, &'r str, Value) -> LocalBoxFut
 
 /// Member of the input with texts that must not appear in log lines.
 pub const CONFIDENTIAL: &str = "confidential";
+
+/// Large members of the input, and the globals that show them. A script whose text does not name the global gets `true`
+/// instead, and asks if it reads the global after all.
+const ON_DEMAND: [(&str, &str); 2] = [("request", "requestProperties"), ("client", "clientProperties")];
 
 /// Reason why a script has no result. It is in the log already: clients only learn that a script failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -95,11 +101,18 @@ impl Runner<'_> {
         let limits = limits(self.app, context);
         let confidential = input.remove(CONFIDENTIAL).and_then(|texts| serde_json::from_value(texts).ok());
         let secrets = RefCell::new(confidential.unwrap_or_default());
-        let services = Services { runner: self, id, script, limits, secrets };
+        let unnamed = ON_DEMAND.into_iter().filter(|(_, global)| !script.source.contains(global));
+        let withheld = unnamed
+            .filter_map(|(name, _)| {
+                Some((name, mem::replace(input.get_mut(name).filter(|it| it.is_object())?, true.into())))
+            })
+            .collect();
+        let services = Services { runner: self, id, script, limits, secrets, withheld };
         let job = Job {
             context: contexts::bindings(context, &script.evaluator_version),
             source: script.source.as_str().into(),
-            input: services.input(context, input),
+            input: Value::Object(input),
+            setting: services.setting(context),
             limits,
             depth: http::depth(self.http),
         };
@@ -130,17 +143,20 @@ struct Services<'s> {
     limits: Limits,
     /// Secrets that the script has read, which must not appear in its log lines.
     secrets: RefCell<Vec<String>>,
+    /// See [`ON_DEMAND`].
+    withheld: Vec<(&'static str, Value)>,
 }
 
 impl Services<'_> {
-    fn input(&self, context: &Context, mut input: Map<String, Value>) -> Value {
+    fn setting(&self, context: &Context) -> Value {
         let Runner { app, realm, .. } = self.runner;
         let (allowed, forbidden) = contexts::classes(app, context, &self.script.evaluator_version);
-        input.insert("script".into(), json!({"id": self.id, "name": self.script.name, "levels": levels()}));
-        input.insert("realm".into(), realm.as_str().into());
-        input.insert("cookieName".into(), app.front().cookie_name.as_str().into());
-        input.insert("classes".into(), json!({"allowed": allowed, "forbidden": forbidden}));
-        Value::Object(input)
+        json!({
+            "script": {"id": self.id, "name": self.script.name, "levels": levels()},
+            "realm": realm.as_str(),
+            "cookieName": app.front().cookie_name.as_str(),
+            "classes": {"allowed": allowed, "forbidden": forbidden},
+        })
     }
 
     /// Returns a value that administrators set for scripts.
@@ -203,6 +219,9 @@ impl Host for Services<'_> {
             "secret" => {
                 let secret = self.property(text("id")).filter(Property::is_secret);
                 Ok(answer(secret, "string", &mut self.secrets.borrow_mut()))
+            }
+            "input" => {
+                Ok(self.withheld.iter().find(|(name, _)| *name == text("name")).map(|(_, it)| it.clone()).into())
             }
             "library" => {
                 let library = super::library(app, realm, text("name"));

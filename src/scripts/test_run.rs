@@ -172,6 +172,7 @@ impl TestRun<'_> {
             context: self.context.id,
             source: self.source.into(),
             input: self.input(),
+            setting: self.setting(),
             limits: Limits::default(),
             depth: self.depth,
         };
@@ -204,13 +205,17 @@ impl TestRun<'_> {
             merge(&mut session, own);
             bindings["session"] = session;
         }
-        // Last, so that no binding replaces them.
-        let (allowed, forbidden) = &self.classes;
-        bindings["script"] =
-            json!({"id": "test", "name": self.name, "levels": ["error", "warn", "info", "debug", "trace"]});
-        bindings["realm"] = self.realm.as_str().into();
-        bindings["classes"] = json!({"allowed": allowed, "forbidden": forbidden});
         bindings
+    }
+
+    /// Returns the members of the input that no binding replaces.
+    fn setting(&self) -> Value {
+        let (allowed, forbidden) = &self.classes;
+        json!({
+            "script": {"id": "test", "name": self.name, "levels": ["error", "warn", "info", "debug", "trace"]},
+            "realm": self.realm.as_str(),
+            "classes": {"allowed": allowed, "forbidden": forbidden},
+        })
     }
 
     /// Returns the user whom the test gives.

@@ -38,7 +38,16 @@ impl RegoModule {
 
     async fn run(&self, app: &AppState, http: &HttpRequest, input: Value) -> Result<Value, Failure> {
         let limits = Limits { processor: self.patience, memory: MEMORY, ..Limits::default() };
-        app.scripts().rego(&Job { context: "", source: self.source.clone(), input, limits, depth: depth(http) }).await
+        app.scripts()
+            .rego(&Job {
+                context: "",
+                source: self.source.clone(),
+                input,
+                setting: Value::Null,
+                limits,
+                depth: depth(http),
+            })
+            .await
     }
 }
 

@@ -5,8 +5,7 @@
 // | once, after loading         | `register(name, class)` for the classes of contexts                        |
 // |                             | `freeze([everything, …])` with all that the modules of contexts export     |
 // | once for each configuration | `globals(allowed)`: the result has no state, all runs may share it         |
-// | before each run             | `reset(globals, host)` with the global object of the script                |
-// |                             | `provide(globals, makers)` for what the script is given                    |
+// | before each run             | `provide(globals, makers)` for what the script is given                    |
 // |                             | `declare(globals, names)` with the names of the script's top-level `var`s  |
 // | after a run                 | `toJson(value)`; `className(thrown)` and `exceptionMessage(thrown)`        |
 //
@@ -37,10 +36,9 @@ export { httpClient, nextClient } from "./http.js";
 export { toJava, toJson } from "./java/convert.js";
 export { className, exceptionMessage, fail } from "./java/exceptions.js";
 export { globals, register } from "./java/packages.js";
-export { declare, provide } from "./java/variables.js";
+export { declare, expect, provide } from "./java/variables.js";
 export { string, text } from "./java/strings.js";
 export { logger } from "./logger.js";
-export { reset } from "./reset.js";
 export { utils } from "./utils.js";
 
 const inner = [base64, beans, builtins, bytes, collection, convert, elements, enums, maps, strings, variables];

@@ -1,17 +1,24 @@
 // One run of a script: its globals, its result, and what it threw. The engine loads this module once, calls `start`, and then
-// `begin` for each script, in a new realm with globals of its own.
+// `prepare` for each script that it has not seen. Whatever is changed from the beginning of a run on, the engine undoes afterwards.
 
 import { CONTEXTS } from "./contexts.js";
-import { className, declare, exceptionMessage, fail, freeze, provide, reset } from "./library.js";
+import { classesFor, common } from "./contexts/common.js";
+import { extend } from "./java/builtins.js";
+import { attach } from "./java/realm.js";
+import { reset } from "./java/strings.js";
+import { className, declare, exceptionMessage, expect, fail, freeze, provide } from "./library.js";
 
-/** Names of the globals that every realm has. */
-const usual = new Set(Object.getOwnPropertyNames(globalThis));
+/** Names of the globals that the realm of scripts has before any script. */
+let usual;
 
 /**
- * What the engine does: `ask(name, json)` for JSON, `random(count)` and `crypto(…)` for bytes, `log(level, text)`. All but the
- * last return `[value, error]`.
+ * What the engine does: `ask(name, json)` for JSON, `random(count)` and `crypto(…)` for bytes, which return `[value, error]`;
+ * `log(level, text)`, and `fraction()` for a random number below one.
  */
 let engine;
+
+/** Global object of the realm of scripts. */
+let globals;
 
 /** Returns the value of an answer of the engine, or throws its error. */
 function valueOf([value, error]) {
@@ -29,9 +36,16 @@ const host = {
   },
 };
 
-/** Takes the functions of the engine, and closes the library: `modules` are all modules that there are. */
-export function start(given, modules) {
-  engine = given;
+/** Takes the functions of the engine and the realm of scripts, and closes the library: `modules` are all modules that there are. */
+export function start(given, modules, realm) {
+  [engine, globals] = [given, realm];
+  // The engine's own generator is part of its memory, and would give each run the same numbers.
+  const { random } = { random: () => engine.fraction() };
+  Math.random = globals.Math.random = random;
+  attach(globals, host);
+  extend(globals);
+  expect(globals, Object.keys(common({ request: {}, client: {}, identity: null, session: null })));
+  usual = new Set(Object.getOwnPropertyNames(globals));
   freeze(modules.map((module) => ({ ...module })));
 }
 
@@ -41,21 +55,27 @@ function ask(name, input) {
 }
 
 /**
- * Defines the globals of a script. Returns the function that turns its completion value into the result, as JSON.
- * `variables` are the names that `declared` found in this script.
+ * Does what is the same for each run of a script. `variables` are the names that `declared` found in it.
+ *
+ * Returns the function that begins a run: it defines the globals, and returns the function that turns the completion value
+ * into the result, as JSON.
  */
-export function begin(globals, context, input, variables) {
+export function prepare(context, setting, variables) {
   if (!Object.hasOwn(CONTEXTS, context)) throw new Error(`Scripts for ${context} do not run here`);
   const { nextGeneration, open } = CONTEXTS[context];
-  reset(globals, host, { nextGeneration });
-  const run = open(JSON.parse(input), { ask, log: engine.log }, globals);
-  provide(globals, run.globals);
-  if (!nextGeneration) declare(globals, JSON.parse(variables));
-  return (value) => JSON.stringify(run.result(value, globals) ?? null);
+  const [same, names] = [JSON.parse(setting), nextGeneration ? [] : JSON.parse(variables)];
+  if (same?.classes) classesFor(same.classes);
+  return (input) => {
+    reset({ nextGeneration });
+    const run = open(Object.assign(JSON.parse(input), same), { ask, log: engine.log }, globals);
+    provide(globals, run.globals);
+    declare(globals, names);
+    return (value) => JSON.stringify(run.result(value, globals) ?? null);
+  };
 }
 
 /** Returns the names of the variables that a script has declared at its top level, as JSON. */
-export function declared(globals) {
+export function declared() {
   const isVariable = (name) => !usual.has(name) && globals[name] === undefined;
   return JSON.stringify(Object.getOwnPropertyNames(globals).filter(isVariable));
 }

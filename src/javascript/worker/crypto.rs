@@ -5,7 +5,7 @@ mod aes;
 mod ecdsa;
 mod rsa;
 
-use aws_lc_rs::{digest, hmac, pbkdf2, rand};
+use aws_lc_rs::{digest, hmac, pbkdf2};
 use serde::Deserialize;
 use std::num::NonZeroU32;
 
@@ -42,8 +42,14 @@ impl Algorithm {
 /// If the script wants too many, or the system has none.
 pub fn random(count: usize) -> Result<Vec<u8>, &'static str> {
     let mut bytes = vec![0; if count <= MAX_RANDOM { count } else { return Err("Too many random bytes") }];
-    rand::fill(&mut bytes).map_err(|_| "The system has no random numbers")?;
+    // Not by aws-lc, whose first call gathers entropy for longer than most scripts run.
+    getrandom::fill(&mut bytes).map_err(|_| "The system has no random numbers")?;
     Ok(bytes)
+}
+
+/// Returns a random number from 0 to below 1, for `Math.random`; `None` if the system has none.
+pub fn fraction() -> Option<f64> {
+    getrandom::u64().ok().map(|bits| (bits >> 11) as f64 / (1u64 << 53) as f64)
 }
 
 /// Runs an operation on `data`: the key first, if it needs one. The result of `verify` is one byte, 1 for yes.

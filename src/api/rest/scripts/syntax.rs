@@ -67,7 +67,7 @@ fn of_rhino(before: &str, after: &str) -> Option<&'static str> {
 /// 503 if no engine is free.
 pub async fn check(engine: &Engine, depth: usize, source: &str) -> Result<Option<Mistake>, Error> {
     let limits = Limits { time: Duration::from_secs(5), ..Limits::default() };
-    let job = Job { context: "", source: source.into(), input: Value::Null, limits, depth };
+    let job = Job { context: "", source: source.into(), input: Value::Null, setting: Value::Null, limits, depth };
     match engine.compile(&job).await {
         Ok(()) => Ok(None),
         Err(Failure::Threw { error }) => Ok(Some(Mistake::of(source, error))),

@@ -9,6 +9,8 @@
 // | `client`            | `clientProperties`                                                       |
 // | `identity`          | `identity`                                                               |
 // | `session`           | `session`                                                                |
+//
+// `request` and `client` are `true` if the node holds them back until it is asked.
 
 import { HashMap, LinkedHashMap } from "../java/collections.js";
 import { CaseInsensitiveMap } from "../java/maps.js";
@@ -26,7 +28,8 @@ const configured = new Map();
 /** Configurations that are remembered. */
 const MOST_CONFIGURED = 64;
 
-function classesFor({ allowed, forbidden }) {
+/** Returns the globals that lead to the classes which a configuration allows. */
+export function classesFor({ allowed, forbidden }) {
   const name = JSON.stringify([allowed, forbidden]);
   if (!configured.has(name)) {
     if (configured.size >= MOST_CONFIGURED) configured.clear();
@@ -63,6 +66,7 @@ export function common(input, host, { nextGeneration = false } = {}) {
   const { script, realm, classes, request, client, identity, session } = input;
   const send = (request) => host.ask("http", request);
   const enabled = (level) => script.levels.includes(level);
+  const sent = (name) => (input[name] === true ? host.ask("input", { name }) : input[name]);
   const fromClasses = (name) => classesFor(classes)[name];
   const globals = {
     logger: () => logger(host.log, { enabled, name: script.name }),
@@ -88,8 +92,8 @@ export function common(input, host, { nextGeneration = false } = {}) {
     globals.policy = () => new PolicyEvaluator(host);
     globals.cookieName = () => input.cookieName;
   }
-  if (request) globals.requestProperties = () => requestProperties(request, input.requestBody);
-  if (client) globals.clientProperties = () => HashMap.freeze(toJava(client));
+  if (request) globals.requestProperties = () => requestProperties(sent("request"), input.requestBody);
+  if (client) globals.clientProperties = () => HashMap.freeze(toJava(sent("client")));
   if (identity !== undefined) globals.identity = () => identity && new Identity(identity, host);
   if (session !== undefined) globals.session = () => session && new Session(session, host);
   return globals;

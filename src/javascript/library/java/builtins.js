@@ -67,7 +67,7 @@ export const additions = {
 };
 
 /** Adds to the built-in objects of a script's realm. */
-export function reset(globals) {
+export function extend(globals) {
   for (const name of Object.keys(additions)) Object.defineProperties(globals[name].prototype, additions[name]);
 }
 

@@ -9,7 +9,6 @@ import { JavaObject } from "./object.js";
 import { error } from "./realm.js";
 import { string, text } from "./strings.js";
 
-export { reset } from "./realm.js";
 
 export class Throwable extends JavaObject {
   static className = "java.lang.Throwable";

@@ -26,8 +26,8 @@ const hostless = { random: missing("random numbers"), subtle: missing("cryptogra
 let script = library;
 let host = hostless;
 
-/** Begins a run: `globals` is the global object of the script's realm. */
-export function reset(globals, given = {}) {
+/** Takes the global object of the script's realm, and the host. */
+export function attach(globals, given = {}) {
   const { Error, TypeError, Function, JSON } = globals ?? {};
   script = globals ? { global: globals, Error, TypeError, Function, parse: JSON.parse } : library;
   host = { ...hostless, ...given };

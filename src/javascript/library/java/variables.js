@@ -1,7 +1,6 @@
 // Global variables of scripts: their own, as Rhino keeps them, and what the server gives them.
 
 import { kept } from "./elements.js";
-import { globalObject } from "./realm.js";
 
 /**
  * Declares the top-level variables of a script, by name, before it runs.
@@ -27,20 +26,27 @@ export function declare(globals, names) {
 /** Functions that make the globals of the current script, by name. */
 let makers = {};
 
-/** Accessors of globals, by name. All runs share them, so they are frozen and hold nothing but the name. */
-const accessors = new Map();
+/** Names that `expect` has defined, until `provide` has used them. */
+let expected = [];
 
-function accessorOf(name) {
+/** Defines a global that is made when it is first read. */
+function defineLazy(globals, name) {
   const set = (value) =>
-    Object.defineProperty(globalObject(), name, { value, writable: true, enumerable: true, configurable: true });
-  const get = () => set(makers[name](name))[name];
-  const accessor = { get: Object.freeze(get), set: Object.freeze(set), enumerable: true, configurable: true };
-  accessors.set(name, accessor);
-  return accessor;
+    Object.defineProperty(globals, name, { value, writable: true, enumerable: true, configurable: true });
+  const get = () => set(makers[name]?.(name))[name];
+  Object.defineProperty(globals, name, { get, set, enumerable: true, configurable: true });
+}
+
+/** Defines the globals that most scripts get, once for all runs. */
+export function expect(globals, names) {
+  expected = names;
+  for (const name of names) defineLazy(globals, name);
 }
 
 /** Gives a script its globals, a function for each. It gets the name, when the script first reads it: most read few. */
 export function provide(globals, given) {
   makers = given;
-  for (const name in given) Object.defineProperty(globals, name, accessors.get(name) ?? accessorOf(name));
+  for (const name of expected) if (!(name in given)) delete globals[name];
+  for (const name in given) if (!expected.includes(name)) defineLazy(globals, name);
+  expected = [];
 }

@@ -3,7 +3,7 @@
 // The host of these tests does no cryptography. Its results tell what it was asked, or add the bytes up.
 
 import { fromUtf8, utf8 } from "../java/bytes.js";
-import { reset } from "../java/realm.js";
+import { attach } from "../java/realm.js";
 
 const sum = (...bytes) => [bytes.flatMap((part) => Array.from(part)).reduce((total, byte) => total + byte, 0) % 251];
 
@@ -15,7 +15,7 @@ function subtle(operation, algorithm, ...given) {
 }
 
 export const globals = (script) => {
-  reset(script, { subtle, random: (count) => new Uint8Array(count).fill(7) });
+  attach(script, { subtle, random: (count) => new Uint8Array(count).fill(7) });
   return { text: fromUtf8 };
 };
 
