@@ -92,7 +92,9 @@ fn adds(command: &Command) -> bool {
         | Command::RemoveRealm(_)
         | Command::NoteFailure(_)
         | Command::ClearFailures(_) => false,
-        Command::WriteDocuments(writes) => writes.0.iter().any(|write| matches!(write.change, Change::Put { .. })),
+        Command::WriteDocuments(writes) => {
+            writes.0.iter().any(|write| matches!(write.change, Change::Put { .. } | Change::Unpack))
+        }
         Command::Stream(stream) => !matches!(stream.step, StreamStep::Close | StreamStep::Acknowledge { .. }),
         _ => true,
     }

@@ -4,6 +4,9 @@
 //! Each entry costs every node a flush, some task switches and two messages, whatever its size. So only one entry is in
 //! flight, and the next one contains everything that has arrived meanwhile. A single proposal does not wait for others.
 //! Under load, an entry takes longer, and the next one contains more proposals.
+//!
+//! If the disk is fast and the processors are busy, that is not enough: many small entries would take their time from
+//! the requests. So the writer then lets other threads go first. On an idle machine there are none, and nobody waits.
 
 use crate::{
     Shared,
@@ -20,6 +23,10 @@ use tokio::{
 
 /// After this time, an entry probably waits for a quorum, and the next entries no longer wait for it.
 const STUCK: Duration = Duration::from_millis(50);
+
+/// Most turns that other threads get before an entry, and the time after which they get no further one.
+const TURNS: usize = 4;
+const TURNS_TIME: Duration = Duration::from_millis(3);
 
 /// Timeout of an entry. It may still be committed later, but callers no longer wait for it.
 const COMMIT: Duration = Duration::from_secs(5);
@@ -91,6 +98,8 @@ impl<O: Owners> Shared<O> {
 pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::UnboundedReceiver<Submission>) {
     let mut under_way = FuturesUnordered::new();
     let mut left_over = None;
+    // Drafts in the largest of the recent entries; less with each further entry.
+    let mut recent = 0;
     loop {
         let first = match left_over.take() {
             Some(submission) => submission,
@@ -102,11 +111,15 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
                 },
             },
         };
+        if recent > 1 {
+            let_others_go_first(&queue).await;
+        }
         let (taken, drafts);
         (taken, drafts, left_over) = gather(first, &mut queue);
         if drafts == 0 {
             continue;
         }
+        recent = drafts.max(recent * 7 / 8);
         let begun = Instant::now();
         under_way.push(shared.write_entry(taken));
         while !under_way.is_empty() {
@@ -114,6 +127,21 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
                 Some(()) = under_way.next() => {}
                 () = sleep_until(begun + STUCK) => break,
             }
+        }
+    }
+}
+
+/// Gives the processor to the tasks and threads that wait for it, as long as that brings more submissions.
+async fn let_others_go_first(queue: &mpsc::UnboundedReceiver<Submission>) {
+    let until = Instant::now() + TURNS_TIME;
+    for _ in 0..TURNS {
+        let before = queue.len();
+        // Answers to other nodes leave before this thread pauses, and their proposals are read afterwards.
+        tokio::task::yield_now().await;
+        std::thread::yield_now();
+        tokio::task::yield_now().await;
+        if queue.len() == before || Instant::now() >= until {
+            return;
         }
     }
 }

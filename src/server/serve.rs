@@ -228,21 +228,19 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
     });
-    actix_web::rt::spawn(outbox::run(app.clone(), {
-        let (node, id) = (node.clone(), config.node_id);
-        move || node.leader() == Some(id)
-    }));
-    let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), {
-        let (node, id) = (node.clone(), config.node_id);
-        move || node.leader() == Some(id)
-    }));
+    let leads = {
+        let node = node.clone();
+        move || node.leader() == Some(node.id())
+    };
+    actix_web::rt::spawn(outbox::run(app.clone(), leads.clone()));
+    let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), leads.clone()));
     // Every node notices the end of a session; only the leader records a timeout.
     let notices = Notices::start(app.clone(), reach);
     app.views().watch_sessions({
-        let (node, app, id) = (node.clone(), app.clone(), config.node_id);
+        let (app, leads) = (app.clone(), leads.clone());
         move |ended| {
             notices.tell(ended, &app);
-            if node.leader() == Some(id) {
+            if leads() {
                 app.audit().session_timed_out(ended);
             }
         }
@@ -263,10 +261,10 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let outgoing = Outgoing::new(config.scripts.requests(&config.base_url(), &config.site.valid_hosts), trusted);
     let outgoing = Arc::new(outgoing);
     let backchannel = actix_web::rt::spawn({
-        let (node, id, served, status) = (node.clone(), config.node_id, app.clone(), status.clone());
+        let (served, status) = (app.clone(), status.clone());
         let service = move || http::service(served.clone(), status.clone(), None);
         let scripts = HttpClient::new(outgoing.clone(), home(service, config.http, config.limits));
-        backchannel::worker::run(app.clone(), Some(scripts), Rc::new(move || node.leader() == Some(id)))
+        backchannel::worker::run(app.clone(), Some(scripts), Rc::new(leads))
     });
     let audit = app.audit().clone();
     node.respond_with(move |question, space| super::inquiries::respond(&audit, question, space));
