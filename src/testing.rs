@@ -54,23 +54,37 @@ pub(crate) struct Alone {
     pub(crate) later: AtomicU64,
     /// While set, nothing is decided, as without quorum.
     pub(crate) cut_off: AtomicBool,
+    /// Command that another node has acknowledged. The views show it only after the next entry or barrier.
+    pub(crate) missed: tokio::sync::Mutex<Option<Command>>,
+}
+
+impl Alone {
+    async fn decide(&self, command: Command) -> Result<Outcome, Unavailable> {
+        self.log.decide(command, Stamp(host::now().0 + self.later.load(Ordering::Relaxed))).await
+    }
+
+    async fn catch_up(&self) -> Result<(), Unavailable> {
+        if self.cut_off.load(Ordering::Relaxed) {
+            return Err(Unavailable::NoQuorum);
+        }
+        match self.missed.lock().await.take() {
+            Some(command) => self.decide(command).await.map(drop),
+            None => Ok(()),
+        }
+    }
 }
 
 impl Consensus for Alone {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         async move {
-            if self.cut_off.load(Ordering::Relaxed) {
-                return Err(Unavailable::NoQuorum);
-            }
-            let at = Stamp(host::now().0 + self.later.load(Ordering::Relaxed));
-            self.log.decide(command, at).await
+            self.catch_up().await?;
+            self.decide(command).await
         }
         .boxed()
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
-        let cut_off = self.cut_off.load(Ordering::Relaxed);
-        async move { if cut_off { Err(Unavailable::NoQuorum) } else { Ok(()) } }.boxed()
+        self.catch_up().boxed()
     }
 }
 
@@ -132,6 +146,7 @@ async fn app_of(
         log: Solo::new(actors.clone(), Seq(0), Clock::default()),
         later: AtomicU64::new(0),
         cut_off: AtomicBool::new(false),
+        missed: Default::default(),
     });
     let app = AppState::new(Parts {
         consensus: alone.clone(),

@@ -114,6 +114,8 @@ pub enum Command {
     Stream(StreamCommand),
     /// Revokes a grant or a client-based token or session, and tells the streams of its realm.
     Announce(Box<Announce>),
+    /// Uses something that may be used only once, and stores a new opaque access token if it was unused.
+    IssueOnce(Spend, IssueAccess),
 }
 
 impl Command {
@@ -148,6 +150,7 @@ impl Command {
             Self::Resume(_) => "resume",
             Self::Stream(_) => "stream",
             Self::Announce(_) => "announce",
+            Self::IssueOnce(..) => "issue_once",
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Live access tokens of a shard. Each is stored once, and can be found by hash, by expiration time and by grant.
 //!
 //! Each of the three indexes is a sorted set of references to the same tokens, compared by the relevant fields. So an
-//! index costs little more than eight bytes per token, instead of another copy of hash, time and grant. With a million
+//! index costs little more than eight or sixteen bytes per token, instead of another copy of hash, time and grant. With a million
 //! tokens, this saves most of the memory.
 
 use crate::{
@@ -36,19 +36,17 @@ pub struct ByHash(pub Arc<AccessToken>);
 #[derive(Clone, Debug)]
 struct ByExpiration(Arc<AccessToken>);
 
-/// Token, sorted by its grant.
-#[derive(Clone, Debug)]
-struct ByGrant(Arc<AccessToken>);
+/// Token, sorted by the first bytes of its grant. They are copied, because grants are random: a search would read thirty
+/// tokens from all over the memory. `None` comes before all tokens, and is only searched for.
+type ByGrant = (u64, Option<ByHash>);
+
+fn by_grant(grant: GrantId, token: Option<Arc<AccessToken>>) -> ByGrant {
+    (grant.0.first_chunk().copied().map_or(0, u64::from_be_bytes), token.map(ByHash))
+}
 
 impl Borrow<TokenHash> for ByHash {
     fn borrow(&self) -> &TokenHash {
         &self.0.id.hash
-    }
-}
-
-impl Borrow<TokenId> for ByGrant {
-    fn borrow(&self) -> &TokenId {
-        &self.0.id
     }
 }
 
@@ -92,7 +90,6 @@ macro_rules! sorted_by {
 
 sorted_by!(ByHash, |token: &AccessToken| token.id.hash);
 sorted_by!(ByExpiration, |token: &AccessToken| (token.expires, token.id.hash));
-sorted_by!(ByGrant, |token: &AccessToken| token.id);
 
 /// Live access tokens. See the module documentation. Iterates in the order of the hashes (G9).
 #[derive(Clone, Debug, Default)]
@@ -143,14 +140,16 @@ impl LiveTokens {
 
     /// Returns the hashes of the tokens of one grant.
     pub fn of_grant(&self, grant: GrantId) -> Vec<TokenHash> {
-        let id = |fill: u8| TokenId { grant, hash: TokenHash([fill; 32]) };
-        self.by_grant.range(id(0)..=id(u8::MAX)).map(|ByGrant(token)| token.id.hash).collect()
+        let first = by_grant(grant, None);
+        let alike = self.by_grant.range(&first..).take_while(|(head, _)| *head == first.0);
+        let ids = alike.filter_map(|(_, token)| token.as_ref().map(|ByHash(token)| token.id));
+        ids.filter(|id| id.grant == grant).map(|id| id.hash).collect()
     }
 
     /// Adds a token. It must not be in the set yet.
     pub(crate) fn insert(&mut self, token: Arc<AccessToken>) {
         self.by_death.insert(ByExpiration(token.clone()));
-        self.by_grant.insert(ByGrant(token.clone()));
+        self.by_grant.insert(by_grant(token.id.grant, Some(token.clone())));
         self.by_hash.insert(ByHash(token), ());
     }
 
@@ -160,7 +159,7 @@ impl LiveTokens {
         let dying = ByExpiration(token);
         self.by_death.remove(&dying);
         let ByExpiration(token) = dying;
-        self.by_grant.remove(&token.id);
+        self.by_grant.remove(&by_grant(token.id.grant, Some(token.clone())));
         Some(token)
     }
 
@@ -177,7 +176,7 @@ impl FromIterator<Arc<AccessToken>> for LiveTokens {
         let tokens: Vec<_> = tokens.into_iter().collect();
         Self {
             by_death: in_order(&tokens, |token| (token.expires, token.id.hash)).map(ByExpiration).collect(),
-            by_grant: in_order(&tokens, |token| token.id).map(ByGrant).collect(),
+            by_grant: tokens.iter().map(|token| by_grant(token.id.grant, Some(token.clone()))).collect(),
             by_hash: in_order(&tokens, |token| token.id.hash).map(|token| (ByHash(token), ())).collect(),
         }
     }

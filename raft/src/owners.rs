@@ -171,7 +171,8 @@ impl<C> Task<C> {
     }
 }
 
-/// Tasks of a batch, grouped by owner. Each list is in log order. One owner decides each command.
+/// Tasks of a batch, grouped by owner. Each list is in log order. One owner decides each command, but
+/// for those in [`conditional`](Self::conditional).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Split {
     /// Grant sets, by shard.
@@ -190,9 +191,22 @@ pub struct Split {
     pub documents: Vec<Task<DocumentCommand>>,
     /// Streams of events.
     pub signals: Vec<Task<SignalCommand>>,
+    /// Positions of commands on which the blacklist decides before their shard does: see [`settle`].
+    pub conditional: Vec<usize>,
     /// One outcome per command. The owners' outcomes are inserted at their positions. Already final are
     /// [`Outcome::Done`] for a tick, and [`Refusal::Untimely`] for commands that no owner gets.
     pub outcomes: Vec<Outcome>,
+}
+
+/// Leaves one owner for each conditional command. If the blacklist has refused it, its shard does not get it. Otherwise
+/// the shard's outcome is that of the command.
+pub fn settle(conditional: &[usize], blacklist: &mut Decided, grants: &mut [Vec<Task<GrantCommand>>]) {
+    let is_conditional = |place: &usize| conditional.binary_search(place).is_ok();
+    blacklist.outcomes.retain(|(place, outcome)| !is_conditional(place) || *outcome != Outcome::Done);
+    let is_refused = |place: usize| blacklist.outcomes.binary_search_by_key(&place, |(place, _)| *place).is_ok();
+    for tasks in grants {
+        tasks.retain(|task| !is_refused(task.place()));
+    }
 }
 
 /// Position and metadata of a command for an owner.
@@ -224,6 +238,7 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
         journeys: Vec::new(),
         documents: Vec::new(),
         signals: Vec::new(),
+        conditional: Vec::new(),
         outcomes: vec![Outcome::Done; batch.len()],
     };
     for (place, Committed { seq, at, id, deadline, command }) in batch.into_iter().enumerate() {
@@ -270,6 +285,11 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
             Command::Suspend(c) => split.journeys.push(seat.task(JourneyCommand::Suspend(c))),
             Command::Resume(c) => split.journeys.push(seat.task(JourneyCommand::Resume(c))),
             Command::Stream(c) => split.signals.push(seat.task(SignalCommand::Stream(c))),
+            Command::IssueOnce(spend, issue) => {
+                grant(issue.hint, GrantCommand::IssueAccess(issue));
+                split.blacklist.push(seat.task(BlacklistCommand::Spend(spend)));
+                split.conditional.push(place);
+            }
             Command::Announce(announce) => {
                 let Announce { revocation, event } = *announce;
                 match revocation {

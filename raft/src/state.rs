@@ -13,7 +13,7 @@ use crate::{
     journeys::{Journeys, SuspendedJourney},
     limits::SHARDS,
     live_tokens::TokenId,
-    owners::{Clock, Committed, Owned, Owners, Split, join, run, split},
+    owners::{Clock, Committed, Owned, Owners, Split, join, run, settle, split},
     sessions::{Session, Sessions},
     signals::{Signals, Stored},
     time::Stamp,
@@ -65,11 +65,23 @@ impl Default for State {
 impl State {
     /// Applies commands in log order. The owners do the same in parallel.
     pub fn apply(&mut self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
-        let Split { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals, mut outcomes } =
-            split(batch);
+        let Split {
+            mut grants,
+            blacklist,
+            sessions,
+            attempts,
+            transactions,
+            journeys,
+            documents,
+            signals,
+            conditional,
+            mut outcomes,
+        } = split(batch);
+        let mut blacklist = run(&mut self.blacklist, blacklist, &mut Vec::new());
+        settle(&conditional, &mut blacklist, &mut grants);
         let grants = self.grants.iter_mut().zip(grants).map(|(shard, tasks)| run(shard, tasks, &mut Vec::new()));
         let others = [
-            run(&mut self.blacklist, blacklist, &mut Vec::new()),
+            blacklist,
             run(&mut self.sessions, sessions, &mut Vec::new()),
             run(&mut self.attempts, attempts, &mut Vec::new()),
             run(&mut self.transactions, transactions, &mut Vec::new()),

@@ -344,7 +344,7 @@ pub enum Reads {
 
 /// Mounts the service. The caller provides the scope `{context}/oauth2` and [`AppState`] as `web::Data`.
 pub fn configure(config: &mut web::ServiceConfig) {
-    config.service(web::resource("/{tail:.*}").to(serve));
+    config.default_service(web::to(serve));
 }
 
 /// Mounts WebFinger below `{context}`, where AM has it. The caller provides that scope and [`AppState`] as `web::Data`.
@@ -360,8 +360,8 @@ pub fn configure_root(config: &mut web::ServiceConfig) {
 }
 
 async fn serve(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
-    let path = http.match_info().query("tail").to_owned();
-    serve_path(&app, &http, payload, &path).await
+    let path = http.match_info().unprocessed();
+    serve_path(&app, &http, payload, path.strip_prefix('/').unwrap_or(path)).await
 }
 
 async fn serve_inserted(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
@@ -407,11 +407,8 @@ async fn serve_path(app: &AppState, http: &HttpRequest, payload: web::Payload, p
         Err(error) => return fail(endpoint, app, http, None, &error, None),
     };
     context::asked(|name| params.get(name));
-    if endpoint == Endpoint::AccessToken
-        && [GrantType::ClientCredentials, GrantType::TokenExchange]
-            .map(|it| Some(it.name()))
-            .contains(&params.get("grant_type"))
-        && let Some(answer) = issue_at_once(app, http, &realm, &params).await
+    if writes_anyway(app, endpoint, &params)
+        && let Some(answer) = Box::pin(answer_at_once(app, endpoint, http, &realm, &params)).await
     {
         return answer;
     }
@@ -425,21 +422,22 @@ async fn serve_path(app: &AppState, http: &HttpRequest, payload: web::Payload, p
         return fail(endpoint, app, http, Some(&realm), &error, None);
     }
     let request = Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
+    // Boxed, because a future is as large as its largest branch, and every request copies it.
     let answer = match endpoint {
-        Endpoint::AccessToken => token::answer(&request).await,
-        Endpoint::Authorize => authorize::answer(&request).await,
-        Endpoint::PushedRequest => par::answer(&request).await,
-        Endpoint::DeviceCode => device::answer(&request).await,
-        Endpoint::DeviceUser => verification::answer(&request).await,
+        Endpoint::AccessToken => Box::pin(token::answer(&request)).await,
+        Endpoint::Authorize => Box::pin(authorize::answer(&request)).await,
+        Endpoint::PushedRequest => Box::pin(par::answer(&request)).await,
+        Endpoint::DeviceCode => Box::pin(device::answer(&request)).await,
+        Endpoint::DeviceUser => Box::pin(verification::answer(&request)).await,
         Endpoint::Backchannel => Box::pin(backchannel::answer(&request)).await,
         Endpoint::Introspect => introspect::answer(&request).await,
-        Endpoint::Revoke => revoke::answer(&request).await,
-        Endpoint::TokenInfo => tokeninfo::answer(&request).await,
-        Endpoint::UserInfo => userinfo::answer(&request).await,
-        Endpoint::IdTokenInfo => idtokeninfo::answer(&request).await,
-        Endpoint::EndSession => end_session::answer(&request).await,
+        Endpoint::Revoke => Box::pin(revoke::answer(&request)).await,
+        Endpoint::TokenInfo => Box::pin(tokeninfo::answer(&request)).await,
+        Endpoint::UserInfo => Box::pin(userinfo::answer(&request)).await,
+        Endpoint::IdTokenInfo => Box::pin(idtokeninfo::answer(&request)).await,
+        Endpoint::EndSession => Box::pin(end_session::answer(&request)).await,
         Endpoint::CheckSession => Ok(check_session::frame()),
-        Endpoint::Register => register::answer(&request, &body).await,
+        Endpoint::Register => Box::pin(register::answer(&request, &body)).await,
         Endpoint::Jwks | Endpoint::ConsentJwks => discovery::keys(&request),
         Endpoint::OpenIdConfiguration | Endpoint::AuthorizationServer => Ok(discovery::metadata(&request)),
     };
@@ -448,14 +446,25 @@ async fn serve_path(app: &AppState, http: &HttpRequest, payload: web::Payload, p
     answer.unwrap_or_else(|error| fail(endpoint, app, http, Some(&request.realm), &error, state))
 }
 
-/// Issues a token by client credentials or in exchange for another, without waiting for the read barrier first.
+/// Whether a request, if it succeeds, writes an entry that can confirm its reads, and can be handled twice without harm.
+fn writes_anyway(app: &AppState, endpoint: Endpoint, params: &Params<'_>) -> bool {
+    let is_grant = |grant: GrantType| params.get("grant_type") == Some(grant.name());
+    match endpoint {
+        Endpoint::AccessToken => is_grant(GrantType::ClientCredentials) || is_grant(GrantType::TokenExchange),
+        Endpoint::Revoke => revoke::is_for_stored_token(app, params),
+        _ => false,
+    }
+}
+
+/// Issues or revokes a token without waiting for the read barrier first.
 ///
-/// The log entry that stores the token comes after everything that was acknowledged before the request. If no document
-/// has changed by the time this node has applied the entry, then client, provider and policies were read as they were
-/// at that entry (ADR 8). Returns `None` if a document has changed, or if the request would be refused: the caller then
+/// The log entry that does it comes after everything that was acknowledged before the request. If no document has
+/// changed by the time this node has applied the entry, then client, provider and policies were read as they were at
+/// that entry (ADR 8). Returns `None` if a document has changed, or if the request would be refused: the caller then
 /// handles the request again, after the barrier.
-async fn issue_at_once(
+async fn answer_at_once(
     app: &AppState,
+    endpoint: Endpoint,
     http: &HttpRequest,
     in_path: &InPath,
     params: &Params<'_>,
@@ -469,10 +478,14 @@ async fn issue_at_once(
     context::in_realm(&realm);
     let (form, reads) = (RealmForm::of(in_path), Reads::ToBeConfirmed);
     let request = Request { app, http, realm, form, params, reference: None, reads };
-    match token::answer(&request).await {
+    let (answer, state) = match endpoint {
+        Endpoint::Revoke => (revoke::answer(&request).await, None),
+        _ => (token::answer(&request).await, params.get("state")),
+    };
+    match answer {
         Ok(answer) if app.views().documents_epoch() == epoch => Some(answer),
         // Without quorum, a second attempt would only delay the same error.
-        Err(error) if error.is_unavailable() => Some(error.response(params.get("state"))),
+        Err(error) if error.is_unavailable() => Some(error.response(state)),
         Ok(_) | Err(_) => None,
     }
 }

@@ -265,6 +265,12 @@ async fn measure(
     Ok(response)
 }
 
+/// Whether a path below `/oauth2` is certainly none of those that other services have there.
+fn is_only_for_oauth2(request: &guard::GuardContext<'_>) -> bool {
+    let path = request.head().uri.path();
+    !path.contains(['.', '%']) && !path.contains("/form_post/")
+}
+
 /// Creates the application of one worker.
 pub fn service(
     app: AppState,
@@ -291,11 +297,13 @@ pub fn service(
             web::scope(&context)
                 .route("/json/health/live", reading().to(live))
                 .route("/json/health/ready", reading().to(ready))
+                // These two come first, because each pattern that a request is held against costs it time.
+                .service(web::scope("/json").configure(json))
+                .service(web::scope("/oauth2").guard(guard::fn_guard(is_only_for_oauth2)).configure(oauth2::configure))
                 .configure(browser::configure_posts)
                 .configure(uma::configure)
                 .configure(signals::configure)
                 .service(web::scope("/oauth2").configure(oauth2::configure))
-                .service(web::scope("/json").configure(json))
                 .configure(rest::tokens::configure)
                 .configure(oauth2::configure_webfinger)
                 .configure(authzen::configure)

@@ -32,7 +32,7 @@ use quorate_raft::{
     grant_sets::GrantCommand,
     journeys::JourneyCommand,
     limits::SHARDS,
-    owners::{Decided, Reported, Split, Task, join, split},
+    owners::{Decided, Reported, Split, Task, join, settle, split},
     sessions::SessionCommand,
     signals::SignalCommand,
     transactions::Transact,
@@ -211,16 +211,25 @@ impl Actors {
 impl Owners for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let reached = batch.last().map(|committed| (committed.at, committed.seq));
-        let Split { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals, mut outcomes } =
-            split(batch);
+        let Split {
+            mut grants,
+            blacklist,
+            sessions,
+            attempts,
+            transactions,
+            journeys,
+            documents,
+            signals,
+            conditional,
+            mut outcomes,
+        } = split(batch);
+        let mut blacklist = match blacklist.is_empty() {
+            true => Decided::default(),
+            false => ask(&self.blacklist, Apply::<BlacklistCommand>(blacklist)).await,
+        };
+        settle(&conditional, &mut blacklist, &mut grants);
         let grants = self.grants.iter().zip(grants).filter(|(_, tasks)| !tasks.is_empty());
         let grants = join_all(grants.map(|(owner, tasks)| ask(owner, Apply::<GrantCommand>(tasks))));
-        let blacklist = async {
-            match blacklist.is_empty() {
-                true => Decided::default(),
-                false => ask(&self.blacklist, Apply::<BlacklistCommand>(blacklist)).await,
-            }
-        };
         let sessions = async {
             match sessions.is_empty() {
                 true => Decided::default(),
@@ -251,8 +260,8 @@ impl Owners for Actors {
                 false => self.apply_documents(documents).await,
             }
         };
-        let (grants, blacklist, sessions, attempts, transactions, journeys, documents) =
-            tokio::join!(grants, blacklist, sessions, attempts, transactions, journeys, documents);
+        let (grants, sessions, attempts, transactions, journeys, documents) =
+            tokio::join!(grants, sessions, attempts, transactions, journeys, documents);
         let others = [blacklist, sessions, attempts, transactions, journeys, documents];
         let reports = join(grants.into_iter().chain(others), &mut outcomes);
         let outcomes = self.apply_signals(signals, reports, outcomes).await;

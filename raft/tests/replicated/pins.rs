@@ -134,6 +134,7 @@ fn tags_are_where_they_were() {
             Command::Resume(_) => 25,
             Command::Stream(_) => 26,
             Command::Announce(_) => 27,
+            Command::IssueOnce(..) => 28,
         };
         tagged(&command, tag, place);
     }
@@ -435,6 +436,10 @@ fn commands() -> Vec<Command> {
             revocation: Revocation::Jti(BlacklistJti { jti: hash(56), until: Stamp(57_000) }),
             event: Event { realm: "/a".into(), fact: Fact::TokensRevoked(Whose::Realm) },
         })),
+        Command::IssueOnce(
+            Spend { hash: hash(25), until: Stamp(26_000) },
+            IssueAccess { hint: 12, grant: GrantId([14; 20]), access: access(15) },
+        ),
     ]
 }
 
@@ -618,7 +623,7 @@ fn batch() -> Batch {
 fn populated() -> Replica {
     let mut commands = commands();
     commands.retain(|command| {
-        use Command::{Announce, Device, RedeemWithRefresh, Refresh, Resume, StartGrant, Stream, Suspend};
+        use Command::{Announce, Device, IssueOnce, RedeemWithRefresh, Refresh, Resume, StartGrant, Stream, Suspend};
         use Command::{DeleteRealm, RemoveRealm, RevokeGrant, StartSession, Tick, TouchSession, UpdateSession};
         !matches!(
             command,
@@ -636,6 +641,7 @@ fn populated() -> Replica {
                 | Resume(_)
                 | Stream(_)
                 | Announce(_)
+                | IssueOnce(..)
         )
     });
     let revoked = RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Stamp(700_000) };

@@ -22,6 +22,7 @@
 //! | `device d1 web user=u1 [every=5] [ttl=300]`, `allow d1`, `deny d1`, `poll d1` | a device's request              |
 //! | `revoke a1 web`, `revoke-grant c1 until=S`              | end a token, a family                                 |
 //! | `blacklist j1 until=S`                                  | end a client-based token                              |
+//! | `issue a1 web once=k1 until=S`                          | a token, if `k1` was not used before                  |
 //! | `spend k1 until=S`                                      | use what may be used once                             |
 //! | `login s1 demo [max=7200] [idle=1800]`, `touch`, `logout` | a session                                           |
 //! | `open t1 demo with=s1 for=w1 [life=180]`, `begin t1 s1`, `complete t1 s1`, `use t1 w1` | a transaction          |
@@ -276,7 +277,13 @@ fn command(words: &[&str]) -> Option<Command> {
     };
     Some(match *verb {
         "tick" => Command::Tick,
-        "issue" => words::issue_of(option(rest, "grant").unwrap_or(what), what, &realm, whose, span("ttl", 3600)),
+        "issue" => {
+            let issue = words::issue_of(option(rest, "grant").unwrap_or(what), what, &realm, whose, span("ttl", 3600));
+            match option(rest, "once") {
+                Some(once) => words::once(once, until()?, issue),
+                None => issue,
+            }
+        }
         "code" => {
             let grant = option(rest, "grant").unwrap_or(what);
             let (redirect, pkce) = (option(rest, "redirect"), option(rest, "pkce"));

@@ -16,13 +16,14 @@ pub mod certificate;
 pub mod presented;
 
 use super::{
-    Reads,
+    Reads, Request,
     active::Active,
     backchannel::stored::BackchannelRequest,
     client::{AuthMethod, Client},
     error::{Code, Error, Result},
     params::Params,
     redirect::Target,
+    single_use,
 };
 use crate::{
     app::AppState,
@@ -36,7 +37,7 @@ use crate::{
 };
 use actix_web::HttpRequest;
 use presented::{Presented, Proof};
-use quorate_raft::{ClientId, DocumentKey, Kind, RealmPath, Seq};
+use quorate_raft::{ClientId, DocumentKey, Kind, RealmPath, Seq, blacklist::Spend};
 use std::{
     ops::Deref,
     sync::{Arc, LazyLock},
@@ -214,17 +215,56 @@ pub async fn authenticate(
     params: &Params<'_>,
     reads: Reads,
 ) -> Result<AuthenticatedClient> {
+    let (client, assertion) = check(app, realm, http, params, reads).await?;
+    if let Some(Spend { hash, until }) = assertion
+        && !single_use::use_up(app, http, hash, until).await?
+    {
+        return Err(rejected(app, realm, http, (client.id.as_str(), false), RejectionReason::Used, reads));
+    }
+    context::client(realm, &client.id.0);
+    Ok(client)
+}
+
+/// Like [`authenticate`] before the barrier, but the client's assertion is not used up yet. The caller must give the client
+/// nothing until the log has accepted the command that is returned, and can propose it together with the token.
+///
+/// # Errors
+/// As [`authenticate`].
+pub async fn authenticate_for_token(request: &Request<'_>) -> Result<(AuthenticatedClient, Option<Spend>)> {
+    let checked = check(request.app, &request.realm, request.http, request.params, Reads::ToBeConfirmed).await?;
+    context::client(&request.realm, &checked.0.id.0);
+    Ok(checked)
+}
+
+/// Returns the error for a client that has not proved itself, and reports it.
+fn rejected(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    (client, is_in_header): (&str, bool),
+    doubt: RejectionReason,
+    reads: Reads,
+) -> Error {
+    // The data may have been stale. In that case the request is handled again, and only that result is reported.
+    if reads == Reads::Confirmed {
+        report(app, realm, http, client, (doubt.reason(), doubt.text()));
+    }
+    match doubt {
+        RejectionReason::OtherMethod => Error::other_method(realm, is_in_header),
+        _ => Error::unauthenticated(realm, is_in_header),
+    }
+}
+
+/// Checks the proof of a client. Returns the client, and the command that uses up its assertion.
+async fn check(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    params: &Params<'_>,
+    reads: Reads,
+) -> Result<(AuthenticatedClient, Option<Spend>)> {
     let presented = Presented::of(realm, http, params)?;
-    let doubted = |doubt: RejectionReason| {
-        // The data may have been stale. In that case the request is handled again, and only that result is reported.
-        if reads == Reads::Confirmed {
-            report(app, realm, http, &presented.id, (doubt.reason(), doubt.text()));
-        }
-        match doubt {
-            RejectionReason::OtherMethod => Error::other_method(realm, presented.proof.is_in_header()),
-            _ => Error::unauthenticated(realm, presented.proof.is_in_header()),
-        }
-    };
+    let doubted = |doubt| rejected(app, realm, http, (&presented.id, presented.proof.is_in_header()), doubt, reads);
     let assertion = match &presented.proof {
         Proof::Assertion(assertion) => {
             let accepted = assertion.check(app, realm).map_err(|says| {
@@ -294,14 +334,8 @@ pub async fn authenticate(
     if !is_registered(&client, &presented.proof) {
         return Err(doubted(RejectionReason::OtherMethod));
     }
-    if let Some((assertion, accepted)) = &assertion
-        && !assertion.use_up(accepted, app, realm, http).await?
-    {
-        return Err(doubted(RejectionReason::Used));
-    }
-    context::client(realm, &key.id);
-    let id = ClientId(key.id);
-    Ok(AuthenticatedClient(ClientData { id, client, fence }))
+    let spend = assertion.map(|(assertion, accepted)| assertion.spend(&accepted, realm));
+    Ok((AuthenticatedClient(ClientData { id: ClientId(key.id), client, fence }), spend))
 }
 
 /// Whether the certificate of a request has to prove that it comes from the client.

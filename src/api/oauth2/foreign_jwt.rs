@@ -24,7 +24,7 @@ use crate::{
     state::views::Entry,
 };
 use actix_web::HttpRequest;
-use quorate_raft::{Kind, RealmPath, Span, Stamp};
+use quorate_raft::{Kind, RealmPath, Span, Stamp, blacklist::Spend};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -147,9 +147,14 @@ impl Accepted {
         purpose: &str,
         issuer: &str,
     ) -> Result<bool> {
-        let (app, http) = request;
+        let Spend { hash, until } = self.spend(realm, purpose, issuer);
+        Ok(single_use::use_up(request.0, request.1, hash, until).await?)
+    }
+
+    /// Returns the command that [`use_up`](Self::use_up) proposes.
+    pub fn spend(&self, realm: &RealmPath, purpose: &str, issuer: &str) -> Spend {
         // The lengths keep the parts apart.
         let text = format!("{purpose} {} {} {realm} {issuer} {}", realm.as_str().len(), issuer.len(), self.id);
-        Ok(single_use::use_up(app, http, hash(HandleKind::ForeignJwt, &text), self.until).await?)
+        Spend { hash: hash(HandleKind::ForeignJwt, &text), until: self.until }
     }
 }

@@ -8,7 +8,7 @@
 //! | AM          | the claims of a JWT                                | [`Grant::finish`]  |
 
 use super::{
-    Reads,
+    Reads, Request,
     addressees::Addressees,
     authenticate::AuthenticatedClient,
     client_based::{self, AccessClaims},
@@ -19,7 +19,7 @@ use super::{
     macaroon,
     modification::{Content, Modification},
     provider::{Format, Provider, TokenSettings},
-    scope,
+    scope, single_use,
 };
 use crate::{
     app::AppState,
@@ -30,6 +30,7 @@ use crate::{
 };
 use quorate_raft::{
     Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
+    blacklist::Spend,
     grant_sets::{IssueAccess, NewAccess, NewToken, Template},
 };
 use serde::Serialize;
@@ -124,6 +125,31 @@ impl Grant<'_> {
         Ok((self.finish(prepared, issued, expires)?, issued))
     }
 
+    /// Issues a token for an assertion that counts once. One entry decides both, if the token is stored (G4).
+    ///
+    /// # Errors
+    /// If the assertion was used before, or as [`Self::issue`].
+    pub async fn issue_once(&self, request: &Request<'_>, assertion: Spend) -> Result<TokenResponse> {
+        let (prepared, Spend { hash, until }) = (self.prepare()?, assertion);
+        let (issued, expires) = match &prepared {
+            Prepared::Opaque(minted, access) if !self.app.keeps_old_formats() => {
+                let stored =
+                    commit(self.app, Command::IssueOnce(Spend { hash, until }, self.command(minted, access))).await?;
+                single_use::note(request.http, hash);
+                stored
+            }
+            _ if single_use::use_up(self.app, request.http, hash, until).await? => {
+                self.store(&prepared, request.reads).await?
+            }
+            _ => return Err(Error::unauthenticated(self.realm, false)),
+        };
+        self.finish(prepared, issued, expires)
+    }
+
+    fn command(&self, minted: &Minted, access: &NewAccess) -> IssueAccess {
+        IssueAccess { hint: minted.hint(), grant: self.id, access: access.clone() }
+    }
+
     /// Stores a token that needs no code and no refresh token, if it has to be stored. Returns when it was issued, and
     /// when it expires.
     ///
@@ -132,8 +158,7 @@ impl Grant<'_> {
     pub async fn store(&self, prepared: &Prepared, reads: Reads) -> Result<(Stamp, Stamp)> {
         match prepared {
             Prepared::Opaque(minted, access) => {
-                let issue = IssueAccess { hint: minted.hint(), grant: self.id, access: access.clone() };
-                commit(self.app, Command::IssueAccess(issue)).await
+                commit(self.app, Command::IssueAccess(self.command(minted, access))).await
             }
             // A client-based token is not stored; only its revocation would be.
             Prepared::ClientBased(..) => {

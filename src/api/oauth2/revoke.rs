@@ -13,18 +13,22 @@
 //! | G3        | the response follows the decision of the cluster       | `AppState::propose`                      |
 
 use super::{
-    Request, answer as http_answer,
+    Reads, Request, answer as http_answer,
     authenticate::{AuthenticatedClient, authenticate},
     client_based::{self, Read},
     error::{Code, Error, Result, unexpected},
     exchange::behind,
     issue::now,
     macaroon,
+    params::Params,
     refresh::{self, REFRESH_TOKEN},
 };
-use crate::crypto::{
-    refresh::RefreshToken,
-    secrets::{HandleKind, Presented, grant_set_hint},
+use crate::{
+    app::AppState,
+    crypto::{
+        refresh::RefreshToken,
+        secrets::{HandleKind, Presented, grant_set_hint},
+    },
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_raft::{
@@ -59,6 +63,12 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     Ok(http_answer::json(StatusCode::OK, &Empty {}))
 }
 
+/// Whether a request names an opaque access token that this node knows. Only such requests may come without the barrier.
+pub fn is_for_stored_token(app: &AppState, params: &Params<'_>) -> bool {
+    let presented = params.get("token").and_then(|token| Presented::parse(HandleKind::Access, token));
+    presented.is_some_and(|presented| app.views().access(&presented.hash).is_some())
+}
+
 fn of_another_client() -> Error {
     Error::new(Code::InvalidGrant, "The provided token belongs to different access grant.")
 }
@@ -72,7 +82,7 @@ async fn opaque(request: &Request<'_>, client: &AuthenticatedClient, token: &str
     let Some(Presented { hash, hint }) = Presented::parse(HandleKind::Access, token) else {
         return Ok(());
     };
-    if views.access(&hash).is_none() {
+    if request.reads == Reads::Confirmed && views.access(&hash).is_none() {
         let code = Presented::parse(HandleKind::Code, token).and_then(|code| views.code(&code.hash));
         let own = code
             .is_some_and(|code| code.authorization.client == client.id && code.authorization.realm == request.realm);

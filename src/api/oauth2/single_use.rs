@@ -6,6 +6,7 @@ use quorate_raft::{Stamp, TokenHash};
 
 /// Hashes that this HTTP request has used up. It may be handled twice: a failure on data that may be stale is repeated
 /// on confirmed data.
+#[derive(Default)]
 struct UsedHere(Vec<TokenHash>);
 
 /// Uses up what has this hash. Returns false if another request has done that before, on whatever node (G4).
@@ -18,11 +19,12 @@ pub async fn use_up(app: &AppState, http: &HttpRequest, hash: TokenHash, until: 
     }
     let is_first = app.use_up(hash, until).await?;
     if is_first {
-        let mut extensions = http.extensions_mut();
-        match extensions.get_mut::<UsedHere>() {
-            Some(used) => used.0.push(hash),
-            None => drop(extensions.insert(UsedHere(vec![hash]))),
-        }
+        note(http, hash);
     }
     Ok(is_first)
+}
+
+/// Notes that the log has let this request use up what has this hash.
+pub fn note(http: &HttpRequest, hash: TokenHash) {
+    http.extensions_mut().get_or_insert_with(UsedHere::default).0.push(hash);
 }

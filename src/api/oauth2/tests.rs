@@ -5,6 +5,7 @@ mod assertions;
 mod authorization_details;
 mod authorize;
 mod backchannel;
+mod behind;
 mod certificates;
 mod client_based_sessions;
 mod client_secret;

@@ -13,7 +13,7 @@
 
 use super::{
     Reads, Request, answer as http_answer,
-    authenticate::{AuthenticatedClient, authenticate},
+    authenticate::{AuthenticatedClient, authenticate, authenticate_for_token},
     client::Client,
     confirmation::Confirmation,
     error::{Code, Error, Result},
@@ -97,19 +97,23 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let grant_type = GrantType::parse(name).filter(|grant| *grant != GrantType::Implicit);
     let grant_type = grant_type.filter(|grant| grant.is_served(request.app, &request.realm));
     let grant_type = grant_type.ok_or(Error::of(Code::UnsupportedGrantType))?;
-    let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
-    let asked = TokenRequest::admit(request, client, grant_type).await?;
+    let (client, assertion) = match (grant_type, request.reads) {
+        (GrantType::ClientCredentials, Reads::ToBeConfirmed) => authenticate_for_token(request).await?,
+        _ => (authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?, None),
+    };
+    let mut asked = TokenRequest::admit(request, client, grant_type).await?;
+    // All but the most frequent are boxed: a future is as large as its largest branch.
     let response = match grant_type {
-        GrantType::AuthorizationCode => authorization_code::grant(&asked).await?,
-        GrantType::ClientCredentials => client_credentials::grant(&asked).await?,
-        GrantType::RefreshToken => refresh_token::grant(asked).await?,
-        GrantType::Password => password::grant(&asked).await?,
-        GrantType::Backchannel => backchannel::grant(&asked).await?,
-        GrantType::UmaTicket => return uma::grant::answer(&asked).await,
-        GrantType::Device => device_code::grant(&asked).await?,
-        GrantType::TokenExchange => token_exchange::grant(asked).await?,
-        GrantType::JwtBearer => jwt_bearer::grant(&asked).await?,
-        GrantType::Saml2Bearer => saml2_bearer::grant(&asked).await?,
+        GrantType::AuthorizationCode => Box::pin(authorization_code::grant(&asked)).await?,
+        GrantType::ClientCredentials => client_credentials::grant(&asked, assertion).await?,
+        GrantType::RefreshToken => refresh_token::grant(&mut asked).await?,
+        GrantType::Password => Box::pin(password::grant(&asked)).await?,
+        GrantType::Backchannel => Box::pin(backchannel::grant(&asked)).await?,
+        GrantType::UmaTicket => return Box::pin(uma::grant::answer(&asked)).await,
+        GrantType::Device => Box::pin(device_code::grant(&asked)).await?,
+        GrantType::TokenExchange => Box::pin(token_exchange::grant(asked)).await?,
+        GrantType::JwtBearer => Box::pin(jwt_bearer::grant(&asked)).await?,
+        GrantType::Saml2Bearer => Box::pin(saml2_bearer::grant(&asked)).await?,
         GrantType::Implicit => return Err(Error::of(Code::UnsupportedGrantType)),
     };
     Ok(http_answer::json(StatusCode::OK, &response))

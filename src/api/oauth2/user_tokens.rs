@@ -80,7 +80,7 @@ impl<'t> UserTokens<'t> {
         let profile = (client.id.as_str(), &*client.client);
         let id_token = match scope.iter().any(|scope| **scope == *"openid") {
             true => {
-                let signer = Signer::of_id_tokens(request.app, provider, &client.client).await?;
+                let signer = Box::pin(Signer::of_id_tokens(request.app, provider, &client.client)).await?;
                 let draft = id_token::Draft {
                     request,
                     provider,
@@ -90,7 +90,7 @@ impl<'t> UserTokens<'t> {
                     profile: user.json(),
                     is_all_it_gets: false,
                 };
-                Some((signer, draft.claims().await?))
+                Some((signer, Box::pin(draft.claims()).await?))
             }
             false => None,
         };
@@ -154,14 +154,14 @@ impl<'t> UserTokens<'t> {
     ///
     /// # Errors
     /// As [`Self::prepare`].
-    pub fn with_claims_of(mut self, token: &RefreshToken) -> Result<Self> {
+    pub fn add_claims_of(&mut self, token: &RefreshToken) -> Result<()> {
         let mut claims = self.asked.provider.persistent_claims.read(token);
         if !claims.is_empty() {
             claims.append(&mut self.grant.content.modification.fields);
             self.grant.content.modification.fields = claims;
             self.prepared = self.grant.prepare()?;
         }
-        Ok(self)
+        Ok(())
     }
 
     /// Returns the access token as the log stores it.

@@ -211,6 +211,12 @@ pub fn spend(name: &str, until: Stamp) -> Command {
     Command::Spend(Spend { hash: hash(name), until })
 }
 
+/// Makes the command that issues a token depend on something that is used once.
+pub fn once(name: &str, until: Stamp, issue: Command) -> Command {
+    let Command::IssueAccess(issue) = issue else { panic!("{} issues no token", issue.label()) };
+    Command::IssueOnce(Spend { hash: hash(name), until }, issue)
+}
+
 pub fn user(realm: &RealmPath, name: &str) -> DocumentKey {
     DocumentKey::new(realm, Kind::User, name)
 }

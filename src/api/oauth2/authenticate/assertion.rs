@@ -5,7 +5,7 @@
 //! | issuer and subject are the client                                          | [`Assertion::parse`]  |
 //! | addressee and times                                                        | [`Assertion::check`]  |
 //! | signed with the client's key or secret, and with the registered algorithm  | `Assertion::verify`   |
-//! | one use in the whole cluster                                               | [`Assertion::use_up`] |
+//! | one use in the whole cluster                                               | [`Assertion::spend`]  |
 //!
 //! Faults of an assertion itself are reported, because that helps the developer and says nothing about clients.
 
@@ -13,7 +13,6 @@ use super::RejectionReason;
 use crate::{
     api::oauth2::{
         client::Client,
-        error::Result,
         foreign_jwt::{Accepted, Rules},
         params::Params,
         provider::Provider,
@@ -23,8 +22,7 @@ use crate::{
     crypto::jose::{SignatureAlgorithm, Signed},
     identity::base_url::BaseUrl,
 };
-use actix_web::HttpRequest;
-use quorate_raft::RealmPath;
+use quorate_raft::{RealmPath, blacklist::Spend};
 
 /// Value of `client_assertion_type`.
 const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
@@ -72,7 +70,7 @@ impl<'p> Assertion<'p> {
     ///
     /// # Errors
     /// A message for the developer of the client.
-    pub fn check(&self, app: &AppState, realm: &RealmPath) -> std::result::Result<Accepted, &'static str> {
+    pub fn check(&self, app: &AppState, realm: &RealmPath) -> Result<Accepted, &'static str> {
         if !Provider::of(app, realm).assertion_algorithms.contains(&self.signed.algorithm) {
             return Err("JWT signing algorithm is not supported");
         }
@@ -85,7 +83,7 @@ impl<'p> Assertion<'p> {
         app: &AppState,
         realm: &RealmPath,
         client: &Client,
-    ) -> std::result::Result<(), RejectionReason> {
+    ) -> Result<(), RejectionReason> {
         let is_issuer = |audience: &str| BaseUrl::has_issued(app, realm, audience);
         if let Some(profile) = Profile::of(&Provider::of(app, realm), client)
             && !profile.accepts(self.signed.algorithm, self.signed.says("aud"), is_issuer)
@@ -95,17 +93,8 @@ impl<'p> Assertion<'p> {
         client.verify(app, &self.signed, &client.assertion_algorithms).await.map(drop).ok_or(RejectionReason::NotSigned)
     }
 
-    /// Uses up the assertion. Returns false if it was used before.
-    ///
-    /// # Errors
-    /// Without a decision.
-    pub async fn use_up(
-        &self,
-        accepted: &Accepted,
-        app: &AppState,
-        realm: &RealmPath,
-        http: &HttpRequest,
-    ) -> Result<bool> {
-        accepted.use_up((app, http), realm, "authenticate", &self.client).await
+    /// Returns the command that uses up the assertion.
+    pub fn spend(&self, accepted: &Accepted, realm: &RealmPath) -> Spend {
+        accepted.spend(realm, "authenticate", &self.client)
     }
 }

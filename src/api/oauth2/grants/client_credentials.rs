@@ -25,12 +25,13 @@ use crate::{
     },
     crypto::secrets,
 };
+use quorate_raft::blacklist::Spend;
 
-/// Issues a token to the client itself (RFC 6749 §4.4).
+/// Issues a token to the client itself (RFC 6749 §4.4). `assertion` uses up the client's assertion, if that is still to be done.
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
-pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
+pub async fn grant(asked: &TokenRequest<'_>, assertion: Option<Spend>) -> Result<TokenResponse> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
     let app = request.app;
     if client.client.public {
@@ -80,5 +81,8 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         auth_level: None,
         cnf: asked.confirmation(),
     };
-    Ok(grant.issue(request.reads).await?.0)
+    match assertion {
+        Some(assertion) => grant.issue_once(request, assertion).await,
+        None => Ok(grant.issue(request.reads).await?.0),
+    }
 }

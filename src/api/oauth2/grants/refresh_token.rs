@@ -33,22 +33,22 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
-pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
+pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
     let (request, client) = (asked.http, asked.client.clone());
     let app = request.app;
     let text = request.params.get("refresh_token");
     let text = text.ok_or_else(|| Error::invalid_request("Missing parameter, 'refresh_token'"))?;
     let unwrapped = macaroon::unwrap(app, request.http, text)?;
-    let Unwrapped { token, caveats, heirs } = unwrapped.ok_or_else(|| refused(&asked, UNKNOWN))?;
+    let Unwrapped { token, caveats, heirs } = unwrapped.ok_or_else(|| refused(asked, UNKNOWN))?;
     if caveats.cnf.as_ref().is_some_and(|key| !holder::proves(app, &request.realm, request.http, key)) {
-        return Err(refused(&asked, UNPROVED));
+        return Err(refused(asked, UNPROVED));
     }
     let is_restricted = heirs.is_some();
     asked.settings.macaroons = heirs.or(asked.settings.macaroons.take());
-    let token = refresh::parse(app, &token)?.ok_or_else(|| refused(&asked, UNKNOWN))?;
+    let token = refresh::parse(app, &token)?.ok_or_else(|| refused(asked, UNKNOWN))?;
     let binding = Binding::refreshed(request, &client.client, asked.binding.take(), token.note());
-    asked.binding = binding.ok_or_else(|| refused(&asked, UNPROVED))?;
-    let asked = &asked;
+    asked.binding = binding.ok_or_else(|| refused(asked, UNPROVED))?;
+    let asked = &*asked;
     let settings = &asked.settings;
     let handle = token.handle();
     let stored = app.views().refresh(&handle.hash).ok_or_else(|| refused(asked, UNKNOWN))?;
@@ -62,8 +62,8 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let user = user_tokens::owner(asked, authorization).map_err(|cause| refused(asked, cause))?;
     let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
-    let tokens = UserTokens::prepare(asked, GrantType::RefreshToken, authorization.clone(), user, scope).await?;
-    let tokens = tokens.with_claims_of(&token)?;
+    let mut tokens = UserTokens::prepare(asked, GrantType::RefreshToken, authorization.clone(), user, scope).await?;
+    tokens.add_claims_of(&token)?;
 
     let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
     let command = Refresh {
@@ -80,7 +80,7 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
         Outcome::Issued { issued, expires } => (issued, expires),
         Outcome::Refused(Refusal::Replayed) => {
             let refusal = refused(asked, REUSED);
-            return revoke::after_replay(request, authorization).await.and(Err(refusal));
+            return Box::pin(revoke::after_replay(request, authorization)).await.and(Err(refusal));
         }
         Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
         Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
@@ -102,7 +102,7 @@ async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<V
     let Some(script) = settings.validate_scope.script(request).filter(|_| !scope.is_empty()) else { return Ok(scope) };
     let (profile, wanted) =
         ((client.id.as_str(), &*client.client), scope.iter().map(|scope| &**scope).collect::<Vec<_>>());
-    validate(request, profile, script, Purpose::RefreshToken, &wanted, authorized).await
+    Box::pin(validate(request, profile, script, Purpose::RefreshToken, &wanted, authorized)).await
 }
 
 /// Returns the requested part of the authorized scope, or all of it.
