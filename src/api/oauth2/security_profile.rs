@@ -105,7 +105,8 @@ impl Profile {
         if client.public || !is_strong {
             return Err(refused(Code::InvalidClient, "clients authenticate with a key or a certificate (5.3.2.1)"));
         }
-        if !client.assertion_algorithms.iter().any(|algorithm| self.allows(*algorithm)) {
+        let signs = client.auth_method == AuthMethod::PrivateKey;
+        if signs && !client.assertion_algorithms.iter().any(|algorithm| self.allows(*algorithm)) {
             return Err(refused(Code::InvalidClient, "clients sign with PS256, ES256 or EdDSA (5.4.1)"));
         }
         Ok(())

@@ -72,11 +72,13 @@ impl Bank {
         world.write("/alpha", Kind::Service, provider::PROVIDER, claims).await;
         for client in ["bank", "other"] {
             let keys = with_keys(&[jwk(&world, Algorithm::ES256), jwk(&world, Algorithm::RS256)]);
+            // A client that signs no assertions keeps the usual algorithm for them.
+            let unused = (authenticates == By::Certificate).then_some("RS256");
             let strict = json!({
                 "coreOAuth2ClientConfig": { "scopes": ["openid", "read", "write"] },
                 "advancedOAuth2ClientConfig": { "securityProfile": "fapi2-message-signing",
                     "tokenEndpointAuthMethod": method, "grantTypes": ["authorization_code", "refresh_token"] },
-                "signEncOAuth2ClientConfig": { "idTokenSignedResponseAlg": "PS256",
+                "signEncOAuth2ClientConfig": { "idTokenSignedResponseAlg": "PS256", "tokenEndpointAuthSigningAlgorithm": unused,
                     "mTLSCertificateBoundAccessTokens": binds == By::Certificate,
                     "authorizationResponseSigningAlgorithm": "PS256" } });
             world.client("/alpha", client, merged(keys, &strict)).await;
