@@ -12,7 +12,7 @@ use std::{
     thread,
     time::Duration,
 };
-use tokio::{runtime::Handle, sync::Semaphore, time::timeout};
+use tokio::{runtime::Handle, sync::Semaphore, task::spawn_blocking, time::timeout};
 
 /// Time after which an idle process ends.
 const IDLE: Duration = Duration::from_secs(60);
@@ -97,24 +97,27 @@ impl Engine {
             talk.until_end(host).await
         })
         .await;
-        match (ended, run.talk.take()) {
-            (Ok(Ok(ended)), Some(talk)) => self.take_back(talk, ended),
-            (Ok(Err(error)), _) => {
+        if let Some(talk) = run.talk.take() {
+            self.take_back(talk, matches!(ended, Ok(Ok(Ended { is_last: false, .. })))).await;
+        }
+        match ended {
+            Ok(Ok(ended)) => ended.result,
+            Ok(Err(error)) => {
                 tracing::warn!(%error, "a script engine ended in the middle of a script");
                 Err(Failure::Crashed)
             }
-            _ => Err(Failure::Stopped(Limit::Time)),
+            Err(_) => Err(Failure::Stopped(Limit::Time)),
         }
     }
 
-    /// Keeps the worker of a script that has ended for the next one. Returns the result of the script.
-    fn take_back(&self, talk: Talk, ended: Ended) -> Result<Value, Failure> {
-        if !ended.is_last
-            && let Ok(worker) = talk.end()
-        {
+    /// Keeps the worker of a script for the next one, or ends it.
+    async fn take_back(&self, talk: Talk, is_ready: bool) {
+        if !is_ready {
+            // On another thread: a process of low priority may take long to end.
+            drop(spawn_blocking(move || drop(talk)).await);
+        } else if let Ok(worker) = talk.end() {
             self.idle_workers(|idle| idle.push(worker));
         }
-        ended.result
     }
 
     fn idle_workers<T>(&self, what: impl FnOnce(&mut Vec<Worker>) -> T) -> T {
@@ -150,9 +153,8 @@ impl Drop for Run<'_> {
         let (Some(mut talk), Ok(runtime)) = (self.talk.take(), Handle::try_current()) else { return };
         let engine = self.engine.clone();
         runtime.spawn(async move {
-            if let Ok(Ok(ended)) = timeout(ABANDONED, talk.until_end(&Nobody)).await {
-                drop(engine.take_back(talk, ended));
-            }
+            let ended = timeout(ABANDONED, talk.until_end(&Nobody)).await;
+            engine.take_back(talk, matches!(ended, Ok(Ok(Ended { is_last: false, .. })))).await;
         });
     }
 }

@@ -1,4 +1,4 @@
-// Closes the realm of the library, so that no script can change what the next one sees.
+// Closes the realm of the library, so that no script can change the code that reads its result.
 
 /** Built-in objects that no global name leads to. */
 const nameless = () => [

@@ -33,7 +33,7 @@ impl Priority {
     fn after(used: Duration) -> Self {
         match used.as_millis() {
             0..20 => Self::Usual,
-            20..80 => Self::Low,
+            20..200 => Self::Low,
             _ => Self::Idle,
         }
     }

@@ -20,7 +20,7 @@ let interned = new Map();
 /** Whether scripts get strings of JavaScript instead, as those of the next generation do. */
 let primitives = false;
 
-/** Forgets the strings of the last run. */
+/** Begins a run, without the strings that the library has made for itself. */
 export function reset({ nextGeneration = false } = {}) {
   interned = new Map();
   primitives = nextGeneration;
