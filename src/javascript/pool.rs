@@ -71,7 +71,7 @@ impl Engine {
         self.give(Kind::Compile, job, &Nobody).await.map(drop)
     }
 
-    /// Runs a program in Rego: see [`RegoPrograms::run`](worker::rego::RegoPrograms::run). The limit of memory is that of
+    /// Runs a program in Rego: see [`RegoPrograms::run`](super::worker::rego::RegoPrograms::run). The limit of memory is that of
     /// the whole process.
     ///
     /// # Errors
