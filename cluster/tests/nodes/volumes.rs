@@ -192,6 +192,9 @@ async fn a_learner_that_lost_its_data_is_replaced() {
     cluster.start_with(settings.clone()).await.expect("starts");
     cluster.node(1).admin(Operation::Add { id: 2, peer }).await.expect("added");
     cluster.until(2, "ready", |health| health.ready).await;
+    // A learner is ready before it has flushed and confirmed what it has applied.
+    let has_heard = |health: &Health| health.members.iter().any(|member| member.id == 2 && member.matched.is_some());
+    cluster.until(1, "told what the learner has", has_heard).await;
     cluster.stop(2).await;
     empty(&cluster, 2);
     cluster.start_with(settings).await.expect("starts");
