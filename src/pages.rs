@@ -51,7 +51,7 @@ use askama::Template;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use jiff::Timestamp;
 use link::Href;
-use look::Look;
+use look::{Edition, Look};
 use quorate_raft::{RealmPath, Stamp};
 use speech::{LANGUAGES, Language, Text, Translator};
 
@@ -63,6 +63,8 @@ pub struct Frame {
     nonce: String,
     /// Name, logo and colours of the realm.
     look: Look,
+    /// Whether that is the draft.
+    edition: Edition,
     /// Address of the logo.
     logo: Option<String>,
     /// Host that people see in the address bar.
@@ -126,6 +128,7 @@ impl Frame {
         Self {
             speech,
             look: Look::default(),
+            edition: Edition::Live,
             logo: None,
             nonce: URL_SAFE_NO_PAD.encode(host::random::<16>()),
             host: authority.to_owned(),
@@ -140,13 +143,24 @@ impl Frame {
     /// Takes the look that a realm has, or has for the pages that a client sends people to.
     #[must_use]
     pub fn looking(self, app: &AppState, realm: &RealmPath, client: Option<&str>) -> Self {
-        let look = Look::of(app, realm, client);
+        let look = Look::of(app, realm, self.edition, client);
         let logo = look.logo.as_ref().map(|version| {
             let mut query = form_urlencoded::Serializer::new(String::new());
             query.append_pair("realm", realm.as_str()).extend_pairs(client.map(|client| ("client", client)));
+            query.extend_pairs(self.is_preview().then_some(("preview", "")));
             format!("{}/UI/logo/{version}?{}", self.context, query.finish())
         });
         Self { look, logo, ..self }
+    }
+
+    /// Takes the look and the texts of the realm's draft. The page says so.
+    #[must_use]
+    pub fn previewing(self, app: &AppState, realm: &RealmPath, client: Option<&str>) -> Self {
+        Self { edition: Edition::Draft, speech: self.speech.drafted(app, realm), ..self }.looking(app, realm, client)
+    }
+
+    fn is_preview(&self) -> bool {
+        self.edition == Edition::Draft
     }
 
     /// Returns the name of the company, or else of the host.

@@ -3,6 +3,7 @@
 //! | path below the context path | answer                                             | implemented in |
 //! |-----------------------------|----------------------------------------------------|----------------|
 //! | `UI/Login`                  | GET starts a journey, POST answers a step          | [`login`]      |
+//! | `UI/Login?preview`          | the drafted look, for administrators               | `preview`      |
 //! | `UI/Logout`                 | GET asks, POST ends the session                    | [`logout`]     |
 //! | `UI/logo/…`                 | the logo of the realm                              | `logo`         |
 //! | `UI/passkey/…`              | the script that asks for passkeys                  | [`passkey`]    |
@@ -22,6 +23,7 @@ pub mod approvals;
 pub mod destination;
 pub mod login;
 pub mod logout;
+mod preview;
 #[cfg(test)]
 mod tests;
 pub mod xui;
@@ -36,12 +38,20 @@ use crate::{
         caller::{self, Caller},
         realms::{self, InPath, NoRealm},
     },
-    pages::{Frame, console, error::Report, look::Logo, onward::onward, passkey, speech::Text},
+    pages::{
+        Frame, console,
+        error::Report,
+        look::{Edition, Logo},
+        onward::onward,
+        passkey,
+        speech::Text,
+    },
     state::consensus::Unavailable,
     text::web::reading,
 };
 use actix_web::{
     HttpRequest, HttpResponse,
+    guard::fn_guard,
     http::{
         StatusCode,
         header::{self, HeaderValue},
@@ -53,6 +63,7 @@ use quorate_raft::RealmPath;
 /// Adds the routes. The caller provides the scope `{context}` and [`AppState`] as `web::Data`.
 pub fn configure(config: &mut web::ServiceConfig) {
     config
+        .service(web::resource("/UI/Login").guard(fn_guard(preview::is_asked)).to(preview::show))
         .service(web::resource("/UI/Login").route(reading().to(login::show)).route(web::post().to(login::answer)))
         .service(web::resource("/UI/logo/{version}").route(reading().to(logo)))
         .service(web::resource("/UI/passkey/{version}").route(reading().to(passkey_script)))
@@ -110,12 +121,21 @@ async fn passkey_script(version: web::Path<String>) -> HttpResponse {
 async fn logo(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let query = Fields::parse(http.query_string().as_bytes());
     let realm = realms::resolve(&app, &http, &InPath::Nothing, query.get("realm")).await;
-    let Some(logo) = realm.ok().and_then(|realm| Logo::of(&app, &realm, query.get("client"))) else {
+    let (edition, cache) = match query.get("preview") {
+        Some(_) => (Edition::Draft, "no-store"),
+        None => (Edition::Live, "public, max-age=86400"),
+    };
+    let realm = match realm {
+        Ok(realm) if edition == Edition::Live => Some(realm),
+        Ok(realm) if app.barrier().await.is_ok() && preview::is_allowed(&app, &http, &realm) => Some(realm),
+        Ok(_) | Err(_) => None,
+    };
+    let Some(logo) = realm.and_then(|realm| Logo::of(&app, &realm, edition, query.get("client"))) else {
         return HttpResponse::NotFound().finish();
     };
     HttpResponse::Ok()
         .insert_header((header::CONTENT_TYPE, logo.media_type))
-        .insert_header((header::CACHE_CONTROL, "public, max-age=86400"))
+        .insert_header((header::CACHE_CONTROL, cache))
         .insert_header((header::X_CONTENT_TYPE_OPTIONS, "nosniff"))
         // An SVG is a document that could hold scripts.
         .insert_header((header::CONTENT_SECURITY_POLICY, "default-src 'none'; sandbox"))

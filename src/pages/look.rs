@@ -23,6 +23,25 @@ use std::{collections::BTreeMap, fmt};
 /// Id of the service.
 pub const SERVICE: &str = "pages";
 
+/// Id of the service with the same attributes that only previews show.
+pub const DRAFT_SERVICE: &str = "pagesDraft";
+
+/// One of the two looks of a realm.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Edition {
+    /// The one that people see.
+    #[default]
+    Live,
+    /// The one that administrators try out.
+    Draft,
+}
+
+impl Edition {
+    fn settings(self, app: &AppState, realm: &RealmPath) -> Layers {
+        Layers::of(app.views(), realm, if self == Self::Draft { DRAFT_SERVICE } else { SERVICE })
+    }
+}
+
 /// Largest logo, bytes.
 const MAX_LOGO_BYTES: usize = 20 << 10;
 
@@ -146,8 +165,8 @@ impl Logo {
     }
 
     /// Returns the logo of a client, or else of the realm.
-    pub fn of(app: &AppState, realm: &RealmPath, client: Option<&str>) -> Option<Self> {
-        let service = Layers::of(app.views(), realm, SERVICE);
+    pub fn of(app: &AppState, realm: &RealmPath, edition: Edition, client: Option<&str>) -> Option<Self> {
+        let service = edition.settings(app, realm);
         let own = client.and_then(|client| of_client(&service, client, "logo"));
         Self::parse(own.or_else(|| service.value("", "logo")?.as_str())?)
     }
@@ -184,8 +203,8 @@ pub struct Look {
 
 impl Look {
     /// Returns the look of `realm`, with the cluster's defaults and the settings for `client`.
-    pub fn of(app: &AppState, realm: &RealmPath, client: Option<&str>) -> Self {
-        let service = Layers::of(app.views(), realm, SERVICE);
+    pub fn of(app: &AppState, realm: &RealmPath, edition: Edition, client: Option<&str>) -> Self {
+        let service = edition.settings(app, realm);
         let text = |name: &str| service.value("", name).and_then(Value::as_str).filter(|text| !text.is_empty());
         let own = |name: &str| client.and_then(|client| of_client(&service, client, name)).or_else(|| text(name));
         let colour = |name: &str| own(name).and_then(Colour::parse).map(|colour| (colour, colour.ink()));
@@ -204,8 +223,8 @@ impl Look {
 
 /// Returns the realm's own texts in a language, by their names in the catalogue. One for this language goes before one
 /// for all.
-pub fn texts(app: &AppState, realm: &RealmPath, language: &str) -> BTreeMap<String, String> {
-    let service = Layers::of(app.views(), realm, SERVICE);
+pub fn texts(app: &AppState, realm: &RealmPath, edition: Edition, language: &str) -> BTreeMap<String, String> {
+    let service = edition.settings(app, realm);
     let all: Vec<OwnText<'_>> = entries(&service, "texts").filter_map(OwnText::parse).collect();
     let fitting = ["", language].into_iter().flat_map(|locale| all.iter().filter(move |text| text.locale == locale));
     fitting.map(|text| (text.name.to_owned(), text.text.to_owned())).collect()

@@ -7,7 +7,7 @@
 //! | plural forms, and marks that keep foreign names in place in right-to-left text        | Fluent          |
 //! | every language has every text, with the same variables                                | the tests       |
 
-use super::look;
+use super::look::{self, Edition};
 use crate::{app::AppState, identity::sessions::settings, text::locales::Locales};
 use actix_web::{HttpRequest, cookie::Cookie};
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
@@ -80,7 +80,13 @@ impl Translator {
         let tag = locales.choose(&known);
         let [english, ..] = &*LANGUAGES;
         let language = LANGUAGES.iter().find(|language| Some(language.tag) == tag).unwrap_or(english);
-        Self { language, own: look::texts(app, realm, language.tag) }
+        Self { language, own: look::texts(app, realm, Edition::Live, language.tag) }
+    }
+
+    /// Takes the texts of the realm's draft.
+    #[must_use]
+    pub fn drafted(self, app: &AppState, realm: &RealmPath) -> Self {
+        Self { own: look::texts(app, realm, Edition::Draft, self.language.tag), ..self }
     }
 
     /// Returns the language.
@@ -200,6 +206,8 @@ texts! {
     SignInAnew "sign-in-anew"
     NoService "no-service"
     NoRealm "no-realm"
+    Preview "preview"
+    PreviewRefused "preview-refused"
 
     SuspendedTitle "suspended-title"
     Suspended "suspended"

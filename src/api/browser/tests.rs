@@ -310,3 +310,29 @@ async fn a_realm_has_its_own_look() {
     assert_eq!((logo.text.as_str(), logo.headers["content-type"].as_str()), ("<svg/>", "image/svg+xml"));
     assert!(logo.headers["content-security-policy"].contains("sandbox"));
 }
+
+#[actix_web::test]
+async fn only_administrators_see_the_draft_of_a_look() {
+    let am = Am::new().await;
+    let draft = json!({"name": "New Name", "logo": "data:image/svg+xml;base64,PHN2Zy8+", "texts": ["sign-in|Come in"],
+        "clients": ["shop|colour|#7a1f5c"]});
+    assert_eq!(am.rig.send("PUT", "/realm-config/services/pagesDraft", draft).await.status, 201);
+    let (address, administrator) = (format!("{LOGIN}?preview&client=shop"), Browser::new(&am));
+    administrator.cookies.borrow_mut().insert("iPlanetDirectoryPro".into(), am.rig.admin.clone());
+    let page = administrator.open(&address).await;
+    for text in ["Preview: only administrators", "New Name", "Come in", "--brand: #7a1f5c;"] {
+        page.assert_says(text);
+    }
+    let logo = attribute(page.text.split_once("<img").expect("a logo").1, "src").expect("its address");
+    assert_eq!(administrator.open(&logo).await.text, "<svg/>");
+    administrator.fill(&page, &[("IDToken1", "demo"), ("IDToken2", PASSWORD)]).await.assert_says("Preview:");
+    assert_ne!(administrator.user().as_deref(), Some("demo"));
+
+    let (stranger, user) = (Browser::new(&am), Browser::new(&am));
+    assert!(!stranger.open(LOGIN).await.says("New Name"));
+    user.sign_in("demo").await;
+    for browser in [stranger, user] {
+        let page = browser.open(&address).await;
+        assert_eq!((page.status, page.says("New Name"), browser.open(&logo).await.status), (403, false, 404));
+    }
+}

@@ -71,6 +71,8 @@ other-user = In diesem Browser ist jemand anders angemeldet. Wenn Sie weitermach
 sign-in-anew = Trotzdem anmelden
 no-service = Diese Art der Anmeldung gibt es hier nicht.
 no-realm = Diesen Ort der Anmeldung gibt es nicht.
+preview = Vorschau: Nur Administratoren sehen diese Gestaltung, und dieses Formular meldet niemanden an.
+preview-refused = Nur Administratoren können eine Vorschau sehen. Melden Sie sich an der Konsole an und öffnen Sie diese Adresse erneut.
 
 suspended-title = Sehen Sie in Ihre Mails
 suspended = Wenn Ihre Angaben stimmen, haben wir Ihnen eine Mail geschickt. Folgen Sie dem Link darin. Diese Seite können Sie schließen.

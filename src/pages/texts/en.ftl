@@ -71,6 +71,8 @@ other-user = Somebody else is signed in on this browser. If you go on, their ses
 sign-in-anew = Sign in anyway
 no-service = There is no such way to sign in here.
 no-realm = There is no such place to sign in.
+preview = Preview: only administrators see this look, and this form signs nobody in.
+preview-refused = Only administrators can see a preview. Sign in to the console, then open this address again.
 
 suspended-title = Check your mail
 suspended = If what you typed is right, we have sent you a mail. Follow the link in it to go on. You can close this page.

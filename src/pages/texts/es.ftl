@@ -71,6 +71,8 @@ other-user = Otra persona ha iniciado sesión en este navegador. Si continúa, s
 sign-in-anew = Iniciar sesión de todos modos
 no-service = Aquí no existe esa forma de iniciar sesión.
 no-realm = No existe ese lugar para iniciar sesión.
+preview = Vista previa: solo los administradores ven este aspecto, y este formulario no inicia ninguna sesión.
+preview-refused = Solo los administradores pueden ver una vista previa. Inicie sesión en la consola y vuelva a abrir esta dirección.
 
 suspended-title = Mire su correo
 suspended = Si sus datos son correctos, le hemos enviado un mensaje. Siga el enlace que contiene. Puede cerrar esta página.

@@ -71,6 +71,8 @@ other-user = Quelqu’un d’autre est connecté sur ce navigateur. Si vous cont
 sign-in-anew = Se connecter quand même
 no-service = Cette façon de se connecter n’existe pas ici.
 no-realm = Cet espace de connexion n’existe pas.
+preview = Aperçu : seuls les administrateurs voient cette présentation, et ce formulaire ne connecte personne.
+preview-refused = Seuls les administrateurs peuvent voir un aperçu. Connectez-vous à la console, puis rouvrez cette adresse.
 
 suspended-title = Consultez vos e-mails
 suspended = Si vos indications sont exactes, nous vous avons envoyé un e-mail. Suivez le lien qu’il contient. Vous pouvez fermer cette page.

@@ -59,6 +59,20 @@ const OF_FOREIGN_JWTS: Effect = Honoured("api/oauth2/foreign_jwt.rs");
 const REVOKED_AT_ONCE: Effect =
     Kept("what is revoked is dead on all nodes when that is answered; there is nothing to poll or purge");
 const OF_SESSIONS: Effect = Honoured("identity/sessions/settings.rs");
+
+/// Attributes of a realm's look, and of its draft.
+const LOOK: &[&str] = &[
+    "name",
+    "logo",
+    "colour",
+    "darkColour",
+    "helpLink",
+    "privacyLink",
+    "termsLink",
+    "troubleLink",
+    "texts",
+    "clients",
+];
 const OF_MAIL: Effect = Honoured("authn/mail/settings.rs");
 const ALWAYS_SEALED: Effect =
     Kept("client-based sessions are always signed (HS256) and encrypted (A256GCM) with keys of the cluster");
@@ -409,23 +423,8 @@ pub const EFFECTS: &[Row] = &[
     row("session", "dynamic", &["maxSessionTime", "maxIdleTime", "quotaLimit"], OF_SESSIONS),
     row("session", "dynamic", &["maxCachingTime"], Kept("sessions are not cached: reads are linearizable")),
     row("amSessionPropertyWhitelist", "", &["sessionPropertyWhitelist", "whitelistedQueryProperties"], OF_SESSIONS),
-    row(
-        "pages",
-        "",
-        &[
-            "name",
-            "logo",
-            "colour",
-            "darkColour",
-            "helpLink",
-            "privacyLink",
-            "termsLink",
-            "troubleLink",
-            "texts",
-            "clients",
-        ],
-        Honoured("pages/look.rs"),
-    ),
+    row("pages", "", LOOK, Honoured("pages/look.rs")),
+    row("pagesDraft", "", LOOK, Honoured("pages/look.rs")),
     row(
         "managedUsers",
         "",

@@ -144,6 +144,7 @@ pub static TABLE: &[Service] = &[
     cluster_only(cors::SERVICE, "CORS Service", schema(&[flat(&[A::flag("enabled", "Enable the CORS filter", true)])])),
     cluster_only(crest::settings::ID, "REST APIs", schema(&[flat(REST_APIS)])),
     realm_only(look::SERVICE, "Pages", schema(&[flat(PAGES)])),
+    realm_only(look::DRAFT_SERVICE, "Pages: Draft for the Preview", schema(&[flat(PAGES)])),
     realm_only(managed_users::SERVICE, "Users in Journeys", schema(&[flat(MANAGED_USERS)])),
     realm_only(microservices::SERVICE, "Identity Microservices", schema(&[flat(microservices::ATTRIBUTES)])),
     realm_only(providers::SERVICE, "Social Identity Provider Service", schema(&[flat(IDENTITY_PROVIDERS)])),

@@ -125,6 +125,7 @@ async fn services_are_listed() {
         "baseurl",
         "RemoteConsentService",
         "pages",
+        "pagesDraft",
         "managedUsers",
         "microservices",
         "SocialIdentityProviders",
