@@ -150,13 +150,13 @@ impl AgentType {
     }
 
     /// Whether a document of this type's kind is of this type.
-    fn is_of(&self, body: &Value) -> bool {
-        self.kind != Kind::Agent || body.get(TYPE).and_then(Value::as_str) == Some(self.id)
+    fn is_of(&self, entry: &Entry) -> bool {
+        self.kind != Kind::Agent || entry.json().get(TYPE).and_then(Value::as_str) == Some(self.id)
     }
 
     /// Returns the agent with this name, if it is of this type.
     fn find(&self, views: &Views, realm: &RealmPath, name: &str) -> Option<Arc<Entry>> {
-        views.document(realm, self.kind, name).filter(|entry| is_name(name) && self.is_of(entry.json()))
+        views.document(realm, self.kind, name).filter(|entry| is_name(name) && self.is_of(entry))
     }
 
     /// Checks an agent or a group beyond its schema, and adds warnings for settings without effect.
@@ -239,7 +239,7 @@ impl AgentType {
 
     /// Whether a row is an agent of this type.
     fn lists(&self, row: &Row) -> bool {
-        is_name(&row.id) && self.is_of(row.entry.json())
+        is_name(&row.id) && self.is_of(&row.entry)
     }
 
     fn plain_of(&self, views: &Views, row: &Row) -> Item {
