@@ -131,7 +131,7 @@ impl Connection {
             wire::frame(id, request).map_err(|e| CallError::NotSent(io::Error::new(io::ErrorKind::InvalidInput, e)))?;
         let (sender, answer) = oneshot::channel();
         lock(&self.waiting.0).insert(id, sender);
-        // From here on `pending` removes the entryin any case.
+        // From here on `pending` removes the entry in any case.
         let pending = Pending {
             id,
             answer,
@@ -400,7 +400,7 @@ impl Link {
 
 /// Links to one peer.
 pub(crate) struct Peer {
-    /// Heartbeats, votes, proposals, reads.
+    /// Heartbeats, votes, proposals.
     pub control: Link,
     /// Log entries.
     pub append: Link,
@@ -408,6 +408,8 @@ pub(crate) struct Peer {
     pub snapshot: Link,
     /// Requests that older builds do not know. Those builds close the connection, which must not disturb `control`.
     pub news: Link,
+    /// Reads. Older builds close this connection, too; they are asked on `control`.
+    pub reads: Link,
     /// Newest vote and entry that the peer has confirmed to this node, since this process started.
     mark: Mutex<Option<Mark>>,
 }
@@ -452,7 +454,7 @@ impl Peers {
     /// Returns the peer, and adds it if necessary. If its address has changed, its links are moved to the new one.
     pub fn place(&self, id: u64, addr: &str) -> Arc<Peer> {
         if let Some(peer) = self.get(id) {
-            for link in [&peer.control, &peer.append, &peer.snapshot, &peer.news] {
+            for link in [&peer.control, &peer.append, &peer.snapshot, &peer.news, &peer.reads] {
                 if !link.is_at(addr) {
                     link.move_to(addr);
                 }
@@ -466,6 +468,7 @@ impl Peers {
             append: link(Purpose::Append),
             snapshot: link(Purpose::Snapshot),
             news: link(Purpose::Control),
+            reads: link(Purpose::Control),
             mark: Mutex::default(),
         });
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);

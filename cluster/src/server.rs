@@ -8,6 +8,7 @@ use crate::{
     Shared,
     membership::PATIENCE,
     peers::flush_queue,
+    read::Witness,
     tls::{Reader, Writer},
     types::{AppendResponse, Vote},
     wire::{self, Answer, Blob, Frames, Hello, MAX_DRAFTS, MAX_FRAME, MAX_HELLO, Purpose, Refused, Request},
@@ -285,10 +286,11 @@ impl<O: Owners> Shared<O> {
                     Ok(Written::Unknown) | Err(_) => Answer::Unknown,
                 }
             }
-            Request::ReadIndex => match self.read_index().await {
-                Ok(index) => Answer::ReadIndex(index),
-                Err(leader) => Answer::NotLeader(leader),
-            },
+            Request::ReadIndex => self.read_index(None).await.map_or_else(Answer::NotLeader, Answer::ReadIndex),
+            Request::ReadIndexFor(vote) => {
+                let witness = from.map(|id| Witness { id, vote });
+                self.read_index(witness).await.map_or_else(Answer::NotLeader, Answer::ReadIndex)
+            }
             Request::Admin(operation) => Answer::Admin(self.admin(operation, false).await),
             Request::Clock => Answer::Clock((self.settings.clock)()),
             Request::Volume => Answer::Volume(self.report(from).await),

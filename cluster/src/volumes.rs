@@ -345,6 +345,11 @@ impl<O: Owners> Shared<O> {
         heard.iter().filter_map(Heard::report).find(|report| report.reason.is_none())?.leader.filter(|id| *id != me)
     }
 
+    /// Whether this node takes part in the cluster, and `peer` has found nothing missing in its data directory.
+    pub fn is_recognised_by(&self, peer: u64) -> bool {
+        self.excluded().is_none() && self.volumes.recognises(peer)
+    }
+
     /// Whether this node may answer raft messages of `from`. After a restart, it first asks what `from` remembers of it.
     pub async fn follows(&self, from: Option<u64>) -> bool {
         let Some(from) = from else { return false };
@@ -617,7 +622,7 @@ impl<O: Owners> Shared<O> {
 
     /// Admits a learner with a blank data directory. `run` must have been reported before the membership is checked.
     async fn invite(&self, id: u64, run: u128) {
-        if self.read_index().await.is_err() {
+        if self.read_index(None).await.is_err() {
             return; // another node may be the leader
         }
         let is_learner = {

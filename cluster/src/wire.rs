@@ -17,6 +17,7 @@
 //! | `SnapshotBegin`, `SnapshotParts`*, `SnapshotEnd` | send a snapshot, on its own connection                        |
 //! | `Propose` → `Proposed`                           | a follower forwards drafts to the leader                      |
 //! | `ReadIndex` → `ReadIndex`                        | a follower asks up to which entry it must apply before a read |
+//! | `ReadIndexFor` → `ReadIndex`                     | the same, with the follower's vote, which counts for a quorum |
 //! | `Admin` → `Admin`                                | request of an operator, or of a node on an operator's behalf  |
 //! | `BackupOpen`, `BackupParts`*                     | an operator downloads a snapshot in parts                     |
 //! | `Clock` → `Clock`                                | nodes compare their clocks                                    |
@@ -128,6 +129,9 @@ pub enum Request {
     },
     /// Asks the application of a node. Builds before 0.2 close the connection, so it needs its own connection.
     Inquiry(Blob),
+    /// As [`ReadIndex`](Self::ReadIndex), with the vote that the caller had after its read began. Builds before 0.2 close
+    /// the connection, so it needs its own connection.
+    ReadIndexFor(Vote),
 }
 
 impl Request {
@@ -144,6 +148,7 @@ impl Request {
             | Self::SnapshotEnd
             | Self::Propose(_)
             | Self::ReadIndex
+            | Self::ReadIndexFor(_)
             | Self::Admin(_)
             | Self::BackupOpen
             | Self::BackupParts
@@ -177,7 +182,7 @@ pub enum Answer {
         /// One outcome per draft, in order.
         outcomes: Vec<Outcome>,
     },
-    /// To [`Request::ReadIndex`].
+    /// To [`Request::ReadIndex`] and [`Request::ReadIndexFor`].
     ReadIndex(u64),
     /// To [`Request::Admin`].
     Admin(Result<admin::Answer, AdminError>),
@@ -455,6 +460,7 @@ mod tests {
             (Request::Volume, "0e"),
             (Request::Invite { cluster: ClusterId(1), run: 5 }, "0f0105"),
             (Request::Inquiry(Blob(vec![7])), "100107"),
+            (Request::ReadIndexFor(vote), "11020101"),
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
             (Request::Admin(Operation::Survey), "0a07"),
         ]

@@ -3,10 +3,20 @@
 use crate::harness::{
     Cluster, PATIENCE, active, fill, is_unavailable, issue, must_issue, plaintext, revoke, small_log,
 };
-use quorate_cluster::{ProposeError, ReadError, Reason};
+use futures_util::StreamExt;
+use quorate_cluster::{
+    ProposeError, ReadError, Reason,
+    types::Vote,
+    wire::{self, Answer, Frames, Hello, MAX_FRAME, Purpose, Request},
+};
 use quorate_raft::Outcome;
 use std::time::Duration;
-use tokio::time::{Instant, timeout};
+use tokio::{
+    io::AsyncWriteExt,
+    net::TcpStream,
+    time::{Instant, timeout},
+};
+use tokio_util::codec::FramedRead;
 
 /// Goal: a leader transfers leadership before it stops, so clients hardly notice.
 #[tokio::test]
@@ -236,6 +246,33 @@ async fn a_leader_that_wakes_up_deposed_does_not_show_a_revoked_token() {
     assert!(barrier.is_err() || !seen, "a revoked token was seen as active");
     cluster.until(old, "following", |health| health.ready).await;
     cluster.assert_everywhere(1, false).await;
+}
+
+/// Goal: a follower's vote replaces the heartbeats of a read, unless it shows that there may be a later leader (G2).
+#[tokio::test]
+async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_follows_it() {
+    let mut cluster = Cluster::of(3).await;
+    must_issue(cluster.node(1), 1).await;
+    let leader = cluster.leader().await;
+    cluster.node(leader).read_barrier().await.expect("a quorum");
+    let term = cluster.node(leader).health().term;
+    let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
+    others.iter().for_each(|id| cluster.kill(*id));
+    timeout(PATIENCE, async { while cluster.node(leader).read_barrier().await.is_ok() {} }).await.expect("no quorum");
+
+    let ask = async |from, vote| {
+        let hello = Hello { cluster: None, from: Some(from), to: Some(leader), purpose: Purpose::Control };
+        let mut stream = TcpStream::connect(cluster.addr(leader)).await.expect("listens");
+        for (id, request) in (0..).zip([Request::Hello(hello), Request::ReadIndexFor(vote)]) {
+            stream.write_all(&wire::frame(id, &request).expect("a frame")).await.expect("sent");
+        }
+        let mut answers = FramedRead::new(stream, Frames::<Answer>::new(MAX_FRAME)).skip(1);
+        answers.next().await.expect("an answer").expect("a frame").1
+    };
+    let own = Vote::new_committed(term, leader);
+    assert!(matches!(ask(others[0], own).await, Answer::ReadIndex(_)));
+    assert!(matches!(ask(others[0], Vote::new(term + 1, others[1])).await, Answer::NotLeader(_)));
+    assert!(matches!(ask(9, own).await, Answer::NotLeader(_)), "who is no voter confirms nothing");
 }
 
 /// Goal: a node that needs purged entries gets a snapshot, while writes continue.
