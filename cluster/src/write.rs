@@ -1,11 +1,11 @@
-//! The leader's side of proposals: writes one log entry at a time, with all proposals that have arrived meanwhile, from
-//! any node.
+//! The leader's side of proposals: writes log entries, each with all proposals that have arrived meanwhile, from any node.
 //!
-//! Each entry costs every node a flush, some task switches and two messages, whatever its size. So only one entry is in
-//! flight, and the next one contains everything that has arrived meanwhile. A single proposal does not wait for others.
-//! Under load, an entry takes longer, and the next one contains more proposals.
+//! Each entry costs every node a flush, some task switches and two messages, whatever its size. So proposals wait while an
+//! entry is in flight, until it is applied or as many have come as it holds. A single proposal does not wait for others.
+//! Under load, an entry takes longer, and the next one contains more proposals; and while one is flushed, the processors
+//! work on another.
 //!
-//! If the disk is fast and the processors are busy, that is not enough: many small entries would take their time from
+//! In a cluster with fast disks and busy processors, that is not enough: many small entries would take their time from
 //! the requests. So the writer then lets other threads go first. On an idle machine there are none, and nobody waits.
 
 use crate::{
@@ -15,11 +15,14 @@ use crate::{
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::errors::{ClientWriteError, RaftError};
 use quorate_raft::{Batch, Draft, Outcome, Owners};
-use std::{sync::Arc, time::Duration};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, oneshot},
     time::{Instant, sleep_until, timeout},
 };
+
+/// Most entries in flight, unless they are stuck: one that is applied, one that is flushed, one that waits for the disk.
+const IN_FLIGHT: usize = 3;
 
 /// After this time, an entry probably waits for a quorum, and the next entries no longer wait for it.
 const STUCK: Duration = Duration::from_millis(50);
@@ -97,36 +100,34 @@ impl<O: Owners> Shared<O> {
 /// Writes submitted drafts, in entries as large as allowed.
 pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::UnboundedReceiver<Submission>) {
     let mut under_way = FuturesUnordered::new();
-    let mut left_over = None;
-    // Drafts in the largest of the recent entries; less with each further entry.
-    let mut recent = 0;
+    let mut waiting = Waiting::default();
+    // Drafts in the last entry, and in the largest of the recent ones; that is less with each further entry.
+    let (mut last, mut recent) = (0, 0);
+    let mut stuck = Instant::now();
     loop {
-        let first = match left_over.take() {
-            Some(submission) => submission,
-            None => tokio::select! {
+        let is_due = under_way.is_empty() || (under_way.len() < IN_FLIGHT && waiting.drafts >= last);
+        if waiting.drafts == 0 || !is_due {
+            tokio::select! {
+                biased;
                 Some(()) = under_way.next() => continue,
-                submission = queue.recv() => match submission {
-                    Some(submission) => submission,
-                    None => return,
-                },
-            },
-        };
-        if recent > 1 {
+                () = sleep_until(stuck), if waiting.drafts > 0 => {}
+                submission = queue.recv() => {
+                    let Some(submission) = submission else { return };
+                    waiting.push(submission);
+                    continue;
+                }
+            }
+        }
+        if recent > 1 && !shared.is_alone() {
             let_others_go_first(&queue).await;
         }
-        let (taken, drafts);
-        (taken, drafts, left_over) = gather(first, &mut queue);
-        if drafts == 0 {
-            continue;
+        while let Ok(submission) = queue.try_recv() {
+            waiting.push(submission);
         }
-        recent = drafts.max(recent * 7 / 8);
-        let begun = Instant::now();
-        under_way.push(shared.write_entry(taken));
-        while !under_way.is_empty() {
-            tokio::select! {
-                Some(()) = under_way.next() => {}
-                () = sleep_until(begun + STUCK) => break,
-            }
+        let (taken, drafts) = waiting.take_entry();
+        if drafts > 0 {
+            (last, recent, stuck) = (drafts, drafts.max(recent * 7 / 8), Instant::now() + STUCK);
+            under_way.push(shared.write_entry(taken));
         }
     }
 }
@@ -146,26 +147,37 @@ async fn let_others_go_first(queue: &mpsc::UnboundedReceiver<Submission>) {
     }
 }
 
-/// Collects `first` and the submissions queued after it, as many as one entry may hold. Returns them, the number of
-/// drafts, and one submission that did not fit. Leaves out submissions whose callers have stopped waiting.
-fn gather(
-    first: Submission,
-    queue: &mut mpsc::UnboundedReceiver<Submission>,
-) -> (Vec<Submission>, usize, Option<Submission>) {
-    let (mut taken, mut drafts, mut bytes) = (Vec::new(), 0, 0);
-    let mut next = Some(first);
-    while let Some(submission) = next {
-        if !submission.answer.is_closed() {
+/// Submissions that wait for an entry, the oldest first, and the number of their drafts.
+#[derive(Default)]
+struct Waiting {
+    submissions: VecDeque<Submission>,
+    drafts: usize,
+}
+
+impl Waiting {
+    fn push(&mut self, submission: Submission) {
+        self.drafts += submission.drafts.len();
+        self.submissions.push_back(submission);
+    }
+
+    /// Takes as many submissions as one entry may hold. Returns them, and the number of their drafts. Leaves out those
+    /// whose callers have stopped waiting.
+    fn take_entry(&mut self) -> (Vec<Submission>, usize) {
+        let (mut taken, mut drafts, mut bytes) = (Vec::new(), 0, 0);
+        while let Some(submission) = self.submissions.pop_front() {
             let (more, size) = (drafts + submission.drafts.len(), bytes + submission.bytes);
             if !taken.is_empty() && (more > BATCH_DRAFTS || size > BATCH_BYTES) {
-                return (taken, drafts, Some(submission));
+                self.submissions.push_front(submission);
+                break;
             }
-            (drafts, bytes) = (more, size);
-            taken.push(submission);
+            self.drafts -= submission.drafts.len();
+            if !submission.answer.is_closed() {
+                (drafts, bytes) = (more, size);
+                taken.push(submission);
+            }
         }
-        next = queue.try_recv().ok();
+        (taken, drafts)
     }
-    (taken, drafts, None)
 }
 
 #[cfg(test)]
@@ -181,42 +193,37 @@ mod tests {
         (Submission { drafts, bytes, answer }, written)
     }
 
-    /// Returns what one entry takes of `waiting`, and what is left. Each item is a number of drafts and their size.
-    fn taken(waiting: &[(usize, usize)]) -> (usize, usize, Option<usize>, usize) {
-        let (pen, mut queue) = mpsc::unbounded_channel();
-        let mut callers = Vec::new();
-        for &(count, bytes) in waiting {
+    /// Returns the submissions and drafts that one entry takes, and those that are left. Each item is a number of drafts
+    /// and their size.
+    fn taken(submitted: &[(usize, usize)]) -> ((usize, usize), (usize, usize)) {
+        let (mut waiting, mut callers) = (Waiting::default(), Vec::new());
+        for &(count, bytes) in submitted {
             let (submission, caller) = submission(count, bytes);
             callers.push(caller);
-            assert!(pen.send(submission).is_ok());
+            waiting.push(submission);
         }
-        let first = queue.try_recv().expect("something waits");
-        let (taken, drafts, left_over) = gather(first, &mut queue);
-        (taken.len(), drafts, left_over.map(|submission| submission.drafts.len()), queue.len())
+        let (taken, drafts) = waiting.take_entry();
+        ((taken.len(), drafts), (waiting.submissions.len(), waiting.drafts))
     }
 
     #[test]
     fn an_entry_takes_whoever_waits_up_to_its_bounds() {
-        assert_eq!(taken(&[(1, 10)]), (1, 1, None, 0));
-        assert_eq!(taken(&[(1, 10), (20, 200), (3, 30)]), (3, 24, None, 0));
-        assert_eq!(taken(&[(BATCH_DRAFTS - 1, 10), (1, 10), (1, 10)]), (2, BATCH_DRAFTS, Some(1), 0));
-        assert_eq!(taken(&[(1, BATCH_BYTES), (2, 1), (3, 1)]), (1, 1, Some(2), 1));
+        assert_eq!(taken(&[(1, 10)]), ((1, 1), (0, 0)));
+        assert_eq!(taken(&[(1, 10), (20, 200), (3, 30)]), ((3, 24), (0, 0)));
+        assert_eq!(taken(&[(BATCH_DRAFTS - 1, 10), (1, 10), (1, 10)]), ((2, BATCH_DRAFTS), (1, 1)));
+        assert_eq!(taken(&[(1, BATCH_BYTES), (2, 1), (3, 1)]), ((1, 1), (2, 5)));
         // A submission that fills an entry is written alone.
-        assert_eq!(taken(&[(1, BATCH_BYTES + 1), (2, 1)]), (1, 1, Some(2), 0));
+        assert_eq!(taken(&[(1, BATCH_BYTES + 1), (2, 1)]), ((1, 1), (1, 2)));
     }
 
     #[test]
     fn who_has_given_up_is_not_written() {
-        let (pen, mut queue) = mpsc::unbounded_channel();
-        let (first, gone) = submission(1, 10);
-        drop(gone);
+        let mut waiting = Waiting::default();
         let (second, _waits) = submission(2, 10);
-        let (third, also_gone) = submission(4, 10);
-        drop(also_gone);
-        for submission in [second, third] {
-            assert!(pen.send(submission).is_ok());
+        for submission in [submission(1, 10).0, second, submission(4, 10).0] {
+            waiting.push(submission);
         }
-        let (taken, drafts, left_over) = gather(first, &mut queue);
-        assert_eq!((taken.len(), drafts, left_over.is_none()), (1, 2, true));
+        let (taken, drafts) = waiting.take_entry();
+        assert_eq!((taken.len(), drafts, waiting.drafts), (1, 2, 0));
     }
 }
