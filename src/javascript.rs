@@ -7,6 +7,8 @@
 //!      └──────────────── Host: HTTP, variables … ◄────────┘
 //! ```
 //!
+//! Scripts that ask nothing and end at once go to a process several at a time: see `batches`.
+//!
 //! | a script that …                          | ends by                                                              |
 //! |------------------------------------------|----------------------------------------------------------------------|
 //! | computes or waits for too long           | the interrupt handler of the worker; then the pool kills the process |
@@ -18,6 +20,7 @@
 //! QuickJS is written in C, so it runs in processes of its own (`quorate script-worker`). They hold no key, no secret
 //! and no connection but the one to their node. Policies in [Rego](worker::rego) run there, too.
 
+mod batches;
 mod pool;
 mod process;
 mod wire;

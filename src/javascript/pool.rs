@@ -1,21 +1,18 @@
-//! Processes that run scripts: started when they are needed, used again, ended when they are idle or break a limit.
+//! Gives each script to a process, within the limits for all scripts of a node.
 
 use super::{
     Failure, Host, Job, Level, Limit, MAX_DEPTH,
-    process::{Ended, Launch, Talk, Worker},
+    batches::Batches,
+    process::{Ended, Launch, Talk, Workers},
     wire::Kind,
 };
 use serde_json::Value;
-use std::{
-    io,
-    sync::{Arc, Mutex, PoisonError},
-    thread,
-    time::Duration,
+use std::{io, sync::Arc, thread, time::Duration};
+use tokio::{
+    runtime::Handle,
+    sync::Semaphore,
+    time::{error::Elapsed, timeout},
 };
-use tokio::{runtime::Handle, sync::Semaphore, task::spawn_blocking, time::timeout};
-
-/// Time after which an idle process ends.
-const IDLE: Duration = Duration::from_secs(60);
 
 /// Time that a worker gets beyond a script's own limit to report that it was reached.
 const GRACE: Duration = Duration::from_millis(500);
@@ -39,11 +36,11 @@ const FIRST_TURN: Duration = Duration::from_millis(150);
 pub struct Engine(Arc<Inner>);
 
 struct Inner {
-    launch: Launch,
-    idle: Mutex<Vec<Worker>>,
+    workers: Arc<Workers>,
+    batches: Arc<Batches>,
     places: [Semaphore; MAX_DEPTH],
-    /// Two for each processor. A script keeps one until its first message, so short scripts share a few processes whose
-    /// memory is in the caches. Only scripts that wait or take long cause more processes.
+    /// Two for each processor. A script keeps one until its first message, so only scripts that wait or take long cause
+    /// more processes.
     turns: Semaphore,
 }
 
@@ -51,8 +48,10 @@ impl Engine {
     /// Creates the engine. No process starts before the first script.
     pub fn new(launch: Launch) -> Self {
         let places = std::array::from_fn(|depth| Semaphore::new(PLACES >> depth));
-        let turns = Semaphore::new(2 * thread::available_parallelism().map_or(1, usize::from));
-        Self(Arc::new(Inner { launch, idle: Mutex::default(), places, turns }))
+        let (workers, processors) =
+            (Arc::new(Workers::new(launch)), thread::available_parallelism().map_or(1, usize::from));
+        let batches = Arc::new(Batches::new(workers.clone(), processors));
+        Self(Arc::new(Inner { workers, batches, places, turns: Semaphore::new(2 * processors) }))
     }
 
     /// Runs a script. Returns its result.
@@ -60,7 +59,12 @@ impl Engine {
     /// # Errors
     /// [`Failure`]. Nothing that the script did has an effect then, but for what its questions did.
     pub async fn run(&self, job: &Job<'_>, host: &impl Host) -> Result<Value, Failure> {
-        self.give(Kind::Run, job, host).await
+        if job.depth < MAX_DEPTH
+            && let Some(result) = self.0.batches.attempt(job, host).await
+        {
+            return result;
+        }
+        Box::pin(self.give(Kind::Run, job, host)).await
     }
 
     /// Compiles a script without running it. Its input does not matter.
@@ -85,11 +89,12 @@ impl Engine {
         let _place = timeout(QUEUE, places.acquire()).await.ok().and_then(Result::ok).ok_or(Failure::Busy)?;
         let unavailable = |error: io::Error| Failure::Unavailable(error.to_string());
         let turn = self.0.turns.acquire().await.map_err(|_| Failure::Busy)?;
-        let (worker, longest) = match self.idle() {
+        let (worker, longest) = match self.0.workers.idle() {
             Some(worker) => (worker, TURN),
-            None => (Worker::start(self.0.launch).map_err(unavailable)?, FIRST_TURN),
+            None => (self.0.workers.start().map_err(unavailable)?, FIRST_TURN),
         };
-        let mut run = Run { engine: self, talk: Some(Talk::begin(worker, kind, job).map_err(unavailable)?) };
+        let talk = job.message(kind).and_then(|message| Talk::begin(worker, message)).map_err(unavailable)?;
+        let mut run = Run { engine: self, talk: Some(talk) };
         let ended = timeout(job.limits.time + GRACE, async {
             let talk = run.talk.as_mut().ok_or(io::ErrorKind::NotConnected)?;
             talk.first_word(longest).await?;
@@ -98,7 +103,7 @@ impl Engine {
         })
         .await;
         if let Some(talk) = run.talk.take() {
-            self.take_back(talk, matches!(ended, Ok(Ok(Ended { is_last: false, .. })))).await;
+            self.take_back(talk, &ended).await;
         }
         match ended {
             Ok(Ok(ended)) => ended.result,
@@ -110,32 +115,14 @@ impl Engine {
         }
     }
 
-    /// Keeps the worker of a script for the next one, or ends it.
-    async fn take_back(&self, talk: Talk, is_ready: bool) {
-        if !is_ready {
-            // On another thread: a process of low priority may take long to end.
-            drop(spawn_blocking(move || drop(talk)).await);
-        } else if let Ok(worker) = talk.end() {
-            self.idle_workers(|idle| idle.push(worker));
-        }
-    }
-
-    fn idle_workers<T>(&self, what: impl FnOnce(&mut Vec<Worker>) -> T) -> T {
-        what(&mut self.0.idle.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Takes the worker that was used last, so that the others end after a while.
-    fn idle(&self) -> Option<Worker> {
-        let worker = self.idle_workers(Vec::pop);
-        self.tidy();
-        worker
+    /// Keeps the worker of a script that has ended in order.
+    async fn take_back(&self, talk: Talk, ended: &Result<io::Result<Ended>, Elapsed>) {
+        self.0.workers.take_back(talk, matches!(ended, Ok(Ok(Ended { is_last: false, .. })))).await;
     }
 
     /// Ends workers that have been idle for a while. Call this regularly.
     pub fn tidy(&self) {
-        let old: Vec<Worker> =
-            self.idle_workers(|idle| idle.extract_if(.., |worker| worker.idle_for() > IDLE).collect());
-        drop(old);
+        self.0.workers.tidy();
     }
 }
 
@@ -154,7 +141,7 @@ impl Drop for Run<'_> {
         let engine = self.engine.clone();
         runtime.spawn(async move {
             let ended = timeout(ABANDONED, talk.until_end(&Nobody)).await;
-            engine.take_back(talk, matches!(ended, Ok(Ok(Ended { is_last: false, .. })))).await;
+            engine.take_back(talk, &ended).await;
         });
     }
 }

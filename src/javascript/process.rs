@@ -1,7 +1,7 @@
-//! One process that runs scripts, as its node sees it: its start, and the messages of a run.
+//! Processes that run scripts, as their node sees them: their start and end, and the messages of a run.
 
 use super::{
-    Failure, Host, Job, Level,
+    Failure, Host, Level,
     wire::{self, Kind, Message},
     worker,
 };
@@ -11,12 +11,14 @@ use std::{
     io::{self, Write},
     os::{fd::OwnedFd, unix::net::UnixStream as Socket},
     process::{Child, Command, Stdio},
+    sync::{Mutex, MutexGuard, PoisonError},
     thread,
     time::{Duration, Instant},
 };
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::UnixStream,
+    task::spawn_blocking,
     time::timeout,
 };
 
@@ -27,7 +29,10 @@ pub const COMMAND: &str = "script-worker";
 const THREAD_STACK: usize = 4 << 20;
 
 /// Room for messages that is made before each read, bytes.
-const READ: usize = 2 << 10;
+const READ: usize = 4 << 10;
+
+/// Time after which an idle process ends.
+const IDLE: Duration = Duration::from_secs(60);
 
 /// Way to run scripts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,11 +60,22 @@ impl Drop for Running {
     }
 }
 
-impl Worker {
+/// Source of workers: started when they are needed, used again, ended when they are idle or break a limit.
+pub struct Workers {
+    launch: Launch,
+    idle: Mutex<Vec<Worker>>,
+}
+
+impl Workers {
+    /// Starts no process yet.
+    pub fn new(launch: Launch) -> Self {
+        Self { launch, idle: Mutex::default() }
+    }
+
     /// Starts a worker.
-    pub fn start(launch: Launch) -> io::Result<Self> {
+    pub fn start(&self) -> io::Result<Worker> {
         let (socket, theirs) = Socket::pair()?;
-        let process = match launch {
+        let process = match self.launch {
             Launch::Thread => {
                 let serve = move || {
                     if let Err(error) = worker::serve(theirs) {
@@ -78,12 +94,34 @@ impl Worker {
             }
         };
         socket.set_nonblocking(true)?;
-        Ok(Self { socket, process, since: Instant::now() })
+        Ok(Worker { socket, process, since: Instant::now() })
     }
 
-    /// Returns the time since its last script.
-    pub fn idle_for(&self) -> Duration {
-        self.since.elapsed()
+    /// Takes the worker that was used last, so that the others end after a while.
+    pub fn idle(&self) -> Option<Worker> {
+        let worker = self.locked().pop();
+        self.tidy();
+        worker
+    }
+
+    /// Keeps a worker for the next script if it `is_ready`, or ends it.
+    pub async fn take_back(&self, talk: Talk, is_ready: bool) {
+        if !is_ready {
+            // On another thread: a process of low priority may take long to end.
+            drop(spawn_blocking(move || drop(talk)).await);
+        } else if let Ok(socket) = talk.socket.into_std() {
+            self.locked().push(Worker { socket, process: talk.process, since: Instant::now() });
+        }
+    }
+
+    /// Ends workers that have been idle for a while.
+    pub fn tidy(&self) {
+        let old: Vec<Worker> = self.locked().extract_if(.., |worker| worker.since.elapsed() > IDLE).collect();
+        drop(old);
+    }
+
+    fn locked(&self) -> MutexGuard<'_, Vec<Worker>> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -105,11 +143,9 @@ pub struct Ended {
 }
 
 impl Talk {
-    /// Gives a script to a worker.
-    pub fn begin(worker: Worker, kind: Kind, job: &Job<'_>) -> io::Result<Self> {
-        let (input, setting) = (serde_json::to_string(&job.input)?, serde_json::to_string(&job.setting)?);
-        let limits = serde_json::to_string(&job.limits)?;
-        let mut unsent = Bytes::from(Message::encode(kind, &[job.context, &job.source, &input, &limits, &setting])?);
+    /// Gives scripts to a worker.
+    pub fn begin(worker: Worker, messages: Vec<u8>) -> io::Result<Self> {
+        let mut unsent = Bytes::from(messages);
         // At once: the runtime would first ask the system whether the socket has room. Errors recur with the rest.
         unsent.advance((&worker.socket).write(&unsent).unwrap_or_default());
         let socket = UnixStream::from_std(worker.socket)?;
@@ -141,7 +177,7 @@ impl Talk {
                 Kind::Log => host.log(Level::parse(message.part(0)), message.part(1)),
                 Kind::Done => return ended(Ok(serde_json::from_str(message.part(0))?)),
                 Kind::Failed => return ended(Err(serde_json::from_str(message.part(0))?)),
-                Kind::Run | Kind::Compile | Kind::Rego | Kind::Answer | Kind::Refusal => {
+                Kind::Run | Kind::Attempt | Kind::Compile | Kind::Rego | Kind::Answer | Kind::Refusal => {
                     return Err(io::Error::other("the worker sent no result"));
                 }
             }
@@ -162,11 +198,6 @@ impl Talk {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
         }
-    }
-
-    /// Returns the worker, after its script has ended.
-    pub fn end(self) -> io::Result<Worker> {
-        Ok(Worker { socket: self.socket.into_std()?, process: self.process, since: Instant::now() })
     }
 }
 

@@ -255,3 +255,40 @@ async fn an_error_of_the_host_is_an_exception_of_the_script() {
     let job = Job { context: "OAUTH2_VALIDATE_SCOPE", input, ..job(source) };
     assert_eq!(Engine::new(Launch::Thread).run(&job, &Nothing).await, Ok(json!(["true", "there is nothing"])));
 }
+
+/// Host that notes its questions and log lines.
+#[derive(Default)]
+struct Noting(RefCell<Vec<String>>);
+
+impl Host for Noting {
+    async fn ask(&self, name: &str, _: Value) -> Result<Value, String> {
+        self.0.borrow_mut().push(format!("asks for {name}"));
+        Ok(json!({"uri": "/", "realm": "/alpha"}))
+    }
+
+    fn log(&self, _: Level, text: &str) {
+        self.0.borrow_mut().push(text.to_owned());
+    }
+}
+
+#[tokio::test]
+async fn scripts_that_come_together_each_have_their_own_result_and_their_effects_once() {
+    let engine = Engine::new(Launch::Thread);
+    let setting = json!({"script": {"id": "1", "name": "s", "levels": ["error"]}, "realm": "/", "function": "f",
+        "classes": {"allowed": [], "forbidden": []}, "defaultScopes": [], "allowedScopes": []});
+    let (short, asking) = ("", "try { requestProperties.get('realm') } catch (e) { return ['caught'] }");
+    let (long, failing) = ("for (var i = 0; i < 300000; i++);", "throw String(own);");
+    let one = async |(n, middle): (usize, &str)| {
+        let source = format!(
+            "function f() {{ var own = requestedScopes.toArray()[0]; logger.error(own); {middle} return [own] }}"
+        );
+        let (input, host) = (json!({"request": true, "requestedScopes": [n.to_string()]}), Noting::default());
+        let job = Job { context: "OAUTH2_VALIDATE_SCOPE", input, setting: setting.clone(), ..job(&source) };
+        let result = engine.run(&job, &host).await.map_err(|failure| failure.to_string());
+        assert_eq!(result, if middle == failing { Err(format!("string: {n}")) } else { Ok(json!([n.to_string()])) });
+        let asked = (middle == asking).then(|| "asks for input".to_owned());
+        assert_eq!(host.0.take(), [n.to_string()].into_iter().chain(asked).collect::<Vec<_>>());
+    };
+    let mix = [short, asking, short, long, short, failing, short, short];
+    futures_util::future::join_all(mix.into_iter().cycle().take(40).enumerate().map(one)).await;
+}

@@ -1,9 +1,13 @@
 //! Messages between a node and the processes that run its scripts: a kind and a few texts, each with its length.
 
-use std::io::{self, Read, Write};
+use super::Job;
+use std::io::{self, Read};
 
 /// Largest message, bytes.
 pub const MAX_BYTES: usize = 16 << 20;
+
+/// Most bytes of messages that are sent together. A socket takes them at once, so the two sides never both wait to write.
+pub const BATCH_BYTES: usize = 64 << 10;
 
 /// Text in the last message of a worker.
 pub const LAST: &str = "last";
@@ -30,10 +34,13 @@ pub enum Kind {
     Compile = 8,
     /// To the worker: like [`Run`](Self::Run), with a program in Rego.
     Rego = 9,
+    /// To the worker: like [`Run`](Self::Run), but the script is stopped if it asks or takes long. Further ones may follow
+    /// before its result.
+    Attempt = 10,
 }
 
 impl Kind {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Run,
         Self::Ask,
         Self::Answer,
@@ -43,6 +50,7 @@ impl Kind {
         Self::Failed,
         Self::Compile,
         Self::Rego,
+        Self::Attempt,
     ];
 }
 
@@ -116,12 +124,12 @@ impl Message {
     }
 }
 
-/// Writes a message.
-///
-/// # Errors
-/// If the connection is broken or the message too large.
-pub fn write(socket: &mut impl Write, kind: Kind, parts: &[&str]) -> io::Result<()> {
-    socket.write_all(&Message::encode(kind, parts)?)
+impl Job<'_> {
+    /// Returns the message that gives this script to a worker.
+    pub(super) fn message(&self, kind: Kind) -> io::Result<Vec<u8>> {
+        let (input, setting) = (serde_json::to_string(&self.input)?, serde_json::to_string(&self.setting)?);
+        Message::encode(kind, &[self.context, &self.source, &input, &serde_json::to_string(&self.limits)?, &setting])
+    }
 }
 
 /// Reads a message.

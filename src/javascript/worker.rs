@@ -14,7 +14,7 @@ pub mod rego;
 mod watch;
 
 use super::{
-    Limits,
+    Failure, Limits,
     wire::{self, Kind},
 };
 use library::{Library, Script};
@@ -58,10 +58,17 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
         };
         let [context, source, input, limits, setting] = std::array::from_fn(|index| message.part(index));
         let limits: Limits = serde_json::from_str(limits)?;
+        let script = Script { context, setting, source };
         library.allow(limits.memory);
         watch.begin(limits);
         let ended = match message.kind {
-            Kind::Run => library.run(Script { context, setting, source }, input)?,
+            Kind::Run => library.prepared(script)?.and_then(|prepared| library.run(prepared, input)),
+            Kind::Attempt => library.prepared(script)?.and_then(|prepared| {
+                watch.keep_short();
+                let ended = library.run(prepared, input);
+                // The script may have caught the error of its question.
+                watch.reached().map_or(ended, |limit| Err(Failure::Stopped(limit)))
+            }),
             Kind::Compile => library.compile(source),
             Kind::Rego => watch.with_memory_limit(|| programs.run(source, input, limits.processor))?,
             _ => return Err(io::Error::other("the node sent no script")),
@@ -75,7 +82,7 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
         // Also before the end: after a failed allocation, the engine may be in no state to be freed.
         library.rewind()?;
         if is_last || sent.is_err() {
-            return sent;
+            return sent.and_then(|()| watch.flush());
         }
     }
 }

@@ -32,7 +32,6 @@ use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
 use std::{
     cell::RefCell,
-    mem,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -56,8 +55,11 @@ pub type PolicyEvaluator = for<'r> fn(Runner<'r>, &'r str, Value) -> LocalBoxFut
 /// Member of the input with texts that must not appear in log lines.
 pub const CONFIDENTIAL: &str = "confidential";
 
-/// Large members of the input, and the globals that show them. A script whose text does not name the global gets `true`
-/// instead, and asks if it reads the global after all.
+/// Function that makes a large member of the input, by its name.
+pub type OnDemand<'d> = &'d dyn Fn(&str) -> Value;
+
+/// Large members of the input, and the globals that show them. If such a member is `true`, it is only made for a script
+/// whose text names the global, or that asks because it reads the global after all.
 const ON_DEMAND: [(&str, &str); 2] = [("request", "requestProperties"), ("client", "clientProperties")];
 
 /// Reason why a script has no result. It is in the log already: clients only learn that a script failed.
@@ -79,12 +81,26 @@ impl Runner<'_> {
     /// # Errors
     /// [`NoResult`]. The request must fail then: to go on without the script could allow more than it would have.
     pub async fn run(&self, contexts: &[&str], id: &str, input: Map<String, Value>) -> Result<Value, NoResult> {
+        self.run_with(contexts, id, input, &|_| Value::Null).await
+    }
+
+    /// As [`run`](Self::run), with the members `request` and `client` made on demand if they are `true` in `input`.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    pub async fn run_with(
+        &self,
+        contexts: &[&str],
+        id: &str,
+        input: Map<String, Value>,
+        on_demand: OnDemand<'_>,
+    ) -> Result<Value, NoResult> {
         let script = find(self.app, self.realm, id).filter(|script| contexts.contains(&&*script.context));
         let Some(script) = script else {
             tracing::warn!(script = id, realm = %self.realm, ?contexts, "there is no such script for this purpose");
             return Err(NoResult::Unknown);
         };
-        self.run_script(id, &script, input).await
+        self.run_found(id, &script, input, on_demand).await
     }
 
     /// As [`run`](Self::run), with a script that is part of something else. `id` names it in the log.
@@ -95,19 +111,28 @@ impl Runner<'_> {
         &self,
         id: &str,
         script: &Arc<Script>,
+        input: Map<String, Value>,
+    ) -> Result<Value, NoResult> {
+        self.run_found(id, script, input, &|_| Value::Null).await
+    }
+
+    async fn run_found(
+        &self,
+        id: &str,
+        script: &Arc<Script>,
         mut input: Map<String, Value>,
+        on_demand: OnDemand<'_>,
     ) -> Result<Value, NoResult> {
         let context = contexts::find(&script.context).ok_or(NoResult::Unknown)?;
         let limits = limits(self.app, context);
         let confidential = input.remove(CONFIDENTIAL).and_then(|texts| serde_json::from_value(texts).ok());
         let secrets = RefCell::new(confidential.unwrap_or_default());
-        let unnamed = ON_DEMAND.into_iter().filter(|(_, global)| !script.source.contains(global));
-        let withheld = unnamed
-            .filter_map(|(name, _)| {
-                Some((name, mem::replace(input.get_mut(name).filter(|it| it.is_object())?, true.into())))
-            })
-            .collect();
-        let services = Services { runner: self, id, script, limits, secrets, withheld };
+        for (name, _) in ON_DEMAND.into_iter().filter(|(_, global)| script.source.contains(global)) {
+            if let Some(member) = input.get_mut(name).filter(|member| **member == true) {
+                *member = on_demand(name);
+            }
+        }
+        let services = Services { runner: self, id, script, limits, secrets, on_demand };
         let job = Job {
             context: contexts::bindings(context, &script.evaluator_version),
             source: script.source.as_str().into(),
@@ -143,8 +168,7 @@ struct Services<'s> {
     limits: Limits,
     /// Secrets that the script has read, which must not appear in its log lines.
     secrets: RefCell<Vec<String>>,
-    /// See [`ON_DEMAND`].
-    withheld: Vec<(&'static str, Value)>,
+    on_demand: OnDemand<'s>,
 }
 
 impl Services<'_> {
@@ -220,9 +244,7 @@ impl Host for Services<'_> {
                 let secret = self.property(text("id")).filter(Property::is_secret);
                 Ok(answer(secret, "string", &mut self.secrets.borrow_mut()))
             }
-            "input" => {
-                Ok(self.withheld.iter().find(|(name, _)| *name == text("name")).map(|(_, it)| it.clone()).into())
-            }
+            "input" => Ok((self.on_demand)(text("name"))),
             "library" => {
                 let library = super::library(app, realm, text("name"));
                 library.map(|script| script.source.as_str().into()).ok_or_else(|| "There is no such library".into())

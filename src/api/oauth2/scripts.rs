@@ -84,16 +84,32 @@ fn runner<'r>(request: &'r Request<'_>) -> Runner<'r> {
     }
 }
 
+/// Runs a script for a client. `input` begins as that of [`input`].
+async fn run(
+    request: &Request<'_>,
+    client: (&str, &Client),
+    contexts: &[&str],
+    script: &str,
+    input: Map<String, Value>,
+) -> Result<Value, NoResult> {
+    let cookie = &request.app.front().cookie_name;
+    let on_demand = |name: &str| match name {
+        "request" => request_properties(request.http, request.realm.as_str(), request.params, cookie),
+        "client" => client_properties(request, client.0, client.1),
+        _ => Value::Null,
+    };
+    runner(request).run_with(contexts, script, input, &on_demand).await
+}
+
 /// Returns what all scripts of the provider get: `identity` is the user `owner`, or the client itself.
-fn input(request: &Request<'_>, (id, client): (&str, &Client), owner: Option<&str>) -> Map<String, Value> {
+fn input(request: &Request<'_>, id: &str, owner: Option<&str>) -> Map<String, Value> {
     let key = match owner {
         Some(owner) => user_key(request.app.views(), &request.realm, owner),
         None => DocumentKey::new(&request.realm, Kind::OAuth2Client, id),
     };
-    let cookie = &request.app.front().cookie_name;
     Map::from_iter([
-        ("request".to_owned(), request_properties(request.http, request.realm.as_str(), request.params, cookie)),
-        ("client".to_owned(), client_properties(request, id, client)),
+        ("request".to_owned(), true.into()),
+        ("client".to_owned(), true.into()),
         ("identity".to_owned(), identities::identity(&request.realm, &key)),
         ("session".to_owned(), owner.map_or(Value::Null, |_| session(request, &key))),
     ])

@@ -160,7 +160,7 @@ impl Library {
 
     /// Undoes all that the last script has done.
     pub fn rewind(&mut self) -> io::Result<()> {
-        // SAFETY: values of the engine live only within `attempt`, except for those that the image counts.
+        // SAFETY: values of the engine live only within `in_realm`, except for those that the image counts.
         unsafe { self.heap.rewind() }?;
         self.allow(self.allowed);
         Ok(())
@@ -178,23 +178,28 @@ impl Library {
 
     /// Compiles a script without running it.
     pub fn compile(&self, source: &str) -> Ended {
-        self.attempt(|ctx| compile(ctx, source).map(|_| "null".to_owned()))
+        self.in_realm(|ctx| compile(ctx, source).map(|_| "null".to_owned()))
     }
 
-    /// Runs a script.
-    pub fn run(&mut self, script: Script<'_>, input: &str) -> io::Result<Ended> {
-        let known = self.prepared.iter().position(|prepared| prepared.script() == script);
-        if known.is_none() {
-            if let Err(failure) = self.prepare(script)? {
-                return Ok(Err(failure));
-            }
-            self.watch.begin_again();
+    /// Returns the number of a script among those that are compiled. It is valid until the next call.
+    pub fn prepared(&mut self, script: Script<'_>) -> io::Result<Result<usize, Failure>> {
+        if let Some(known) = self.prepared.iter().position(|prepared| prepared.script() == script) {
+            return Ok(Ok(known));
         }
-        let prepared = &self.prepared[known.unwrap_or(self.prepared.len() - 1)];
-        Ok(self.attempt(|ctx| {
-            let finish: Function<'_> = prepared.begin.clone().restore(ctx)?.call((input,))?;
-            finish.call((evaluate(&prepared.code.clone().restore(ctx)?)?,))
+        let prepared = self.prepare(script)?;
+        Ok(prepared.map(|()| {
+            self.watch.begin_again();
+            self.prepared.len() - 1
         }))
+    }
+
+    /// Runs the script with this number.
+    pub fn run(&self, prepared: usize, input: &str) -> Ended {
+        let Prepared { begin, code, .. } = &self.prepared[prepared];
+        self.in_realm(|ctx| {
+            let finish: Function<'_> = begin.clone().restore(ctx)?.call((input,))?;
+            finish.call((evaluate(&code.clone().restore(ctx)?)?,))
+        })
     }
 
     /// Compiles a script, and makes it the last of those in the image.
@@ -207,7 +212,7 @@ impl Library {
         let variables = self.variables(script.source);
         self.rewind()?;
         let prepared = variables.and_then(|variables| {
-            self.attempt(|ctx| {
+            self.in_realm(|ctx| {
                 let Script { context, setting, source } = script;
                 let code = compile(ctx, source)?;
                 let prepare = self.functions.prepare.clone().restore(ctx)?;
@@ -226,7 +231,7 @@ impl Library {
     /// Returns the names of the variables that a script declares at its top level, as JSON. The engine finds them: it
     /// declares them all before the first statement, which ends the run here.
     fn variables(&self, source: &str) -> Ended {
-        self.attempt(|ctx| {
+        self.in_realm(|ctx| {
             // The real run reports errors.
             let _ = compile(ctx, &format!("throw 0;{source}")).and_then(|code| evaluate(&code));
             ctx.catch();
@@ -235,7 +240,7 @@ impl Library {
     }
 
     /// Runs `what` in the realm of scripts, and describes what it throws.
-    fn attempt<T>(&self, what: impl for<'js> FnOnce(&Ctx<'js>) -> rquickjs::Result<T>) -> Result<T, Failure> {
+    fn in_realm<T>(&self, what: impl for<'js> FnOnce(&Ctx<'js>) -> rquickjs::Result<T>) -> Result<T, Failure> {
         match self.scripts.with(|ctx| what(&ctx).map_err(|error| self.failure(&ctx, &error))) {
             // Without memory for an error, the engine throws null.
             Err(Failure::Threw { error }) if error.message == "null" && self.is_full() => {

@@ -3,7 +3,7 @@
 use super::heap;
 use crate::javascript::{
     Limit, Limits,
-    wire::{self, Kind, Message},
+    wire::{self, BATCH_BYTES, Kind, Message},
 };
 use rustix::{
     process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimit},
@@ -11,10 +11,13 @@ use rustix::{
 };
 use std::{
     cell::{Cell, RefCell},
-    io::{self, BufReader},
+    io::{self, BufReader, Write},
     os::unix::net::UnixStream,
     time::{Duration, Instant},
 };
+
+/// Processor time after which an attempt is given up.
+const SHORT: Duration = Duration::from_millis(2);
 
 /// Share of the processors that a script gets. A process cannot raise it again, so it ends after a script that lowered it.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,12 +57,15 @@ impl Priority {
 /// Connection to the node, and limits of the current run.
 pub struct Watch {
     socket: RefCell<BufReader<UnixStream>>,
+    /// Messages that wait for those of the next scripts.
+    unsent: RefCell<Vec<u8>>,
     /// Whether this process does nothing but run scripts.
     is_alone: bool,
     priority: Cell<Priority>,
     /// Seconds of processor time after which the system ends the process.
     last_second: Cell<u64>,
     limits: Cell<Limits>,
+    is_attempt: Cell<bool>,
     began: Cell<Option<Instant>>,
     processor: Cell<Duration>,
     questions: Cell<usize>,
@@ -77,11 +83,13 @@ impl Watch {
     /// Takes the connection. `is_alone` tells whether this process does nothing but run scripts.
     pub fn new(socket: UnixStream, is_alone: bool) -> Self {
         Self {
-            socket: RefCell::new(BufReader::new(socket)),
+            socket: RefCell::new(BufReader::with_capacity(BATCH_BYTES, socket)),
+            unsent: RefCell::default(),
             is_alone,
             priority: Cell::default(),
             last_second: Cell::default(),
             limits: Cell::default(),
+            is_attempt: Cell::default(),
             began: Cell::default(),
             processor: Cell::default(),
             questions: Cell::default(),
@@ -93,6 +101,7 @@ impl Watch {
     /// Begins a run.
     pub fn begin(&self, limits: Limits) {
         self.limits.set(limits);
+        self.is_attempt.set(false);
         self.processor.set(processor_time());
         self.questions.set(0);
         self.lines.set(0);
@@ -108,6 +117,16 @@ impl Watch {
     /// Counts from now on. A script that lost its priority by being compiled would end its process, and be compiled again.
     pub fn begin_again(&self) {
         self.begin(self.limits.get());
+    }
+
+    /// Makes the current run an attempt: it is stopped at its first question, or after [`SHORT`].
+    pub fn keep_short(&self) {
+        self.is_attempt.set(true);
+        self.shorten(SHORT);
+    }
+
+    fn shorten(&self, processor: Duration) {
+        self.limits.update(|limits| Limits { processor: limits.processor.min(processor), ..limits });
     }
 
     /// Runs code that does not count its memory: the system refuses more than the limit, which ends the process.
@@ -160,13 +179,25 @@ impl Watch {
         wire::read(&mut *self.socket.borrow_mut())
     }
 
-    /// Sends a message to the node.
+    /// Sends a message to the node: at once, unless further scripts have arrived.
     pub fn send(&self, kind: Kind, parts: &[&str]) -> io::Result<()> {
-        wire::write(self.socket.borrow_mut().get_mut(), kind, parts)
+        self.unsent.borrow_mut().extend(Message::encode(kind, parts)?);
+        let may_wait = !self.socket.borrow().buffer().is_empty() && self.unsent.borrow().len() < BATCH_BYTES;
+        if may_wait { Ok(()) } else { self.flush() }
+    }
+
+    /// Sends the messages that wait.
+    pub fn flush(&self) -> io::Result<()> {
+        self.socket.borrow_mut().get_mut().write_all(&self.unsent.take())
     }
 
     /// Asks the node, and waits for the answer.
     pub fn ask(&self, name: &str, input: &str) -> Result<String, String> {
+        if self.is_attempt.get() {
+            self.shorten(Duration::ZERO);
+            self.reached.set(Some(Limit::Processor));
+            return Err("the attempt is over".into());
+        }
         let left = self.limits.get().questions.checked_sub(self.questions.get() + 1);
         left.ok_or("the script asks for too much")?;
         self.questions.set(self.questions.get() + 1);

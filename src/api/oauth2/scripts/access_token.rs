@@ -9,7 +9,7 @@
 //!
 //! Forbidden changes have no effect, and the log says so.
 
-use super::{input, refused, runner, scopes};
+use super::{input, refused, run, scopes};
 use crate::api::oauth2::{
     addressees::Addressees,
     error::Result,
@@ -84,7 +84,7 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
     let Draft { request, client, settings, subject, grant_type, scope, auth_time, auth_level, .. } = draft;
     let now = now(request.app);
     let expires = (now + settings.access_ttl).unix_secs() * 1000;
-    let mut input = input(request, *client, draft.user());
+    let mut input = input(request, client.0, draft.user());
     let token = json!({
         "clientId": client.0,
         "owner": subject,
@@ -101,7 +101,7 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
         "claimsParameter": request.params.get("claims"),
     });
     input.insert("token".into(), token);
-    let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+    let result = run(request, *client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
 
     let mut fields = result.get("fields").and_then(Value::as_object).cloned().unwrap_or_default();
     let mut ignored: Vec<String> = strings(&result["ignored"]);

@@ -6,7 +6,7 @@
 //! | it cannot replace claims that say who, for whom, from whom and how long | `FIXED`        |
 //! | AM: `InvalidRequestException` refuses the request                       | [`compute`]    |
 
-use super::{REFUSAL, input, refused, runner};
+use super::{REFUSAL, input, refused, run};
 use crate::{
     api::oauth2::{
         attributes::Attributes,
@@ -91,7 +91,7 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     let updated_at = userinfo::claims(provider, wanted.profile, scope, requested).remove(userinfo::UPDATED_AT);
     own.extend(updated_at.map(|at| (userinfo::UPDATED_AT.to_owned(), at)));
 
-    let mut input = input(request, *client, Some(owner));
+    let mut input = input(request, client.0, Some(owner));
     let named = requested
         .claims()
         .map(|(name, values, essential)| json!({"name": name, "values": values, "essential": essential}));
@@ -100,7 +100,7 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     input.insert("claims".into(), own.clone().into());
     input.insert("requested".into(), named.collect());
     input.insert("locales".into(), locales.split(' ').filter(|locale| !locale.is_empty()).collect());
-    let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| match &error {
+    let result = run(request, *client, &CONTEXTS, id, input).await.map_err(|error| match &error {
         NoResult::Failed(Failure::Threw { error }) if error.class == REFUSAL => {
             Error::invalid_request(error.message.clone())
         }

@@ -1,6 +1,6 @@
 //! Information about an access token that a script adds to `tokeninfo` responses.
 
-use super::{input, refused, runner};
+use super::{input, refused, run};
 use crate::api::oauth2::{
     Request,
     active::Active,
@@ -24,7 +24,7 @@ pub async fn evaluate(
     known: &Map<String, Value>,
 ) -> Result<Map<String, Value>> {
     let facts = token.facts();
-    let mut input = input(request, client, facts.is_user.then_some(facts.owner));
+    let mut input = input(request, client.0, facts.is_user.then_some(facts.owner));
     let token = json!({
         "clientId": facts.client,
         "owner": facts.owner,
@@ -42,7 +42,7 @@ pub async fn evaluate(
     });
     input.insert("token".into(), token);
     let failed = || Error::new(Code::ServerError, "Error running evaluate scope plugin");
-    match runner(request).run(&CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))? {
+    match run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))? {
         Value::Object(members) => Ok(members.into_iter().filter(|(_, value)| !value.is_null()).collect()),
         Value::Null => Ok(Map::new()),
         _ => Err(failed()),

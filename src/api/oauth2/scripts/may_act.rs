@@ -1,6 +1,6 @@
 //! The claim `may_act` (RFC 8693 §4.4): a script says who may act for the subject of a token when it is issued.
 
-use super::{input, refused, runner};
+use super::{input, refused, run};
 use crate::api::oauth2::{
     Request,
     client::Client,
@@ -32,10 +32,10 @@ pub async fn decide(
             None => Ok(client.1.may_act.clone()),
         };
     };
-    let mut input = input(request, client, owner);
+    let mut input = input(request, client.0, owner);
     input.insert("token".into(), token());
     let failed = || Error::new(Code::ServerError, "Error running may_act script");
-    let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
     if let Some(ignored) = result["ignored"].as_array().filter(|names| !names.is_empty()) {
         tracing::warn!(target: "scripts", script = id, realm = %request.realm, ?ignored, "a script cannot set these");
     }

@@ -1,6 +1,6 @@
 //! Parameters that a script adds to authorization responses.
 
-use super::{input, refused, runner};
+use super::{input, refused, run};
 use crate::{
     api::oauth2::{
         Request,
@@ -34,8 +34,8 @@ pub async fn parameters(
     id: &str,
 ) -> Result<Vec<(String, String)>> {
     let failed = || Error::new(Code::ServerError, "Error running authorize endpoint data provider plugin");
-    let input = input(request, client, Some(owner));
-    let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+    let input = input(request, client.0, Some(owner));
+    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
     let members = match result {
         Value::Object(members) => members,
         Value::Null => return Ok(Vec::new()),

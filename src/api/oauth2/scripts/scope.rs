@@ -1,6 +1,6 @@
 //! Validation of requested scope by a script.
 
-use super::{input, refused, runner, scopes};
+use super::{input, refused, run, scopes};
 use crate::{
     api::oauth2::{
         Request,
@@ -54,14 +54,14 @@ pub async fn validate(
     requested: &[&str],
     allowed: &[Arc<str>],
 ) -> Result<Vec<Arc<str>>> {
-    let mut input = input(request, client, None);
+    let mut input = input(request, client.0, None);
     // No user is known yet, and AM has none here.
     input.insert("identity".into(), serde_json::Value::Null);
     input.insert("function".into(), purpose.function().into());
     input.insert("requestedScopes".into(), requested.into());
     input.insert("defaultScopes".into(), client.1.default_scopes.iter().map(|scope| &**scope).collect());
     input.insert("allowedScopes".into(), allowed.iter().map(|scope| &**scope).collect());
-    let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| match &error {
+    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| match &error {
         NoResult::Failed(Failure::Threw { error }) if error.class == REFUSAL => {
             Error::new(Code::InvalidScope, error.message.clone())
         }
