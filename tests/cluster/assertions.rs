@@ -61,7 +61,8 @@ async fn send(cluster: &Outside, n: usize, assertion: &str) -> Option<(StatusCod
     let fields =
         [("grant_type", "client_credentials"), ("client_assertion_type", TYPE), ("client_assertion", assertion)];
     let answer = cluster.form(n, "/oauth2/access_token", &fields).await.ok()?;
-    (answer.0 != StatusCode::SERVICE_UNAVAILABLE).then_some(answer)
+    // The client opens spare connections. A node closes those that stay unused with 408, which may cross a request.
+    (![StatusCode::SERVICE_UNAVAILABLE, StatusCode::REQUEST_TIMEOUT].contains(&answer.0)).then_some(answer)
 }
 
 /// Sends copies to all nodes at once. Returns how many were taken.

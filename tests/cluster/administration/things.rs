@@ -177,6 +177,7 @@ pub const THINGS: &[Thing] = &[
         |n| json!({ "claimsGathering": { "pctLifetime": n + 1 } }),
     ),
     put("/json/realms/root/realm-config/services/pages", V1, "/name", |n| json!({ "name": text(n) })),
+    put("/json/realms/root/realm-config/services/pagesDraft", V1, "/name", |n| json!({ "name": text(n) })),
     put(
         "/json/realms/root/realm-config/services/managedUsers",
         V1,
@@ -293,6 +294,12 @@ pub const THINGS: &[Thing] = &[
         |n| json!({ "defaults": { "claimsGathering": { "pctLifetime": n + 1 } } }),
     ),
     there("/json/global-config/services/pages", V1, "/defaults/name", |n| json!({ "defaults": { "name": text(n) } })),
+    there(
+        "/json/global-config/services/pagesDraft",
+        V1,
+        "/defaults/name",
+        |n| json!({ "defaults": { "name": text(n) } }),
+    ),
     there(
         "/json/global-config/services/managedUsers",
         V1,
