@@ -1,4 +1,4 @@
-// Nodes on this machine for the benchmarks that load them with wrk, and ratios of rates that are measured in turn.
+// Nodes on this machine for the benchmarks in JavaScript, and ratios of rates that are measured in turn.
 
 import { execFile, spawn } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
@@ -13,6 +13,20 @@ import { promisify } from "node:util";
 export const PASSWORD = randomUUID();
 export const CLIENTS = 64;
 
+/** Hash of a password that nobody uses: hashing one for each user would be most of the load. */
+export const VERIFIER = "$argon2id$v=19$m=19456,t=2,p=1$cXVvcmF0ZS1iZW5jaC1zYWx0$XWC0sINVsSmPsxUEFBIlnULFpYPa3zrQ8ENM/3UdP5c";
+
+/** Returns the nth policy: it lets one of ten services have a resource, or all below it. */
+export const policy = (n) => ({
+  name: `policy${n}`,
+  active: true,
+  applicationName: "iPlanetAMWebAgentService",
+  resourceTypeUuid: "76656a38-5f8e-401b-83aa-4ccb74ce88d2",
+  resources: [`https://api.example:443/${n}${n % 2 ? "/*" : ""}`],
+  actionValues: { GET: true },
+  subject: { type: "JwtClaim", claimName: "sub", claimValue: `service${n % 10}` },
+});
+
 /** Runs a program, and returns its output. */
 export const output = async (program, options) => (await promisify(execFile)(program, options)).stdout;
 
@@ -26,8 +40,8 @@ export async function freeAddresses(count) {
 }
 
 /**
- * Starts nodes, and passes the first one to `measure`: its URL, a folder, and `send(method, path, body)` as administrator.
- * Nothing stays behind.
+ * Starts nodes, and passes them to `measure`: the URL of the first one (`am`) and of `all`, their `peers` and `pids`, a `folder`,
+ * the administrator's `session`, and `send(method, path, body, node)` with it. Nothing stays behind.
  */
 export async function withNodes(binary, count, measure, environment = {}) {
   const addresses = await freeAddresses(2 * count);
@@ -39,21 +53,39 @@ export async function withNodes(binary, count, measure, environment = {}) {
     return spawn(binary, ["serve", ...place, "--cluster", members, "--dev"], { env, stdio: "ignore" });
   });
   const ended = nodes.map((node) => once(node, "exit"));
-  const am = `${env.QUORATE_TLS_CERT ? "https" : "http"}://${addresses[0]}/am`;
-  const ask = async (method, path, body, more) => {
+  const all = addresses.map((address) => `${env.QUORATE_TLS_CERT ? "https" : "http"}://${address}/am`);
+  const [am] = all;
+  const ask = async (method, path, body, more, node = am) => {
     const headers = { "Content-Type": "application/json", "X-Requested-With": "bench", ...more };
-    const answer = await fetch(`${am}${path}`, { method, headers, body: JSON.stringify(body) });
+    const answer = await fetch(`${node}${path}`, { method, headers, body: JSON.stringify(body) });
     if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`);
     return answer.json();
   };
   try {
-    const isReady = () => fetch(`${am}/json/health/ready`).then((answer) => answer.ok, () => false);
-    for (let tries = 0; tries < 600 && !(await isReady()); tries++) await sleep(100);
+    const isReady = (node) => fetch(`${node}/json/health/ready`).then((answer) => answer.ok, () => false);
+    for (const node of all) for (let tries = 0; tries < 600 && !(await isReady(node)); tries++) await sleep(100);
     const { tokenId } = await ask("POST", "/json/authenticate", {}, { "X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": PASSWORD });
-    return await measure({ am, folder, send: (method, path, body) => ask(method, path, body, { iPlanetDirectoryPro: tokenId }) });
+    const send = (method, path, body, node) => ask(method, path, body, { iPlanetDirectoryPro: tokenId }, node);
+    return await measure({ am, all, peers, pids: nodes.map((node) => node.pid), folder, session: tokenId, send });
   } finally {
-    for (const node of nodes) node.kill("SIGKILL");
+    // In order: a program that counts what it does writes its counts when it ends.
+    for (const node of nodes) node.kill("SIGTERM");
     await Promise.all(ended);
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** Makes a certificate for this machine, and passes the settings of nodes that serve HTTPS with it to `measure`. */
+export async function withCertificate(measure) {
+  const folder = mkdtempSync(`${tmpdir()}/quorate-bench-`);
+  const [cert, key] = [`${folder}/cert.pem`, `${folder}/key.pem`];
+  try {
+    const names = ["-subj", "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:FALSE"];
+    await output("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-out", cert, "-keyout", key, ...names]);
+    // These programs only talk to the nodes that they have started.
+    process.env.NODE_TLS_REJECT_UNAUTHORIZED = "0";
+    return await measure({ QUORATE_TLS_CERT: cert, QUORATE_TLS_KEY: key, QUORATE_SCRIPTS_CA: cert });
+  } finally {
     rmSync(folder, { recursive: true });
   }
 }

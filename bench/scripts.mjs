@@ -9,10 +9,9 @@
 // | `endless` | tokens without a script, while 16 endless scripts run       | the same without those            |
 // | `home`    | the demo's script, which signs in and asks for a decision   | the same with its calls over HTTPS |
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CLIENTS, inTurn, output, PASSWORD, withNodes } from "./cluster.mjs";
+import { CLIENTS, inTurn, output, PASSWORD, withCertificate, withNodes } from "./cluster.mjs";
 
 const [binary, runs = 5, ...chosen] = process.argv.slice(2);
 if (!binary) throw new Error("usage: bench/scripts.mjs BINARY [RUNS] [small|endless|home …]");
@@ -106,25 +105,14 @@ async function asking(node) {
   return made;
 }
 
-async function home() {
-  const folder = mkdtempSync(`${tmpdir()}/quorate-bench-`);
-  const [cert, key] = [`${folder}/cert.pem`, `${folder}/key.pem`];
-  try {
-    const names = ["-subj", "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:FALSE"];
-    await output("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-out", cert, "-keyout", key, ...names]);
-    // This program only talks to the nodes that it has started.
-    process.env.NODE_TLS_REJECT_UNAUTHORIZED = "0";
-    const tls = { QUORATE_TLS_CERT: cert, QUORATE_TLS_KEY: key, QUORATE_SCRIPTS_CA: cert };
-    await inRealm(async (direct) => {
-      await inRealm(async (overNetwork) => {
-        const [own, other] = [await asking(direct), await asking(overNetwork)];
-        console.log(`calls home in process: ${await inTurn(Number(runs), own.rate, other.rate)} of the rate over HTTPS`);
-      }, { ...tls, QUORATE_SCRIPTS_CALL_HOME_OVER_NETWORK: "true" });
-    }, tls);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+async function home(tls) {
+  await inRealm(async (direct) => {
+    await inRealm(async (overNetwork) => {
+      const [own, other] = [await asking(direct), await asking(overNetwork)];
+      console.log(`calls home in process: ${await inTurn(Number(runs), own.rate, other.rate)} of the rate over HTTPS`);
+    }, { ...tls, QUORATE_SCRIPTS_CALL_HOME_OVER_NETWORK: "true" });
+  }, tls);
 }
 
-const ALL = { small: () => inRealm(small), endless: () => inRealm(endless), home };
+const ALL = { small: () => inRealm(small), endless: () => inRealm(endless), home: () => withCertificate(home) };
 for (const name of chosen.length > 0 ? chosen : Object.keys(ALL)) await ALL[name]();
