@@ -27,6 +27,8 @@ enum Priority {
     Usual,
     /// A tenth of a request's share.
     Low,
+    /// A seventieth. With a tenth each, a dozen scripts would get a processor to themselves.
+    Lower,
     /// Only what requests leave over, however many such scripts there are.
     Idle,
 }
@@ -36,7 +38,8 @@ impl Priority {
     fn after(used: Duration) -> Self {
         match used.as_millis() {
             0..20 => Self::Usual,
-            20..200 => Self::Low,
+            20..40 => Self::Low,
+            40..200 => Self::Lower,
             _ => Self::Idle,
         }
     }
@@ -46,6 +49,7 @@ impl Priority {
         match self {
             Self::Usual => {}
             Self::Low => drop(setpriority_process(None, 10)),
+            Self::Lower => drop(setpriority_process(None, 19)),
             Self::Idle => {
                 // SAFETY: zeros are valid parameters, and the only ones that this policy takes.
                 unsafe { libc::sched_setscheduler(0, libc::SCHED_IDLE, &std::mem::zeroed()) };
