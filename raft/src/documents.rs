@@ -175,9 +175,11 @@ pub struct Documents {
     answers: Buckets<(Outcome, Stamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
-    // INVARIANT: the two below are derived from the ones above; `restore` rebuilds them.
+    // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
     /// Pairs of a referenced document and the document that references it.
     referenced: BTreeSet<(DocumentKey, DocumentKey)>,
+    /// Each realm's document, by its key in lower case.
+    realm_names: BTreeSet<(DocumentKey, Arc<str>)>,
     /// Time at which each answer is deleted.
     expirations: BTreeSet<(Stamp, ProposalId)>,
 }
@@ -366,10 +368,10 @@ impl Documents {
         if key.kind != Kind::Realm || self.get(key).is_some() {
             return Ok(());
         }
-        let realms = self.collection(&key.realm, Kind::Realm);
-        match realms.keys().find(|path| path.eq_ignore_ascii_case(&key.id)) {
-            Some(path) => Err(Refusal::Exists(DocumentKey::new(&key.realm, Kind::Realm, path))),
-            None => Ok(()),
+        let (name, _) = realm_name(key);
+        match self.realm_names.range((name.clone(), "".into())..).next() {
+            Some((found, path)) if *found == name => Err(Refusal::Exists(DocumentKey::new(&key.realm, key.kind, path))),
+            _ => Ok(()),
         }
     }
 
@@ -385,19 +387,16 @@ impl Documents {
         let key = DocumentKey::new(&RealmPath::root(), Kind::Realm, realm.as_str());
         self.require(Precondition::Present, &key)?;
         self.require(when, &key)?;
-        let children = self.collection(&RealmPath::root(), Kind::Realm);
-        if let Some((child, _)) = children
-            .iter()
-            .find(|(path, _)| path.as_ref() != realm.as_str() && RealmPath((*path).clone()).is_within(realm))
-        {
+        let below: Arc<str> = format!("{realm}/").into();
+        let realms = self.collection(&RealmPath::root(), Kind::Realm);
+        if let Some((child, _)) = realms.range(below.clone()..).next().filter(|(path, _)| path.starts_with(&*below)) {
             return Err(Refusal::Referenced { key, by: DocumentKey::new(&RealmPath::root(), Kind::Realm, child) });
         }
         self.reports.push(Report::Deleted(key.clone()));
         let mut doomed = vec![key];
-        for ((owner, kind), collection) in &self.collections {
-            if owner == realm {
-                doomed.extend(collection.keys().map(|id| DocumentKey::new(realm, *kind, id)));
-            }
+        let own = self.collections.range((realm.clone(), FIRST_KIND)..).take_while(|((owner, _), _)| owner == realm);
+        for ((_, kind), collection) in own {
+            doomed.extend(collection.keys().map(|id| DocumentKey::new(realm, *kind, id)));
         }
         for key in doomed {
             changed.push((key.clone(), None));
@@ -432,7 +431,7 @@ impl Documents {
 
     fn referrers<'d>(&'d self, key: &DocumentKey) -> impl Iterator<Item = &'d DocumentKey> {
         // The smallest possible key, so that the range starts at the first entry for `key`.
-        let least = DocumentKey { realm: RealmPath::from(""), kind: Kind::Settings, id: "".into() };
+        let least = DocumentKey { realm: RealmPath::from(""), kind: FIRST_KIND, id: "".into() };
         self.referenced
             .range((key.clone(), least)..)
             .take_while(move |(target, _)| target == key)
@@ -440,7 +439,7 @@ impl Documents {
             .filter(move |by| *by != key)
     }
 
-    /// Stores or deletes a document, and updates the index of references. All changes go through this function.
+    /// Stores or deletes a document, and updates the indexes. All changes go through this function.
     fn set(&mut self, key: DocumentKey, next: Option<Arc<Document>>) {
         let place = (key.realm.clone(), key.kind);
         let collection = self.collections.entry(place.clone()).or_default();
@@ -450,6 +449,11 @@ impl Documents {
         };
         if collection.is_empty() {
             self.collections.remove(&place);
+        }
+        match (key.kind, &next) {
+            (Kind::Realm, Some(_)) => drop(self.realm_names.insert(realm_name(&key))),
+            (Kind::Realm, None) => drop(self.realm_names.remove(&realm_name(&key))),
+            _ => {}
         }
         for target in former.iter().flat_map(|document| &document.references) {
             self.referenced.remove(&(target.clone(), key.clone()));
@@ -467,6 +471,8 @@ impl Documents {
             targets.into_iter().map(move |target| (target, key.clone()))
         };
         self.referenced = self.iter().flat_map(references).collect();
+        self.realm_names =
+            self.iter().filter(|(key, _)| key.kind == Kind::Realm).map(|(key, _)| realm_name(&key)).collect();
         self.expirations = self.answers.iter().map(|(&id, &(_, forget))| (forget, id)).collect();
         self
     }
@@ -486,6 +492,14 @@ impl Documents {
         }
         restored
     }
+}
+
+/// Kind that is sorted before all others.
+const FIRST_KIND: Kind = Kind::Settings;
+
+/// Returns the item of `Documents::realm_names` for a realm's document.
+fn realm_name(key: &DocumentKey) -> (DocumentKey, Arc<str>) {
+    (DocumentKey::new(&key.realm, key.kind, &key.id.to_ascii_lowercase()), key.id.clone())
 }
 
 /// Commands for documents.
