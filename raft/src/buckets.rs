@@ -4,7 +4,7 @@
 //! a million in total.
 
 use crate::{ids::ProposalId, token::TokenHash};
-use std::{borrow::Borrow, collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 const BUCKETS: usize = 1 << 13;
 
@@ -64,19 +64,13 @@ impl<V: Clone, K: Key + Clone> Buckets<V, K> {
     }
 
     /// Returns the value under `key`.
-    pub fn get<Q: Key>(&self, key: &Q) -> Option<&V>
-    where
-        K: Borrow<Q>,
-    {
+    pub fn get(&self, key: &K) -> Option<&V> {
         self.buckets[bucket(key)].get(key)
     }
 
-    /// Returns the stored key that equals `key`. Useful if keys contain more than what is compared.
-    pub fn get_key<Q: Key>(&self, key: &Q) -> Option<&K>
-    where
-        K: Borrow<Q>,
-    {
-        self.buckets[bucket(key)].get_key_value(key).map(|(key, _)| key)
+    /// Returns the keys from `first` on that are in its bucket: at least all with the same head.
+    pub fn bucket_from(&self, first: &K) -> impl Iterator<Item = &K> + use<'_, V, K> {
+        self.buckets[bucket(first)].range(first..).map(|(key, _)| key)
     }
 
     /// Stores `value` under `key`. Returns the previous value.
@@ -87,23 +81,12 @@ impl<V: Clone, K: Key + Clone> Buckets<V, K> {
     }
 
     /// Removes and returns the value under `key`. Copies nothing if there is none.
-    pub fn remove<Q: Key>(&mut self, key: &Q) -> Option<V>
-    where
-        K: Borrow<Q>,
-    {
-        self.remove_entry(key).map(|(_, value)| value)
-    }
-
-    /// Removes and returns the entry under `key`, including the stored key.
-    pub fn remove_entry<Q: Key>(&mut self, key: &Q) -> Option<(K, V)>
-    where
-        K: Borrow<Q>,
-    {
+    pub fn remove(&mut self, key: &K) -> Option<V> {
         let bucket = &mut self.buckets[bucket(key)];
         if !bucket.contains_key(key) {
             return None;
         }
-        let former = Arc::make_mut(bucket).remove_entry(key);
+        let former = Arc::make_mut(bucket).remove(key);
         self.len -= usize::from(former.is_some());
         former
     }

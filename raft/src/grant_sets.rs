@@ -654,7 +654,7 @@ impl GrantSets {
             audit_counter: access.audit_counter,
         });
         let outcome = Outcome::Issued { issued: token.issued, expires: token.expires };
-        self.access.insert(token.clone());
+        self.access.insert(&token);
         changed.push(GrantChange::Access(access.hash, Some(token)));
         outcome
     }

@@ -1,8 +1,8 @@
 //! Live access tokens of a shard. Each is stored once, and can be found by hash, by expiration time and by grant.
 //!
-//! Each of the three indexes is a sorted set of references to the same tokens, compared by the relevant fields. So an
-//! index costs little more than eight or sixteen bytes per token, instead of another copy of hash, time and grant. With a million
-//! tokens, this saves most of the memory.
+//! Each of the three indexes is a sorted set of references to the same tokens, each with eight bytes of its sort key. With
+//! the whole keys, a million tokens would take much more memory. Without any, a search would read thirty tokens from all
+//! over the memory.
 
 use crate::{
     buckets::{Buckets, Key},
@@ -32,16 +32,36 @@ pub struct TokenId {
 #[derive(Clone, Debug)]
 pub struct ByHash(pub Arc<AccessToken>);
 
-/// Token, sorted by expiration time.
-#[derive(Clone, Debug)]
-struct ByExpiration(Arc<AccessToken>);
+/// Item of an index: a number by which tokens are sorted first, and the token. `None` comes before all tokens with that
+/// number, and is only searched for.
+type Item = (u64, Option<ByHash>);
 
-/// Token, sorted by the first bytes of its grant. They are copied, because grants are random: a search would read thirty
-/// tokens from all over the memory. `None` comes before all tokens, and is only searched for.
-type ByGrant = (u64, Option<ByHash>);
+fn item(number: fn(&AccessToken) -> u64, token: &Arc<AccessToken>) -> Item {
+    (number(token), Some(ByHash(token.clone())))
+}
 
-fn by_grant(grant: GrantId, token: Option<Arc<AccessToken>>) -> ByGrant {
-    (grant.0.first_chunk().copied().map_or(0, u64::from_be_bytes), token.map(ByHash))
+fn token_of((_, token): &Item) -> Option<&Arc<AccessToken>> {
+    token.as_ref().map(|ByHash(token)| token)
+}
+
+fn first_bytes(bytes: &[u8]) -> u64 {
+    bytes.first_chunk().copied().map_or(0, u64::from_be_bytes)
+}
+
+fn by_hash(token: &AccessToken) -> u64 {
+    first_bytes(&token.id.hash.0)
+}
+
+fn by_death(token: &AccessToken) -> u64 {
+    token.expires.0
+}
+
+/// Bits of [`by_grant`] that are taken from the time of issue.
+const WHEN: u64 = u32::MAX as u64;
+
+/// The first bytes of the grant, and then the time: so a grant's next token comes after its last, however many it has (G8).
+fn by_grant(token: &AccessToken) -> u64 {
+    first_bytes(&token.id.grant.0) & !WHEN | token.issued.0 & WHEN
 }
 
 impl Borrow<TokenHash> for ByHash {
@@ -56,48 +76,39 @@ impl Hash for ByHash {
     }
 }
 
-impl Key for ByHash {
-    fn head(&self) -> u16 {
-        self.0.id.hash.head()
+impl Ord for ByHash {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.0.id.hash.cmp(&other.0.id.hash)
     }
 }
 
-/// Implements comparison for `$of` by the key that `$key` returns for its token.
-macro_rules! sorted_by {
-    ($of:ident, $key:expr) => {
-        impl Ord for $of {
-            fn cmp(&self, other: &Self) -> Ordering {
-                let key = $key;
-                key(&self.0).cmp(&key(&other.0))
-            }
-        }
-
-        impl PartialOrd for $of {
-            fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-                Some(self.cmp(other))
-            }
-        }
-
-        impl PartialEq for $of {
-            fn eq(&self, other: &Self) -> bool {
-                self.cmp(other).is_eq()
-            }
-        }
-
-        impl Eq for $of {}
-    };
+impl PartialOrd for ByHash {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
 }
 
-sorted_by!(ByHash, |token: &AccessToken| token.id.hash);
-sorted_by!(ByExpiration, |token: &AccessToken| (token.expires, token.id.hash));
+impl PartialEq for ByHash {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.id.hash == other.0.id.hash
+    }
+}
+
+impl Eq for ByHash {}
+
+impl Key for Item {
+    fn head(&self) -> u16 {
+        (self.0 >> 48) as u16
+    }
+}
 
 /// Live access tokens. See the module documentation. Iterates in the order of the hashes (G9).
 #[derive(Clone, Debug, Default)]
 pub struct LiveTokens {
-    by_hash: Buckets<(), ByHash>,
+    by_hash: Buckets<(), Item>,
     // INVARIANT: both hold the same tokens as `by_hash`, except in a frozen copy, where they are empty.
-    by_death: BTreeSet<ByExpiration>,
-    by_grant: BTreeSet<ByGrant>,
+    by_death: BTreeSet<Item>,
+    by_grant: BTreeSet<Item>,
 }
 
 /// Compares all fields of every token, not only the sort keys.
@@ -120,17 +131,19 @@ impl LiveTokens {
 
     /// Returns the token whose handle has this hash.
     pub fn get(&self, hash: &TokenHash) -> Option<&Arc<AccessToken>> {
-        self.by_hash.get_key(hash).map(|ByHash(token)| token)
+        let first = (first_bytes(&hash.0), None);
+        let alike = self.by_hash.bucket_from(&first).take_while(|(number, _)| *number == first.0);
+        alike.filter_map(token_of).find(|token| token.id.hash == *hash)
     }
 
     /// Returns all tokens, sorted by hash.
     pub fn iter(&self) -> impl Iterator<Item = (&TokenHash, &Arc<AccessToken>)> {
-        self.by_hash.iter().map(|(ByHash(token), ())| (&token.id.hash, token))
+        self.by_hash.iter().filter_map(|(item, ())| token_of(item)).map(|token| (&token.id.hash, token))
     }
 
     /// Returns the token that expires first.
     pub fn first_to_die(&self) -> Option<&Arc<AccessToken>> {
-        self.by_death.first().map(|ByExpiration(token)| token)
+        self.by_death.first().and_then(token_of)
     }
 
     /// Returns the time of the next expiration.
@@ -140,26 +153,24 @@ impl LiveTokens {
 
     /// Returns the hashes of the tokens of one grant.
     pub fn of_grant(&self, grant: GrantId) -> Vec<TokenHash> {
-        let first = by_grant(grant, None);
-        let alike = self.by_grant.range(&first..).take_while(|(head, _)| *head == first.0);
-        let ids = alike.filter_map(|(_, token)| token.as_ref().map(|ByHash(token)| token.id));
-        ids.filter(|id| id.grant == grant).map(|id| id.hash).collect()
+        let first = (first_bytes(&grant.0) & !WHEN, None);
+        let alike = self.by_grant.range(&first..).take_while(|(number, _)| number & !WHEN == first.0);
+        alike.filter_map(token_of).filter(|token| token.id.grant == grant).map(|token| token.id.hash).collect()
     }
 
     /// Adds a token. It must not be in the set yet.
-    pub(crate) fn insert(&mut self, token: Arc<AccessToken>) {
-        self.by_death.insert(ByExpiration(token.clone()));
-        self.by_grant.insert(by_grant(token.id.grant, Some(token.clone())));
-        self.by_hash.insert(ByHash(token), ());
+    pub(crate) fn insert(&mut self, token: &Arc<AccessToken>) {
+        self.by_hash.insert(item(by_hash, token), ());
+        self.by_death.insert(item(by_death, token));
+        self.by_grant.insert(item(by_grant, token));
     }
 
     /// Removes and returns a token.
     pub(crate) fn remove(&mut self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
-        let (ByHash(token), ()) = self.by_hash.remove_entry(hash)?;
-        let dying = ByExpiration(token);
-        self.by_death.remove(&dying);
-        let ByExpiration(token) = dying;
-        self.by_grant.remove(&by_grant(token.id.grant, Some(token.clone())));
+        let token = self.get(hash)?.clone();
+        self.by_hash.remove(&item(by_hash, &token));
+        self.by_death.remove(&item(by_death, &token));
+        self.by_grant.remove(&item(by_grant, &token));
         Some(token)
     }
 
@@ -169,24 +180,58 @@ impl LiveTokens {
     }
 }
 
-/// Builds each index in one step, which is faster than adding single tokens, and leaves no unused space. Copies of the
-/// keys are sorted, because reading each token for every comparison would access memory all over the place.
+/// Builds each index in one step, which is faster than adding single tokens, and leaves no unused space.
 impl FromIterator<Arc<AccessToken>> for LiveTokens {
     fn from_iter<I: IntoIterator<Item = Arc<AccessToken>>>(tokens: I) -> Self {
         let tokens: Vec<_> = tokens.into_iter().collect();
+        let index = |number| tokens.iter().map(move |token| item(number, token));
         Self {
-            by_death: in_order(&tokens, |token| (token.expires, token.id.hash)).map(ByExpiration).collect(),
-            by_grant: tokens.iter().map(|token| by_grant(token.id.grant, Some(token.clone()))).collect(),
-            by_hash: in_order(&tokens, |token| token.id.hash).map(|token| (ByHash(token), ())).collect(),
+            by_hash: index(by_hash).map(|item| (item, ())).collect(),
+            by_death: index(by_death).collect(),
+            by_grant: index(by_grant).collect(),
         }
     }
 }
 
-fn in_order<K: Ord>(
-    tokens: &[Arc<AccessToken>],
-    key: impl Fn(&AccessToken) -> K,
-) -> impl Iterator<Item = Arc<AccessToken>> {
-    let mut keyed: Vec<_> = tokens.iter().map(|token| (key(token), token.clone())).collect();
-    keyed.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
-    keyed.into_iter().map(|(_, token)| token)
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{grant_sets::Template, ids::Seq};
+
+    /// Hashes and grants differ in their last byte only, and so do not differ in the numbers of the indexes.
+    fn token(hash: u8, grant: u8, issued: u64) -> Arc<AccessToken> {
+        let mut id = TokenId { grant: GrantId([7; 20]), hash: TokenHash([7; 32]) };
+        (id.hash.0[31], id.grant.0[19]) = (hash, grant);
+        let template = Arc::new(Template {
+            realm: "/".into(),
+            client: "app".into(),
+            client_fence: Seq(1),
+            owner: "app".into(),
+            owner_fence: None,
+            scope: Vec::new(),
+            grant_type: "client_credentials".into(),
+            issuer: "https://a.example".into(),
+            audit_process: 0,
+            extra: "".into(),
+        });
+        let (issued, expires) = (Stamp(issued), Stamp(issued + 10));
+        Arc::new(AccessToken { id, template, issued, expires, auth_time: 0, audit_counter: 0 })
+    }
+
+    #[test]
+    fn tokens_that_begin_alike_are_told_apart() {
+        let tokens = [token(3, 1, WHEN), token(2, 2, WHEN), token(1, 1, WHEN + 1)];
+        let mut one_by_one = LiveTokens::default();
+        tokens.iter().for_each(|token| one_by_one.insert(token));
+        for mut live in [one_by_one, tokens.iter().cloned().collect()] {
+            let [third, second, first] = tokens.each_ref().map(|token| token.id.hash);
+            assert!(live.iter().map(|(hash, _)| *hash).eq([first, second, third]));
+            assert_eq!((live.get(&second), live.get(&token(4, 1, 0).id.hash)), (Some(&tokens[1]), None));
+            assert_eq!(live.of_grant(tokens[0].id.grant), [first, third], "also where the time begins anew");
+            assert_eq!(live.first_to_die(), Some(&tokens[1]));
+            assert_eq!(live.remove(&second), Some(tokens[1].clone()));
+            assert_eq!((live.len(), live.remove(&second), live.first_to_die()), (2, None, Some(&tokens[0])));
+            assert_eq!(live.of_grant(tokens[1].id.grant), []);
+        }
+    }
 }
