@@ -18,7 +18,6 @@ use crate::{
     Node, Shared,
     admin::AdminError,
     health::Role,
-    peers::CallError,
     wire::{Answer, Request},
     write::Written,
 };
@@ -28,7 +27,6 @@ use quorate_raft::{
     time::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, Reading, Sample},
 };
 use std::{
-    collections::HashMap,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
@@ -49,9 +47,6 @@ const URGENT: Duration = Duration::from_secs(1);
 
 /// Timeout for the answer of a node.
 const PATIENCE: Duration = Duration::from_millis(500);
-
-/// Pause before a node that closed the connection is asked again. Builds before 0.2 do not know the request.
-const HUNG_UP: Duration = Duration::from_secs(60);
 
 /// Longest time that the first entry of a restarted node waits until clocks agree.
 const FIRST: Duration = Duration::from_secs(2);
@@ -177,38 +172,30 @@ impl<O: Owners> Shared<O> {
     /// Asks a voter for its time. `Err` means that it closed the connection, as builds do that do not know the request.
     async fn ask_for_time(&self, id: u64) -> Result<Option<Sample>, ()> {
         let Some(peer) = self.peers.get(id) else { return Ok(None) };
+        if peer.news.has_hung_up() {
+            return Err(());
+        }
         // The time to connect must not count as round trip.
-        let Ok(Ok(open)) = timeout(PATIENCE, peer.news.connection()).await else { return Ok(None) };
+        let Ok(Ok(_)) = timeout(PATIENCE, peer.news.connection()).await else { return Ok(None) };
         let asked = self.clocks.steady();
-        match open.call(&Request::Clock, PATIENCE).await {
+        match peer.news.call_if_known(&Request::Clock, PATIENCE).await.ok_or(())? {
             Ok(Answer::Clock(theirs)) => Ok(Some(Sample::new(theirs, asked, self.clocks.steady()))),
-            Err(CallError::Lost) => Err(()),
             Ok(_) | Err(_) => Ok(None),
         }
     }
 
-    /// Compares this node's clock with those of the voters. `silent` holds nodes that closed the connection, and until
-    /// when not to ask them.
-    async fn compare(&self, silent: &mut HashMap<u64, Instant>) -> Compared {
+    /// Compares this node's clock with those of the voters.
+    async fn compare(&self) -> Compared {
         let me = self.settings.node_id;
         let voters: Vec<u64> =
             self.members().iter().filter(|member| member.role == Role::Voter).map(|member| member.id).collect();
-        silent.retain(|_, until| Instant::now() < *until);
-        let asked = voters.iter().copied().filter(|id| *id != me && !silent.contains_key(id));
+        let asked = voters.iter().copied().filter(|id| *id != me);
         let answers = join_all(asked.map(|id| async move { (id, self.ask_for_time(id).await) })).await;
-        let mut samples = Vec::with_capacity(answers.len());
-        for (id, answer) in answers {
-            match answer {
-                Ok(Some(sample)) => samples.push((id, sample)),
-                Ok(None) => {}
-                Err(()) => {
-                    silent.insert(id, Instant::now() + HUNG_UP);
-                }
-            }
-        }
+        let has_older_build = answers.iter().any(|(_, answer)| answer.is_err());
+        let samples: Vec<_> = answers.into_iter().filter_map(|(id, answer)| Some((id, answer.ok()??))).collect();
         let others: Vec<Sample> = samples.iter().map(|(_, sample)| *sample).collect();
         let comparison = self.reckoning.compare(self.reading(), voters.contains(&me), &others, voters.len());
-        let heard = !others.is_empty() || !silent.is_empty() || matches!(comparison, Comparison::Alone { .. });
+        let heard = !others.is_empty() || has_older_build || matches!(comparison, Comparison::Alone { .. });
         let right = samples.iter().filter(|(_, sample)| self.reckoning.confirms(sample)).map(|(id, _)| *id).collect();
         Compared { comparison, right, heard }
     }
@@ -269,7 +256,7 @@ impl<O: Owners> Shared<O> {
     /// Corrects log time after wrong clocks have moved it into the future, if this node is the leader. A new era
     /// begins: everything with a lifetime expires, as if that time had passed. Documents stay.
     pub async fn reset_time(&self) -> Result<(), AdminError> {
-        if self.compare(&mut HashMap::new()).await.comparison == Comparison::Undecided {
+        if self.compare().await.comparison == Comparison::Undecided {
             return Err(AdminError::refused("the clocks of no majority agree: set them right first"));
         }
         let ahead = self.reckoning.ahead(self.reading()).unwrap_or_default();
@@ -341,7 +328,7 @@ async fn follow<O: Owners>(shared: &Shared<O>) {
 async fn compare<O: Owners>(shared: &Shared<O>) {
     let mut look = interval(LOOK);
     look.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut silent, mut due) = (HashMap::new(), Instant::now());
+    let mut due = Instant::now();
     let mut before = shared.reading();
     loop {
         look.tick().await;
@@ -355,7 +342,7 @@ async fn compare<O: Owners>(shared: &Shared<O>) {
         if shared.members().is_empty() || (Instant::now() < due && !was_set) {
             continue;
         }
-        let Compared { comparison, right, heard } = shared.compare(&mut silent).await;
+        let Compared { comparison, right, heard } = shared.compare().await;
         if !heard && now.steady < START {
             continue; // no conclusion yet: the others may also be starting
         }

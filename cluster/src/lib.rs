@@ -59,7 +59,7 @@ use crate::{
     network::Network,
     peers::{Caller, Peers, lock},
     propose::Proposals,
-    read::Reads,
+    read::{Reads, witness::Witnesses},
     tls::Transport,
     types::Raft,
 };
@@ -142,6 +142,7 @@ pub(crate) struct Shared<O: Owners> {
     pen: write::WriteQueue,
     reckoning: Reckoning,
     reads: Reads,
+    witnesses: Witnesses,
     pulse: Pulse,
     clocks: clocks::Clocks,
     room: room::Room,
@@ -217,7 +218,9 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     let held = volumes::Mark::of(&mut log).await.map_err(StartError::Store)?;
     let volumes = volumes::Volumes::new(&settings.data_dir, (settings.random)(), held);
     let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), transport }));
-    let network = Network { me: id, peers: peers.clone(), append_patience: settings.timing.election_max };
+    let witnesses = Witnesses::new(log.saved());
+    let announced = witnesses.announced.clone();
+    let network = Network { me: id, peers: peers.clone(), announced, append_patience: settings.timing.election_max };
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
     let raft = Raft::<O>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
 
@@ -242,6 +245,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         pen,
         reckoning: Reckoning::default(),
         reads: Reads::default(),
+        witnesses,
         clocks: clocks::Clocks::default(),
         room: room::Room::default(),
         responder: OnceLock::new(),

@@ -9,6 +9,7 @@
 
 use crate::{
     peers::{CallError, Link, Peer, Peers, Pending},
+    read::witness::Announced,
     types::{
         AppendRequest, AppendResponse, Entry, LogId, TransferRequest, TransferResponse, TypeConfig, Vote, VoteRequest,
         VoteResponse,
@@ -50,6 +51,7 @@ type RpcError = RPCError<TypeConfig>;
 pub(crate) struct Network {
     pub me: u64,
     pub peers: Arc<Peers>,
+    pub announced: Arc<Announced>,
     /// Timeout for a follower to make entries durable.
     pub append_patience: Duration,
 }
@@ -57,7 +59,14 @@ pub(crate) struct Network {
 impl Network {
     fn client(&self, target: u64, place: &Place, purpose: Purpose) -> Client {
         let peer = self.peers.place(target, &place.addr);
-        Client { me: self.me, target, peer, purpose, append_patience: self.append_patience }
+        Client {
+            me: self.me,
+            target,
+            peer,
+            purpose,
+            announced: self.announced.clone(),
+            append_patience: self.append_patience,
+        }
     }
 }
 
@@ -83,6 +92,7 @@ pub(crate) struct Client {
     target: u64,
     peer: Arc<Peer>,
     purpose: Purpose,
+    announced: Arc<Announced>,
     append_patience: Duration,
 }
 
@@ -115,11 +125,17 @@ impl Client {
         self.peer.control.call(&request, patience).await.map_err(|e| self.error(action, patience, e))
     }
 
+    /// Returns the message for `request`. From now on, a follower may apply what it calls committed.
+    fn append(&self, request: AppendRequest) -> Request {
+        self.announced.raise(request.leader_commit);
+        Request::Append(request)
+    }
+
     /// Sends one piece. Pieces are sent in the order of these calls.
     async fn send_piece(&self, request: AppendRequest, patience: Duration) -> Result<Sent, RpcError> {
         let (vote, prev) = (request.vote, request.prev_log_id);
         let last = request.entries.last().map(|entry| entry.log_id).or(prev);
-        let request = Request::Append(request);
+        let request = self.append(request);
         let sent = async { self.link().connection().await?.send(&request).await };
         match tokio::time::timeout(patience, sent).await {
             Ok(Ok(pending)) => Ok(Sent { vote, prev, last, pending }),
@@ -254,7 +270,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     async fn append_entries(&mut self, rpc: AppendRequest, option: RPCOption) -> Result<AppendResponse, RpcError> {
         let patience = self.patience(&option);
         let (vote, last) = (rpc.vote, entry_before(&rpc.entries, rpc.prev_log_id));
-        let request = Request::Append(rpc);
+        let request = self.append(rpc);
         match self.link().call(&request, patience).await {
             Ok(Answer::Append(response)) => {
                 if matches!(response, AppendResponse::Success) {

@@ -41,6 +41,9 @@ const STRIKES: u32 = 4;
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
+/// Time for which a peer that closed the connection gets no request that older builds do not know.
+const HUNG_UP: Duration = Duration::from_secs(10);
+
 /// Error of a call without an answer.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
@@ -256,6 +259,8 @@ pub(crate) struct Link {
     open: RwLock<Option<Arc<Connection>>>,
     dialing: tokio::sync::Mutex<Pause>,
     reach: Arc<Reach>,
+    /// When the peer last closed the connection in [`call_if_known`](Self::call_if_known).
+    hung_up: Mutex<Option<Instant>>,
 }
 
 /// How long a peer must be unreachable before this is logged. Restarts take less time.
@@ -322,7 +327,16 @@ impl Caller {
 impl Link {
     fn new(target: u64, purpose: Purpose, addr: String, caller: Arc<Caller>, reach: Arc<Reach>) -> Self {
         let (addr, open) = (RwLock::new(addr), RwLock::default());
-        Self { target, purpose, caller, addr, open, dialing: tokio::sync::Mutex::default(), reach }
+        Self {
+            target,
+            purpose,
+            caller,
+            addr,
+            open,
+            dialing: tokio::sync::Mutex::default(),
+            reach,
+            hung_up: Mutex::default(),
+        }
     }
 
     /// Returns the peer's address.
@@ -355,7 +369,8 @@ impl Link {
         if pause.until.is_some_and(|until| Instant::now() < until) {
             return Err(CallError::NotSent(io::ErrorKind::NotConnected.into()));
         }
-        match self.dial().await {
+        // Boxed, because every call would copy a future of this size.
+        match Box::pin(self.dial()).await {
             Ok(open) => {
                 *pause = Pause::default();
                 self.reach.found(self.target);
@@ -395,6 +410,25 @@ impl Link {
             .await
             .map_err(|_| CallError::NotSent(io::ErrorKind::TimedOut.into()))??;
         open.call(request, patience.saturating_sub(start.elapsed())).await
+    }
+
+    /// Whether the peer has recently closed the connection, as older builds do on a request that they do not know.
+    pub fn has_hung_up(&self) -> bool {
+        lock(&self.hung_up).is_some_and(|at| at.elapsed() < HUNG_UP)
+    }
+
+    /// As [`call`](Self::call), for a request that older builds do not know. `None` if the peer may be one of them.
+    pub async fn call_if_known(&self, request: &Request, patience: Duration) -> Option<Result<Answer, CallError>> {
+        if self.has_hung_up() {
+            return None;
+        }
+        match self.call(request, patience).await {
+            Err(CallError::Lost) => {
+                *lock(&self.hung_up) = Some(Instant::now());
+                None
+            }
+            answer => Some(answer),
+        }
     }
 }
 

@@ -7,10 +7,7 @@
 //! were waiting when a round began share it. Later reads wait for the next round, because the running one may have
 //! taken its index before an acknowledgement that the later caller has already seen.
 //!
-//! # The follower as a witness
-//! A heartbeat shows one thing: that a follower had voted for no later leader, at some time after the read began. A
-//! follower that asks for the read index can say that itself, so it sends its vote along. If it is a quorum together with
-//! the leader, as two of three nodes are, the leader answers without heartbeats: a round is two messages instead of six.
+//! Where the leader and one follower are a quorum, that follower's vote replaces the heartbeats: see `witness`.
 //!
 //! # Why no lease
 //! With a lease, a leader could answer without asking other nodes. But a lease is only safe if the clocks and the
@@ -41,10 +38,11 @@
 //! follower that had not yet voted for a later leader. At that moment no later leader had committed anything. So the
 //! read can be ordered there, however late the acknowledgement is noticed.
 
+pub(crate) mod witness;
+
 use crate::{
     Shared,
-    peers::{CallError, Peer, lock},
-    types::Vote,
+    peers::{CallError, lock},
     wire::{Answer, Request},
     write::Written,
 };
@@ -57,13 +55,14 @@ use openraft::{
 };
 use quorate_raft::{Command, Owners};
 use std::{
-    collections::BTreeSet,
+    future::poll_fn,
     sync::{Arc, Mutex},
+    task::Poll,
     time::Duration,
 };
 use tokio::{
     sync::{Notify, oneshot},
-    time::{Instant, timeout},
+    time::timeout,
 };
 
 /// Maximum number of rounds in flight.
@@ -75,9 +74,6 @@ const APPLY: Duration = Duration::from_secs(1);
 
 /// Pause before a round is retried.
 const PAUSE: Duration = Duration::from_millis(20);
-
-/// Time for which a leader that closed the connection gets the request that older builds know.
-const HUNG_UP: Duration = Duration::from_secs(10);
 
 /// Error of a read that cannot be linearizable now. The caller may retry later. It must not answer from local state
 /// (G7).
@@ -98,25 +94,6 @@ type Waiter = oneshot::Sender<()>;
 pub(crate) struct Reads {
     waiting: Mutex<Vec<Waiter>>,
     came: Notify,
-    /// Last leader that closed the connection, and when.
-    hung_up: Mutex<Option<(u64, Instant)>>,
-}
-
-/// Follower that asks for the read index, with the vote that it had after its read began.
-#[derive(Clone, Copy)]
-pub(crate) struct Witness {
-    pub id: u64,
-    pub vote: Vote,
-}
-
-impl Witness {
-    /// Whether it shows, without other nodes, that the leader with `vote` had no successor. `voters` has two sets while the
-    /// membership changes.
-    fn confirms(self, vote: Vote, voters: &[BTreeSet<u64>]) -> bool {
-        let is_present = |id: &&u64| **id == self.id || **id == vote.leader_id.node_id;
-        self.vote.leader_id == vote.leader_id
-            && voters.iter().all(|voters| 2 * voters.iter().filter(is_present).count() > voters.len())
-    }
 }
 
 impl Reads {
@@ -136,7 +113,11 @@ impl<O: Owners> Shared<O> {
         }
         let (waiter, done) = oneshot::channel();
         lock(&self.reads.waiting).push(waiter);
-        self.reads.came.notify_one();
+        // The requests that this thread has already received join in before another thread is woken for a round.
+        requeue().await;
+        if !lock(&self.reads.waiting).is_empty() {
+            self.reads.came.notify_one();
+        }
         tokio::select! {
             done = timeout(self.settings.timing.read, done) => match done {
                 Ok(Ok(())) => Ok(()),
@@ -166,7 +147,7 @@ impl<O: Owners> Shared<O> {
 
     /// Returns the index that a node must apply before a read, if this node is the leader. Else returns the leader, if
     /// known.
-    pub async fn read_index(&self, witness: Option<Witness>) -> Result<u64, Option<u64>> {
+    pub async fn read_index(&self) -> Result<u64, Option<u64>> {
         if self.is_overdue() && *self.leader.borrow() == Some(self.settings.node_id) {
             // Written before the read is answered: otherwise the read would show expired items.
             let tick = self.draft(Command::Tick);
@@ -176,11 +157,6 @@ impl<O: Owners> Shared<O> {
                 Ok(Written::Unknown) | Err(_) => return Err(None),
             }
         }
-        if let Some(witness) = witness
-            && let Some(index) = self.witnessed_index(witness).await
-        {
-            return Ok(index);
-        }
         let policy = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(ASK);
         match self.raft.get_read_linearizer(policy).await {
             Ok(linearizer) => Ok(linearizer.read_log_id().index()),
@@ -189,48 +165,22 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    /// Returns the read index, if `witness` confirms this node as leader.
-    async fn witnessed_index(&self, witness: Witness) -> Option<u64> {
-        // From the raft core itself: its metrics may lack a vote that it has just given.
-        let index = self.raft.with_raft_state(move |state| {
-            let (vote, voters) =
-                (*state.vote_ref(), state.membership_state.effective().membership().get_joint_config());
-            // Before it has committed an entry of its own, a leader does not know how much its predecessor has committed.
-            let committed = state.local_committed().filter(|committed| committed.leader_id == vote.leader_id)?;
-            (state.server_state == ServerState::Leader && witness.confirms(vote, voters)).then_some(committed.index)
-        });
-        index.await.ok()?
-    }
-
     async fn ask_for_index(&self, leader: u64) -> Option<u64> {
         if leader == self.settings.node_id {
-            return self.read_index(None).await.ok();
+            return self.own_index().await;
         }
         let peer = self.peers.get(leader)?;
-        let answer = match self.ask_as_witness(leader, &peer).await {
+        let witnessed = match self.vote_for(leader) {
+            Some(vote) => peer.reads.call_if_known(&Request::ReadIndexFor(vote), ASK).await,
+            None => None,
+        };
+        let answer = match witnessed {
             Some(answer) => answer,
             None => peer.control.call(&Request::ReadIndex, ASK).await,
         };
         match answer {
             Ok(Answer::ReadIndex(index)) => Some(index),
             Ok(_) | Err(CallError::NotSent(_) | CallError::Lost | CallError::Late) => None,
-        }
-    }
-
-    /// Asks for the read index with this node's vote. `None` if the leader may not know that request, or if this node would
-    /// not answer its heartbeats, either.
-    async fn ask_as_witness(&self, leader: u64, peer: &Peer) -> Option<Result<Answer, CallError>> {
-        let has_hung_up = lock(&self.reads.hung_up).is_some_and(|(id, at)| id == leader && at.elapsed() < HUNG_UP);
-        if has_hung_up || !self.is_recognised_by(leader) {
-            return None;
-        }
-        let vote = self.raft.with_raft_state(|state| *state.vote_ref()).await.ok()?;
-        match peer.reads.call(&Request::ReadIndexFor(vote), ASK).await {
-            Err(CallError::Lost) => {
-                *lock(&self.reads.hung_up) = Some((leader, Instant::now()));
-                None
-            }
-            answer => Some(answer),
         }
     }
 
@@ -267,6 +217,19 @@ impl<O: Owners> Shared<O> {
     }
 }
 
+/// Lets the tasks that are ready go first. tokio's `yield_now` would also ask the system for more.
+async fn requeue() {
+    let mut is_first = true;
+    poll_fn(|context| {
+        if std::mem::take(&mut is_first) {
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        Poll::Ready(())
+    })
+    .await;
+}
+
 /// Runs rounds while callers wait.
 pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
     let mut rounds = FuturesUnordered::new();
@@ -274,32 +237,6 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
         tokio::select! {
             Some(()) = rounds.next() => {}
             () = shared.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round()),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_witness_confirms_its_own_leader_if_the_two_are_a_quorum() {
-        let leader = Vote::new_committed(5, 1);
-        let three: &[&[u64]] = &[&[1, 2, 3]];
-        for (id, vote, voters, expected) in [
-            (2, leader, three, true),
-            (2, leader, &[&[1, 2]], true),
-            (2, Vote::new(6, 3), three, false),
-            (2, Vote::new(5, 3), three, false),
-            (4, leader, three, false),
-            (1, leader, three, false),
-            (2, leader, &[&[1, 2, 3, 4]], false),
-            (2, leader, &[&[2, 3, 4]], false),
-            (2, leader, &[&[1, 2, 3], &[1, 2, 4]], true),
-            (2, leader, &[&[1, 2, 3], &[1, 3, 4]], false),
-        ] {
-            let voters: Vec<BTreeSet<u64>> = voters.iter().map(|ids| ids.iter().copied().collect()).collect();
-            assert_eq!(Witness { id, vote }.confirms(leader, &voters), expected, "node {id} with {vote} of {voters:?}");
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     Shared,
     membership::PATIENCE,
     peers::flush_queue,
-    read::Witness,
+    read::witness::Witness,
     tls::{Reader, Writer},
     types::{AppendResponse, Vote},
     wire::{self, Answer, Blob, Frames, Hello, MAX_DRAFTS, MAX_FRAME, MAX_HELLO, Purpose, Refused, Request},
@@ -169,6 +169,11 @@ async fn side_by_side<O: Owners>(
                     answers.give(id, &FAILED).await?;
                     continue;
                 }
+                // The most frequent requests under load need neither the raft core nor a future of their own.
+                if let Some(answer) = shared.answer_read(from, &request) {
+                    answers.give(id, &answer).await?;
+                    continue;
+                }
                 // Futures are first polled in the order of arrival, which keeps appended entries in order.
                 work.push(shared.answer(from, request).map(move |answer| (id, answer)).boxed());
             }
@@ -258,7 +263,16 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    /// Answers one request of a node.
+    /// Answers a request for a read, if votes decide it.
+    fn answer_read(&self, from: Option<u64>, request: &Request) -> Option<Answer> {
+        match *request {
+            Request::ReadIndexFor(vote) => self.witnessed_index(Witness { id: from?, vote }).map(Answer::ReadIndex),
+            Request::SavedVote => self.vote_for(from?).map(Answer::SavedVote),
+            _ => None,
+        }
+    }
+
+    /// Answers any other request of a node.
     async fn answer(&self, from: Option<u64>, request: Request) -> Answer {
         match request {
             // Heartbeats are still accepted. The leader sends the entries again later.
@@ -286,12 +300,11 @@ impl<O: Owners> Shared<O> {
                     Ok(Written::Unknown) | Err(_) => Answer::Unknown,
                 }
             }
-            Request::ReadIndex => self.read_index(None).await.map_or_else(Answer::NotLeader, Answer::ReadIndex),
-            Request::ReadIndexFor(vote) => {
-                let witness = from.map(|id| Witness { id, vote });
-                self.read_index(witness).await.map_or_else(Answer::NotLeader, Answer::ReadIndex)
+            Request::ReadIndex | Request::ReadIndexFor(_) => {
+                self.read_index().await.map_or_else(Answer::NotLeader, Answer::ReadIndex)
             }
-            Request::Admin(operation) => Answer::Admin(self.admin(operation, false).await),
+            Request::SavedVote => FAILED,
+            Request::Admin(operation) => Answer::Admin(Box::pin(self.admin(operation, false)).await),
             Request::Clock => Answer::Clock((self.settings.clock)()),
             Request::Volume => Answer::Volume(self.report(from).await),
             Request::Invite { cluster, run } => self.accept_invitation(cluster, run).await,

@@ -622,7 +622,7 @@ impl<O: Owners> Shared<O> {
 
     /// Admits a learner with a blank data directory. `run` must have been reported before the membership is checked.
     async fn invite(&self, id: u64, run: u128) {
-        if self.read_index(None).await.is_err() {
+        if self.read_index().await.is_err() {
             return; // another node may be the leader
         }
         let is_learner = {

@@ -18,6 +18,7 @@
 //! | `Propose` → `Proposed`                           | a follower forwards drafts to the leader                      |
 //! | `ReadIndex` → `ReadIndex`                        | a follower asks up to which entry it must apply before a read |
 //! | `ReadIndexFor` → `ReadIndex`                     | the same, with the follower's vote, which counts for a quorum |
+//! | `SavedVote` → `SavedVote`                        | the leader asks one follower for its vote, before a read      |
 //! | `Admin` → `Admin`                                | request of an operator, or of a node on an operator's behalf  |
 //! | `BackupOpen`, `BackupParts`*                     | an operator downloads a snapshot in parts                     |
 //! | `Clock` → `Clock`                                | nodes compare their clocks                                    |
@@ -132,6 +133,8 @@ pub enum Request {
     /// As [`ReadIndex`](Self::ReadIndex), with the vote that the caller had after its read began. Builds before 0.2 close
     /// the connection, so it needs its own connection.
     ReadIndexFor(Vote),
+    /// Asks for the node's vote, which confirms a read of the leader. Uses the same connection as `ReadIndexFor`.
+    SavedVote,
 }
 
 impl Request {
@@ -149,6 +152,7 @@ impl Request {
             | Self::Propose(_)
             | Self::ReadIndex
             | Self::ReadIndexFor(_)
+            | Self::SavedVote
             | Self::Admin(_)
             | Self::BackupOpen
             | Self::BackupParts
@@ -207,6 +211,8 @@ pub enum Answer {
     Volume(Report),
     /// To [`Request::Inquiry`].
     Inquiry(Blob),
+    /// To [`Request::SavedVote`].
+    SavedVote(Vote),
 }
 
 /// Reason why a well-formed message was refused.
@@ -461,6 +467,7 @@ mod tests {
             (Request::Invite { cluster: ClusterId(1), run: 5 }, "0f0105"),
             (Request::Inquiry(Blob(vec![7])), "100107"),
             (Request::ReadIndexFor(vote), "11020101"),
+            (Request::SavedVote, "12"),
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
             (Request::Admin(Operation::Survey), "0a07"),
         ]
@@ -516,6 +523,7 @@ mod tests {
             (Answer::Clock(Stamp(6)), "0e06"),
             (Answer::Volume(report), "0f02050103020001020108010701010807"),
             (Answer::Inquiry(Blob(vec![7])), "100107"),
+            (Answer::SavedVote(vote), "11030200"),
             (Answer::Admin(Ok(admin::Answer::Replacing(Step::CatchingUp { lacks: 4 }))), "0800020304"),
             (
                 Answer::Admin(Ok(admin::Answer::Survey(survey))),

@@ -47,7 +47,7 @@ mod writer;
 pub use disk::{Disk, Disks};
 pub use fatal::{Fatal, Progress};
 pub use layout::{FORMAT, allow_new_layout};
-pub use log::{Identity, LogStore};
+pub use log::{Identity, LogStore, Saved};
 pub use machine::{Applied, Machine};
 pub use runtime::Runtime;
 pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};

@@ -275,6 +275,20 @@ async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_fo
     assert!(matches!(ask(9, own).await, Answer::NotLeader(_)), "who is no voter confirms nothing");
 }
 
+/// Goal: the leader's reads go on whichever follower is silent.
+#[tokio::test]
+async fn a_leader_reads_with_either_follower() {
+    let cluster = Cluster::of(3).await;
+    must_issue(cluster.node(1), 1).await;
+    let leader = cluster.leader().await;
+    for silent in cluster.ids().into_iter().filter(|id| *id != leader) {
+        let _frozen = cluster.freeze(silent);
+        for _ in 0..5 {
+            assert_eq!(cluster.node(leader).read_barrier().await, Ok(()), "without node {silent}");
+        }
+    }
+}
+
 /// Goal: a node that needs purged entries gets a snapshot, while writes continue.
 #[tokio::test]
 async fn a_node_that_lags_gets_a_snapshot() {

@@ -21,7 +21,7 @@ use std::{
     fmt::Debug,
     io,
     ops::{Bound, ControlFlow, RangeBounds},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
     thread,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -43,6 +43,21 @@ pub struct LogStore {
 #[derive(Clone)]
 pub struct LogReader {
     shared: Arc<Shared>,
+}
+
+/// What openraft has saved, for callers that cannot wait for its core. Does not keep the store open.
+pub struct Saved(Weak<Shared>);
+
+impl Saved {
+    /// Returns the vote on disk. No later vote of this node counts anywhere yet, not even for itself.
+    pub fn vote(&self) -> Option<Vote> {
+        self.0.upgrade()?.state().vote
+    }
+
+    /// Returns the last entry that is known to be committed. This node has applied no later one from its log.
+    pub fn committed(&self) -> Option<LogId> {
+        self.0.upgrade()?.state().committed
+    }
 }
 
 struct Shared {
@@ -270,6 +285,11 @@ impl RaftLogReader<TypeConfig> for LogReader {
 }
 
 impl LogStore {
+    /// Returns a view of vote and commit index that stays up to date.
+    pub fn saved(&self) -> Saved {
+        Saved(Arc::downgrade(&self.shared))
+    }
+
     /// Sends a request to the writer.
     fn ask(&self, io: Io) -> io::Result<()> {
         ask(&self.shared.stop, &self.queue, io)
