@@ -35,7 +35,7 @@ use crate::{
     state::{
         actors::{
             Actors,
-            sessions::{ListSessions, Listed, SessionSelection},
+            sessions::{ListSessions, Listed, PIECE, SessionSelection},
         },
         consensus::{Consensus, Unavailable},
         views::{Entry, Ordered, Views},
@@ -44,7 +44,7 @@ use crate::{
 };
 use actix::MailboxError;
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Stamp, TokenHash, Write,
+    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Session, Stamp, TokenHash, Write,
     blacklist::Spend,
     documents::{Change, WriteDocuments},
     events::{Announce, Event, Revocation},
@@ -343,11 +343,38 @@ impl AppState {
     /// # Errors
     /// [`Unavailable::Overloaded`] if the owner's mailbox is full.
     pub async fn sessions_of(&self, whose: SessionSelection, most: usize) -> Result<Listed, Unavailable> {
+        self.search_sessions(whose, most, |_| true).await
+    }
+
+    /// Returns at most `most` valid sessions that fit. Reads them in pieces, between which other work goes on.
+    ///
+    /// # Errors
+    /// As [`Self::sessions_of`].
+    pub async fn search_sessions(
+        &self,
+        whose: SessionSelection,
+        most: usize,
+        fits: impl Fn(&Session) -> bool,
+    ) -> Result<Listed, Unavailable> {
+        let (mut found, mut after) = (Vec::new(), None);
+        loop {
+            let piece = self.list_sessions(ListSessions { whose: whose.clone(), after }).await?;
+            after = piece.get(PIECE - 1).map(|(hash, session)| (session.data.subject.clone(), *hash));
+            found.extend(piece.into_iter().filter(|(_, session)| fits(session)).take(most - found.len()));
+            if after.is_none() || found.len() == most {
+                return Ok(found);
+            }
+            // The owner may have answered before this task began to wait.
+            tokio::task::yield_now().await;
+        }
+    }
+
+    async fn list_sessions(&self, question: ListSessions) -> Result<Listed, Unavailable> {
         let owner = self.0.actors.sessions();
         if !owner.connected() {
             return Err(Unavailable::NoQuorum);
         }
-        match tokio::time::timeout(std::time::Duration::from_secs(2), owner.send(ListSessions { whose, most })).await {
+        match tokio::time::timeout(std::time::Duration::from_secs(2), owner.send(question)).await {
             Ok(Ok(listed)) => Ok(listed),
             Ok(Err(MailboxError::Closed)) => Err(Unavailable::NoQuorum),
             Ok(Err(MailboxError::Timeout)) | Err(_) => Err(Unavailable::Overloaded),

@@ -21,6 +21,7 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::Bound,
     sync::Arc,
 };
 
@@ -462,6 +463,12 @@ impl Sessions {
         // Keys sort by realm first; none comes before the first kind with an empty id.
         let first = (DocumentKey::new(realm, Kind::Settings, ""), TokenHash([0; 32]));
         let range = self.by_subject.range(first..).take_while(move |(subject, _)| subject.realm == *realm);
+        range.filter_map(|(_, hash)| Some((hash, self.live.get(hash)?)))
+    }
+
+    /// Returns the live sessions that are sorted after one, which need not exist any more: by realm, subject and hash.
+    pub fn after(&self, subject: DocumentKey, hash: TokenHash) -> impl Iterator<Item = (&TokenHash, &Arc<Session>)> {
+        let range = self.by_subject.range((Bound::Excluded((subject, hash)), Bound::Unbounded));
         range.filter_map(|(_, hash)| Some((hash, self.live.get(hash)?)))
     }
 

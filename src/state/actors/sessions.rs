@@ -2,7 +2,7 @@
 
 use super::owner::{Owner, Published, replaced};
 use crate::state::views::Views;
-use actix::{Handler, Message, MessageResult};
+use actix::{AsyncContext, Handler, Message, MessageResult, fut::wrap_future};
 use quorate_raft::{DocumentKey, RealmPath, Session, Sessions, TokenHash, sessions::SessionChange};
 use std::sync::Arc;
 
@@ -37,29 +37,47 @@ pub enum SessionSelection {
     Realm(RealmPath),
 }
 
+impl SessionSelection {
+    fn includes(&self, session: &Session) -> bool {
+        match self {
+            Self::Subject(subject) => session.data.subject == *subject,
+            Self::Realm(realm) => session.data.subject.realm == *realm,
+        }
+    }
+}
+
+/// Most sessions in one answer. No entry is applied while the owner collects them.
+pub const PIECE: usize = if cfg!(test) { 3 } else { 2048 };
+
 /// Sessions with their keys.
 pub type Listed = Vec<(TokenHash, Arc<Session>)>;
 
-/// Lists valid sessions. The cost depends only on the number of results.
+/// Lists up to [`PIECE`] valid sessions. The cost depends only on the number of results.
 #[derive(Message)]
 #[rtype(result = "Listed")]
 pub struct ListSessions {
     /// Filter.
     pub whose: SessionSelection,
-    /// Maximum number of results.
-    pub most: usize,
+    /// Subject and key of the last session in the answer before.
+    pub after: Option<(DocumentKey, TokenHash)>,
 }
 
 impl Handler<ListSessions> for Owner<Sessions> {
     type Result = MessageResult<ListSessions>;
 
-    fn handle(&mut self, ListSessions { whose, most }: ListSessions, _: &mut Self::Context) -> Self::Result {
-        fn copies<'s>(found: impl Iterator<Item = (&'s TokenHash, &'s Arc<Session>)>, most: usize) -> Listed {
-            found.take(most).map(|(hash, session)| (*hash, session.clone())).collect()
+    fn handle(&mut self, ListSessions { whose, after }: ListSessions, context: &mut Self::Context) -> Self::Result {
+        fn copies<'s>(found: impl Iterator<Item = (&'s TokenHash, &'s Arc<Session>)>) -> Listed {
+            found.take(PIECE).map(|(hash, session)| (*hash, session.clone())).collect()
         }
-        MessageResult(match whose {
-            SessionSelection::Subject(subject) => copies(self.state().of_subject(&subject), most),
-            SessionSelection::Realm(realm) => copies(self.state().of_realm(&realm), most),
+        // An actor keeps its thread as long as its mailbox is not empty, and several searches would keep it filled.
+        context.wait(wrap_future(tokio::task::yield_now()));
+        let sessions = self.state();
+        MessageResult(match (after, &whose) {
+            (None, SessionSelection::Subject(subject)) => copies(sessions.of_subject(subject)),
+            (None, SessionSelection::Realm(realm)) => copies(sessions.of_realm(realm)),
+            (Some((subject, hash)), _) => {
+                copies(sessions.after(subject, hash).take_while(|(_, session)| whose.includes(session)))
+            }
         })
     }
 }

@@ -116,27 +116,26 @@ async fn find(call: &Call<'_>, wanted: &SessionFilter, realm: &RealmPath) -> Res
         return Ok(Vec::new());
     }
     let settings = SessionSettings::of(call.app, realm);
+    let (now, most) = (call.app.views().log_time(), settings.listed);
     // With conditions on properties, more sessions are read than shown, but only those of one user or one realm.
-    let most = if wanted.properties.is_empty() { settings.listed } else { usize::MAX };
+    let fits = |session: &Session| {
+        let has =
+            |(name, value): (&String, &String)| properties::get(session, name).is_some_and(|found| *found == **value);
+        session.expires() > now && wanted.properties.iter().all(has)
+    };
     let found = match &wanted.username {
         Some(name) => {
             let mut found = Vec::new();
             for kind in [Kind::User, Kind::IdentityGateway] {
                 let id = if kind == Kind::User { user_id(name) } else { name.clone() };
                 let whose = SessionSelection::Subject(DocumentKey::new(realm, kind, &id));
-                found.extend(call.app.sessions_of(whose, most).await?);
+                found.extend(call.app.search_sessions(whose, most, fits).await?);
             }
             found
         }
-        None => call.app.sessions_of(SessionSelection::Realm(realm.clone()), most).await?,
+        None => call.app.search_sessions(SessionSelection::Realm(realm.clone()), most, fits).await?,
     };
-    let fits = |session: &Session| {
-        let mut conditions = wanted.properties.iter();
-        conditions.all(|(name, value)| properties::get(session, name).is_some_and(|found| *found == **value))
-    };
-    let now = call.app.views().log_time();
-    let live = found.iter().filter(|(_, session)| session.expires() > now && fits(session));
-    Ok(live.take(settings.listed).map(|(hash, session)| shown(hash, session, &settings)).collect())
+    Ok(found.iter().take(most).map(|(hash, session)| shown(hash, session, &settings)).collect())
 }
 
 fn shown(hash: &TokenHash, session: &Session, settings: &SessionSettings) -> Item {

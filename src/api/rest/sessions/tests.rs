@@ -8,7 +8,7 @@ use crate::{
         testing::{Ask, Reply, Rig},
     },
     identity::sessions::New,
-    state::actors::sessions::SessionSelection,
+    state::actors::sessions::{PIECE, SessionSelection},
 };
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::json;
@@ -571,4 +571,29 @@ async fn privileges_reach_as_far_as_they_say() {
     let (handle, admins) = (handle.as_str().unwrap_or_default(), admins.as_str().unwrap_or_default());
     assert_eq!(ended.json, json!({"result": {(handle): true, (admins): false}}));
     assert_eq!(rig.get("/realms/root/users?_queryFilter=true").await.status, 200, "the administrator is still there");
+}
+
+#[actix_web::test]
+async fn a_search_in_pieces_finds_each_session_once_and_none_of_others() {
+    let rig = world().await;
+    for (name, count) in [("demo", 2 * PIECE), ("other", PIECE + 1)] {
+        for _ in 0..count {
+            login(&rig, name).await;
+        }
+    }
+    let alpha = RealmPath::from("/alpha");
+    let count = async |whose, most, name: &str| {
+        let found = rig.app.search_sessions(whose, most, |session| session.data.name.contains(name)).await;
+        let mut keys: Vec<_> = found.expect("answers").into_iter().map(|(hash, _)| hash).collect();
+        let all = keys.len();
+        keys.sort();
+        keys.dedup();
+        assert_eq!(keys.len(), all);
+        all
+    };
+    let (realm, demo) = (SessionSelection::Realm(alpha.clone()), DocumentKey::new(&alpha, Kind::User, "demo"));
+    assert_eq!(count(realm.clone(), usize::MAX, "").await, 3 * PIECE + 1);
+    assert_eq!(count(realm.clone(), usize::MAX, "other").await, PIECE + 1);
+    assert_eq!(count(realm, PIECE + 1, "").await, PIECE + 1);
+    assert_eq!(count(SessionSelection::Subject(demo), usize::MAX, "").await, 2 * PIECE);
 }
