@@ -126,9 +126,16 @@ async fn logo(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
         None => (Edition::Live, "public, max-age=86400"),
     };
     let realm = match realm {
-        Ok(realm) if edition == Edition::Live => Some(realm),
-        Ok(realm) if app.barrier().await.is_ok() && preview::is_allowed(&app, &http, &realm) => Some(realm),
-        Ok(_) | Err(_) => None,
+        Ok(realm) if edition == Edition::Live => Ok(Some(realm)),
+        Ok(realm) => app.barrier().await.map(|()| preview::is_allowed(&app, &http, &realm).then_some(realm)),
+        Err(NoRealm::Unavailable(unavailable)) => Err(unavailable),
+        Err(_) => Ok(None),
+    };
+    let realm = match realm {
+        Ok(realm) => realm,
+        Err(why) => {
+            return HttpResponse::ServiceUnavailable().insert_header((header::RETRY_AFTER, why.retry_after())).finish();
+        }
     };
     let Some(logo) = realm.and_then(|realm| Logo::of(&app, &realm, edition, query.get("client"))) else {
         return HttpResponse::NotFound().finish();

@@ -335,4 +335,6 @@ async fn only_administrators_see_the_draft_of_a_look() {
         let page = browser.open(&address).await;
         assert_eq!((page.status, page.says("New Name"), browser.open(&logo).await.status), (403, false, 404));
     }
+    am.rig.alone.cut_off.store(true, Ordering::Relaxed);
+    assert_eq!(administrator.open(&logo).await.status, 503);
 }
