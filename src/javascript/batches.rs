@@ -124,10 +124,7 @@ impl Batches {
 
     /// Gives a batch to a worker, and takes each script out of it when it has ended.
     async fn run(&self, batch: &mut VecDeque<Waiting>) -> io::Result<()> {
-        let (worker, patience) = match self.workers.idle() {
-            Some(worker) => (worker, PATIENCE),
-            None => (self.workers.start()?, FIRST_PATIENCE),
-        };
+        let (worker, patience) = self.workers.take(PATIENCE, FIRST_PATIENCE)?;
         let messages: Vec<&[u8]> = batch.iter().map(|waiting| waiting.message.as_slice()).collect();
         let mut talk = Talk::begin(worker, messages.concat())?;
         let ended = timeout(patience, async {

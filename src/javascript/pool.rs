@@ -89,10 +89,7 @@ impl Engine {
         let _place = timeout(QUEUE, places.acquire()).await.ok().and_then(Result::ok).ok_or(Failure::Busy)?;
         let unavailable = |error: io::Error| Failure::Unavailable(error.to_string());
         let turn = self.0.turns.acquire().await.map_err(|_| Failure::Busy)?;
-        let (worker, longest) = match self.0.workers.idle() {
-            Some(worker) => (worker, TURN),
-            None => (self.0.workers.start().map_err(unavailable)?, FIRST_TURN),
-        };
+        let (worker, longest) = self.0.workers.take(TURN, FIRST_TURN).map_err(unavailable)?;
         let talk = job.message(kind).and_then(|message| Talk::begin(worker, message)).map_err(unavailable)?;
         let mut run = Run { engine: self, talk: Some(talk) };
         let ended = timeout(job.limits.time + GRACE, async {

@@ -72,8 +72,15 @@ impl Workers {
         Self { launch, idle: Mutex::default() }
     }
 
-    /// Starts a worker.
-    pub fn start(&self) -> io::Result<Worker> {
+    /// Returns a worker with the first of two times if one is idle, else starts one and returns it with the second.
+    pub fn take(&self, if_idle: Duration, if_new: Duration) -> io::Result<(Worker, Duration)> {
+        match self.idle() {
+            Some(worker) => Ok((worker, if_idle)),
+            None => Ok((self.start()?, if_new)),
+        }
+    }
+
+    fn start(&self) -> io::Result<Worker> {
         let (socket, theirs) = Socket::pair()?;
         let process = match self.launch {
             Launch::Thread => {
@@ -98,7 +105,7 @@ impl Workers {
     }
 
     /// Takes the worker that was used last, so that the others end after a while.
-    pub fn idle(&self) -> Option<Worker> {
+    fn idle(&self) -> Option<Worker> {
         let worker = self.locked().pop();
         self.tidy();
         worker
