@@ -219,7 +219,8 @@ async fn answer(
             check_origin(app, request).await?;
             let trials::TrialRequest::Within(id, path) = asked else {
                 *agent = PLAIN;
-                return trials::manage(app, request, &asked).await;
+                // Boxed, because a future is as large as its largest branch, and every request copies it.
+                return Box::pin(trials::manage(app, request, &asked)).await;
             };
             copy = trials::find(app, request, id).await?;
             (&copy.app, path, Some(&copy))

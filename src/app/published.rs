@@ -88,7 +88,7 @@ impl<T> Published<T> {
         }
         if last_try.is_none_or(|at| at.elapsed() >= self.pause) {
             *last_try = Some(Instant::now());
-            match self.fetch(app).await {
+            match Box::pin(self.fetch(app)).await {
                 Ok(document) => {
                     let fetched = Some((Instant::now(), Arc::new(document)));
                     *self.fetched.write().unwrap_or_else(PoisonError::into_inner) = fetched;

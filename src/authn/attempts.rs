@@ -403,7 +403,7 @@ async fn decide(
     match pause {
         None => Ok(false),
         Some(pause) => {
-            lock_out(app, &attempt.account).await?;
+            Box::pin(lock_out(app, &attempt.account)).await?;
             Err(Stopped::Paused(pause))
         }
     }
