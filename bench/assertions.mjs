@@ -5,9 +5,9 @@
 //
 // Assertions are signed before each run, and each is sent once, to the first node. Any answer but 200 ends the measurement.
 
-import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
+import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { CLIENTS, inTurn, output, PASSWORD, withNodes } from "./cluster.mjs";
+import { assertion, CLIENTS, inTurn, output, PASSWORD, withNodes } from "./cluster.mjs";
 
 const [binary, runs = 5, nodes = 1] = process.argv.slice(2);
 if (!binary) throw new Error("usage: bench/assertions.mjs BINARY [RUNS] [NODES]");
@@ -44,11 +44,7 @@ async function register(send, name) {
 
 function proof(am, name) {
   if (!KEYS[name]) return `client_id=${name}&client_secret=${PASSWORD}`;
-  const claims = { iss: name, sub: name, aud: `${am}/oauth2`, jti: randomUUID(), exp: Math.floor(Date.now() / 1000) + 600 };
-  const message = [{ alg: name }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
-  const signature = sign("sha256", Buffer.from(message), { key: KEYS[name].privateKey, dsaEncoding: "ieee-p1363" });
-  const type = encodeURIComponent("urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
-  return `client_assertion_type=${type}&client_assertion=${message}.${signature.toString("base64url")}`;
+  return new URLSearchParams(assertion(name, `${am}/oauth2`, name, KEYS[name].privateKey)).toString();
 }
 
 await withNodes(binary, Number(nodes), async ({ am, folder, send }) => {

@@ -1,7 +1,7 @@
 // Nodes on this machine for the benchmarks in JavaScript, and ratios of rates that are measured in turn.
 
 import { execFile, spawn } from "node:child_process";
-import { randomBytes, randomUUID } from "node:crypto";
+import { randomBytes, randomUUID, sign } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
@@ -13,8 +13,17 @@ import { promisify } from "node:util";
 export const PASSWORD = randomUUID();
 export const CLIENTS = 64;
 
-/** Hash of a password that nobody uses: hashing one for each user would be most of the load. */
-export const VERIFIER = "$argon2id$v=19$m=19456,t=2,p=1$cXVvcmF0ZS1iZW5jaC1zYWx0$XWC0sINVsSmPsxUEFBIlnULFpYPa3zrQ8ENM/3UdP5c";
+/** Password of all users, and its hash with the least cost: at the usual one, hashing would be most of the load. */
+export const USER_PASSWORD = "bench-user-password";
+export const VERIFIER = "$argon2id$v=19$m=8,t=1,p=1$cXVvcmF0ZS1iZW5jaC1zYWx0$rFi1qFA4tiAety1SH2gQuErMS4fYmpAps8c/kE7OvRY";
+
+/** Returns the parameters by which a client proves itself with its key, once. */
+export function assertion(client, aud, alg, key) {
+  const claims = { iss: client, sub: client, aud, jti: randomUUID(), exp: Math.floor(Date.now() / 1000) + 600 };
+  const message = [{ alg }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+  const signature = sign("sha256", Buffer.from(message), { key, dsaEncoding: "ieee-p1363" }).toString("base64url");
+  return { client_assertion_type: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer", client_assertion: `${message}.${signature}` };
+}
 
 /** Returns the nth policy: it lets one of ten services have a resource, or all below it. */
 export const policy = (n) => ({

@@ -5,8 +5,8 @@
 //
 // Any answer but a success ends it.
 
-import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
-import { PASSWORD, policy, VERIFIER, withCertificate, withNodes } from "./cluster.mjs";
+import { generateKeyPairSync } from "node:crypto";
+import { assertion, PASSWORD, policy, VERIFIER, withCertificate, withNodes } from "./cluster.mjs";
 
 const [binary] = process.argv.slice(2);
 if (!binary) throw new Error("usage: bench/typical.mjs BINARY");
@@ -61,17 +61,10 @@ async function visit(am, send, rounds) {
     const question = { resources: [`https://api.example:443/${n}${n % 2 ? "/x" : ""}`], subject: { claims: { sub: `service${round % 4 ? n % 10 : 10}` } } };
     await send("POST", "/json/realms/root/policies?_action=evaluate", { ...question, application: "iPlanetAMWebAgentService" }, am);
     ({ refresh_token } = await post("access_token", "opaque", { grant_type: "refresh_token", refresh_token, ...(round % 10 && { scope: "read" }) }));
-    if (round % 10 === 0) await post("access_token", null, { ...own, ...assertion(issuer) });
+    if (round % 10 === 0) await post("access_token", null, { ...own, ...assertion("keyed", issuer, "ES256", KEY.privateKey) });
     if (round % 10 === 1) await send("POST", "/json/sessions?_action=getSessionInfo", {}, am);
     if (round % 20 === 2) await send("GET", `/json/users?_queryFilter=mail+co+%22user${n}%22&_pageSize=20&_sortKeys=mail`, undefined, am);
   }
-}
-
-function assertion(aud) {
-  const claims = { iss: "keyed", sub: "keyed", aud, jti: randomUUID(), exp: Math.floor(Date.now() / 1000) + 60 };
-  const message = [{ alg: "ES256" }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
-  const signature = sign("sha256", Buffer.from(message), { key: KEY.privateKey, dsaEncoding: "ieee-p1363" }).toString("base64url");
-  return { client_assertion_type: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer", client_assertion: `${message}.${signature}` };
 }
 
 const day = (nodes, rounds, environment) =>
