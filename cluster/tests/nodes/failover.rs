@@ -3,17 +3,18 @@
 use crate::harness::{
     Cluster, PATIENCE, active, fill, is_unavailable, issue, must_issue, plaintext, revoke, small_log,
 };
-use futures_util::StreamExt;
+use futures_util::{StreamExt, stream};
+use openraft::raft::AppendEntriesResponse;
 use quorate_cluster::{
     ProposeError, ReadError, Reason,
     types::Vote,
     wire::{self, Answer, Frames, Hello, MAX_FRAME, Purpose, Request},
 };
 use quorate_raft::Outcome;
-use std::time::Duration;
+use std::{cell::Cell, time::Duration};
 use tokio::{
     io::AsyncWriteExt,
-    net::TcpStream,
+    net::{TcpListener, TcpStream},
     time::{Instant, timeout},
 };
 use tokio_util::codec::FramedRead;
@@ -273,6 +274,58 @@ async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_fo
     assert!(matches!(ask(others[0], own).await, Answer::ReadIndex(_)));
     assert!(matches!(ask(others[0], Vote::new(term + 1, others[1])).await, Answer::NotLeader(_)));
     assert!(matches!(ask(9, own).await, Answer::NotLeader(_)), "who is no voter confirms nothing");
+}
+
+/// Takes the place of the follower `id`. It tells `vote` and answers no heartbeat; without one it is an older build, which
+/// answers heartbeats and closes the connection when it is asked for its vote.
+async fn stand_in(listener: &TcpListener, id: u64, vote: &Cell<Option<Vote>>) {
+    let serve = async |stream: TcpStream| {
+        let (reader, mut writer) = stream.into_split();
+        let mut requests = FramedRead::new(reader, Frames::<Request>::new(MAX_FRAME));
+        while let Some(Ok((number, request))) = requests.next().await {
+            let answer = match (request, vote.get()) {
+                (Request::Hello(hello), _) => Answer::Welcome(Hello { from: Some(id), to: hello.from, ..hello }),
+                (Request::SavedVote, Some(vote)) => Answer::SavedVote(vote),
+                (Request::SavedVote, None) => return,
+                (Request::Append(_), None) => Answer::Append(AppendEntriesResponse::Success),
+                _ => continue,
+            };
+            let _ = writer.write_all(&wire::frame(number, &answer).expect("a frame")).await;
+        }
+    };
+    let connections = stream::unfold((), async |()| Some((listener.accept().await.expect("accepts").0, ())));
+    connections.for_each_concurrent(None, serve).await;
+}
+
+/// Goal: a follower's vote confirms the leader's own reads, unless it is for a later leader (G2). An older build confirms
+/// them by heartbeats (G10).
+#[tokio::test]
+async fn a_leader_reads_only_while_the_follower_that_it_asks_still_follows_it() {
+    let mut cluster = Cluster::of(3).await;
+    must_issue(cluster.node(1), 1).await;
+    let leader = cluster.leader().await;
+    cluster.node(leader).read_barrier().await.expect("a quorum");
+    let term = cluster.node(leader).health().term;
+    let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
+    others.iter().for_each(|id| cluster.kill(*id));
+    let node = cluster.node(leader);
+    timeout(PATIENCE, async { while node.read_barrier().await.is_ok() {} }).await.expect("no quorum");
+
+    let listener = TcpListener::bind(cluster.addr(others[0])).await.expect("the address is free");
+    let (own, later) = (Vote::new_committed(term, leader), Vote::new(term + 1, others[1]));
+    let told = Cell::new(Some(own));
+    let reads = async {
+        // A follower that died during a request is taken for an older build for a while.
+        timeout(PATIENCE, async { while node.read_barrier().await.is_err() {} }).await.expect("confirmed by the vote");
+        for (vote, expected) in [(Some(later), Err(ReadError::NoQuorum)), (Some(own), Ok(())), (None, Ok(()))] {
+            told.set(vote);
+            assert_eq!(node.read_barrier().await, expected, "{vote:?}");
+        }
+    };
+    tokio::select! {
+        () = stand_in(&listener, others[0], &told) => unreachable!("it serves for ever"),
+        () = reads => {}
+    }
 }
 
 /// Goal: the leader's reads go on whichever follower is silent.
