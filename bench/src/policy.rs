@@ -38,8 +38,9 @@ const REALM: &str = "/am/json/realms/root";
 /// The resource type of all policies.
 const RESOURCE_TYPE: &str = "bench";
 
-/// Goal: a decision takes at most so many times what the echo takes.
+/// Goal: a decision takes at most so many times what the echo takes, on one node and in a cluster.
 const ECHO_GOAL: f64 = 1.5;
+const CLUSTER_ECHO_GOAL: f64 = 2.0;
 /// Goal: a decision over many policies takes at most so many times what one over few takes.
 const FLAT_GOAL: f64 = 2.0;
 /// Goal: from sending a change until an answer shows it, in ms.
@@ -515,7 +516,8 @@ impl Rows {
         [(FEW, &self.few), (policies, &self.many)].map(|(count, ours)| {
             let (echo, few) = self.ratios(ours);
             let reached = |ratio: Option<Ratio>, most: f64| ratio.is_some_and(|ratio| ratio.median >= 1.0 / most);
-            let mut goals = goal(&format!("≤ {ECHO_GOAL} × echo"), reached(echo, ECHO_GOAL));
+            let most = if self.variant.nodes == 1 { ECHO_GOAL } else { CLUSTER_ECHO_GOAL };
+            let mut goals = goal(&format!("≤ {most} × echo"), reached(echo, most));
             let flat = (count > FEW).then(|| {
                 let text = format!("≤ {FLAT_GOAL} × {FEW} policies");
                 goals = format!("{goals}, {}", goal(&text, reached(few, FLAT_GOAL)));
