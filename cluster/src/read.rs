@@ -7,7 +7,7 @@
 //! were waiting when a round began share it. Later reads wait for the next round, because the running one may have
 //! taken its index before an acknowledgement that the later caller has already seen.
 //!
-//! Where the leader and one follower are a quorum, that follower's vote replaces the heartbeats: see `witness`.
+//! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `witness`.
 //!
 //! # Why no lease
 //! With a lease, a leader could answer without asking other nodes. But a lease is only safe if the clocks and the
@@ -36,7 +36,8 @@
 //!
 //! A pause *during* a round is harmless. Every heartbeat that counts was acknowledged after the index was taken, by a
 //! follower that had not yet voted for a later leader. At that moment no later leader had committed anything. So the
-//! read can be ordered there, however late the acknowledgement is noticed.
+//! read can be ordered there, however late the acknowledgement is noticed. With a witness, the index is taken after its vote.
+//! That is enough: no later leader had committed anything when the read began, so the index covers all that was acknowledged by then.
 
 pub(crate) mod witness;
 

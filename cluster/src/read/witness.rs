@@ -89,7 +89,7 @@ impl Delays {
     }
 }
 
-/// What a node needs to be a witness, and to use one.
+/// State for being a witness, and for using one.
 pub(crate) struct Witnesses {
     saved: Saved,
     pub announced: Arc<Announced>,

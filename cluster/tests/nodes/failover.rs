@@ -249,9 +249,8 @@ async fn a_leader_that_wakes_up_deposed_does_not_show_a_revoked_token() {
     cluster.assert_everywhere(1, false).await;
 }
 
-/// Goal: a follower's vote replaces the heartbeats of a read, unless it shows that there may be a later leader (G2).
-#[tokio::test]
-async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_follows_it() {
+/// Starts three nodes and kills the followers. Returns the cluster, the leader, its term and the ids of the dead.
+async fn leader_without_followers() -> (Cluster, u64, u64, Vec<u64>) {
     let mut cluster = Cluster::of(3).await;
     must_issue(cluster.node(1), 1).await;
     let leader = cluster.leader().await;
@@ -260,6 +259,13 @@ async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_fo
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
     others.iter().for_each(|id| cluster.kill(*id));
     timeout(PATIENCE, async { while cluster.node(leader).read_barrier().await.is_ok() {} }).await.expect("no quorum");
+    (cluster, leader, term, others)
+}
+
+/// Goal: a follower's vote replaces the heartbeats of a read, unless it shows that there may be a later leader (G2).
+#[tokio::test]
+async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_follows_it() {
+    let (cluster, leader, term, others) = leader_without_followers().await;
 
     let ask = async |from, vote| {
         let hello = Hello { cluster: None, from: Some(from), to: Some(leader), purpose: Purpose::Control };
@@ -301,15 +307,8 @@ async fn stand_in(listener: &TcpListener, id: u64, vote: &Cell<Option<Vote>>) {
 /// them by heartbeats (G10).
 #[tokio::test]
 async fn a_leader_reads_only_while_the_follower_that_it_asks_still_follows_it() {
-    let mut cluster = Cluster::of(3).await;
-    must_issue(cluster.node(1), 1).await;
-    let leader = cluster.leader().await;
-    cluster.node(leader).read_barrier().await.expect("a quorum");
-    let term = cluster.node(leader).health().term;
-    let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
-    others.iter().for_each(|id| cluster.kill(*id));
+    let (cluster, leader, term, others) = leader_without_followers().await;
     let node = cluster.node(leader);
-    timeout(PATIENCE, async { while node.read_barrier().await.is_ok() {} }).await.expect("no quorum");
 
     let listener = TcpListener::bind(cluster.addr(others[0])).await.expect("the address is free");
     let (own, later) = (Vote::new_committed(term, leader), Vote::new(term + 1, others[1]));

@@ -45,7 +45,7 @@ pub struct LogReader {
     shared: Arc<Shared>,
 }
 
-/// What openraft has saved, for callers that cannot wait for its core. Does not keep the store open.
+/// Vote and commit index as openraft has saved them, for callers that cannot wait for its core. Does not keep the store open.
 pub struct Saved(Weak<Shared>);
 
 impl Saved {
