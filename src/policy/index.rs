@@ -16,6 +16,8 @@
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
+use smallvec::SmallVec;
+
 use super::{
     budget,
     fault::Fault,
@@ -363,15 +365,18 @@ impl Entry {
     }
 }
 
+/// List that mostly has one item, which is then found without following a pointer.
+type Few<T> = SmallVec<[T; 1]>;
+
 /// Entries with the same pattern key, grouped by the claim or identity that their subject requires.
 #[derive(Debug, Clone, Default)]
 struct Group {
     /// Entries that require no particular claim or identity.
-    open: Vec<Entry>,
+    open: Few<Entry>,
     /// Claim name → claim value → entries that require it, sorted by name. There are few names, mostly one.
-    by_claim: Vec<(Box<str>, Trie<Vec<Entry>>)>,
+    by_claim: Few<(Box<str>, Trie<Few<Entry>>)>,
     /// Normalized universal id → entries that require it.
-    by_identity: Trie<Vec<Entry>>,
+    by_identity: Trie<Few<Entry>>,
 }
 
 impl Group {
@@ -401,11 +406,11 @@ impl Group {
 
     /// Removes all entries of the policy called `policy`, whose keys are `keys`.
     fn remove(&mut self, keys: &Option<Vec<Key<'_>>>, policy: &str) {
-        let other = |entry: &Entry| entry.policy.policy.name != policy;
+        let other = |entry: &mut Entry| entry.policy.policy.name != policy;
         let Some(keys) = keys else {
             return self.open.retain(other);
         };
-        let retain = |entries: &mut Vec<Entry>| {
+        let retain = |entries: &mut Few<Entry>| {
             entries.retain(other);
             !entries.is_empty()
         };

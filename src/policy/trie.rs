@@ -1,26 +1,33 @@
 //! Map from byte strings to values, with cheap copies and changes (a persistent radix tree). A change copies only the
 //! path to the changed node and shares the rest; older copies keep their content.
+//!
+//! Among thousands of policies, a lookup spends its time waiting for memory. So it follows few pointers: short labels lie
+//! in their nodes, and a map with one key is one node.
 
+use smallvec::SmallVec;
 use std::sync::Arc;
 
 /// Maximum number of significant bytes of a key. Longer keys with the same beginning share a value. Limits the depth of
 /// the tree.
 pub(crate) const MAX_KEY: usize = 256;
 
+/// Bytes that are mostly few enough to need no allocation.
+type Label = SmallVec<[u8; 24]>;
+
 /// Persistent map, see the module. Cloning takes constant time.
 #[derive(Debug)]
 pub(crate) struct Trie<V> {
-    root: Arc<Node<V>>,
+    root: Option<Arc<Node<V>>>,
 }
 
-/// Every node except the root has a value or at least two children.
+/// Every node has a value or at least two children.
 #[derive(Debug)]
 struct Node<V> {
-    /// Part of the key between the parent and this node.
-    label: Box<[u8]>,
+    /// Part of the key between the parent and this node. Only that of the root can be empty.
+    label: Label,
     value: Option<Arc<V>>,
-    /// Sorted by the first byte of the labels; these bytes are distinct and labels are not empty. The byte is repeated
-    /// here so that a lookup reads only one child.
+    /// Sorted by the first byte of the labels; these bytes are distinct. The byte is repeated here so that a lookup reads
+    /// only one child.
     children: Vec<(u8, Arc<Node<V>>)>,
 }
 
@@ -38,7 +45,7 @@ impl<V> Clone for Node<V> {
 
 impl<V> Default for Trie<V> {
     fn default() -> Self {
-        Self { root: Arc::new(Node::new(&[])) }
+        Self { root: None }
     }
 }
 
@@ -51,8 +58,9 @@ impl<V> Node<V> {
         self.children.binary_search_by_key(&first, |(first, _)| *first)
     }
 
-    fn child(&self, first: u8) -> Option<&Self> {
-        self.children.get(self.find(first).ok()?).map(|(_, child)| child.as_ref())
+    /// Returns the child with whose label `rest` may begin.
+    fn child(&self, rest: &[u8]) -> Option<&Self> {
+        self.children.get(self.find(*rest.first()?).ok()?).map(|(_, child)| child.as_ref())
     }
 }
 
@@ -64,37 +72,32 @@ fn counted(key: &[u8]) -> &[u8] {
 impl<V> Trie<V> {
     /// Whether the map is empty.
     pub fn is_empty(&self) -> bool {
-        self.root.value.is_none() && self.root.children.is_empty()
+        self.root.is_none()
+    }
+
+    /// Returns the nodes whose keys are a prefix of `text`, shortest first, each with the rest of `text`.
+    fn path<'t>(&self, text: &'t [u8]) -> impl Iterator<Item = (&Node<V>, &'t [u8])> {
+        let enter = |node: Option<_>, rest: &'t [u8]| {
+            let node: &Node<V> = node?;
+            Some((node, rest.strip_prefix(node.label.as_slice())?))
+        };
+        std::iter::successors(enter(self.root.as_deref(), text), move |(node, rest)| enter(node.child(rest), rest))
     }
 
     /// Returns the value of `key`.
     pub fn get(&self, key: &[u8]) -> Option<&V> {
-        let (mut node, mut rest) = (self.root.as_ref(), counted(key));
-        while let Some(first) = rest.first() {
-            node = node.child(*first)?;
-            rest = rest.strip_prefix(&*node.label)?;
-        }
+        let (node, _) = self.path(counted(key)).find(|(_, rest)| rest.is_empty())?;
         node.value.as_deref()
     }
 
     /// Visits the values of all keys that are a prefix of `text`, shortest first.
-    pub fn visit<'a>(&'a self, text: &[u8], mut visit: impl FnMut(&'a V)) {
-        let (mut node, mut rest) = (self.root.as_ref(), text);
-        loop {
-            if let Some(value) = &node.value {
-                visit(value);
-            }
-            let next = rest.first().and_then(|first| node.child(*first));
-            match next.and_then(|next| Some((next, rest.strip_prefix(&*next.label)?))) {
-                Some(found) => (node, rest) = found,
-                None => return,
-            }
-        }
+    pub fn visit<'a>(&'a self, text: &[u8], visit: impl FnMut(&'a V)) {
+        self.path(text).filter_map(|(node, _)| node.value.as_deref()).for_each(visit);
     }
 
     /// Returns all values in the order of their keys.
     pub fn values(&self) -> impl Iterator<Item = &V> {
-        let mut open = vec![self.root.as_ref()];
+        let mut open = Vec::from_iter(self.root.as_deref());
         std::iter::from_fn(move || {
             while let Some(node) = open.pop() {
                 open.extend(node.children.iter().rev().map(|(_, child)| child.as_ref()));
@@ -110,64 +113,54 @@ impl<V> Trie<V> {
 impl<V: Clone + Default> Trie<V> {
     /// Returns the value of `key`, inserting a default if there is none.
     pub fn entry(&mut self, key: &[u8]) -> &mut V {
-        let mut node = Arc::make_mut(&mut self.root);
         let mut rest = counted(key);
-        while let Some(first) = rest.first() {
-            let at = match node.find(*first) {
-                Ok(at) => at,
-                Err(at) => {
-                    node.children.insert(at, (*first, Arc::new(Node::new(rest))));
-                    at
-                }
-            };
-            node = Arc::make_mut(&mut node.children[at].1); // found or inserted just now
+        let mut node = Arc::make_mut(self.root.get_or_insert_with(|| Arc::new(Node::new(rest))));
+        loop {
             let common = node.label.iter().zip(rest).take_while(|(a, b)| a == b).count();
             let (head, tail) = node.label.split_at(common);
             if let Some(next) = tail.first().copied() {
                 // The key ends inside the label or diverges from it: insert a node in between.
-                let (head, tail) = (Box::from(head), Box::from(tail));
+                let (head, tail) = (Label::from(head), Label::from(tail));
                 let below =
                     Node { label: tail, value: node.value.take(), children: std::mem::take(&mut node.children) };
                 (node.label, node.children) = (head, vec![(next, Arc::new(below))]);
             }
             rest = rest.get(common..).unwrap_or_default();
+            let Some(first) = rest.first() else { return Arc::make_mut(node.value.get_or_insert_default()) };
+            let at = node.find(*first).unwrap_or_else(|at| {
+                node.children.insert(at, (*first, Arc::new(Node::new(rest))));
+                at
+            });
+            node = Arc::make_mut(&mut node.children[at].1); // found or inserted just now
         }
-        Arc::make_mut(node.value.get_or_insert_default())
     }
 
     /// Changes the value of `key`, if it exists. The value is removed if `change` returns false.
     pub fn change(&mut self, key: &[u8], change: impl FnOnce(&mut V) -> bool) {
         if self.get(key).is_some() {
-            Self::change_below(Arc::make_mut(&mut self.root), counted(key), change);
+            let root = self.root.take();
+            self.root = root.and_then(|mut root| Self::change_in(&mut root, counted(key), change).then_some(root));
         }
     }
 
-    fn change_below(node: &mut Node<V>, rest: &[u8], change: impl FnOnce(&mut V) -> bool) {
-        let Some(first) = rest.first() else {
-            let keep = node.value.as_mut().is_some_and(|value| change(Arc::make_mut(value)));
-            if !keep {
-                node.value = None;
+    /// Changes the value of a key that exists in or below `node`. Returns whether the node is still needed.
+    fn change_in(node: &mut Arc<Node<V>>, key: &[u8], change: impl FnOnce(&mut V) -> bool) -> bool {
+        let node = Arc::make_mut(node);
+        let rest = key.get(node.label.len()..).unwrap_or_default();
+        match rest.first().map(|first| node.find(*first)) {
+            None => drop(node.value.take_if(|value| !change(Arc::make_mut(value)))),
+            Some(Ok(at)) => {
+                if !Self::change_in(&mut node.children[at].1, rest, change) {
+                    node.children.remove(at);
+                }
             }
-            return;
-        };
-        let Ok(at) = node.find(*first) else {
-            return;
-        };
-        let child = Arc::make_mut(&mut node.children[at].1); // found just now
-        let rest = rest.strip_prefix(&*child.label).unwrap_or_default();
-        Self::change_below(child, rest, change);
-        if child.value.is_some() {
-            return;
+            Some(Err(_)) => {}
         }
-        match child.children.as_slice() {
-            [] => drop(node.children.remove(at)),
-            [(_, only)] => {
-                let mut only = Node::clone(only);
-                only.label = [&child.label, &only.label].into_iter().flat_map(|label| label.iter().copied()).collect();
-                *child = only;
-            }
-            _ => {}
+        if let (None, [(_, only)]) = (&node.value, node.children.as_slice()) {
+            let label = node.label.iter().chain(&only.label).copied().collect();
+            *node = Node { label, ..Node::clone(only) };
         }
+        node.value.is_some() || !node.children.is_empty()
     }
 }
 
@@ -179,13 +172,12 @@ mod tests {
 
     use super::*;
 
-    fn shape<V>(node: &Node<V>, is_root: bool) {
-        assert!(is_root || !node.label.is_empty());
-        assert!(is_root || node.value.is_some() || node.children.len() > 1);
+    fn shape<V>(node: &Node<V>) {
+        assert!(node.value.is_some() || node.children.len() > 1);
         let firsts: Vec<u8> = node.children.iter().map(|(first, _)| *first).collect();
         assert!(node.children.iter().all(|(first, child)| child.label.first() == Some(first)));
         assert!(firsts.windows(2).all(|pair| pair[0] < pair[1]), "{firsts:?}");
-        node.children.iter().for_each(|(_, child)| shape(child, false));
+        node.children.iter().for_each(|(_, child)| shape(child));
     }
 
     proptest! {
@@ -203,7 +195,7 @@ mod tests {
                     *trie.entry(key.as_bytes()) = value;
                     map.insert(key, value);
                 }
-                shape(&trie.root, true);
+                trie.root.iter().for_each(|root| shape(root));
             }
             copies.push((trie, map));
             for (trie, map) in copies {
