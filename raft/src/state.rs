@@ -225,19 +225,20 @@ impl Frozen {
         for (number, shard) in (0u8..).zip(&state.grants) {
             let revoked = shard.revoked().iter().map(|(&grant, &until)| (grant, until)).collect();
             out(Part(codec::encode(&Content::Shard(number, shard.now(), revoked))?))?;
-            // Numbered in the order of first use by sorted hash, which is the same on every replica.
-            let mut numbers: BTreeMap<&Template, u32> = BTreeMap::new();
+            // Numbered in the order of first use by sorted hash, which is the same on every replica. A shard stores equal
+            // templates once, so their addresses tell them apart.
+            let (mut numbers, mut templates) = (BTreeMap::new(), Vec::new());
             let ended = shard.ended().iter().map(|(_, (token, _))| token);
             for token in shard.access().iter().map(|(_, token)| token).chain(ended) {
-                let next = numbers.len() as u32;
-                numbers.entry(&token.template).or_insert(next);
+                numbers.entry(Arc::as_ptr(&token.template)).or_insert_with(|| {
+                    templates.push(&*token.template);
+                    templates.len() as u32 - 1
+                });
             }
-            let mut templates: Vec<(u32, Template)> = numbers.iter().map(|(&t, &n)| (n, t.clone())).collect();
-            templates.sort_by_key(|&(n, _)| n);
-            pack(templates.into_iter(), 400, |group| Content::Templates(number, group), out)?;
+            pack((0..).zip(templates.into_iter().cloned()), 400, |group| Content::Templates(number, group), out)?;
             let stored = |(hash, token): (&TokenHash, &Arc<AccessToken>)| {
                 let stored = StoredAccess {
-                    template: *numbers.get(&*token.template)?,
+                    template: *numbers.get(&Arc::as_ptr(&token.template))?,
                     grant: token.id.grant,
                     issued: token.issued,
                     expires: token.expires,

@@ -1,6 +1,7 @@
 //! Read views of the replicated state. Owners update them before they answer; any thread can read them without asking
 //! an owner.
 
+mod access_tokens;
 mod devices;
 mod login_names;
 mod members;
@@ -8,6 +9,7 @@ mod ordered;
 mod realm_names;
 mod remembered;
 
+pub use access_tokens::AccessTokens;
 pub use devices::Devices;
 pub use login_names::LoginNames;
 pub use members::{Members, Scalar, Values};
@@ -15,9 +17,9 @@ pub use ordered::{Ordered, Row};
 pub use realm_names::Names;
 pub use remembered::Remembered;
 
-use papaya::{HashMap, HashSet};
+use papaya::HashMap;
 use quorate_raft::{
-    AccessToken, ByHash, Document, DocumentKey, GrantId, Kind, RealmPath, Seq, Session, Span, Stamp, TokenHash,
+    AccessToken, Document, DocumentKey, GrantId, Kind, RealmPath, Seq, Session, Span, Stamp, TokenHash,
     attempts::Counter,
     grant_sets::{StoredCode, refresh::StoredRefresh},
     journeys::SuspendedJourney,
@@ -153,7 +155,7 @@ type Watcher = Box<dyn Fn(&EndedSession) + Send + Sync>;
 #[derive(Default)]
 pub struct Views {
     /// Valid opaque access tokens, by the hash of their handle.
-    pub access: HashSet<ByHash, BuildHasherDefault<Prefix>>,
+    pub access: AccessTokens,
     /// Authorization codes, valid or used.
     pub codes: HashView<Arc<StoredCode>>,
     /// Revoked grants.
@@ -263,7 +265,7 @@ impl Views {
     /// Returns the access token for `hash`, unless it has expired in log time.
     pub fn access(&self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
         let now = self.log_time();
-        self.access.pin().get(hash).map(|ByHash(token)| token.clone()).filter(|token| token.expires > now)
+        self.access.get(hash).filter(|token| token.expires > now)
     }
 
     /// Returns the authorization code for `hash`, in any state.

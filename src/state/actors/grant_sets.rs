@@ -2,18 +2,16 @@
 
 use super::owner::{Published, replaced};
 use crate::state::views::Views;
-use quorate_raft::{ByHash, GrantSets, grant_sets::GrantChange};
+use quorate_raft::{GrantSets, grant_sets::GrantChange};
 
 impl Published for GrantSets {
     fn publish(changed: Vec<GrantChange>, views: &Views) {
-        let access = views.access.pin();
         let codes = views.codes.pin();
         let revoked = views.revoked.pin();
         let refresh = views.refresh.pin();
         for change in changed {
             match change {
-                GrantChange::Access(_, Some(token)) => drop(access.insert(ByHash(token))),
-                GrantChange::Access(hash, None) => drop(access.remove(&hash)),
+                GrantChange::Access(hash, token) => views.access.set(hash, token),
                 GrantChange::Code(hash, Some(code)) => drop(codes.insert(hash, code)),
                 GrantChange::Code(hash, None) => drop(codes.remove(&hash)),
                 GrantChange::Grant(grant, Some(until)) => drop(revoked.insert(grant, until)),

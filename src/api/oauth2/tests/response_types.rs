@@ -93,7 +93,7 @@ async fn none_issues_nothing() {
     let answer = world.allow(&session, "c", "openid", &[("response_type", "none"), ("state", "s")]).await;
     let answer = answer.redirected(CALLBACK);
     assert_eq!(answer.keys().map(String::as_str).collect::<Vec<_>>(), ["client_id", "iss", "state"]);
-    assert!(world.app.views().codes.pin().is_empty() && world.app.views().access.pin().is_empty());
+    assert!(world.app.views().codes.pin().is_empty() && world.app.views().access.is_empty());
 }
 
 /// OAuth 2.0 Form Post Response Mode §2.

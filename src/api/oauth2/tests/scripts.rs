@@ -73,7 +73,7 @@ async fn a_script_that_fails_issues_nothing() {
     // A script for another purpose has other bindings, and would do nothing here.
     world.script(SCRIPT, "POLICY_CONDITION", "authorized = true").await;
     assert_eq!(world.issue("read").await.status, 500);
-    assert!(world.app.views().access.pin().is_empty());
+    assert!(world.app.views().access.is_empty());
 }
 
 #[actix_web::test]

@@ -236,7 +236,7 @@ async fn what_is_configured_but_not_served_fails_and_issues_nothing() {
             [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "c"), ("client_secret", SECRET)];
         assert_eq!(world.post("access_token", &asked).await.error(), error(500, "server_error", says));
     }
-    assert!(world.app.views().access.pin().is_empty());
+    assert!(world.app.views().access.is_empty());
 }
 
 #[actix_web::test]
@@ -328,7 +328,7 @@ async fn a_client_based_token_is_not_stored_and_says_what_am_says() {
     let world = World::new().await;
     world.client("/alpha", "c", stateless()).await;
     let token = world.token("c", "read write").await;
-    assert!(world.app.views().access.pin().is_empty());
+    assert!(world.app.views().access.is_empty());
     let claims = crate::crypto::keys::verify(&world.app.ring().expect("keys"), &token).expect("verifies");
     let expected = json!({ "sub": "c", "cts": "OAUTH2_STATELESS_GRANT", "subname": "c", "iss": ISSUER,
         "tokenName": "access_token", "token_type": "Bearer", "aud": "c", "grant_type": "client_credentials",

@@ -20,9 +20,9 @@ pub struct ClientTokens(pub String);
 fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
     let (views, now) = (app.views(), app.views().log_time());
     let (mut access, mut refresh) = (0_u64, 0_u64);
-    for token in views.access.pin().iter() {
-        let of = &token.0.template;
-        if of.client.as_str() == client && of.realm == *realm && token.0.expires > now {
+    for token in views.access.iter() {
+        let of = &token.template;
+        if of.client.as_str() == client && of.realm == *realm && token.expires > now {
             let owner = of.owner_fence.map(|fence| (of.owner.as_str(), fence));
             access += u64::from(principals_stand(app, realm, (client, of.client_fence), owner));
         }

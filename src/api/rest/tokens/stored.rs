@@ -52,8 +52,8 @@ impl StoredToken {
     /// Returns at most `most` active tokens that are wanted, by expiry. Looks at every token: call it on a thread for
     /// blocking work.
     pub fn search(app: &AppState, is_wanted: impl Fn(&Self) -> bool, most: usize) -> Vec<Self> {
-        let (access, refresh) = (app.views().access.pin(), app.views().refresh.pin());
-        let all = access.iter().map(|token| Self::Access(token.0.clone()));
+        let refresh = app.views().refresh.pin();
+        let all = app.views().access.iter().map(Self::Access);
         let all = all.chain(refresh.iter().map(|(handle, token)| Self::Refresh(*handle, token.clone())));
         let mut found: Vec<Self> = all.filter(|token| is_wanted(token) && token.is_active(app)).take(most).collect();
         found.sort_by_key(Self::expires);

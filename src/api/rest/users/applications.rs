@@ -120,8 +120,8 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
         application.refreshes |= issued.refreshes;
         application.grants.insert(issued.grant, issued.owner.clone());
     };
-    for token in views.access.pin().iter() {
-        let (token, template) = (&token.0, &token.0.template);
+    for token in views.access.iter() {
+        let template = &token.template;
         if let Some(owner_fence) = template.owner_fence {
             note(Issued {
                 realm: &template.realm,
