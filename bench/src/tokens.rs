@@ -1,8 +1,8 @@
 //! What live tokens cost: time per operation, memory, disk, and the time to start again.
 //!
 //! Issue and revoke are measured as a cycle, get one and revoke it, so that the number of live tokens is the same at
-//! the end as at the start. In every state the client with ten tokens is measured too, in turn with the client whose
-//! tokens are many: one ratio shows what that client's own tokens cost, the other what all tokens cost.
+//! the end as at the start. In every state, three are measured in turn: the client whose tokens are many, a client with ten
+//! beside it, and one with ten on an empty cluster. One ratio shows what a client's own tokens cost, the other what all cost.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -30,6 +30,15 @@ const SAMPLE: u64 = 50_000;
 struct Subject {
     clients: Arc<[OAuthClient]>,
     pool: Arc<[Token]>,
+}
+
+/// Clients with [`FEW`] tokens that others are compared with.
+struct Yardsticks {
+    /// On the cluster that is filled.
+    beside: Subject,
+    /// On a cluster that has nothing else.
+    alone: Subject,
+    empty: Cluster,
 }
 
 /// The numbers of one subject in one state of the store.
@@ -69,14 +78,17 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
         Ok(Arc::from([cluster.register(name).await?]))
     };
 
-    let few_client = one(&cluster, "bench-few").await?;
-    let idle = remember(&cluster, "idle", 0, report).await?;
-    let few = Subject { pool: fill(&cluster, &few_client, FEW, 1, settings.threads).await?, clients: few_client };
+    let with_few = async |cluster: &Cluster| -> Result<Subject> {
+        let clients = one(cluster, "bench-few").await?;
+        Ok(Subject { pool: fill(cluster, &clients, FEW, 1, settings.threads).await?, clients })
+    };
+
+    let beside = with_few(&cluster).await?;
+    let idle = remember(&cluster, "idle", FEW, report).await?;
+    let empty = Cluster::start(binary, &settings.work).await?;
+    let few = Yardsticks { beside, alone: with_few(&empty).await?, empty };
 
     let mut rows = Vec::new();
-    let first = cost(&cluster, &few, &format!("{FEW} of one client"), settings, report, 0..settings.runs).await?;
-    rows.push(flat_row(&format!("{FEW} of one client"), FEW, &first, None, &first));
-
     let mut total = FEW;
     let mut largest = None;
     for tokens in [settings.tokens / 100, settings.tokens] {
@@ -89,8 +101,7 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
             memory_table(&idle, &full, report)?;
         }
         rows.extend(
-            stage(&cluster, &format!("{tokens} of one client"), total, &subject, &few, &first, settings, report)
-                .await?,
+            stage(&cluster, &format!("{tokens} of one client"), total, &subject, &few, settings, report).await?,
         );
         largest = Some(subject);
     }
@@ -103,10 +114,10 @@ pub async fn run(settings: &Settings, report: &mut Report) -> Result<()> {
     total += settings.tokens + many.len() as u64;
     let subject = Subject { clients: many, pool };
     let name = format!("{} of {} clients", settings.tokens, settings.many_clients);
-    rows.extend(stage(&cluster, &name, total, &subject, &few, &first, settings, report).await?);
+    rows.extend(stage(&cluster, &name, total, &subject, &few, settings, report).await?);
 
     let columns = "live tokens | in all | introspect/s | p50 ms | CPU µs | issue + revoke pairs/s | issue p50 ms | revoke p50 ms | CPU µs | errors \
-                   | × the client with 10, beside it: introspect; pairs | × the first row: introspect; pairs | goal";
+                   | × the client with 10, beside it: introspect; pairs | × the empty cluster: introspect; pairs | goal";
     report.table("Cost against live tokens (64 connections, all nodes)", columns, &rows)
 }
 
@@ -151,93 +162,80 @@ async fn many_clients(cluster: &Cluster, settings: &Settings) -> Result<Arc<[OAu
     Ok(clients)
 }
 
-/// Measures a subject in turn with the client that has few tokens. Two rows of the table.
-#[expect(clippy::too_many_arguments, reason = "all of them differ from call to call or are the run's own")]
+/// Measures a subject in turn with the clients that have few tokens. Two rows of the table.
 async fn stage(
     cluster: &Cluster,
     name: &str,
     total: u64,
     subject: &Subject,
-    few: &Subject,
-    first: &Cost,
+    few: &Yardsticks,
     settings: &Settings,
     report: &mut Report,
 ) -> Result<[String; 2]> {
     let few_name = format!("{FEW} of one client, beside {name}");
-    let (mut of_few, mut of_subject) = (Cost::default(), Cost::default());
+    let (mut of_subject, mut of_alone, mut of_few) = (Cost::default(), Cost::default(), Cost::default());
+    let mut turns = [
+        (cluster, subject, name, &mut of_subject),
+        (&few.empty, &few.alone, "an empty cluster", &mut of_alone),
+        (cluster, &few.beside, &few_name, &mut of_few),
+    ];
     for run in 0..settings.runs {
-        // Who goes first changes.
-        let few_first = run % 2 == 0;
-        if few_first {
-            of_few.append(cost(cluster, few, &few_name, settings, report, run..run + 1).await?);
+        for (cluster, subject, state, cost) in &mut turns {
+            measure(cluster, subject, (state, run), cost, settings, report).await?;
         }
-        of_subject.append(cost(cluster, subject, name, settings, report, run..run + 1).await?);
-        if !few_first {
-            of_few.append(cost(cluster, few, &few_name, settings, report, run..run + 1).await?);
-        }
+        turns.reverse();
     }
-    Ok([flat_row(name, total, &of_subject, Some(&of_few), first), flat_row(&few_name, total, &of_few, None, first)])
+    Ok([
+        flat_row(name, total, &of_subject, Some(&of_few), &of_alone),
+        flat_row(&few_name, total, &of_few, None, &of_alone),
+    ])
 }
 
-/// What the operations of a subject cost now.
-async fn cost(
+/// Adds one run of a subject's operations to `cost`.
+async fn measure(
     cluster: &Cluster,
     subject: &Subject,
-    state: &str,
+    (state, run): (&str, usize),
+    cost: &mut Cost,
     settings: &Settings,
     report: &mut Report,
-    runs: std::ops::Range<usize>,
-) -> Result<Cost> {
-    let mut cost = Cost::default();
-    for run in runs {
-        let label = Label {
-            suite: "tokens",
-            system: "quorate",
-            route: Route::Spread.name(),
-            clients: CLIENTS,
-            run,
-            state: state.to_owned(),
-        };
-        let pids = Pids { servers: cluster.pids(), idle: Vec::new() };
-        let plan = Plan {
-            clients: CLIENTS,
-            threads: settings.threads,
-            warmup: settings.warmup,
-            measure: settings.measure,
-            pids,
-        };
-        let of = |name: &str, op: usize, run: &Run<Vec<Token>>| Measured::of(&label, name, op, run);
+) -> Result<()> {
+    let label = Label {
+        suite: "tokens",
+        system: "quorate",
+        route: Route::Spread.name(),
+        clients: CLIENTS,
+        run,
+        state: state.to_owned(),
+    };
+    let pids = Pids { servers: cluster.pids(), idle: Vec::new() };
+    let plan =
+        Plan { clients: CLIENTS, threads: settings.threads, warmup: settings.warmup, measure: settings.measure, pids };
+    let of = |name: &str, op: usize, run: &Run<Vec<Token>>| Measured::of(&label, name, op, run);
 
-        let asked =
-            load::run(cluster.load(&ALL, &subject.clients, Job::Introspect(Arc::clone(&subject.pool))), &plan).await?;
-        cost.introspect.push(of("introspect", Api::INTROSPECT, &asked));
-        let cycled = load::run(cluster.load(&ALL, &subject.clients, Job::Cycle), &plan).await?;
-        cost.issue.push(of("issue", Api::ISSUE, &cycled));
-        cost.revoke.push(of("revoke", Api::REVOKE, &cycled));
-        for measured in [&cost.introspect, &cost.issue, &cost.revoke].into_iter().filter_map(|runs| runs.last()) {
-            report.measured(measured)?;
-        }
-        // The cycles that were cut off left a token each.
-        let left: Arc<[Token]> = cycled.harvest.into_iter().flatten().collect();
-        let plan = Plan { clients: NODES, warmup: Duration::ZERO, measure: Duration::from_secs(60), ..plan };
-        let revoked = load::run(cluster.load(&ALL, &subject.clients, Job::revoke(Arc::clone(&left))), &plan).await?;
-        ensure!(
-            revoked.requests() == left.len(),
-            "{} tokens were left live: {:?}",
-            left.len() - revoked.requests(),
-            revoked.first_error
-        );
+    let asked =
+        load::run(cluster.load(&ALL, &subject.clients, Job::Introspect(Arc::clone(&subject.pool))), &plan).await?;
+    cost.introspect.push(of("introspect", Api::INTROSPECT, &asked));
+    let cycled = load::run(cluster.load(&ALL, &subject.clients, Job::Cycle), &plan).await?;
+    cost.issue.push(of("issue", Api::ISSUE, &cycled));
+    cost.revoke.push(of("revoke", Api::REVOKE, &cycled));
+    for measured in [&cost.introspect, &cost.issue, &cost.revoke].into_iter().filter_map(|runs| runs.last()) {
+        report.measured(measured)?;
     }
-    Ok(cost)
+    // The cycles that were cut off left a token each.
+    let left: Arc<[Token]> = cycled.harvest.into_iter().flatten().collect();
+    let plan = Plan { clients: NODES, warmup: Duration::ZERO, measure: Duration::from_secs(60), ..plan };
+    let revoked = load::run(cluster.load(&ALL, &subject.clients, Job::revoke(Arc::clone(&left))), &plan).await?;
+    ensure!(
+        revoked.requests() == left.len(),
+        "{} tokens were left live: {:?}",
+        left.len() - revoked.requests(),
+        revoked.first_error
+    );
+    Ok(())
 }
 
 impl Cost {
-    fn append(&mut self, mut more: Self) {
-        self.introspect.append(&mut more.introspect);
-        self.issue.append(&mut more.issue);
-        self.revoke.append(&mut more.revoke);
-    }
-
     /// Rates of introspection and of pairs, as multiples of the other's, run by run.
     fn times(&self, other: &Self) -> Option<(Ratio, Ratio)> {
         let rate = |ours: &[Measured], other: &[Measured]| {
@@ -247,17 +245,17 @@ impl Cost {
     }
 }
 
-fn flat_row(name: &str, total: u64, cost: &Cost, beside: Option<&Cost>, first: &Cost) -> String {
+fn flat_row(name: &str, total: u64, cost: &Cost, beside: Option<&Cost>, empty: &Cost) -> String {
     let (introspect, issue, revoke) =
         (Medians::of(&cost.introspect), Medians::of(&cost.issue), Medians::of(&cost.revoke));
     let mark = |medians: &Medians| if medians.disturbed { " †" } else { "" };
-    let ratios = [beside.and_then(|beside| cost.times(beside)), cost.times(first)];
-    let [beside, first] =
+    let ratios = [beside.and_then(|beside| cost.times(beside)), cost.times(empty)];
+    let [beside, empty] =
         ratios.map(|ratio| ratio.map_or_else(String::new, |(introspect, pairs)| format!("{introspect}; {pairs}")));
     // Faster is not a miss.
     let flat = ratios.iter().flatten().all(|(introspect, pairs)| introspect.median >= 0.8 && pairs.median >= 0.8);
     format!(
-        "{name} | {total} | {:.0}{} | {} | {:.0} | {:.0}{} | {} | {} | {:.0} | {} | {beside} | {first} | {}",
+        "{name} | {total} | {:.0}{} | {} | {:.0} | {:.0}{} | {} | {} | {:.0} | {} | {beside} | {empty} | {}",
         introspect.rps,
         mark(&introspect),
         short(introspect.p50_ms),
