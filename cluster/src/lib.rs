@@ -3,8 +3,9 @@
 //!
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
 //! (client and server side of raft messages), `propose` (how a draft gets into the log), `read` (linearizable reads),
-//! `clocks`, `room` (disk space), `membership`, `health`, `followers`, `succession`, `volumes` (lost data directories),
-//! `turnover` (members that come and go), `survey`, `upkeep`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects them.
+//! `lane` (which thread carries those two), `clocks`, `room` (disk space), `membership`, `health`, `followers`,
+//! `succession`, `volumes` (lost data directories), `turnover` (members that come and go), `survey`, `upkeep`, `admin`,
+//! `backup` and `upgrade` (for operators), and [`start`], which connects them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -23,6 +24,7 @@ mod clocks;
 mod followers;
 pub mod health;
 mod inquiry;
+mod lane;
 mod membership;
 mod network;
 mod peers;
@@ -56,10 +58,11 @@ pub use types::ClusterId;
 
 use crate::{
     health::Pulse,
+    lane::Lanes,
     network::Network,
     peers::{Caller, Peers, lock},
     propose::Proposals,
-    read::{Reads, witness::Witnesses},
+    read::witness::Witnesses,
     tls::Transport,
     types::Raft,
 };
@@ -141,7 +144,7 @@ pub(crate) struct Shared<O: Owners> {
     proposals: Proposals,
     pen: write::WriteQueue,
     reckoning: Reckoning,
-    reads: Reads,
+    lanes: Lanes,
     witnesses: Witnesses,
     pulse: Pulse,
     clocks: clocks::Clocks,
@@ -224,7 +227,8 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
     let raft = Raft::<O>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
 
-    let (proposals, proposed) = Proposals::new(settings.limits.in_flight);
+    let proposals = Proposals::new(settings.limits.in_flight);
+    let (lanes, proposed) = Lanes::new();
     let (pen, submitted) = mpsc::unbounded_channel();
     let (leader_is, leader) = watch::channel(None);
     let (health_is, health) = watch::channel(Health::unknown(id));
@@ -244,7 +248,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         proposals,
         pen,
         reckoning: Reckoning::default(),
-        reads: Reads::default(),
+        lanes,
         witnesses,
         clocks: clocks::Clocks::default(),
         room: room::Room::default(),
@@ -263,9 +267,8 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     if matches!(shared.settings.security, Security::Closed) {
         tasks.forever(socket::run(shared.clone()));
     }
-    tasks.forever(propose::run(shared.clone(), proposed));
+    tasks.forever(lane::run(shared.clone(), shared.lanes.common.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
-    tasks.forever(read::run(shared.clone()));
     tasks.forever(succession::run(shared.clone(), departures));
     tasks.forever(upkeep::tick(shared.clone()));
     tasks.forever(upkeep::snapshot(shared.clone()));

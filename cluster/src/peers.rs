@@ -5,6 +5,7 @@
 //! request may have reached the peer: [`CallError::NotSent`] means that it certainly did not.
 
 use crate::{
+    lane::LANES,
     tls::{Reader, Transport, Writer},
     types::{ClusterId, LogId, Vote},
     volumes::Mark,
@@ -23,6 +24,7 @@ use std::{
 };
 use tokio::{
     io::AsyncWriteExt,
+    runtime::Handle,
     sync::{mpsc, oneshot},
     time::{Instant, timeout},
 };
@@ -255,6 +257,9 @@ pub(crate) struct Link {
     target: u64,
     purpose: Purpose,
     caller: Arc<Caller>,
+    /// Runtime that serves the connection, so that votes and heartbeats never wait for whichever thread has opened it. `None`
+    /// for a link of a lane, which serves it itself.
+    runtime: Option<Handle>,
     addr: RwLock<String>,
     open: RwLock<Option<Arc<Connection>>>,
     dialing: tokio::sync::Mutex<Pause>,
@@ -325,20 +330,6 @@ impl Caller {
 }
 
 impl Link {
-    fn new(target: u64, purpose: Purpose, addr: String, caller: Arc<Caller>, reach: Arc<Reach>) -> Self {
-        let (addr, open) = (RwLock::new(addr), RwLock::default());
-        Self {
-            target,
-            purpose,
-            caller,
-            addr,
-            open,
-            dialing: tokio::sync::Mutex::default(),
-            reach,
-            hung_up: Mutex::default(),
-        }
-    }
-
     /// Returns the peer's address.
     pub fn addr(&self) -> String {
         self.addr.read().unwrap_or_else(PoisonError::into_inner).clone()
@@ -350,6 +341,11 @@ impl Link {
 
     fn move_to(&self, addr: &str) {
         *self.addr.write().unwrap_or_else(PoisonError::into_inner) = addr.into();
+        self.renew();
+    }
+
+    /// Lets the next call open a new connection. Calls in flight keep the present one.
+    pub fn renew(&self) {
         *self.open.write().unwrap_or_else(PoisonError::into_inner) = None;
     }
 
@@ -389,14 +385,16 @@ impl Link {
 
     /// Opens a separate connection for the caller alone.
     pub async fn dial(&self) -> io::Result<Connection> {
-        let addr = self.addr();
+        let (addr, caller) = (self.addr(), self.caller.clone());
         let hello = Hello {
             cluster: self.caller.cluster(),
             from: Some(self.caller.id),
             to: Some(self.target),
             purpose: self.purpose,
         };
-        let (connection, welcome) = Connection::open(&self.caller.transport, &addr, hello).await?;
+        let runtime = self.runtime.clone().unwrap_or_else(Handle::current);
+        let opened = runtime.spawn(async move { Connection::open(&caller.transport, &addr, hello).await });
+        let (connection, welcome) = opened.await??;
         if welcome.from != Some(self.target) {
             return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, Refused::OtherNode));
         }
@@ -432,9 +430,16 @@ impl Link {
     }
 }
 
+/// Links of one lane to one peer.
+pub(crate) struct LaneLinks {
+    /// Older builds close this connection; they are asked on [`Peer::control`].
+    pub reads: Link,
+    pub proposals: Link,
+}
+
 /// Links to one peer.
 pub(crate) struct Peer {
-    /// Heartbeats, votes, proposals.
+    /// Heartbeats, votes, questions of operators.
     pub control: Link,
     /// Log entries.
     pub append: Link,
@@ -442,13 +447,17 @@ pub(crate) struct Peer {
     pub snapshot: Link,
     /// Requests that older builds do not know. Those builds close the connection, which must not disturb `control`.
     pub news: Link,
-    /// Reads. Older builds close this connection, too; they are asked on `control`.
-    pub reads: Link,
+    /// Reads and proposals, by lane.
+    pub lanes: [LaneLinks; LANES],
     /// Newest vote and entry that the peer has confirmed to this node, since this process started.
     mark: Mutex<Option<Mark>>,
 }
 
 impl Peer {
+    fn links_of_lanes(&self) -> impl Iterator<Item = &Link> {
+        self.lanes.iter().flat_map(|lane| [&lane.reads, &lane.proposals])
+    }
+
     /// Records that the peer has saved `vote`, and the log up to `last`.
     pub fn confirm(&self, vote: Vote, last: Option<LogId>) {
         let (confirmed, mut mark) = (Mark { vote, last }, lock(&self.mark));
@@ -471,13 +480,14 @@ impl Peer {
 /// Peers of this node, by id.
 pub(crate) struct Peers {
     pub caller: Arc<Caller>,
+    runtime: Handle,
     known: RwLock<HashMap<u64, Arc<Peer>>>,
 }
 
 impl Peers {
-    /// Creates an empty list of peers.
+    /// Creates an empty list of peers, whose connections the current runtime will serve.
     pub fn new(caller: Caller) -> Self {
-        Self { caller: Arc::new(caller), known: RwLock::default() }
+        Self { caller: Arc::new(caller), runtime: Handle::current(), known: RwLock::default() }
     }
 
     /// Returns the peer, if [`place`](Self::place) was called for it.
@@ -488,7 +498,8 @@ impl Peers {
     /// Returns the peer, and adds it if necessary. If its address has changed, its links are moved to the new one.
     pub fn place(&self, id: u64, addr: &str) -> Arc<Peer> {
         if let Some(peer) = self.get(id) {
-            for link in [&peer.control, &peer.append, &peer.snapshot, &peer.news, &peer.reads] {
+            let shared = [&peer.control, &peer.append, &peer.snapshot, &peer.news];
+            for link in shared.into_iter().chain(peer.links_of_lanes()) {
                 if !link.is_at(addr) {
                     link.move_to(addr);
                 }
@@ -496,17 +507,35 @@ impl Peers {
             return peer;
         }
         let reach = Arc::<Reach>::default();
-        let link = |purpose| Link::new(id, purpose, addr.into(), self.caller.clone(), reach.clone());
+        let link = |purpose| Link {
+            target: id,
+            purpose,
+            caller: self.caller.clone(),
+            runtime: Some(self.runtime.clone()),
+            addr: RwLock::new(addr.into()),
+            open: RwLock::default(),
+            dialing: tokio::sync::Mutex::default(),
+            reach: reach.clone(),
+            hung_up: Mutex::default(),
+        };
+        let of_lane = || Link { runtime: None, ..link(Purpose::Control) };
         let peer = Arc::new(Peer {
             control: link(Purpose::Control),
             append: link(Purpose::Append),
             snapshot: link(Purpose::Snapshot),
             news: link(Purpose::Control),
-            reads: link(Purpose::Control),
+            lanes: std::array::from_fn(|_| LaneLinks { reads: of_lane(), proposals: of_lane() }),
             mark: Mutex::default(),
         });
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         known.entry(id).or_insert(peer).clone()
+    }
+
+    /// Renews the connections of all lanes. Nothing checks them while they are idle: one to an earlier leader may lead to a
+    /// machine that is gone.
+    pub fn renew_lanes(&self) {
+        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+        known.values().flat_map(|peer| peer.links_of_lanes()).for_each(Link::renew);
     }
 
     /// Closes every connection.

@@ -1,7 +1,7 @@
 //! Writes drafts to the log, and returns their outcomes.
 //!
 //! Waiting drafts are sent in batches: drafts that arrive while earlier ones are in flight go into the next batch. So a
-//! single client never waits for others, and many clients share one log entry. One task per node does this, and each
+//! single client never waits for others, and many clients share one log entry. One task per lane does this, and each
 //! draft needs one channel.
 //!
 //! | where the leader is | what happens                                                                                  |
@@ -18,6 +18,7 @@
 
 use crate::{
     Shared,
+    lane::{Lane, Proposed},
     peers::CallError,
     wire::{Answer, Request},
     write::Written,
@@ -26,7 +27,7 @@ use futures_util::{StreamExt, stream::FuturesUnordered};
 use quorate_raft::{Command, Draft, Outcome, Owners, ProposalId, Refusal, limits::MAX_DRAFT_BYTES};
 use std::{sync::Arc, time::Duration};
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
+    sync::{OwnedSemaphorePermit, Semaphore, oneshot},
     time::{Instant, sleep, timeout_at},
 };
 
@@ -34,8 +35,9 @@ use tokio::{
 pub(crate) const BATCH_DRAFTS: usize = 512;
 pub(crate) const BATCH_BYTES: usize = 1 << 20;
 
-/// Maximum number of batches in flight.
-const PIPELINE: usize = 4;
+/// Maximum number of batches in flight, in each lane. A draft that waits for a place misses an entry, so there are enough
+/// for all batches of the entries that are under way.
+const PIPELINE: usize = 16;
 
 /// Timeout of a forwarded batch, after which it is sent again.
 const FORWARD: Duration = Duration::from_secs(2);
@@ -85,21 +87,19 @@ struct Caller {
 
 /// Admission control: limits proposals in flight.
 pub(crate) struct Proposals {
-    queue: mpsc::UnboundedSender<Waiting>, // bounded by `room`
     room: Arc<Semaphore>,
     capacity: u32,
 }
 
 impl Proposals {
-    /// Creates the admission control for `capacity` proposals, and the queue behind it.
-    pub fn new(capacity: usize) -> (Self, mpsc::UnboundedReceiver<Waiting>) {
-        let (queue, waiting) = mpsc::unbounded_channel();
+    /// Creates the admission control for `capacity` proposals, in all lanes together.
+    pub fn new(capacity: usize) -> Self {
         let capacity = u32::try_from(capacity).unwrap_or(u32::MAX).max(1);
         let room = Arc::new(Semaphore::new(capacity as usize));
-        (Self { queue, room, capacity }, waiting)
+        Self { room, capacity }
     }
 
-    async fn submit(&self, draft: Draft) -> Result<Outcome> {
+    async fn submit(&self, lane: &Lane, draft: Draft) -> Result<Outcome> {
         let room = self.room.clone().try_acquire_owned().map_err(|_| ProposeError::Overloaded)?;
         let bytes = crate::wire::encoded_len(&draft).map_err(|_| ProposeError::TooLarge)?;
         if bytes > MAX_DRAFT_BYTES {
@@ -107,7 +107,7 @@ impl Proposals {
         }
         let (answer, outcome) = oneshot::channel();
         let waiting = Waiting { draft, bytes, since: Instant::now(), caller: Caller { answer, _room: room } };
-        self.queue.send(waiting).map_err(|_| ProposeError::Overloaded)?;
+        lane.proposals.send(waiting).map_err(|_| ProposeError::Overloaded)?;
         outcome.await.unwrap_or(Err(ProposeError::Unknown))
     }
 
@@ -142,31 +142,36 @@ impl<O: Owners> Shared<O> {
 
     /// Proposes a draft that already has its id and deadline.
     pub async fn propose_draft(&self, draft: Draft) -> Result<Outcome> {
-        self.proposals.submit(draft).await
+        self.proposals.submit(self.lanes.here(), draft).await
     }
 
     /// Sends drafts to the leader `to`.
-    async fn forward(&self, to: u64, drafts: &Arc<Vec<Draft>>) -> Written {
+    async fn forward(&self, lane: &Lane, to: u64, drafts: &Arc<Vec<Draft>>) -> Written {
         let Some(peer) = self.peers.get(to) else { return Written::NotLeader(None) };
-        match peer.control.call(&Request::Propose(drafts.clone()), FORWARD).await {
+        let link = &lane.to(&peer).proposals;
+        match link.call(&Request::Propose(drafts.clone()), FORWARD).await {
             Ok(Answer::Proposed { index, outcomes }) if outcomes.len() == drafts.len() => {
                 Written::Done { index, outcomes }
             }
             Ok(Answer::NotLeader(leader)) => Written::NotLeader(leader),
             Ok(Answer::Refused(_)) | Err(CallError::NotSent(_)) => Written::NotLeader(None),
-            Ok(_) | Err(CallError::Lost | CallError::Late) => Written::Unknown,
+            Ok(_) | Err(CallError::Lost) => Written::Unknown,
+            Err(CallError::Late) => {
+                link.renew(); // there is time for few attempts, and this connection may be why
+                Written::Unknown
+            }
         }
     }
 
     /// Makes one attempt. Stops when the leader changes, because then an answer may never come.
-    async fn attempt(&self, drafts: &Arc<Vec<Draft>>, bytes: usize) -> Written {
+    async fn attempt(&self, lane: &Lane, drafts: &Arc<Vec<Draft>>, bytes: usize) -> Written {
         let mut leader = self.leader.clone();
         let Some(at) = *leader.borrow_and_update() else { return Written::NotLeader(None) };
         let written = async {
             if at == self.settings.node_id {
                 self.write(drafts.to_vec(), bytes).await
             } else {
-                self.forward(at, drafts).await
+                self.forward(lane, at, drafts).await
             }
         };
         tokio::select! {
@@ -176,11 +181,11 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Retries one batch until it has an outcome, or until its deadline.
-    async fn carry(self: Arc<Self>, drafts: Vec<Draft>, bytes: usize, callers: Vec<Caller>, deadline: Instant) {
+    async fn carry(&self, lane: &Lane, drafts: Vec<Draft>, bytes: usize, callers: Vec<Caller>, deadline: Instant) {
         let drafts = Arc::new(drafts);
         let (mut perhaps_written, mut pause) = (false, FIRST_PAUSE);
         loop {
-            let attempt = timeout_at(deadline, self.attempt(&drafts, bytes)).await;
+            let attempt = timeout_at(deadline, self.attempt(lane, &drafts, bytes)).await;
             match attempt {
                 Ok(Written::Done { index, outcomes }) => {
                     let is_applied = timeout_at(deadline, self.applied(index)).await.is_ok();
@@ -226,8 +231,8 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-/// Takes waiting drafts from the queue, and processes them in batches, several at a time.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::UnboundedReceiver<Waiting>) {
+/// Takes waiting drafts from the queue of `lane`, and processes them in batches, several at a time.
+pub(crate) async fn run<O: Owners>(shared: &Shared<O>, lane: &Lane, mut queue: Proposed) {
     let mut on_their_way = FuturesUnordered::new();
     let mut waiting = Vec::with_capacity(BATCH_DRAFTS);
     loop {
@@ -245,7 +250,7 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
                         drafts.push(next.draft);
                         callers.push(next.caller);
                     }
-                    on_their_way.push(shared.clone().carry(drafts, bytes, callers, oldest + shared.settings.timing.propose));
+                    on_their_way.push(shared.carry(lane, drafts, bytes, callers, oldest + shared.settings.timing.propose));
                 }
             }
         }

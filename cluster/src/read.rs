@@ -4,7 +4,7 @@
 //! A round asks the leader for its *read index*: the index up to which it knows the log to be committed, at least its
 //! own first entry. Then the leader confirms with a heartbeat round to a quorum, **begun after the request arrived**,
 //! that there was no other leader at that time. The round ends when this node has applied that index. All reads that
-//! were waiting when a round began share it. Later reads wait for the next round, because the running one may have
+//! were waiting in its lane when a round began share it. Later reads wait for the next round, because the running one may have
 //! taken its index before an acknowledgement that the later caller has already seen.
 //!
 //! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `witness`.
@@ -43,6 +43,7 @@ pub(crate) mod witness;
 
 use crate::{
     Shared,
+    lane::Lane,
     peers::{CallError, lock},
     wire::{Answer, Request},
     write::Written,
@@ -55,18 +56,13 @@ use openraft::{
     raft::linearizable_read::LinearizerOption,
 };
 use quorate_raft::{Command, Owners};
-use std::{
-    future::poll_fn,
-    sync::{Arc, Mutex},
-    task::Poll,
-    time::Duration,
-};
+use std::{future::poll_fn, sync::Mutex, task::Poll, time::Duration};
 use tokio::{
     sync::{Notify, oneshot},
     time::timeout,
 };
 
-/// Maximum number of rounds in flight.
+/// Maximum number of rounds in flight, in each lane.
 const ROUNDS: usize = 2;
 
 /// Timeouts of one attempt: to get the index, and to apply up to it.
@@ -112,12 +108,12 @@ impl<O: Owners> Shared<O> {
         if self.is_alone() && !self.is_overdue() {
             return Ok(());
         }
-        let (waiter, done) = oneshot::channel();
-        lock(&self.reads.waiting).push(waiter);
-        // The requests that this thread has already received join in before another thread is woken for a round.
+        let (reads, (waiter, done)) = (&self.lanes.here().reads, oneshot::channel());
+        lock(&reads.waiting).push(waiter);
+        // The requests that this thread has already received join in before a round begins.
         requeue().await;
-        if !lock(&self.reads.waiting).is_empty() {
-            self.reads.came.notify_one();
+        if !lock(&reads.waiting).is_empty() {
+            reads.came.notify_one();
         }
         tokio::select! {
             done = timeout(self.settings.timing.read, done) => match done {
@@ -166,13 +162,13 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    async fn ask_for_index(&self, leader: u64) -> Option<u64> {
+    async fn ask_for_index(&self, lane: &Lane, leader: u64) -> Option<u64> {
         if leader == self.settings.node_id {
-            return self.own_index().await;
+            return self.own_index(lane).await;
         }
         let peer = self.peers.get(leader)?;
         let witnessed = match self.vote_for(leader) {
-            Some(vote) => peer.reads.call_if_known(&Request::ReadIndexFor(vote), ASK).await,
+            Some(vote) => lane.to(&peer).reads.call_if_known(&Request::ReadIndexFor(vote), ASK).await,
             None => None,
         };
         let answer = match witnessed {
@@ -186,11 +182,11 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Makes one attempt of a round. Returns whether it succeeded.
-    async fn try_round(&self) -> bool {
+    async fn try_round(&self, lane: &Lane) -> bool {
         let mut leader = self.leader.clone();
         let Some(at) = *leader.borrow_and_update() else { return false };
         let index = tokio::select! {
-            index = self.ask_for_index(at) => index,
+            index = self.ask_for_index(lane, at) => index,
             _ = leader.wait_for(|now| *now != Some(at)) => None,
         };
         match index {
@@ -199,21 +195,21 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    async fn round(&self) {
-        let mut sharing = self.reads.take();
+    async fn round(&self, lane: &Lane) {
+        let mut sharing = lane.reads.take();
         loop {
             sharing.retain(|waiter| !waiter.is_closed());
             if sharing.is_empty() {
                 return;
             }
-            if self.try_round().await {
+            if self.try_round(lane).await {
                 for waiter in sharing {
                     let _ = waiter.send(()); // the caller may have stopped waiting
                 }
                 return;
             }
             self.settle(PAUSE).await;
-            sharing.append(&mut self.reads.take()); // the next attempt begins after their arrival
+            sharing.append(&mut lane.reads.take()); // the next attempt begins after their arrival
         }
     }
 }
@@ -231,13 +227,13 @@ async fn requeue() {
     .await;
 }
 
-/// Runs rounds while callers wait.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
+/// Runs rounds while callers wait in `lane`.
+pub(crate) async fn run<O: Owners>(shared: &Shared<O>, lane: &Lane) {
     let mut rounds = FuturesUnordered::new();
     loop {
         tokio::select! {
             Some(()) = rounds.next() => {}
-            () = shared.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round()),
+            () = lane.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round(lane)),
         }
     }
 }

@@ -28,6 +28,7 @@ use rustls::{
     sign::{CertifiedKey, SingleCertAndKey},
 };
 use rustls_pki_types::{CertificateDer, ServerName};
+use socket2::{SockRef, TcpKeepalive};
 use std::{
     io,
     net::SocketAddr,
@@ -46,6 +47,9 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Timeout of a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(2);
+
+/// Silence after which the system probes a connection, so that no firewall forgets it.
+const KEEP_ALIVE: Duration = Duration::from_secs(30);
 
 /// How nodes authenticate each other.
 #[derive(Clone, Debug)]
@@ -254,6 +258,7 @@ impl Transport {
         }
         let stream = found?;
         stream.set_nodelay(true)?;
+        SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEP_ALIVE))?;
         match self {
             Self::Closed => Err(io::ErrorKind::PermissionDenied.into()),
             Self::Plain => Ok(halves(stream)),

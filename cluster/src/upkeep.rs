@@ -115,6 +115,9 @@ pub(crate) async fn observe<O: Owners>(shared: Arc<Shared<O>>, leader: watch::Se
     loop {
         {
             let now = metrics.borrow_and_update();
+            if *leader.borrow() != now.current_leader {
+                shared.peers.renew_lanes();
+            }
             // A follower still reports a leader that no longer responds. This is enough to know which node to ask.
             leader.send_if_modified(|before| std::mem::replace(before, now.current_leader) != now.current_leader);
             for (id, peer) in now.membership_config.membership().nodes() {

@@ -299,20 +299,17 @@ const fn config() -> Configuration<LittleEndian, Varint, Limit<MAX_FRAME>> {
 /// # Errors
 /// Fails for a message longer than [`MAX_FRAME`], which no receiver would accept.
 pub fn frame<T: Serialize>(id: u64, message: &T) -> Result<Bytes, WireError> {
-    let mut bytes = BytesMut::with_capacity(256);
+    let mut bytes = Vec::with_capacity(256);
     bytes.put_u32(0);
     bytes.put_u8(VERSION);
     bytes.put_u64(id);
-    let mut writer = bytes.writer();
-    bincode::serde::encode_into_std_write(message, &mut writer, config())
-        .map_err(|e| WireError::Encode(Box::new(e)))?;
-    let mut bytes = writer.into_inner();
+    bincode::serde::encode_into_std_write(message, &mut bytes, config()).map_err(|e| WireError::Encode(Box::new(e)))?;
     let length = bytes.len() - LENGTH;
     let stated = u32::try_from(length).ok().filter(|_| length <= MAX_FRAME).ok_or(WireError::Length(length))?;
     if let Some(place) = bytes.first_chunk_mut::<LENGTH>() {
         *place = stated.to_be_bytes();
     }
-    Ok(bytes.freeze())
+    Ok(bytes.into())
 }
 
 /// Returns the size of `message` in a frame or an entry, in bytes.

@@ -27,8 +27,9 @@ const IN_FLIGHT: usize = 3;
 /// After this time, an entry probably waits for a quorum, and the next entries no longer wait for it.
 const STUCK: Duration = Duration::from_millis(50);
 
-/// Most turns that other threads get before an entry, and the time after which they get no further one.
-const TURNS: usize = 4;
+/// Other threads get turns before an entry, until so many of them have brought no submission, or the time is over. A
+/// request takes several threads on its way here, and so several turns.
+const FRUITLESS_TURNS: usize = 3;
 const TURNS_TIME: Duration = Duration::from_millis(3);
 
 /// Timeout of an entry. It may still be committed later, but callers no longer wait for it.
@@ -134,16 +135,14 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
 
 /// Gives the processor to the tasks and threads that wait for it, as long as that brings more submissions.
 async fn let_others_go_first(queue: &mpsc::UnboundedReceiver<Submission>) {
-    let until = Instant::now() + TURNS_TIME;
-    for _ in 0..TURNS {
+    let (until, mut fruitless) = (Instant::now() + TURNS_TIME, 0);
+    while fruitless < FRUITLESS_TURNS && Instant::now() < until {
         let before = queue.len();
         // Answers to other nodes leave before this thread pauses, and their proposals are read afterwards.
         tokio::task::yield_now().await;
         std::thread::yield_now();
         tokio::task::yield_now().await;
-        if queue.len() == before || Instant::now() >= until {
-            return;
-        }
+        fruitless += usize::from(queue.len() == before);
     }
 }
 

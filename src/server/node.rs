@@ -26,6 +26,7 @@ pub struct Clustered {
     in_flight: Gauge,
     barrier_seconds: Histogram,
     issued: Counter,
+    done: Counter,
     views: Arc<Views>,
     /// Key of the document that switches the formats.
     switch: DocumentKey,
@@ -40,6 +41,7 @@ impl Clustered {
             in_flight: gauge!(telemetry::PROPOSALS_IN_FLIGHT),
             barrier_seconds: histogram!(telemetry::READ_BARRIER_SECONDS),
             issued: counter!(telemetry::PROPOSALS, label::OUTCOME => "issued"),
+            done: counter!(telemetry::PROPOSALS, label::OUTCOME => "done"),
             views,
             switch: formats::key(),
         }
@@ -87,7 +89,9 @@ impl Consensus for Clustered {
                 Err(_) => span.fail(label),
             }
             match label {
-                "issued" => self.issued.increment(1), // the hot one, without a look-up
+                // The frequent ones, without a look-up.
+                "issued" => self.issued.increment(1),
+                "done" => self.done.increment(1),
                 label => counter!(telemetry::PROPOSALS, label::OUTCOME => label).increment(1),
             }
             answer.map_err(|error| match error {

@@ -14,6 +14,7 @@
 use super::ASK;
 use crate::{
     Shared,
+    lane::Lane,
     peers::lock,
     types::{LogId, Vote},
     wire::{Answer, Request},
@@ -125,10 +126,10 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Returns the read index for the leader's own reads.
-    pub(super) async fn own_index(&self) -> Option<u64> {
+    pub(super) async fn own_index(&self, lane: &Lane) -> Option<u64> {
         let by_heartbeats = || Box::pin(async { self.read_index().await.ok() });
         let Some(id) = self.choose_witness() else { return by_heartbeats().await };
-        let (began, mut asked) = (Instant::now(), pin!(self.ask_for_vote(id)));
+        let (began, mut asked) = (Instant::now(), pin!(self.ask_for_vote(lane, id)));
         let (index, took) = match timeout(HEAD_START, &mut asked).await {
             Ok(Some(index)) => (Some(index), began.elapsed()),
             Ok(None) => (by_heartbeats().await, ASK),
@@ -150,8 +151,9 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Returns the read index, if the follower `id` confirms this node as leader.
-    async fn ask_for_vote(&self, id: u64) -> Option<u64> {
-        match self.peers.get(id)?.reads.call_if_known(&Request::SavedVote, ASK).await? {
+    async fn ask_for_vote(&self, lane: &Lane, id: u64) -> Option<u64> {
+        let peer = self.peers.get(id)?;
+        match lane.to(&peer).reads.call_if_known(&Request::SavedVote, ASK).await? {
             Ok(Answer::SavedVote(vote)) => self.witnessed_index(Witness { id, vote }),
             Ok(_) | Err(_) => None,
         }
