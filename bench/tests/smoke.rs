@@ -93,9 +93,9 @@ fn the_suites_run_and_leave_nothing_behind() {
 
     assert_eq!(of("machine")[0]["quorate"], "quorate stand-in");
     let loads = of("load");
-    // 2 numbers of clients × 4 operations; × 3 operations and a bare answer; 1 + 3 × 2 costs of 3 operations; 3 variants × 2
+    // 2 numbers of clients × 4 operations; × 4 operations and a bare answer; 3 × 3 costs of 3 operations; 3 variants × 2
     // numbers of clients × few, echo, many.
-    assert_eq!(loads.len(), 2 * 4 + 2 * 4 + 7 * 3 + 3 * 2 * 3, "{stderr}");
+    assert_eq!(loads.len(), 2 * 4 + 2 * 5 + 9 * 3 + 3 * 2 * 3, "{stderr}");
     let echoes = loads.iter().filter(|load| load["system"] == "echo");
     assert_eq!(echoes.count(), 2 + 3 * 2);
     for load in loads {
@@ -365,6 +365,11 @@ mod stand_in {
                     std::fs::write(self.changed(name), "").unwrap();
                     (200, sent)
                 }
+                // The user, the provider and the client for refresh tokens.
+                ("PUT", _) if header("accept-api-version").as_deref() == Some("protocol=2.1") => {
+                    assert_eq!(header("iplanetdirectorypro").as_deref(), Some("session"));
+                    (200, serde_json::from_str(body).unwrap())
+                }
                 ("PUT", path) => {
                     let id = path.strip_prefix("/am/json/realms/root/realm-config/agents/OAuth2Client/").unwrap();
                     assert_eq!(header("iplanetdirectorypro").as_deref(), Some("session"));
@@ -376,13 +381,19 @@ mod stand_in {
                     if new { (201, json!({ "_id": id })) } else { (412, json!({ "code": 412 })) }
                 }
                 ("POST", "/am/oauth2/access_token") if client_is_known() => {
-                    assert_eq!(body, "grant_type=client_credentials");
+                    let of_user = body.starts_with("grant_type=password&")
+                        || body.starts_with("grant_type=refresh_token&refresh_token=stand-in-");
+                    assert!(of_user || body == "grant_type=client_credentials", "{body}");
                     let number = self.issued.fetch_add(1, Ordering::Relaxed);
                     if number == 2000 {
                         std::fs::write(format!("{}/busy", self.data), "").unwrap();
                     }
                     let token = format!("stand-in-{}-{number}", self.id);
-                    (200, json!({ "access_token": token, "scope": "api", "token_type": "Bearer", "expires_in": 86399 }))
+                    let mut tokens = json!({ "access_token": token, "scope": "api", "token_type": "Bearer" });
+                    if of_user {
+                        tokens["refresh_token"] = json!(token);
+                    }
+                    (200, tokens)
                 }
                 ("POST", "/am/oauth2/introspect") if client_is_known() => {
                     (200, json!({ "active": !self.denies && body.starts_with("token=stand-in-"), "scope": "api" }))
