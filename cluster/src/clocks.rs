@@ -145,7 +145,7 @@ impl<O: Owners> Node<O> {
 
     /// Returns how far log time is ahead of the time of a majority, in milliseconds. Times in tokens are log times.
     pub fn log_time_error(&self) -> Option<i64> {
-        self.0.reckoning.ahead(self.0.reading())
+        self.0.log_time_error()
     }
 }
 
@@ -153,6 +153,11 @@ impl<O: Owners> Shared<O> {
     /// Reads both clocks of this host.
     pub fn reading(&self) -> Reading {
         Reading { wall: (self.settings.clock)(), steady: self.clocks.steady() }
+    }
+
+    /// See [`Node::log_time_error`].
+    fn log_time_error(&self) -> Option<i64> {
+        self.reckoning.ahead(self.reading(), self.applied.borrow().at)
     }
 
     /// Returns the time stamp for the next entry of this node.
@@ -259,7 +264,7 @@ impl<O: Owners> Shared<O> {
         if self.compare().await.comparison == Comparison::Undecided {
             return Err(AdminError::refused("the clocks of no majority agree: set them right first"));
         }
-        let ahead = self.reckoning.ahead(self.reading()).unwrap_or_default();
+        let ahead = self.log_time_error().unwrap_or_default();
         if ahead <= MAX_CLOCK_ERROR.0 as i64 {
             return Err(AdminError::refused("log time is right already"));
         }
@@ -312,11 +317,11 @@ async fn follow<O: Owners>(shared: &Shared<O>) {
         let applied = shared.applied.borrow().at;
         let live = shared.clocks.live.load(Ordering::Relaxed);
         shared.reckoning.follow(shared.clocks.steady(), applied, live, shared.leads());
-        let ahead = live && shared.reckoning.ahead(shared.reading()).is_some_and(|ahead| ahead > MAX_STEERED.0 as i64);
+        let ahead = live && shared.log_time_error().is_some_and(|ahead| ahead > MAX_STEERED.0 as i64);
         if ahead && !was_ahead {
             tracing::warn!(
                 node = shared.settings.node_id,
-                ahead_ms = shared.reckoning.ahead(shared.reading()),
+                ahead_ms = shared.log_time_error(),
                 "log time was led into the future by a wrong clock: lifetimes are kept, but times in tokens are wrong; see \
                  `quorate cluster reset-time`"
             );

@@ -161,6 +161,16 @@ impl State {
         self.at + Span(if self.slower { passed - passed / SLOWER } else { passed })
     }
 
+    /// Like [`Self::now`], but also right after a start, when the time since the last entry was not counted.
+    fn estimate(&self, reading: Reading, applied: Stamp) -> Stamp {
+        let now = self.now(reading.steady).max(applied);
+        if self.followed {
+            return now;
+        }
+        let day = reading.at(self.source.map_or(reading.offset(), |source| source.offset));
+        now.max(day.in_era_of(now))
+    }
+
     fn set(&mut self, at: Stamp, steady: Span) {
         (self.at, self.since, self.slower) = (at, steady, false);
     }
@@ -293,13 +303,7 @@ impl Reckoning {
 
     /// Returns this node's estimate of the current log time.
     pub fn now(&self, reading: Reading, applied: Stamp) -> Stamp {
-        let state = self.state();
-        let now = state.now(reading.steady).max(applied);
-        if state.followed {
-            return now;
-        }
-        let day = reading.at(state.source.map_or(reading.offset(), |source| source.offset));
-        now.max(day.in_era_of(now))
+        self.state().estimate(reading, applied)
     }
 
     /// Whether an item that expires at `next` should have expired by now, although log time has not reached `next`.
@@ -321,10 +325,10 @@ impl Reckoning {
     }
 
     /// Returns how far log time is ahead of the time that clocks agree on, in milliseconds, or `None` if they do not agree.
-    pub fn ahead(&self, reading: Reading) -> Option<i64> {
+    pub fn ahead(&self, reading: Reading, applied: Stamp) -> Option<i64> {
         let state = self.state();
         let source = state.source.filter(|source| source.corrects)?;
-        let now = state.now(reading.steady);
+        let now = state.estimate(reading, applied);
         Some(difference(now.0, reading.at(source.offset).in_era_of(now).0))
     }
 }
@@ -424,6 +428,16 @@ mod tests {
     }
 
     #[test]
+    fn a_start_does_not_make_log_time_look_wrong() {
+        let (reckoning, now) = (Reckoning::default(), host(YEAR as u64, 0));
+        reckoning.compare(now, true, &[], 1);
+        assert_eq!(reckoning.ahead(now, Stamp(0)), Some(0), "nothing is applied yet");
+        reckoning.follow(now.steady, day(0), false, false);
+        assert_eq!(reckoning.ahead(now, day(0)), Some(0), "the last entry is a year old");
+        assert_eq!(reckoning.ahead(now, now.wall.plus(HOUR)), Some(HOUR), "an entry is from the future");
+    }
+
+    #[test]
     fn time_that_nobody_counted_has_passed() {
         // After a start: with an agreeing majority, and with only the clock that is furthest behind.
         for (others, voters) in [(vec![other(HOUR as u64, 0); 2], 3), (vec![other(HOUR as u64, 0)], 2)] {
@@ -486,10 +500,10 @@ mod tests {
         assert!(!reckoning.end_era(host(0, 0), led_away), "nothing was compared");
         reckoning.compare(host(0, 0), true, &[], 1);
         assert!(reckoning.stamp(host(0, 0), led_away) >= led_away);
-        assert!(reckoning.ahead(host(0, 0)).is_some_and(|ahead| ahead == YEAR));
+        assert!(reckoning.ahead(host(0, 0), led_away).is_some_and(|ahead| ahead == YEAR));
         assert!(reckoning.end_era(host(1000, 0), led_away));
         let next = reckoning.stamp(host(2000, 0), led_away);
         assert!(next > led_away + Span(YEAR as u64) && next.unix_millis() == day(2000).0);
-        assert_eq!(reckoning.ahead(host(2000, 0)), Some(0));
+        assert_eq!(reckoning.ahead(host(2000, 0), next), Some(0));
     }
 }
