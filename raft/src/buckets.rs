@@ -30,26 +30,42 @@ impl Key for ProposalId {
 /// Map that can be frozen. See the module documentation. Iterates in key order, whatever the order of the writes (G9).
 #[derive(Clone, Debug)]
 pub struct Buckets<V, K = TokenHash> {
+    /// None until the first write, because many maps are never used.
     buckets: Vec<Arc<BTreeMap<K, V>>>,
     len: usize,
 }
 
 impl<V, K> Default for Buckets<V, K> {
     fn default() -> Self {
-        // All empty buckets share one map until they are written to.
-        Self { buckets: vec![Arc::default(); BUCKETS], len: 0 }
+        Self { buckets: Vec::new(), len: 0 }
     }
 }
 
 impl<V: PartialEq, K: PartialEq> PartialEq for Buckets<V, K> {
     fn eq(&self, other: &Self) -> bool {
-        self.buckets == other.buckets
+        self.iter().eq(other.iter())
     }
 }
 
 /// Returns the first thirteen bits of the key, so that bucket order is key order.
 fn bucket(key: &impl Key) -> usize {
     usize::from(key.head() >> 3)
+}
+
+impl<V, K> Buckets<V, K> {
+    /// Returns all entries in key order.
+    pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+        self.buckets.iter().flat_map(|bucket| bucket.iter())
+    }
+
+    /// Returns a bucket for writing.
+    fn place(&mut self, number: usize) -> &mut Arc<BTreeMap<K, V>> {
+        if self.buckets.is_empty() {
+            // All empty buckets share one map until they are written to.
+            self.buckets = vec![Arc::default(); BUCKETS];
+        }
+        &mut self.buckets[number]
+    }
 }
 
 impl<V: Clone, K: Key + Clone> Buckets<V, K> {
@@ -65,35 +81,27 @@ impl<V: Clone, K: Key + Clone> Buckets<V, K> {
 
     /// Returns the value under `key`.
     pub fn get(&self, key: &K) -> Option<&V> {
-        self.buckets[bucket(key)].get(key)
+        self.buckets.get(bucket(key))?.get(key)
     }
 
     /// Returns the keys from `first` on that are in its bucket: at least all with the same head.
     pub fn bucket_from(&self, first: &K) -> impl Iterator<Item = &K> + use<'_, V, K> {
-        self.buckets[bucket(first)].range(first..).map(|(key, _)| key)
+        self.buckets.get(bucket(first)).map(|bucket| bucket.range(first..)).unwrap_or_default().map(|(key, _)| key)
     }
 
     /// Stores `value` under `key`. Returns the previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        let former = Arc::make_mut(&mut self.buckets[bucket(&key)]).insert(key, value);
+        let former = Arc::make_mut(self.place(bucket(&key))).insert(key, value);
         self.len += usize::from(former.is_none());
         former
     }
 
     /// Removes and returns the value under `key`. Copies nothing if there is none.
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let bucket = &mut self.buckets[bucket(key)];
-        if !bucket.contains_key(key) {
-            return None;
-        }
+        let bucket = self.buckets.get_mut(bucket(key)).filter(|bucket| bucket.contains_key(key))?;
         let former = Arc::make_mut(bucket).remove(key);
         self.len -= usize::from(former.is_some());
         former
-    }
-
-    /// Returns all entries in key order.
-    pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
-        self.buckets.iter().flat_map(|bucket| bucket.iter())
     }
 }
 
@@ -108,7 +116,7 @@ impl<V: Clone, K: Key + Clone> FromIterator<(K, V)> for Buckets<V, K> {
             let rest = std::iter::from_fn(|| sorted.next_if(|(key, _)| bucket(key) == number));
             let one: BTreeMap<K, V> = std::iter::once((first, value)).chain(rest).collect();
             buckets.len += one.len();
-            buckets.buckets[number] = Arc::new(one);
+            *buckets.place(number) = Arc::new(one);
         }
         buckets
     }
@@ -122,6 +130,17 @@ mod tests {
         let mut bytes = [0; 32];
         bytes[..4].copy_from_slice(&n.wrapping_mul(0x9E37_79B9).to_be_bytes());
         TokenHash(bytes)
+    }
+
+    #[test]
+    fn a_map_that_was_never_written_is_like_one_that_was_emptied() {
+        let (mut unused, mut emptied) = (Buckets::<u32>::default(), Buckets::default());
+        emptied.insert(key(1), 1);
+        assert_ne!(unused, emptied);
+        emptied.remove(&key(1));
+        assert_eq!((unused.remove(&key(1)), unused.get(&key(1))), (None, None));
+        assert_eq!((unused.bucket_from(&key(0)).count(), unused.buckets.capacity()), (0, 0));
+        assert_eq!(unused, emptied);
     }
 
     #[test]

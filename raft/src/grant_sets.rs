@@ -370,8 +370,8 @@ pub struct GrantSets {
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
     pub(crate) now: Stamp,
-    pub(crate) access: Vec<AccessToken>,
-    pub(crate) ended: Vec<(AccessToken, Stamp)>,
+    pub(crate) access: Vec<Arc<AccessToken>>,
+    pub(crate) ended: Vec<(Arc<AccessToken>, Stamp)>,
     pub(crate) codes: Vec<(TokenHash, StoredCode)>,
     pub(crate) revoked: Vec<(GrantId, Stamp)>,
     pub(crate) refresh: Vec<(TokenHash, StoredRefresh)>,
@@ -756,11 +756,10 @@ impl GrantSets {
             expirations.push((code.forget, Expiring::Code(hash)));
             restored.codes.insert(hash, Arc::new(code));
         }
-        let access: Vec<_> = access.into_iter().map(|token| restored.adopt(token)).collect();
+        restored.count_templates(access.iter().chain(ended.iter().map(|(token, _)| token)));
         restored.access = access.into_iter().collect();
         for (token, forget) in ended {
             expirations.push((forget, Expiring::Ended(token.id.hash)));
-            let token = restored.adopt(token);
             restored.ended.insert(token.id.hash, (token, forget));
         }
         for (grant, until) in revoked {
@@ -782,10 +781,15 @@ impl GrantSets {
         restored
     }
 
-    /// Returns a token from a snapshot, with the template stored in this shard.
-    fn adopt(&mut self, token: AccessToken) -> Arc<AccessToken> {
-        let template = self.intern(token.template);
-        Arc::new(AccessToken { template, ..token })
+    /// Stores the templates of tokens from a snapshot. The tokens share them already, so each is looked up only once.
+    fn count_templates<'t>(&mut self, tokens: impl Iterator<Item = &'t Arc<AccessToken>>) {
+        let mut uses = BTreeMap::new();
+        for token in tokens {
+            uses.entry(Arc::as_ptr(&token.template)).or_insert((&token.template, 0)).1 += 1;
+        }
+        for (template, count) in uses.into_values() {
+            *self.templates.entry(template.clone()).or_default() += count;
+        }
     }
 }
 

@@ -46,7 +46,7 @@ pub use documents::{Document, DocumentKey, Documents, Kind, Precondition, Write}
 pub use grant_sets::{AccessToken, GrantSets};
 pub use ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq};
 pub use journeys::Journeys;
-pub use live_tokens::{ByHash, LiveTokens, TokenId};
+pub use live_tokens::{LiveTokens, TokenId};
 pub use owners::{Committed, Owned, Owners};
 pub use sessions::{Session, SessionData, Sessions};
 pub use signals::Signals;

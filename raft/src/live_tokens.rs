@@ -11,13 +11,7 @@ use crate::{
     time::Stamp,
     token::TokenHash,
 };
-use std::{
-    borrow::Borrow,
-    cmp::Ordering,
-    collections::BTreeSet,
-    hash::{Hash, Hasher},
-    sync::Arc,
-};
+use std::{cmp::Ordering, collections::BTreeSet, sync::Arc};
 
 /// Id of a token: its grant, and the hash of its handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,7 +24,7 @@ pub struct TokenId {
 
 /// Token, compared by its hash. Equal means the same handle.
 #[derive(Clone, Debug)]
-pub struct ByHash(pub Arc<AccessToken>);
+struct ByHash(Arc<AccessToken>);
 
 /// Item of an index: a number by which tokens are sorted first, and the token. `None` comes before all tokens with that
 /// number, and is only searched for.
@@ -62,18 +56,6 @@ const WHEN: u64 = u32::MAX as u64;
 /// The first bytes of the grant, and then the time: so a grant's next token comes after its last, however many it has (G8).
 fn by_grant(token: &AccessToken) -> u64 {
     first_bytes(&token.id.grant.0) & !WHEN | token.issued.0 & WHEN
-}
-
-impl Borrow<TokenHash> for ByHash {
-    fn borrow(&self) -> &TokenHash {
-        &self.0.id.hash
-    }
-}
-
-impl Hash for ByHash {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.id.hash.hash(state);
-    }
 }
 
 impl Ord for ByHash {
@@ -184,7 +166,12 @@ impl LiveTokens {
 impl FromIterator<Arc<AccessToken>> for LiveTokens {
     fn from_iter<I: IntoIterator<Item = Arc<AccessToken>>>(tokens: I) -> Self {
         let tokens: Vec<_> = tokens.into_iter().collect();
-        let index = |number| tokens.iter().map(move |token| item(number, token));
+        let index = |number| {
+            let mut items: Vec<Item> = tokens.iter().map(|token| item(number, token)).collect();
+            // This reads no token. If they came sorted by hash, as in a snapshot, nothing is left to sort afterwards.
+            items.sort_by_key(|(number, _)| *number);
+            items.into_iter()
+        };
         Self {
             by_hash: index(by_hash).map(|item| (item, ())).collect(),
             by_death: index(by_death).collect(),

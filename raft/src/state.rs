@@ -326,10 +326,10 @@ struct ShardParts {
 
 impl ShardParts {
     /// Returns the token with its template.
-    fn token(&self, (hash, stored): (TokenHash, StoredAccess)) -> Result<AccessToken, CodecError> {
+    fn token(&self, (hash, stored): (TokenHash, StoredAccess)) -> Result<Arc<AccessToken>, CodecError> {
         let StoredAccess { template, grant, issued, expires, auth_time, audit_counter } = stored;
         let template = self.templates.get(&template).ok_or_else(|| broken("a token without template"))?.clone();
-        Ok(AccessToken { id: TokenId { grant, hash }, template, issued, expires, auth_time, audit_counter })
+        Ok(Arc::new(AccessToken { id: TokenId { grant, hash }, template, issued, expires, auth_time, audit_counter }))
     }
 }
 

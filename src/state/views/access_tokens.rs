@@ -3,18 +3,25 @@
 //! The maps of the other views leave a mark for each removed entry, and are copied whole when the marks have filled them.
 //! With a million tokens, that would take a third of the owners' time. This view is many small tables, each with its own lock.
 
-use super::Prefix;
-use quorate_raft::{AccessToken, ByHash, TokenHash};
-use std::{
-    collections::HashSet,
-    hash::BuildHasherDefault,
-    sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard},
-};
+use hashbrown::hash_table::{HashTable, OccupiedEntry};
+use quorate_raft::{AccessToken, TokenHash};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 /// Number of tables: so many that a reader hardly ever meets an owner, and that a table grows in a fraction of a millisecond.
 const TABLES: usize = 1024;
 
-type Table = HashSet<ByHash, BuildHasherDefault<Prefix>>;
+/// A token with its [`tail`], so that a table grows without reading tokens from all over the memory.
+type Item = (u64, Arc<AccessToken>);
+type Table = HashTable<Item>;
+
+/// Returns the last bytes of a hash, which tell the place in a table.
+fn tail(hash: &TokenHash) -> u64 {
+    hash.0.last_chunk().copied().map_or(0, u64::from_be_bytes)
+}
+
+fn has(hash: &TokenHash) -> impl Fn(&Item) -> bool {
+    move |(known, token)| *known == tail(hash) && token.id.hash == *hash
+}
 
 /// Access tokens by the hash of their handle, whether or not they have expired.
 pub struct AccessTokens(Vec<RwLock<Table>>);
@@ -35,27 +42,27 @@ fn write(table: &RwLock<Table>) -> RwLockWriteGuard<'_, Table> {
 }
 
 impl AccessTokens {
-    /// Chooses the table by the end of the hash, because the tables use its beginning.
+    /// Chooses the table by the beginning of the hash, so that the sorted tokens of a snapshot fill one table after the other.
     fn table(&self, hash: &TokenHash) -> &RwLock<Table> {
-        let [.., high, low] = hash.0;
-        &self.0[usize::from(u16::from_be_bytes([high, low])) % TABLES]
+        let [high, low, ..] = hash.0;
+        &self.0[(usize::from(u16::from_be_bytes([high, low])) * TABLES) >> u16::BITS]
     }
 
     pub(super) fn get(&self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
-        read(self.table(hash)).get(hash).map(|ByHash(token)| token.clone())
+        read(self.table(hash)).find(tail(hash), has(hash)).map(|(_, token)| token.clone())
     }
 
     /// Stores a token, or removes it.
     pub(crate) fn set(&self, hash: TokenHash, token: Option<Arc<AccessToken>>) {
         let mut table = write(self.table(&hash));
         match token {
-            Some(token) => drop(table.replace(ByHash(token))),
-            None => drop(table.remove(&hash)),
+            Some(token) => drop(table.entry(tail(&hash), has(&hash), |(tail, _)| *tail).insert((tail(&hash), token))),
+            None => drop(table.find_entry(tail(&hash), has(&hash)).map(OccupiedEntry::remove)),
         }
         // Memory follows the number of live tokens (G8).
         let needed = table.len().max(4);
         if table.capacity() > 8 * needed {
-            table.shrink_to(2 * needed);
+            table.shrink_to(2 * needed, |(tail, _)| *tail);
         }
     }
 
@@ -71,7 +78,7 @@ impl AccessTokens {
 
     /// Returns every token that is there all the while, once, in no order. No table is locked while the caller works.
     pub fn iter(&self) -> impl Iterator<Item = Arc<AccessToken>> {
-        self.0.iter().flat_map(|table| read(table).iter().map(|ByHash(token)| token.clone()).collect::<Vec<_>>())
+        self.0.iter().flat_map(|table| read(table).iter().map(|(_, token)| token.clone()).collect::<Vec<_>>())
     }
 }
 
@@ -112,6 +119,17 @@ mod tests {
         assert!(kept.iter().all(|token| view.get(&token.id.hash).as_ref() == Some(token)));
         assert!(gone.iter().all(|token| view.get(&token.id.hash).is_none()));
         assert!(view.len() == kept.len() && room() < full / 3, "{} of {full}", room());
+    }
+
+    #[test]
+    fn a_token_is_found_only_by_its_whole_hash() {
+        let (view, token) = (AccessTokens::default(), tokens(1).remove(0));
+        let mut alike = token.id.hash;
+        alike.0[16] ^= 1;
+        view.set(token.id.hash, Some(token.clone()));
+        assert_eq!(view.get(&alike), None);
+        view.set(alike, None);
+        assert_eq!(view.get(&token.id.hash), Some(token));
     }
 
     #[test]
