@@ -175,13 +175,13 @@ async fn stage(
     let few_name = format!("{FEW} of one client, beside {name}");
     let (mut of_subject, mut of_alone, mut of_few) = (Cost::default(), Cost::default(), Cost::default());
     let mut turns = [
-        (cluster, subject, name, &mut of_subject),
-        (&few.empty, &few.alone, "an empty cluster", &mut of_alone),
-        (cluster, &few.beside, &few_name, &mut of_few),
+        ([cluster, &few.empty], subject, name, &mut of_subject),
+        ([&few.empty, cluster], &few.alone, "an empty cluster", &mut of_alone),
+        ([cluster, &few.empty], &few.beside, &few_name, &mut of_few),
     ];
     for run in 0..settings.runs {
-        for (cluster, subject, state, cost) in &mut turns {
-            measure(cluster, subject, (state, run), cost, settings, report).await?;
+        for (clusters, subject, state, cost) in &mut turns {
+            measure(*clusters, subject, (state, run), cost, settings, report).await?;
         }
         turns.reverse();
     }
@@ -191,9 +191,9 @@ async fn stage(
     ])
 }
 
-/// Adds one run of a subject's operations to `cost`.
+/// Adds one run of a subject's operations to `cost`. The `other` cluster is idle meanwhile.
 async fn measure(
-    cluster: &Cluster,
+    [cluster, other]: [&Cluster; 2],
     subject: &Subject,
     (state, run): (&str, usize),
     cost: &mut Cost,
@@ -208,7 +208,7 @@ async fn measure(
         run,
         state: state.to_owned(),
     };
-    let pids = Pids { servers: cluster.pids(), idle: Vec::new() };
+    let pids = Pids { servers: cluster.pids(), idle: other.pids() };
     let plan =
         Plan { clients: CLIENTS, threads: settings.threads, warmup: settings.warmup, measure: settings.measure, pids };
     let of = |name: &str, op: usize, run: &Run<Vec<Token>>| Measured::of(&label, name, op, run);
