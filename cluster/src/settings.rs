@@ -41,6 +41,9 @@ pub struct Settings {
     pub timing: Timing,
     /// Limits in number and size.
     pub limits: Limits,
+    /// Whether processor time that this node does not use is lost, and not saved for later as under a quota. A busy
+    /// single node then waits for its disk without sleeping.
+    pub has_own_processors: bool,
 }
 
 /// Intervals and timeouts.
@@ -146,6 +149,7 @@ impl Settings {
             next_expiration: Arc::new(|| None),
             timing: Timing::default(),
             limits: Limits::default(),
+            has_own_processors: false,
         }
     }
 
@@ -191,6 +195,7 @@ impl fmt::Debug for Settings {
             .field("security", &self.security)
             .field("timing", &self.timing)
             .field("limits", &self.limits)
+            .field("has_own_processors", &self.has_own_processors)
             .finish_non_exhaustive()
     }
 }

@@ -1,13 +1,15 @@
 //! Tests without faults.
 
-use crate::harness::{Cluster, active, issue, issue_for, must_issue, now, revoke};
+use crate::harness::{Cluster, active, issue, issue_for, must_issue, now, plaintext, revoke};
+use futures_util::future::join_all;
 use quorate_cluster::{Operation, ProposeError, ReadError, Role};
 use quorate_raft::{
     Command, Draft, Kind, Outcome, Precondition, ProposalId, RealmPath, Refusal, Span, Stamp, Write,
     documents::{Change, DocumentKey, WriteDocuments},
     limits::DRAFT_WINDOW_MS,
 };
-use std::sync::Arc;
+use rustix::time::{ClockId, clock_gettime};
+use std::{sync::Arc, time::Duration};
 
 /// Goal: every node reflects what any node has acknowledged (G2), and every node knows all members.
 #[tokio::test]
@@ -163,7 +165,7 @@ async fn the_leader_ticks_when_something_is_due() {
     }
     assert!(now() >= expires, "and so has the leader's");
     let at = cluster.node(1).health().applied;
-    tokio::time::sleep(std::time::Duration::from_millis(600)).await;
+    tokio::time::sleep(Duration::from_millis(600)).await;
     assert_eq!(cluster.node(1).health().applied, at, "nothing is due, so nothing is written");
 }
 
@@ -191,4 +193,23 @@ async fn bounds_are_kept_at_the_door() {
     for answer in waiting {
         assert!(matches!(answer.await.expect("no panic"), Ok(Outcome::Issued { .. })));
     }
+}
+
+/// Goal: a writer that stays awake lets Raft work on the same thread, and needs no processor when the crowd has gone.
+#[tokio::test]
+async fn a_single_node_sleeps_again_after_a_crowd() {
+    const QUIET: Duration = Duration::from_secs(1);
+    let cluster = Cluster::with(1, plaintext, |settings| settings.has_own_processors = true).await;
+    let node = cluster.node(1);
+    for first in [0, 100, 200] {
+        join_all((first..first + 100).map(|n| must_issue(node, n))).await;
+    }
+    assert!((0..300).all(|n| active(node, n)));
+    let used = cluster.on(1, |_| async {
+        let before = clock_gettime(ClockId::ThreadCPUTime);
+        tokio::time::sleep(QUIET).await;
+        Duration::try_from(clock_gettime(ClockId::ThreadCPUTime) - before).expect("time does not run backwards")
+    });
+    let used = used.await.expect("no panic");
+    assert!(used < QUIET / 4, "{used:?} of processor time without a request");
 }
