@@ -126,6 +126,14 @@ impl Active {
         }
     }
 
+    /// Whether `aud` names the client `id`.
+    pub fn is_addressed_to(&self, id: &str) -> bool {
+        match self {
+            Self::Opaque(token) => Modification::from_text(&token.template.extra).aud.is_some_and(|aud| aud.has(id)),
+            Self::ClientBased(claims) => claims.aud.has(id),
+        }
+    }
+
     /// Returns the key to which the token is bound; `None` for a bearer token.
     pub fn confirmation(&self) -> Option<Confirmation> {
         match self {

@@ -72,6 +72,9 @@ pub struct AccessClaims<'a> {
     /// Addressees at the time of issue, if caveats have narrowed them.
     #[serde(skip)]
     pub issued_aud: Option<Addressees>,
+    /// Whether the token was issued in the form of RFC 9068.
+    #[serde(skip)]
+    pub is_standard: bool,
     /// Start of validity, seconds since the epoch.
     pub nbf: u64,
     /// Grant type, as in requests.
@@ -243,13 +246,15 @@ pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
     if name != ACCESS_TOKEN || json["cts"] != CTS {
         return Ok(Some(Read::Other(name.to_owned())));
     }
+    // Only the form of RFC 9068 has the scope as one string.
+    let is_standard = json["scope"].is_string();
     if let Value::String(words) = &json["scope"] {
         json["scope"] = words.split_ascii_whitespace().collect();
     }
     let Ok(mut claims) = AccessClaims::deserialize(&json) else {
         return Ok(None);
     };
-    claims.fields = added_fields(json);
+    (claims.fields, claims.is_standard) = (added_fields(json), is_standard);
     let realm = RealmPath::from(&*claims.realm);
     let ours = BaseUrl::has_issued(app, &realm, &claims.iss) || microservices::has_issued(app, &realm, &claims.iss);
     Ok(ours.then(|| Read::Access(Box::new(claims))))

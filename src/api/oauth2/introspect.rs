@@ -5,8 +5,10 @@
 //! | 7662 §2.1 | `token` REQUIRED; the caller authenticates                  | [`answer`]       |
 //! |           | public clients cannot introspect                            | [`answer`]       |
 //! | 7662 §2.2 | inactive: only `{"active":false}`                           | `Inactive`       |
-//! | AM        | allowed: the client of an opaque token, the `aud` of a JWT, | `may_introspect` |
+//! | 7662 §4   | allowed: the clients in `aud`, the requesting client,       | `may_introspect` |
 //! |           | clients with a special scope in their profile               |                  |
+//! | AM        | a JWT in AM's form belongs to its `aud`, which is reported  | `in_form_of_am`  |
+//! |           | as `client_id`                                              |                  |
 //! | 7662 §4   | for all others, the token looks inactive                    | [`answer`]       |
 //! | 9701      | the response as a signed or encrypted JWT                   | `respond`        |
 
@@ -19,6 +21,7 @@ use super::{
     authenticate::{AuthenticatedClient, authenticate},
     caveats::Caveats,
     client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
+    client_based::AccessClaims,
     confirmation::Confirmation,
     error::{Error, Result},
     issue::now,
@@ -142,16 +145,12 @@ async fn respond(
 
 /// Returns what is told about an active access token.
 pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t> {
-    let (facts, modification) = (token.facts(), token.modification());
+    let (facts, modification, of_am) = (token.facts(), token.modification(), in_form_of_am(token));
     Answer {
         active: true,
         scope: scope::joined(facts.scope),
         realm: facts.realm,
-        // As in AM, `client_id` of a client-based token is its audience.
-        client_id: match token {
-            Active::Opaque(_) => facts.client,
-            Active::ClientBased(claims) => claims.issued_aud.as_ref().unwrap_or(&claims.aud).first(),
-        },
+        client_id: of_am.map_or(facts.client, |claims| claims.issued_aud.as_ref().unwrap_or(&claims.aud).first()),
         user_id: facts.owner,
         username: facts.owner,
         token_type: Confirmation::token_type(modification.cnf.as_ref()),
@@ -166,11 +165,8 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t>
         },
         auth_grant_id: token.auth_grant_id(),
         audit_tracking_id: Some(token.audit_tracking_id()),
-        // As in AM, a client-based token shows its only addressee as `client_id`.
-        aud: modification.aud.filter(|aud| match token {
-            Active::Opaque(_) => true,
-            Active::ClientBased(claims) => aud.are_several() || claims.issued_aud.is_some(),
-        }),
+        // AM leaves it out if `client_id` has the same value.
+        aud: modification.aud.filter(|aud| of_am.is_none_or(|claims| aud.are_several() || claims.issued_aud.is_some())),
         act: modification.act,
         cnf: modification.cnf,
         policy_result: modification.policy_result,
@@ -224,15 +220,20 @@ fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &
     }
 }
 
-/// Whether `client` may see the token. Opaque tokens belong to the client they were issued to, client-based ones to
-/// their `aud`. Special scopes allow access to the tokens of other clients.
+/// Returns the claims of a JWT in AM's form; `None` for an opaque token and for a JWT in the form of RFC 9068.
+fn in_form_of_am(token: &Active) -> Option<&AccessClaims<'static>> {
+    match token {
+        Active::ClientBased(claims) if !claims.is_standard => Some(claims),
+        Active::ClientBased(_) | Active::Opaque(_) => None,
+    }
+}
+
+/// Whether `client` may see an access token: it requested the token, is in its `aud`, or has a special scope. As in AM,
+/// requesting a JWT in AM's form counts only with `includeClientIdClaimInStatelessTokens`.
 fn may_introspect(request: &Request<'_>, provider: &Provider, client: &AuthenticatedClient, token: &Active) -> bool {
-    let id = client.id.as_str();
-    let owns = match token {
-        Active::Opaque(token) => token.template.client == client.id,
-        Active::ClientBased(claims) => claims.aud.has(id) || (provider.client_id_owns && claims.client_id == id),
-    };
-    may_see(client, &request.realm, &RealmPath::from(token.facts().realm), owns)
+    let (id, facts) = (client.id.as_str(), token.facts());
+    let is_requester = facts.client == id && (provider.client_id_owns || in_form_of_am(token).is_none());
+    may_see(client, &request.realm, &RealmPath::from(facts.realm), is_requester || token.is_addressed_to(id))
 }
 
 /// Whether `client`, which asks in the realm `here`, may see a token of the realm `there`.

@@ -282,6 +282,7 @@ impl Grant<'_> {
             auth_grant_id: secrets::grant_text(&self.id),
             aud: self.content.modification.aud.clone().unwrap_or_else(|| Addressees::one(self.client.id.0.clone())),
             issued_aud: None,
+            is_standard: self.settings.has_standard_tokens,
             nbf: iat,
             grant_type: self.grant_type.name().into(),
             scope: Cow::Borrowed(&self.content.scope),

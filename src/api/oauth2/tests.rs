@@ -2,6 +2,7 @@
 //! common test environment and the rules for all endpoints.
 
 mod assertions;
+mod audience;
 mod authorization_details;
 mod authorize;
 mod backchannel;
