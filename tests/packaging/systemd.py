@@ -1,0 +1,110 @@
+"""Runs the binary under the seccomp filters of the systemd unit: snapshots, backups, slow scripts and a restart.
+
+Usage: python3 -m tests.packaging.systemd BINARY [--unit FILE]
+"""
+
+import argparse
+import os
+import secrets
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from base64 import b64encode
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path
+
+from tests.harness.node import Node, require, run
+
+from . import sandbox
+
+UNIT = Path(__file__).resolve().parents[2] / "deploy/debian/quorate.service"
+PASSWORD = secrets.token_hex(16)
+Command = Sequence[str | Path]
+
+
+def check_filter_is_effective(launcher: Command, directory: Path) -> None:
+    denied_call = [sys.executable, "-c", "import os; os.sched_setaffinity(0, os.sched_getaffinity(0))"]
+    status = subprocess.run([*launcher, *denied_call], cwd=directory, check=False).returncode
+    require(status == -signal.SIGSYS, f"a denied system call ended with status {status}, not with SIGSYS")
+
+
+def log_in(node: Node) -> dict[str, str]:
+    """Returns the headers for requests of the administrator."""
+    credentials = {"X-OpenAM-Username": "amAdmin", "X-OpenAM-Password": PASSWORD, "Accept-API-Version": "resource=2.1"}
+    status, body = node.request("POST", "/am/json/authenticate", credentials, {})
+    require(status == 200, f"login failed: {status} {body}")
+    return {"iPlanetDirectoryPro": body["tokenId"], "X-Requested-With": "test"}
+
+
+def has_idle_child(parent: int) -> bool:
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):  # the process has ended
+            is_child = int(stat.read_text().rpartition(")")[2].split()[1]) == parent
+            if is_child and os.sched_getscheduler(int(stat.parent.name)) == os.SCHED_IDLE:
+                return True
+    return False
+
+
+def check_slow_script(node: Node) -> None:
+    """A script that computes for long enough to get the lowest priority still returns its result."""
+    headers = log_in(node)
+    # The priority depends on processor time. On a busy machine, it takes more real time to use that much.
+    for milliseconds in (400, 800, 1600, 3200, 6400):
+        source = f"var end = Date.now() + {milliseconds}; while (Date.now() < end) {{}} authorized = true;"
+        script = {"context": "POLICY_CONDITION", "script": b64encode(source.encode()).decode()}
+        was_idle = False
+        with ThreadPoolExecutor(1) as pool:
+            response = pool.submit(node.request, "POST", "/am/json/scripts?_action=test", headers, script)
+            while not response.done():
+                was_idle = was_idle or has_idle_child(node.process.pid)
+                time.sleep(0.01)
+        status, body = response.result()
+        require(status == 200 and body["success"] and body["result"]["authorized"], f"the slow script failed: {body}")
+        if was_idle:
+            return
+    require(False, "no script process got the scheduling policy SCHED_IDLE")
+
+
+def check_backups_and_restart(program: Command, directory: Path) -> None:
+    backups = directory / "backups"
+    backups.mkdir()
+    with Node(program, directory, {"QUORATE_ADMIN_PASSWORD": PASSWORD, "QUORATE_BACKUPS_PLACE": str(backups)}) as node:
+        node.wait_until("the scheduled backup is complete", lambda: any(backups.glob("*.sha256")))
+        headers = log_in(node)
+        run([*program, "cluster", "backup", "manual.backup", "--data-dir", "quorate-data"], directory)
+        run([*program, "cluster", "verify", "manual.backup"], directory)
+        require(any((directory / "quorate-data/snapshots").iterdir()), "the backups have left no snapshot")
+        node.process.send_signal(signal.SIGHUP)  # ExecReload
+
+    with Node(program, directory) as node:
+        status, body = node.request("GET", "/am/json/global-config/realms?_queryFilter=true", headers)
+        require(status == 200, f"the session did not survive the restart: {status} {body}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=Path)
+    parser.add_argument("--unit", type=Path, default=UNIT)
+    arguments = parser.parse_args()
+    launcher = [sys.executable, sandbox.__file__, arguments.unit.resolve()]
+    program = [*launcher, arguments.binary.resolve()]
+
+    with tempfile.TemporaryDirectory(prefix="quorate-systemd-") as name:
+        directory = Path(name)
+        check_filter_is_effective(launcher, directory)
+        check_backups_and_restart(program, directory)
+        with Node(program, directory) as node:
+            check_slow_script(node)
+        # Three nodes with connections between them, a failover, and scripts that send requests.
+        run([*program, "demo", "--scripts", "--exit"], directory)
+    errors = sandbox.directive(arguments.unit, "SystemCallErrorNumber")
+    require(errors == ["EPERM"], "without SystemCallErrorNumber=EPERM, a denied call that no test makes kills the node")
+    print("backups, a snapshot, a restart, a slow script and the demo work under the unit's filters")
+
+
+if __name__ == "__main__":
+    main()
