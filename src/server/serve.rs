@@ -53,7 +53,6 @@ use actix_web::{App, web};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_cluster::{Node, Security};
 use quorate_raft::{RealmPath, store::Peer};
-use rustls::RootCertStore;
 use std::{
     io::{self, Write},
     process,
@@ -170,6 +169,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let renewal = Renewal::listen().during("waiting for signals")?;
     let master = config.master_key.open().during("opening the master key")?;
     let certificates = HttpCertificates::open(config).map_err(|error| ServeError::Tls(error.to_string()))?;
+    roots::warn_if_missing();
     let backups = config.backups.as_ref().map(|backups| Ok((backups.clone(), Place::open(backups)?)));
     let backups = backups.transpose().during("reading CA certificates (backups.ca)")?;
     let traces = config.traces.as_ref().map(|traces| traces::start(traces, config.node_id));
@@ -184,7 +184,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let node = node.await.map_err(|error| ServeError::Fatal(error.to_string()))??;
 
     let reach = if config.compat.backchannel_to_loopback { Reach::Anywhere } else { Reach::Outside };
-    let trusted = trusted(config).during("reading CA certificates for requests to other servers")?;
+    let trusted = roots::system_and(config.scripts.ca.as_deref()).during("reading CA certificates (scripts.ca)")?;
     let mail_authorities = roots::system_and(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?;
     let directory_authorities =
         roots::system_and(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?;
@@ -427,20 +427,6 @@ fn listen(
         handles.push(server.during("binding the management port")?);
     }
     Ok(handles)
-}
-
-/// Returns the CAs whose servers this one trusts.
-fn trusted(config: &Config) -> io::Result<RootCertStore> {
-    let mut trusted = RootCertStore::empty();
-    if !roots::add_system(&mut trusted)? && config.scripts.ca.is_none() {
-        tracing::info!(
-            "no CA certificates on this system: scripts can call no server by https until scripts.ca names some"
-        );
-    }
-    if let Some(ca) = &config.scripts.ca {
-        roots::add_file(&mut trusted, ca)?;
-    }
-    Ok(trusted)
 }
 
 /// Sets up a new cluster if this node is the leader. Returns when the setup is complete.

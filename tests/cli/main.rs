@@ -9,6 +9,7 @@ mod harness;
 mod help;
 mod import;
 mod released;
+mod roots;
 mod scripts;
 mod tour;
 

@@ -333,7 +333,7 @@ pub const SETTINGS: &[Setting] = &[
         Text,
         None,
         None,
-        "PEM file: CAs of the servers that scripts call, beside those that the system trusts",
+        "PEM file: CAs of identity providers, clients, signal receivers and servers that scripts call, beside the system's",
     ),
     setting(
         "scripts.call_home_over_network",

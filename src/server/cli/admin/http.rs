@@ -220,8 +220,7 @@ fn client_config(trust: &Trust) -> io::Result<ClientConfig> {
     let mut roots = RootCertStore::empty();
     match &trust.ca {
         Some(file) => roots::add_file(&mut roots, file)?,
-        None if roots::add_system(&mut roots)? => {}
-        None => return Err(broken("no CA certificates on this system: name one with --ca")),
+        None => roots = roots::system().map_err(|missing| broken(format!("{missing}; or pass a CA with --ca")))?,
     }
     let builder = ClientConfig::builder().with_root_certificates(roots);
     match &trust.own {
