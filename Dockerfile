@@ -1,8 +1,8 @@
 # Built on Debian, run on Debian slim. Needs BuildKit (the default since Docker 23).
 
 FROM rust:1.95-slim-bookworm AS build
-# The allocator is built by make.
-RUN apt-get update && apt-get install -y --no-install-recommends make && rm -rf /var/lib/apt/lists/*
+# make builds the allocator, and python3 generates the third-party notices.
+RUN apt-get update && apt-get install -y --no-install-recommends make python3 && rm -rf /var/lib/apt/lists/*
 WORKDIR /build
 COPY . .
 # For `quorate --version`: --build-arg COMMIT=$(git rev-parse --short=10 HEAD)
@@ -13,18 +13,22 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/build/target \
     QUORATE_COMMIT=$COMMIT cargo build --profile dist --features jemalloc --locked --bin quorate \
  && objcopy --only-keep-debug target/dist/quorate /quorate.debug \
- && objcopy --strip-debug --add-gnu-debuglink=/quorate.debug target/dist/quorate /usr/local/bin/quorate
+ && objcopy --strip-debug --add-gnu-debuglink=/quorate.debug target/dist/quorate /usr/local/bin/quorate \
+ && python3 deploy/notices.py > /THIRD-PARTY-NOTICES
 
 FROM scratch AS debug
 COPY --from=build /quorate.debug /
 
 FROM debian:bookworm-slim
+# The slim image trusts no CA. Outgoing TLS needs them: identity providers, clients' key sets, mail, S3.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 # A fixed number, so that volumes and Kubernetes' runAsUser can name it. The directories exist with
 # this owner, because a fresh named volume takes over the owner of what it covers.
 RUN useradd --uid 10001 --user-group --no-create-home --shell /usr/sbin/nologin quorate \
  && install -d -o quorate -g quorate -m 0700 /var/lib/quorate /etc/quorate/ca \
       /etc/quorate/tls /etc/quorate/tls/1 /etc/quorate/tls/2 /etc/quorate/tls/3
 COPY --from=build /usr/local/bin/quorate /usr/local/bin/quorate
+COPY --from=build /build/LICENSE /THIRD-PARTY-NOTICES /usr/share/doc/quorate/
 COPY --chmod=0755 deploy/ready /usr/local/bin/quorate-ready
 COPY --chmod=0755 deploy/make-certs /usr/local/bin/quorate-make-certs
 USER quorate
