@@ -139,6 +139,10 @@ async fn data_of_every_release_opens_whole() {
     for release in folders.filter(|path| path.is_dir()) {
         let expected = fs::read(release.join("expected.json")).expect("there");
         let expected: Value = serde_json::from_slice(&expected).expect("JSON");
+        // These checks need a JOSE library and a WebAuthn authenticator: `tests/released/check.py` runs them.
+        if expected["format"] == 2 {
+            continue;
+        }
         for archive in expected["archives"].as_array().expect("a list") {
             let folder = unpacked(&release, archive.as_str().expect("a name"));
             let mut known = expected["known"].as_object().expect("an object").clone();
