@@ -20,6 +20,7 @@ pub mod exchange;
 pub mod for_scripts;
 mod scripts;
 mod services;
+pub mod tokens;
 pub mod trail;
 
 use self::services::{RequestServices, Transactions};
@@ -65,6 +66,10 @@ const SERVICE: &str = "Service";
 pub struct DecisionSubject {
     subject: Subject,
     owner: Option<Caller>,
+    /// Key of the user, if there is no `owner`.
+    user: Option<DocumentKey>,
+    /// Value of `username` in scripts, unless it is the first principal.
+    script_name: Option<String>,
 }
 
 impl DecisionSubject {
@@ -74,12 +79,12 @@ impl DecisionSubject {
         let data = &owner.session.data;
         let mut subject = Subject { session: Some(session(app, owner, address)), ..Subject::default() };
         subject.profile = app.views().entry(&data.subject).map(|entry| profile(entry.json()));
-        Self { subject, owner: Some(owner.clone()) }
+        Self { subject, owner: Some(owner.clone()), ..Self::default() }
     }
 
     /// Creates a subject with claims only.
     pub fn claims(claims: Claims) -> Self {
-        Self { subject: Subject::claims(claims), owner: None }
+        Self { subject: Subject::claims(claims), ..Self::default() }
     }
 
     /// Creates the subject that a request presents; `None` if the token belongs to no valid session.
@@ -123,6 +128,7 @@ fn session(app: &AppState, owner: &Caller, address: Option<IpAddr>) -> Session {
         address: address.or(started_at),
         authenticated_at: millis(owner.session.created),
         properties: data.properties.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
+        is_record: false,
     }
 }
 

@@ -113,6 +113,7 @@ impl Question<'_> {
     /// Returns what all scripts of this question get besides the resource, as JSON: see
     /// `javascript/library/contexts/policy.js`.
     pub(super) fn common_input(&self, username: Option<&str>) -> Arc<str> {
+        let username = self.who.script_name.as_deref().or(username);
         let mut environment = json!(self.environment);
         environment["realmDn"] = json!([realm_dn(self.realm)]);
         let mut input =
@@ -121,6 +122,8 @@ impl Question<'_> {
             let user = &owner.session.data.subject;
             input.insert("identity".into(), identities::identity(&user.realm, user));
             input.insert("session".into(), session(owner, self.results().borrow().now));
+        } else if let Some(user) = &self.who.user {
+            input.insert("identity".into(), identities::identity(&user.realm, user));
         }
         let input: Arc<str> = Value::Object(input).to_string().into();
         let results = self.results();

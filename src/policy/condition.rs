@@ -136,9 +136,9 @@ impl<'a> ConditionInput<'a> {
         Self { circumstances, subject, resource, asked: RefCell::default() }
     }
 
-    /// Returns the subject's session, or a fault if there is none; `kind` is the condition type that needs it.
+    /// Returns the subject's complete session, or a fault if there is none; `kind` is the condition type that needs it.
     fn session(&self, kind: &'static str) -> Result<&'a Session, Fault> {
-        self.subject.session.as_ref().ok_or(Fault::NoSession(kind))
+        self.subject.session.as_ref().filter(|session| !session.is_record).ok_or(Fault::NoSession(kind))
     }
 
     /// Returns the result of `leaf`. It is evaluated once; equal conditions of one resource share the result.

@@ -108,6 +108,8 @@ pub struct Session {
     pub authenticated_at: i64,
     /// Session properties by case-sensitive name. Multiple values are separated by `|`.
     pub properties: BTreeMap<String, String>,
+    /// Whether this is only the record of a login. Then `properties` are unknown, and so are `services` if empty.
+    pub is_record: bool,
 }
 
 /// Authentication module instance that the user passed.
@@ -159,6 +161,7 @@ impl Session {
             address: None,
             authenticated_at: 0,
             properties: BTreeMap::new(),
+            is_record: false,
         }
     }
 

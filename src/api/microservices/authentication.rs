@@ -1,5 +1,5 @@
 //! `service/access_token`: a client gets a token for itself (RFC 6749 §4.4), a signed JWT whose claims have the spellings of
-//! two times: `cid` and `client_id`, `scp` and `scope`.
+//! two times: `cid` and `client_id`, `scp` and `scope`. Admission, scope and binding are those of the token endpoint.
 
 use super::settings::MicroserviceSettings;
 use crate::{
@@ -10,12 +10,13 @@ use crate::{
         authenticate::authenticate,
         error::{Code, Error, Result},
         grant_type::GrantType,
-        issue::{Grant, Owner},
-        modification::{Content, Modification},
+        grants::client_credentials,
         provider::{self, Format, Provider},
-        scope, scripts,
+        scope,
+        scripts::{self, scope::Purpose},
+        token::TokenRequest,
     },
-    crypto::{keys::Algorithm, secrets},
+    crypto::keys::Algorithm,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_raft::Span;
@@ -34,44 +35,30 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
         None => return Err(Error::invalid_request("Grant type is not set")),
     }
     let client = authenticate(app, realm, request.http, request.params, request.reads).await?;
-    if client.client.public || !client.client.grant_types.contains(GrantType::ClientCredentials) {
-        return Err(Error::new(Code::UnauthorizedClient, "Client is not authorized to use the grant type"));
-    }
-    let provider = Provider::of(app, realm);
-    let of_client = provider.settings(&client.client);
+    let mut asked = TokenRequest::admit(request, client, GrantType::ClientCredentials).await?;
+    let access_ttl = asked.client.client.access_lifetime.map_or(settings.lifetime, Span::from_secs);
+    asked.settings = provider::TokenSettings { access_ttl, ..signed(&asked.provider, asked.settings) };
+    let (id, client) = (asked.client.id.as_str(), &*asked.client.client);
+    let (profile, purpose) = ((id, client), Purpose::AccessToken);
     let scope = match request.params.get("scope") {
-        Some(_) => scope::resolve(request.params.get("scope"), &client.client, &of_client)?,
-        None => client.client.scopes.clone(),
+        Some(_) => scope::requested(request, profile, &asked.settings, purpose).await?,
+        None => {
+            scope::validated(request, profile, &asked.settings, purpose, client.scopes.clone(), &client.scopes).await?
+        }
     };
-    let mut fields = scripts::properties(request, client.id.as_str());
+    let aud =
+        settings.audience.split_first().map(|(first, more)| Addressees::one(first.clone()).and(more).and(&[id.into()]));
+    let mut grant = client_credentials::prepare(&asked, scope, aud).await?;
+
+    let mut fields = scripts::properties(request, id);
     let is_wanted = |name: &str| settings.additional_claims.iter().any(|wanted| **wanted == *name);
     fields.retain(|name, _| is_wanted(name) && !scripts::access_token::is_protected(name));
-    fields.extend(spellings(client.id.as_str(), &scope));
-    let aud = settings.audience.split_first().map(|(first, more)| {
-        let own: [Arc<str>; 1] = [client.id.0.clone()];
-        Addressees::one(first.clone()).and(more).and(&own)
-    });
-    let lifetime = client.client.access_lifetime.map_or(settings.lifetime, Span::from_secs);
-    let grant = Grant {
-        app,
-        realm,
-        provider: &provider,
-        client: &client,
-        settings: &signed(&provider, of_client),
-        owner: Owner::Client,
-        grant_type: GrantType::ClientCredentials,
-        id: secrets::new_grant_id(client.fence),
-        content: Content {
-            scope,
-            modification: Modification { aud, fields, ..Modification::default() },
-            ttl: lifetime,
-            response: Map::new(),
-        },
-        issuer: settings.issuer.clone().unwrap_or_else(|| request.issuer().into()),
-        auth_time: None,
-        auth_level: None,
-        cnf: None,
-    };
+    fields.append(&mut grant.content.modification.fields);
+    fields.extend(spellings(id, &grant.content.scope));
+    grant.content.modification.fields = fields;
+    if let Some(issuer) = &settings.issuer {
+        grant.issuer = issuer.clone();
+    }
     Ok(http_answer::json(StatusCode::OK, &grant.issue(request.reads).await?.0))
 }
 

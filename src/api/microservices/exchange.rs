@@ -2,10 +2,12 @@
 //!
 //! | rule                                                                       | implemented in    |
 //! |----------------------------------------------------------------------------|-------------------|
+//! | grant type and binding as at the token endpoint                            | [`answer`]        |
 //! | the declared type of a token is a hint; each shows what it is              | `presented`       |
 //! | without an actor, the client itself stands for the subject                 | `permitted`       |
 //! | an actor must be named by `may_act` of the subject's token                 | `permitted`       |
 //! | policies set audience, scope and lifetime, and may name the allowed actors | `Policies::terms` |
+//! | the client's scope script and scope policies can remove scope              | `restricted`      |
 //! | who acts, and who acted before, is in `act` (RFC 8693 §4.1)                | [`Exchanged`]     |
 //! | the new token ends with the others (G3)                                    | [`Exchanged`]     |
 //! | `requested_token_type` `jwt`: the same claims as a JWT, without a policy   | `reissued`        |
@@ -22,15 +24,19 @@ use crate::{
         addressees::Addressees,
         answer as http_answer,
         authenticate::AuthenticatedClient,
-        confirmation::Confirmation,
+        client::{Client, RESERVED},
         error::{Code, Error, Result},
         exchange::{Exchanged, TokenType, actor::Actor, may_act, presented::Presented, record::ExchangeRecord},
         grant_type::GrantType,
+        holder::Binding,
         id_token,
         issue::{self, Grant},
         modification::{Content, Modification},
         provider::Provider,
         scope as scopes,
+        scope_policy::{self, Acting, PolicySubject},
+        scripts::scope::Purpose,
+        token::TokenRequest,
     },
     crypto::secrets,
     decisions::{DecisionSubject, exchange::Exchange},
@@ -72,15 +78,25 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
     }
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let client = AuthenticatedClient::by_token(app, &own).ok_or_else(invalid)?;
+    let scope = Some(&*settings.exchange_scope);
+    let mut asked = TokenRequest::admit_with(request, client, GrantType::TokenExchange, scope).await?;
+    asked.settings = signed(&asked.provider, asked.settings);
     let record = ExchangeRecord::default();
-    let answered = match decide(request, settings, (client.id.as_str(), own.facts().scope), &record).await {
+    let client = (asked.client.id.as_str(), &*asked.client.client);
+    let answered = match decide(request, settings, client, own.facts().scope, &record).await {
         Ok(allowed) => {
-            let cnf = if is_reissue(request) { allowed.subject.cnf.clone() } else { own.confirmation() };
-            allowed.issue(request, settings, &client, cnf).await
+            let proved = asked.binding.take();
+            asked.binding = if is_reissue(request) {
+                let is_required = Binding::is_required(&asked.provider, &asked.client.client);
+                allowed.subject.cnf.clone().map(Binding::Named).or(proved.filter(|_| is_required))
+            } else {
+                own.confirmation().map(Binding::Proved).or(proved)
+            };
+            allowed.issue(&asked, settings).await
         }
         Err(error) => Err(error),
     };
-    record.write(request, client.id.as_str(), answered.as_ref().err());
+    record.write(request, asked.client.id.as_str(), answered.as_ref().err());
     Ok(http_answer::json(StatusCode::OK, &answered?))
 }
 
@@ -102,7 +118,8 @@ pub struct AllowedToken {
 pub async fn decide(
     request: &Request<'_>,
     settings: &MicroserviceSettings,
-    (client, scope): (&str, &[Arc<str>]),
+    (client, profile): (&str, &Client),
+    scope: &[Arc<str>],
     record: &ExchangeRecord,
 ) -> Result<AllowedToken> {
     let refused = |cause| record.refuse(cause);
@@ -112,9 +129,9 @@ pub async fn decide(
     let actor = presented(request, "actor_token")?.transpose().map_err(refused)?;
     let of_actor = actor.as_ref().map(|actor| &actor.token);
     record.parties(&subject.token, of_actor);
-    let by = Exchanger { request, settings, client, record, subject: &subject, actor: actor.as_ref() };
+    let by = Exchanger { request, settings, client, profile, record, subject: &subject, actor: actor.as_ref() };
     by.permitted()?;
-    let content = if is_reissue(request) { by.reissued(scope)? } else { by.by_policy().await? };
+    let content = if is_reissue(request) { by.reissued(scope).await? } else { by.by_policy().await? };
     let exchanged = Exchanged::of(&subject.token, of_actor);
     let exchanged = exchanged.ok_or_else(|| refused("too many exchanges stand behind the token"))?;
     Ok(AllowedToken { subject: subject.token, content: exchanged.shape(content, client, issue::now(request.app)) })
@@ -156,7 +173,7 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
     Ok(Some(read.map(|(token, mut claims, fields)| {
         // A pairwise subject would get past the policies about its user.
         claims.insert("sub".to_owned(), json!(token.sub));
-        Shown { token, who: DecisionSubject::claims(claims.clone()), claims, fields }
+        Shown { who: token.subject().for_policies(app, realm, claims.clone()), token, claims, fields }
     })))
 }
 
@@ -165,6 +182,7 @@ struct Exchanger<'e> {
     request: &'e Request<'e>,
     settings: &'e MicroserviceSettings,
     client: &'e str,
+    profile: &'e Client,
     record: &'e ExchangeRecord,
     subject: &'e Shown,
     actor: Option<&'e Shown>,
@@ -172,7 +190,7 @@ struct Exchanger<'e> {
 
 impl Exchanger<'_> {
     async fn by_policy(&self) -> Result<Content> {
-        let Self { request, settings, client, record, subject, actor } = *self;
+        let Self { request, settings, client, profile, record, subject, actor } = *self;
         let named = |name| request.params.all(name).map(str::to_owned).collect::<Vec<_>>();
         let (resources, audiences) = (named("resource"), named("audience"));
         if resources.is_empty() && audiences.is_empty() {
@@ -213,7 +231,9 @@ impl Exchanger<'_> {
         if !terms.allows_actor(|name| self.acting().is_called(name)) {
             return Err(self.record.refuse("a policy does not name the one who acts among the allowed actors"));
         }
-        let scope = self.narrowed(terms.scopes().iter().map(|scope| (&**scope).into()).collect())?;
+        let mut scope: Vec<Arc<str>> = terms.scopes().iter().map(|scope| (&**scope).into()).collect();
+        scope.retain(|scope| !RESERVED.contains(&&**scope) || profile.scope(scope).is_some());
+        let scope = self.restricted(scope).await?;
         let mut audiences = terms.audiences().iter().map(|name| Arc::from(&**name));
         let aud = audiences.next().map(|first| Addressees::one(first).and(&audiences.collect::<Vec<_>>()));
         let lifetime = terms.lifetime().map_or(settings.lifetime, |seconds| Span::from_secs(seconds.into()));
@@ -221,7 +241,7 @@ impl Exchanger<'_> {
     }
 
     /// Returns the content of the same access token. Who holds one, and may ask what it says, gets nothing new by it.
-    fn reissued(&self, own: &[Arc<str>]) -> Result<Content> {
+    async fn reissued(&self, own: &[Arc<str>]) -> Result<Content> {
         let may_look = own.iter().any(|scope| **scope == *self.settings.introspect_scope);
         let token = &self.subject.token;
         if self.actor.is_some() || !may_look || !token.is_access_token() {
@@ -229,8 +249,25 @@ impl Exchanger<'_> {
                 .record
                 .refuse("only access tokens are issued again, without an actor, to who may introspect them"));
         }
-        let scope = self.narrowed(token.scope.clone())?;
+        let scope = self.restricted(token.scope.clone()).await?;
         Ok(self.content(scope, Some(token.aud.clone()), self.settings.lifetime, self.subject.fields.clone()))
+    }
+
+    /// Returns the requested part of the `offered` scope, without what the client's scope script removes or a scope
+    /// policy denies.
+    async fn restricted(&self, offered: Vec<Arc<str>>) -> Result<Vec<Arc<str>>> {
+        let Self { request, client, profile, record, subject, .. } = *self;
+        let Request { app, http, realm, .. } = request;
+        let scope = self.narrowed(offered.clone())?;
+        if scope.is_empty() {
+            return Ok(scope);
+        }
+        let (client, settings) = ((client, profile), Provider::of(app, realm).settings(profile));
+        let scope = scopes::validated(request, client, &settings, Purpose::AccessToken, scope, &offered).await?;
+        let (subject, actor) = (subject.token.subject(), self.acting());
+        let acting = PolicySubject::Acting(Acting { subject, actor, needs_permission: false, trail: &record.trail });
+        let scope = scope_policy::put(app, http, realm, client, &settings, scope, acting).await?.with_owner();
+        if scope.is_empty() { Err(record.refuse("the scope policies deny all of the scope")) } else { Ok(scope) }
     }
 
     /// Returns the part of `scope` that the client asks for; all of it if the client names none.
@@ -280,30 +317,22 @@ impl Exchanger<'_> {
 }
 
 impl AllowedToken {
-    /// Issues the token, bound to the key `cnf`.
-    async fn issue(
-        self,
-        request: &Request<'_>,
-        settings: &MicroserviceSettings,
-        client: &AuthenticatedClient,
-        cnf: Option<Confirmation>,
-    ) -> Result<issue::TokenResponse> {
-        let (app, token) = (request.app, self.subject);
-        let provider = Provider::of(app, &request.realm);
+    /// Issues the token.
+    async fn issue(self, asked: &TokenRequest<'_>, settings: &MicroserviceSettings) -> Result<issue::TokenResponse> {
+        let (TokenRequest { http: request, client, provider, .. }, token) = (asked, self.subject);
         let grant = Grant {
-            app,
+            app: request.app,
             realm: &request.realm,
-            provider: &provider,
+            provider,
             client,
-            settings: &signed(&provider, provider.settings(&client.client)),
+            settings: &asked.settings,
             owner: token.owner,
-            grant_type: GrantType::TokenExchange,
+            admission: asked.admission(),
             id: secrets::new_grant_id(client.fence),
             content: self.content,
             issuer: settings.exchange_issuer.clone().unwrap_or_else(|| request.issuer().into()),
             auth_time: Some(token.auth_time),
             auth_level: Some(token.auth_level),
-            cnf,
         };
         let mut response = grant.issue(request.reads).await?.0;
         response.issued_token_type = Some(TokenType::Access.name());

@@ -12,6 +12,7 @@
 use super::{
     authenticate::AuthenticatedClient,
     authorize::{AuthorizeRequest, Checked, Failure},
+    basis::{Approval, Basis},
     check_session,
     details::{self, Details},
     error::{Error, unexpected},
@@ -21,13 +22,16 @@ use super::{
     issue::{Grant, Owner, TokenResponse, commit, now},
     logout_token,
     modification::Draft,
+    token::TokenRequest,
+    token_subject::TokenSubject,
 };
 use crate::{
     crypto::{
         secrets::{self, HandleKind, Minted},
         thumbprint::Thumbprint,
     },
-    identity::caller::Caller,
+    decisions::tokens::Login,
+    identity::{caller::Caller, origin},
 };
 use quorate_raft::{
     ClientId, Command, OwnerId, Stamp,
@@ -124,7 +128,9 @@ pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted:
 fn authorization(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted: &Granted<'_>) -> Result<Authorization> {
     let owner = granted.owner;
     let key = asked.request.params.get("dpop_jkt").map(|key| Thumbprint::try_from(key.to_owned()));
+    let login = Login::of(owner, origin::address(asked.request.app, asked.request.http));
     let known = Details {
+        basis: Basis::new((&asked.client, &asked.settings), Approval::Consent, login, &granted.scope),
         dpop_jkt: key.transpose().map_err(|_| Error::invalid_request("Invalid parameter: dpop_jkt"))?,
         exchanged: Exchanged::addressed(checked.audience.clone()).map(Box::new),
         authorized: granted.details.clone(),
@@ -180,12 +186,13 @@ async fn access_token(
     authorization: &Authorization,
 ) -> Result<(TokenResponse, Stamp)> {
     let (app, realm, settings) = (asked.request.app, &asked.request.realm, &asked.settings);
+    let admitted = TokenRequest::admit(asked.request, client.clone(), GrantType::Implicit).await?;
+    let details = Details::of(authorization);
     let draft = Draft {
         request: asked.request,
         client: (asked.client_id, &asked.client),
         settings,
-        subject: authorization.owner.as_str(),
-        is_user: true,
+        subject: TokenSubject::of(authorization, &details.basis),
         grant_type: GrantType::Implicit,
         grant: authorization.grant,
         scope: authorization.scope.clone(),
@@ -193,7 +200,7 @@ async fn access_token(
         auth_level: authorization.auth_level,
     };
     let content = draft.modify().await?;
-    let content = details::for_access_token(authorization, Details::of(authorization), None, content, now(app));
+    let content = details::for_access_token(authorization, details, None, content, now(app));
     let grant = Grant {
         app,
         realm,
@@ -201,14 +208,12 @@ async fn access_token(
         client,
         settings,
         owner: Owner::User(authorization.owner.clone(), authorization.owner_fence),
-        grant_type: GrantType::Implicit,
+        admission: admitted.admission(),
         id: authorization.grant,
         content,
         issuer: authorization.issuer.clone(),
         auth_time: Some(authorization.auth_time),
         auth_level: Some(authorization.auth_level),
-        // The browser gets the token, and has no key of the client.
-        cnf: None,
     };
     Ok(grant.issue(asked.request.reads).await?)
 }

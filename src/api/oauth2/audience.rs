@@ -5,7 +5,7 @@
 //! |--------------------------------------------------------------------|---------------------------------|
 //! | the last slash separates provider and permission                   | [`audience::parse`]             |
 //! | only the first requested audience is evaluated, others are dropped | [`audience::first`]             |
-//! | claims `subject` (owner or client) and `client`                    | `granted`                       |
+//! | policies see the user or client, and its claims                    | [`TokenSubject`]                |
 //! | granted: rows with `actions.GRANT === true`                        | [`audience::Audience::granted`] |
 //! | `aud`, the granted permissions as scope, `policyResult` true       | [`modify`]                      |
 //! | nothing granted: `policyResult` false and no scope, still 200      | [`modify`]                      |
@@ -17,24 +17,25 @@ use super::{
     client::{Client, RESERVED},
     error::Result,
     modification::Modification,
+    token_subject::TokenSubject,
 };
 use crate::{
     app::AppState,
     audit::Purpose,
-    decisions::{DecisionSubject, NoDecision, Question},
-    policy::{audience, circumstances::Environment},
+    decisions::{NoDecision, Question},
+    policy::audience,
     state::{actors::policy_sets::set_id, consensus::Unavailable, views::Entry},
 };
 use actix_web::HttpRequest;
 use quorate_raft::{Kind, RealmPath};
-use serde_json::{Map, Value};
+use serde_json::Value;
 use std::sync::Arc;
 
 /// Requester of a token.
 #[derive(Clone, Copy, Debug)]
 pub struct TokenRequester<'a> {
-    /// Name of the resource owner, or the client's id if the client requests the token for itself.
-    pub subject: &'a str,
+    /// Subject of the token.
+    pub subject: TokenSubject<'a>,
     /// The client's id.
     pub client: &'a str,
 }
@@ -79,20 +80,15 @@ async fn granted(
     else {
         return Ok(None);
     };
-    let text = |value: &str| Value::String(value.to_owned());
-    let claims = Map::from_iter([
-        ("sub".to_owned(), text(asker.subject)),
-        ("subject".to_owned(), text(asker.subject)),
-        ("client".to_owned(), text(asker.client)),
-    ]);
+    let who = asker.subject.for_policies(app, realm, asker.subject.claims(asker.client));
     let question = Question {
         app,
         http,
         realm,
         name: audience.provider,
         set: &set,
-        who: &DecisionSubject::claims(claims),
-        environment: &Environment::new(),
+        who: &who,
+        environment: &who.environment(),
         purpose: Purpose::Token,
     };
     match question.decide_for_token(&audience.resources()).await {
@@ -145,7 +141,7 @@ pub(super) mod tests {
         grant(&app, "/", "svc", "api://svc/write", "client", "other").await;
         grant(&app, "/", "depot", "api://depot/read", "subject", "consumer").await;
         let client = Client::compile(&json!({ "coreOAuth2ClientConfig": { "scopes": ["plain"] } }));
-        let asker = TokenRequester { subject: "consumer", client: "consumer" };
+        let asker = TokenRequester { subject: TokenSubject::Client("consumer"), client: "consumer" };
         let http = TestRequest::default().to_http_request();
         for (scope, granted, aud, result) in [
             ("api://svc/read api://svc/write api://depot/read plain", "read", Some("svc"), true),

@@ -47,15 +47,18 @@ pub fn requested(params: &Params<'_>, provider: &Provider, client: &Client) -> R
     if details.len() > MAX_DETAILS {
         return Err(invalid("There are too many authorization details."));
     }
-    let may_use = |kind: &Value| {
-        [&provider.authorization_details_types, &client.authorization_details_types]
-            .iter()
-            .all(|types| types.iter().any(|known| *kind == **known))
-    };
-    match details.iter().all(|detail| detail.get("type").is_some_and(may_use)) {
-        true => Ok(details.into_iter().map(Value::Object).collect()),
+    let details: Vec<Value> = details.into_iter().map(Value::Object).collect();
+    match details.iter().all(|detail| is_allowed(provider, client, detail)) {
+        true => Ok(details),
         false => Err(invalid("The client may not use this type of authorization details.")),
     }
+}
+
+/// Whether both provider and client list the type of an object.
+pub fn is_allowed(provider: &Provider, client: &Client, detail: &Value) -> bool {
+    [&provider.authorization_details_types, &client.authorization_details_types]
+        .iter()
+        .all(|types| types.iter().any(|known| detail["type"] == **known))
 }
 
 /// Returns the type of an object.

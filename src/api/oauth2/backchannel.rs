@@ -83,7 +83,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     let app = request.app;
     let authenticated = authenticate(app, &request.realm, request.http, request.params, request.reads).await?;
     let client = &*authenticated.client;
-    token::check_grant_type(provider, client, GrantType::Backchannel)?;
+    token::check_grant_type(provider, client, GrantType::Backchannel, None)?;
     let profile = Profile::of(provider, client);
     if let Some(profile) = profile {
         profile.check_client(client)?;

@@ -4,6 +4,7 @@
 use super::{
     authorization_details,
     authorize::journey,
+    basis::Basis,
     claims::Requested,
     error::{Error, Result},
     exchange::{Exchanged, origin},
@@ -55,6 +56,9 @@ pub struct Details {
     /// User claims requested for userinfo responses.
     #[serde(skip_serializing_if = "Requested::is_empty")]
     pub userinfo: Requested,
+    /// Basis on which the scope was granted.
+    #[serde(skip_serializing_if = "Basis::is_default")]
+    pub basis: Basis,
 }
 
 impl Details {

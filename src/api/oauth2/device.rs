@@ -160,7 +160,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, realm, params) = (request.app, &request.realm, request.params);
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
     let provider = Provider::of(app, realm);
-    token::check_grant_type(&provider, &client.client, GrantType::Device)?;
+    token::check_grant_type(&provider, &client.client, GrantType::Device, None)?;
     if app.keeps_old_formats() {
         return Err(Error::upgrading());
     }

@@ -115,6 +115,11 @@ impl Rules {
             may_act_policy_set: advanced.text("mayActPolicySet").map(Into::into),
         }
     }
+
+    /// Returns the authentication level of a new token: the client's, but never more than the subject has reached.
+    pub fn level_for(&self, subject: &Presented) -> i32 {
+        self.auth_level.min(subject.auth_level)
+    }
 }
 
 /// Properties of tokens for which others were exchanged, or for which the client has named addressees.

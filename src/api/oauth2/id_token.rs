@@ -27,6 +27,7 @@ use super::{
     scripts,
     session_reference::SessionReference,
     signer::{self, Signer},
+    token_subject::TokenSubject,
     userinfo::UserClaims,
 };
 use crate::{app::AppState, identity::base_url::BaseUrl, state::principal::user_id};
@@ -65,7 +66,8 @@ impl Draft<'_> {
     /// `invalid_request` if a script refuses; `server_error` if it fails.
     pub async fn claims(&self) -> Result<Map<String, Value>> {
         let Self { request, provider, client, settings, authorization, profile, .. } = *self;
-        let (owner, requested) = (authorization.owner.as_str(), Details::of(authorization).id_token);
+        let (owner, Details { id_token: requested, basis, .. }) =
+            (authorization.owner.as_str(), Details::of(authorization));
         // Without an access token, now or for the code, the client cannot ask for userinfo (OpenID Connect Core §5.4).
         let by_scope = provider.always_add_claims || self.is_all_it_gets;
         let scope = if by_scope { &*authorization.scope } else { &[] };
@@ -91,8 +93,8 @@ impl Draft<'_> {
                 "claims": {"sub": owner, "aud": client.0, "azp": client.0, "iss": authorization.issuer},
             })
         };
-        let plugin = &settings.may_act.id_token;
-        let may_act = scripts::may_act::decide(request, client, (owner, Some(owner)), plugin, token).await?;
+        let (subject, plugin) = (TokenSubject::of(authorization, &basis), &settings.may_act.id_token);
+        let may_act = scripts::may_act::decide(request, client, subject, plugin, token).await?;
         claims.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
         Ok(claims)
     }

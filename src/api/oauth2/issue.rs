@@ -15,11 +15,11 @@ use super::{
     confirmation::Confirmation,
     error::{Code, Error, Result, unexpected},
     exchange::origin,
-    grant_type::GrantType,
     macaroon,
     modification::{Content, Modification},
     provider::{Format, Provider, TokenSettings},
     scope, single_use,
+    token::Admission,
 };
 use crate::{
     app::AppState,
@@ -62,8 +62,8 @@ pub struct Grant<'g> {
     pub settings: &'g TokenSettings,
     /// Resource owner.
     pub owner: Owner,
-    /// Grant type of the request.
-    pub grant_type: GrantType,
+    /// Admission of the request, with grant type and key.
+    pub admission: Admission,
     /// Grant id.
     pub id: GrantId,
     /// Scope, lifetime, and fields that differ from the usual ones.
@@ -74,8 +74,6 @@ pub struct Grant<'g> {
     pub auth_time: Option<u64>,
     /// Authentication level of the owner's session.
     pub auth_level: Option<i32>,
-    /// Key to which the token is bound; `None` for a bearer token.
-    pub cnf: Option<Confirmation>,
 }
 
 /// Token whose secret exists, but which is not yet stored or signed.
@@ -222,12 +220,12 @@ impl Grant<'_> {
                 Owner::User(_, fence) => Some(fence),
             },
             scope: self.content.scope.clone(),
-            grant_type: self.grant_type.name().into(),
+            grant_type: self.admission.grant_type().name().into(),
             issuer: self.issuer.clone(),
             audit_process,
             extra: {
                 let auth_level = self.auth_level.filter(|level| *level != 0);
-                let cnf = self.cnf.clone();
+                let cnf = self.admission.confirmation().cloned();
                 Modification { auth_level, cnf, ..self.content.modification.clone() }.to_text().into()
             },
         }
@@ -258,7 +256,7 @@ impl Grant<'_> {
             scope: scope::joined(&self.content.scope),
             id_token: None,
             issued_token_type: None,
-            token_type: Confirmation::token_type(self.cnf.as_ref()),
+            token_type: Confirmation::token_type(self.admission.confirmation()),
             expires_in: expires.secs().saturating_sub(issued.secs()),
             more: self.content.response.clone(),
         })
@@ -284,7 +282,7 @@ impl Grant<'_> {
             issued_aud: None,
             is_standard: self.settings.has_standard_tokens,
             nbf: iat,
-            grant_type: self.grant_type.name().into(),
+            grant_type: self.admission.grant_type().name().into(),
             scope: Cow::Borrowed(&self.content.scope),
             auth_time: self.auth_time.unwrap_or(iat),
             realm: self.realm.as_str().into(),
@@ -302,7 +300,7 @@ impl Grant<'_> {
             session: None,
             userinfo: self.content.modification.userinfo.clone(),
             act: self.content.modification.act.clone(),
-            cnf: self.cnf.clone(),
+            cnf: self.admission.confirmation().cloned(),
             origins: None,
             fields: self.content.modification.fields.clone(),
         }

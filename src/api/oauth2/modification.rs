@@ -22,6 +22,7 @@ use super::{
     provider::TokenSettings,
     scripts,
     session_reference::SessionReference,
+    token_subject::TokenSubject,
 };
 use quorate_raft::{GrantId, Span};
 use serde::{Deserialize, Serialize};
@@ -81,9 +82,7 @@ pub struct Draft<'d> {
     /// Settings that apply to the client.
     pub settings: &'d TokenSettings,
     /// Subject of the token.
-    pub subject: &'d str,
-    /// Whether the subject is a user, and not a client.
-    pub is_user: bool,
+    pub subject: TokenSubject<'d>,
     /// Grant type.
     pub grant_type: GrantType,
     /// Grant id.
@@ -109,35 +108,28 @@ pub struct Content {
     pub response: Map<String, Value>,
 }
 
-impl<'d> Draft<'d> {
+impl Draft<'_> {
     /// Returns the content of the token.
     ///
     /// # Errors
     /// `server_error` if a script fails, or the client is configured with a plugin that is not supported.
     pub async fn modify(self) -> Result<Content> {
         let Self { request, client, settings, subject, grant_type, .. } = self;
-        let user = self.user();
         let mut content = self.decide().await?;
         let token = || {
             json!({
                 "clientId": client.0,
-                "owner": subject,
+                "owner": subject.name(),
                 "realm": request.realm.as_str(),
                 "scope": content.scope,
                 "grantType": grant_type.name(),
                 "tokenName": "access_token",
-                "claims": {"sub": subject, "client_id": client.0, "grant_type": grant_type.name()},
+                "claims": {"sub": subject.name(), "client_id": client.0, "grant_type": grant_type.name()},
             })
         };
-        let may_act =
-            scripts::may_act::decide(request, client, (subject, user), &settings.may_act.access_token, token).await?;
+        let may_act = scripts::may_act::decide(request, client, subject, &settings.may_act.access_token, token).await?;
         content.modification.fields.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
         Ok(content)
-    }
-
-    /// Returns the name of the user whose token it is; `None` for a client's own.
-    pub fn user(&self) -> Option<&'d str> {
-        self.is_user.then_some(self.subject)
     }
 
     /// Lets a plugin decide on scope and fields, if one is configured.

@@ -72,7 +72,8 @@ pub fn of_token(asked: &TokenRequest<'_>, authorized: Option<&Exchanged>) -> Res
     let authorized = authorized.map_or(&[][..], |exchanged| &exchanged.audience);
     let named = named(asked.http.params, client, &asked.settings, &[Parameter::Resource])?;
     if named.is_empty() {
-        return Ok(authorized.iter().filter(|name| client.exchange.audiences.contains(name)).cloned().collect());
+        let may_name = |name: &&Arc<str>| !asked.settings.ignores_audience && client.exchange.audiences.contains(name);
+        return Ok(authorized.iter().filter(may_name).cloned().collect());
     }
     let is_covered = authorized.is_empty() || named.iter().all(|name| authorized.contains(name));
     if is_covered { Ok(named) } else { Err(Parameter::Resource.refusal()) }

@@ -76,17 +76,41 @@ pub async fn requested(
     }
 }
 
+/// Lets the client's script, if it has one, narrow a `scope` that does not come from the request.
+///
+/// # Errors
+/// As [`requested`].
+pub async fn validated(
+    request: &Request<'_>,
+    client: (&str, &Client),
+    settings: &TokenSettings,
+    purpose: Purpose,
+    scope: Vec<Arc<str>>,
+    allowed: &[Arc<str>],
+) -> Result<Vec<Arc<str>>> {
+    check_validator(settings)?;
+    let Some(script) = settings.validate_scope.script(request).filter(|_| !scope.is_empty()) else { return Ok(scope) };
+    let wanted: Vec<&str> = scope.iter().map(|scope| &**scope).collect();
+    Box::pin(scripts::scope::validate(request, client, script, purpose, &wanted, allowed)).await
+}
+
+fn check_validator(settings: &TokenSettings) -> Result<()> {
+    if settings.validate_scope == Plugin::Unsupported { Err(scripts::scope::failed()) } else { Ok(()) }
+}
+
+/// Whether the client may request `scope` without a script: its profile has it, or the policies of an audience decide.
+pub fn may_request(client: &Client, settings: &TokenSettings, scope: &str) -> bool {
+    // Audience scopes need both plugins. Without the policy decision at issue time, accepting a scope would grant it.
+    let by_policy = settings.validate_scope == Plugin::Policy && settings.modify_access == Plugin::Policy;
+    client.scope(scope).is_some() || (by_policy && audience::parse(scope).is_some())
+}
+
 /// Returns the scope that may be granted for `requested`, before policies decide on audience scopes.
 ///
 /// # Errors
 /// `invalid_scope`; `server_error` if the client is configured with a validator that is not supported.
 pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSettings) -> Result<Vec<Arc<str>>> {
-    // Audience scopes need both plugins. Without the policy decision at issue time, accepting a scope would grant it.
-    let by_policy = match settings.validate_scope {
-        Plugin::BuiltIn | Plugin::Script(_) => false,
-        Plugin::Policy => settings.modify_access == Plugin::Policy,
-        Plugin::Unsupported => return Err(scripts::scope::failed()),
-    };
+    check_validator(settings)?;
     let Some(requested) = requested else {
         if client.default_scopes.is_empty() {
             return Err(Error::new(Code::InvalidScope, "No scope requested and no default scope configured"));
@@ -98,7 +122,7 @@ pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSetting
     for value in parse(requested)? {
         match client.scope(value) {
             Some(scope) => granted.push(scope.clone()),
-            None if by_policy && audience::parse(value).is_some() => granted.push(value.into()),
+            None if may_request(client, settings, value) => granted.push(value.into()),
             None => unknown.push(value),
         }
     }

@@ -3,14 +3,13 @@
 //!
 //! | topic                                                                       | implemented in                        |
 //! |-----------------------------------------------------------------------------|---------------------------------------|
-//! | switch and policy set: from the provider, or the client's override          | `TokenSettings::scope_policy_set`          |
+//! | switch and policy set: from the provider, or the client's override          | `TokenSettings::scope_policy_set`     |
 //! | the scopes are the resources; `environment.clientId` is set                 | [`put`]                               |
 //! | so are the types of authorization details; the environment has their values | [`put_details`]                       |
-//! | subject: the resource owner's session                                       | [`PolicySubject::Owner`]                      |
-//! | subject: the client itself, as claims                                       | [`PolicySubject::Client`]                     |
+//! | subject: a user with or without a session, or a client                      | [`PolicySubject`], [`TokenSubject`]   |
 //! | subject of an exchanged token, with the claim `actor`                       | [`Acting`]                            |
 //! | `allowedActors` among the response attributes: who may act for the subject  | [`for_another`]                       |
-//! | `GRANT: true`: granted; `false`: dropped; otherwise undecided               | [`Verdict`]                           |
+//! | `GRANT: true`: granted; `false`: dropped; otherwise undecided               | `outcome`, [`Verdict`]                |
 //! | undecided: needs consent; without a user, dropped unless consent is implied | `authorize`, `Verdict::without_owner` |
 //!
 //! A scope that names its audience and is not in the client's profile is decided by [`audience`](super::audience)
@@ -22,17 +21,25 @@ use super::{
     error::{Code, Error, Result},
     exchange::actor::Actor,
     provider::TokenSettings,
+    token_subject::TokenSubject,
 };
 use crate::{
     app::AppState,
     audit::Purpose,
-    decisions::{DecisionSubject, NoDecision, Question, trail::PolicyTrail},
+    decisions::{DecisionSubject, NoDecision, Question, tokens::Login, trail::PolicyTrail},
     identity::caller::Caller,
-    policy::{self, audience::GRANT, circumstances::Environment, condition::ValueSets, fault::Fault},
+    policy::{
+        self, PolicySetIndex,
+        audience::{self, GRANT},
+        circumstances::Environment,
+        condition::ValueSets,
+        decide::{AttributesByPolicy, Decision},
+        fault::Fault,
+    },
 };
 use actix_web::HttpRequest;
 use quorate_raft::RealmPath;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use std::{net::IpAddr, sync::Arc};
 
 /// Subject of the policy request.
@@ -40,19 +47,46 @@ use std::{net::IpAddr, sync::Arc};
 pub enum PolicySubject<'a> {
     /// The resource owner, with session and client address.
     Owner(&'a Caller, Option<IpAddr>),
+    /// The resource owner who consented earlier, when policies saw the session.
+    Consented(&'a str, Login<'a>),
     /// The client itself.
     Client,
-    /// A user who is not there to be asked, by name.
-    User(&'a str),
+    /// A user without a session, by name.
+    User(&'a str, Login<'a>),
     /// Somebody who acts for another.
     Acting(Acting<'a>),
+}
+
+impl PolicySubject<'_> {
+    /// Returns what policies see when `client` makes the request.
+    fn for_policies(self, app: &AppState, realm: &RealmPath, client: &str) -> DecisionSubject {
+        let plain = |subject: TokenSubject<'_>| subject.for_policies(app, realm, subject.claims(client));
+        match self {
+            Self::Owner(caller, address) => {
+                let claims = TokenSubject::User(caller.name(), Login::of(caller, address)).claims(client);
+                DecisionSubject::session(app, caller, address).and_claims(Some(claims))
+            }
+            // Scripts get the universal id as `username`, as they did with the session.
+            Self::Consented(name, login) => {
+                let claims = TokenSubject::User(name, login).claims(client);
+                DecisionSubject::user(app, realm, name, login).and_claims(Some(claims))
+            }
+            Self::Client => plain(TokenSubject::Client(client)),
+            Self::User(name, login) => plain(TokenSubject::User(name, login)),
+            Self::Acting(Acting { subject, actor, .. }) => {
+                let mut claims = subject.claims(client);
+                claims.insert("actor".to_owned(), actor.name.into());
+                subject.for_policies(app, realm, claims)
+            }
+        }
+    }
 }
 
 /// Request on behalf of somebody else (RFC 8693).
 #[derive(Clone, Copy)]
 pub struct Acting<'a> {
-    /// Name of the one on whose behalf it is.
-    pub subject: &'a str,
+    /// The one on whose behalf it is.
+    pub subject: TokenSubject<'a>,
     /// The one who acts: a user, or the client itself.
     pub actor: Actor<'a>,
     /// Whether only a policy can allow it, because the subject's token does not.
@@ -115,16 +149,17 @@ pub async fn put(
     scope: Vec<Arc<str>>,
     asker: PolicySubject<'_>,
 ) -> Result<Verdict> {
-    // Scopes that name their audience are decided by its own policies.
-    let own = scope.iter().filter(|scope| client.scope(scope).is_some());
-    let own = own.map(|scope| (scope.to_string(), Environment::new())).collect();
-    let Some(said) = decide(app, http, realm, client_id, settings, own, asker).await? else {
+    if settings.scope_policy_set.is_none() {
         return Ok(Verdict::undecided(scope));
-    };
-    let mut said = said.into_iter();
+    }
+    // Scopes that name their audience are decided by its own policies.
+    let is_own = |scope: &str| client.scope(scope).is_some() || audience::parse(scope).is_none();
+    let own = scope.iter().filter(|scope| is_own(scope));
+    let own = own.map(|scope| (scope.to_string(), Environment::new())).collect();
+    let mut said = decide(app, http, realm, client_id, settings, own, asker).await?.into_iter().flatten();
     let mut verdict = Verdict { scope: Vec::with_capacity(scope.len()) };
     for scope in scope {
-        match client.scope(&scope).and_then(|_| said.next()?) {
+        match is_own(&scope).then(|| said.next()?).flatten() {
             Some(false) => {}
             said => verdict.scope.push((scope, said == Some(true))),
         }
@@ -181,50 +216,58 @@ async fn decide(
     let Some(name) = &settings.scope_policy_set else { return Ok(None) };
     let missing = || Error::new(Code::ServerError, "The policy set for scopes does not exist");
     let set = app.policy_set(realm, name).ok_or_else(missing)?;
-    let who = match asker {
-        PolicySubject::Owner(caller, address) => DecisionSubject::session(app, caller, address),
-        PolicySubject::Client => DecisionSubject::claims(claims(client_id, client_id)),
-        PolicySubject::User(name) => DecisionSubject::claims(claims(name, client_id)),
-        PolicySubject::Acting(Acting { subject, actor, .. }) => {
-            let mut claims = claims(subject, client_id);
-            claims.insert("actor".to_owned(), actor.name.into());
-            DecisionSubject::claims(claims)
-        }
-    };
+    let who = asker.for_policies(app, realm, client_id);
+    let unreported = PolicyTrail::default();
+    let acting = if let PolicySubject::Acting(acting) = asker { Some(acting) } else { None };
+    let trail = acting.map_or(&unreported, |acting| acting.trail);
     let mut verdicts = Vec::with_capacity(about.len());
     for (resource, mut environment) in about {
+        environment.extend(who.environment());
         environment.insert("clientId".to_owned(), vec![client_id.to_owned()]);
         let (environment, purpose) = (&environment, Purpose::Token);
         let question = Question { app, http, realm, name, set: &set, who: &who, environment, purpose };
         // One request per resource: one that is not valid must not affect the others.
-        let decided = match asker {
-            PolicySubject::Acting(Acting { trail, .. }) => {
-                let decided = trail.decide(question, &resource).await;
-                if decided.iter().flatten().flat_map(|(decision, _)| decision.faults.values()).any(has_failed) {
-                    return Err(not_evaluated());
-                }
-                decided.map(|decided| decided.into_iter().map(|(decision, _)| decision).collect())
-            }
-            _ => question.decide_for_token(&[resource]).await,
-        };
-        let said = match decided {
-            Ok(decisions) => decisions.first().and_then(|decision| match asker {
-                PolicySubject::Acting(acting) if !acting.is_permitted(&decision.attributes) => Some(false),
-                _ => decision.actions.get(GRANT).copied(),
-            }),
+        let said = match trail.decide(question, &resource).await.map(|decided| decided.into_iter().next()) {
+            Ok(None) => None,
+            Ok(Some((decision, applied))) => match acting {
+                Some(_) if decision.faults.values().any(has_failed) => return Err(not_evaluated()),
+                Some(acting) if !acting.is_permitted(&decision.attributes) => Some(false),
+                _ => outcome(&set, &decision, &applied, asker),
+            },
             // Too many scripts, or too slow ones: this is no answer, and must not count as one.
             Err(NoDecision::Refused(policy::Error::TooMuchWork)) => return Err(not_evaluated()),
             Err(NoDecision::Refused(_)) => None,
             Err(NoDecision::Unrecorded(_)) => return Err(crate::state::consensus::Unavailable::Overloaded.into()),
             Err(NoDecision::Unavailable(unavailable)) => return Err(unavailable.into()),
         };
-        verdicts.push(match asker {
-            // What only a policy can allow is not allowed by silence.
-            PolicySubject::Acting(acting) if acting.needs_permission => Some(said == Some(true)),
-            _ => said,
-        });
+        // What only a policy can allow is not allowed by silence.
+        let needs_permission = acting.is_some_and(|acting| acting.needs_permission);
+        verdicts.push(if needs_permission { Some(said == Some(true)) } else { said });
     }
     Ok(Some(verdicts))
+}
+
+/// Returns whether a scope is granted or denied; `None` if neither. Denials are read from the policies that apply or
+/// cannot be evaluated, because advice from any policy removes all actions from the decision.
+fn outcome(
+    set: &PolicySetIndex,
+    decision: &Decision,
+    applied: &AttributesByPolicy,
+    asker: PolicySubject<'_>,
+) -> Option<bool> {
+    let may_apply = |fault: &Fault| match fault {
+        // Every decision of the set has this fault, whatever its resource.
+        Fault::Resource(_) => false,
+        // These conditions were evaluated when the user consented.
+        Fault::NoSession(_) => !matches!(asker, PolicySubject::Consented(..)),
+        _ => true,
+    };
+    let faulty = decision.faults.iter().filter(|(_, fault)| may_apply(fault)).map(|(name, _)| name);
+    let mut policies = applied.keys().chain(faulty).filter_map(|name| set.get(name));
+    match policies.any(|policy| policy.action_values.get(GRANT) == Some(&false)) {
+        true => Some(false),
+        false => decision.allows(GRANT).then_some(true),
+    }
 }
 
 /// Whether a policy is broken, and might have forbidden an exchange. One that needs a session is not about exchanges.
@@ -234,12 +277,6 @@ fn has_failed(fault: &Fault) -> bool {
 
 fn not_evaluated() -> Error {
     Error::new(Code::ServerError, "The policies for scopes cannot be evaluated")
-}
-
-/// Returns the claims that policies see of a subject without a session.
-pub fn claims(subject: &str, client: &str) -> Map<String, Value> {
-    let claims = [("sub", subject), ("subject", subject), ("client", client)];
-    Map::from_iter(claims.map(|(name, value)| (name.to_owned(), Value::String(value.to_owned()))))
 }
 
 /// Returns the scope to grant if no user is there to consent: `asker` is the client itself, or a user who has sent a
@@ -260,7 +297,7 @@ pub async fn without_consent(
         return Ok(scope);
     }
     let verdict = put(app, http, realm, (client_id, client), settings, scope, asker).await?;
-    // Scopes that name their audience are decided later, by the audience's own policies.
+    // Other scopes were granted by a script, or are decided later by the policies of their audience.
     let (own, named): (Vec<_>, Vec<_>) =
         verdict.scope.into_iter().partition(|(scope, _)| client.scope(scope).is_some());
     let mut granted = Verdict { scope: own }.without_owner(!settings.asks_consent);
@@ -283,7 +320,7 @@ pub async fn for_another(
 ) -> Result<Vec<Arc<str>>> {
     if acting.needs_permission {
         // The policies of an audience do not say who may act.
-        scope.retain(|scope| client.1.scope(scope).is_some());
+        scope.retain(|scope| settings.scope_policy_set.is_some() && client.1.scope(scope).is_some());
     }
     without_consent(app, http, realm, client, settings, scope, PolicySubject::Acting(acting)).await
 }

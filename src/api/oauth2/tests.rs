@@ -1,6 +1,7 @@
 //! Tests of the endpoints over HTTP, on a cluster with one node. There is one file per endpoint; this one has the
 //! common test environment and the rules for all endpoints.
 
+mod admission;
 mod assertions;
 mod audience;
 mod authorization_details;
@@ -31,6 +32,7 @@ mod par;
 mod password;
 mod plugins;
 mod provider_settings;
+mod reassessment;
 mod refresh;
 mod register;
 mod remote_consent;
@@ -47,6 +49,7 @@ mod token;
 mod token_administration;
 mod tokeninfo;
 mod uma;
+mod user_policies;
 mod userinfo;
 
 use super::{configure, configure_root, pkce, provider};

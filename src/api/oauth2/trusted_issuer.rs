@@ -11,6 +11,7 @@ use super::{
     attributes::Attributes,
     client_keys::PartyKeys,
     error::{Code, Error, Result},
+    grants::jwt_bearer,
     scope, scope_policy,
     scripts::{jwt_issuer, scope::Purpose},
     token::TokenRequest,
@@ -92,7 +93,7 @@ impl TrustedIssuer {
         let profile = (client.id.as_str(), &*client.client);
         let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
         let scope = self.limit(claims, scope);
-        let asker = scope_policy::PolicySubject::User(name);
+        let asker = scope_policy::PolicySubject::User(name, jwt_bearer::login(app));
         let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
         Ok(Vouched { key, entry, scope })
     }

@@ -3,6 +3,7 @@
 //! | source             | requirement                                               | implemented in          |
 //! |--------------------|-----------------------------------------------------------|-------------------------|
 //! | G3                 | client and user are still the ones that the grant is from | [`owner`]               |
+//! | RFC 6749 §3.3      | nothing that would be rejected today                      | `reassess`              |
 //! | AM                 | policies decide on audience scopes for each token anew    | [`UserTokens::prepare`] |
 //! | RFC 8707 §2.2      | the services that the client names                        | [`resources::of_token`] |
 //! | OIDC Core §3.1.3.3 | an ID token if `openid` was authorized                    | [`UserTokens::finish`]  |
@@ -16,9 +17,11 @@ use super::{
     id_token::{self, IdToken},
     issue::{self, Grant, Owner, Prepared, TokenResponse},
     modification::Draft,
+    reassessment::reassess,
     refresh, resources,
     signer::Signer,
     token::TokenRequest,
+    token_subject::TokenSubject,
 };
 use crate::{
     crypto::{refresh::RefreshToken, secrets::grant_set_hint},
@@ -54,6 +57,9 @@ pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::re
 /// Tokens whose secrets exist, but which are not yet stored or signed.
 pub struct UserTokens<'t> {
     asked: &'t TokenRequest<'t>,
+    /// The authorization as the log stores it.
+    stored: Arc<Authorization>,
+    /// The part of it that is still allowed.
     authorization: Arc<Authorization>,
     grant: Grant<'t>,
     prepared: Prepared,
@@ -68,16 +74,24 @@ impl<'t> UserTokens<'t> {
     /// decided, except signing.
     ///
     /// # Errors
-    /// `server_error` if tokens cannot be issued in the configured form.
+    /// `server_error` if tokens cannot be issued in the configured form; `invalid_grant` or `invalid_scope` if none of
+    /// the scope is allowed any more.
     pub async fn prepare(
         asked: &'t TokenRequest<'t>,
-        grant_type: GrantType,
-        authorization: Arc<Authorization>,
+        stored: Arc<Authorization>,
         user: Arc<Entry>,
         scope: Vec<Arc<str>>,
     ) -> Result<Self> {
         let TokenRequest { http: request, client, provider, settings, .. } = asked;
         let profile = (client.id.as_str(), &*client.client);
+        let grant_type = asked.grant_type();
+        let (authorization, scope) = match grant_type {
+            // This request has decided on the scope.
+            GrantType::Password | GrantType::JwtBearer | GrantType::Saml2Bearer | GrantType::TokenExchange => {
+                (stored.clone(), scope)
+            }
+            _ => Box::pin(reassess(asked, &stored, scope)).await?,
+        };
         let id_token = match scope.iter().any(|scope| **scope == *"openid") {
             true => {
                 let signer = Box::pin(Signer::of_id_tokens(request.app, provider, &client.client)).await?;
@@ -94,19 +108,18 @@ impl<'t> UserTokens<'t> {
             }
             false => None,
         };
+        let mut details = Details::of(&authorization);
         let draft = Draft {
             request,
             client: profile,
             settings,
-            subject: authorization.owner.as_str(),
-            is_user: true,
+            subject: TokenSubject::of(&authorization, &details.basis),
             grant_type,
             grant: authorization.grant,
             scope,
             auth_time: Some(authorization.auth_time),
             auth_level: authorization.auth_level,
         };
-        let mut details = Details::of(&authorization);
         let audience = match grant_type {
             // The exchange has already named them.
             GrantType::TokenExchange => None,
@@ -123,16 +136,15 @@ impl<'t> UserTokens<'t> {
             client,
             settings,
             owner: Owner::User(authorization.owner.clone(), authorization.owner_fence),
-            grant_type,
+            admission: asked.admission(),
             id: authorization.grant,
             content,
             issuer: authorization.issuer.clone(),
             auth_time: Some(authorization.auth_time),
             auth_level: Some(authorization.auth_level),
-            cnf: asked.confirmation(),
         };
         let prepared = grant.prepare()?;
-        Ok(Self { asked, authorization, grant, prepared, id_token, pushed_for: None })
+        Ok(Self { asked, stored, authorization, grant, prepared, id_token, pushed_for: None })
     }
 
     /// Binds tokens that are pushed to the client to their request, and to each other (CIBA Core §10.3.1).
@@ -184,7 +196,7 @@ impl<'t> UserTokens<'t> {
     /// # Errors
     /// As [`issue::commit`] and [`Self::finish`].
     pub async fn start(self, once: TokenHash, memory: Span) -> Result<TokenResponse> {
-        let (asked, authorization) = (self.asked, &self.authorization);
+        let (asked, authorization) = (self.asked, &self.stored);
         let (app, settings) = (asked.http.app, &asked.settings);
         let hint = grant_set_hint(&authorization.realm, &authorization.client, &authorization.owner);
         let refresh_token = self.refresh_token(hint)?;
@@ -211,7 +223,7 @@ impl<'t> UserTokens<'t> {
         code: Option<&str>,
         refresh_token: Option<String>,
     ) -> Result<TokenResponse> {
-        let Self { asked, authorization, grant, prepared, id_token, pushed_for } = self;
+        let Self { asked, authorization, grant, prepared, id_token, pushed_for, .. } = self;
         let mut response = grant.finish(prepared, issued, expires)?;
         response.refresh_token = refresh_token;
         if let Some((signer, mut claims)) = id_token {

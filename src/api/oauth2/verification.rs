@@ -9,7 +9,9 @@
 //! | AM          | callers that hold the SSO token may decide without a page     | `is_authentic` |
 
 use super::{
-    Endpoint, Request, answer as http_answer, authenticate, consent,
+    Endpoint, Request, answer as http_answer, authenticate,
+    basis::{Approval, Basis},
+    consent,
     details::Details,
     device::{self, DeviceParameters},
     error::{Code, Error, Result},
@@ -20,6 +22,7 @@ use super::{
 use crate::{
     authn::attempts::{self, Attempt, Stopped},
     crypto::secrets::{self, HandleKind},
+    decisions::tokens::Login,
     identity::{
         caller::{self, Caller},
         origin,
@@ -84,7 +87,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
     let wishes = DeviceParameters::of(&device.request);
-    let asker = scope_policy::PolicySubject::Owner(&caller, origin::address(app, request.http));
+    let address = origin::address(app, request.http);
+    let asker = scope_policy::PolicySubject::Owner(&caller, address);
     let settings = provider.settings(&client);
     let (named, scope) = ((client_id, &*client), wishes.scope.clone());
     let verdict = scope_policy::put(app, request.http, &request.realm, named, &settings, scope, asker).await?;
@@ -111,7 +115,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let allows = decision.eq_ignore_ascii_case("allow");
     let scope = verdict.with_owner();
-    let details = Details::by(&provider, &caller, &scope).to_text()?;
+    let basis = Basis::new((&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
+    let details = Details { basis, ..Details::by(&provider, &caller, &scope) }.to_text()?;
     if allows && scope.iter().any(|scope| **scope == *"openid") {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
     }

@@ -11,7 +11,6 @@ use crate::{
         active,
         error::{Code, Error, Result},
         exchange::{Exchanged, TokenType, presented::Presented},
-        grant_type::GrantType,
         holder,
         issue::{Grant, Owner, TokenResponse, now},
         modification::{Content, Modification},
@@ -94,13 +93,12 @@ impl RequestingParty {
             client,
             settings: &TokenSettings { format: Format::Opaque, macaroons, ..asked.settings.clone() },
             owner: Owner::User(self.name.clone(), self.fence),
-            grant_type: GrantType::UmaTicket,
+            admission: asked.admission(),
             id: secrets::new_grant_id(client.fence),
             content,
             issuer: request.issuer().into(),
             auth_time: None,
             auth_level: None,
-            cnf: asked.confirmation(),
         };
         Ok(grant.issue(request.reads).await?.0)
     }

@@ -7,7 +7,6 @@ use crate::{
     decisions::{NoDecision, Question},
     policy::{
         self,
-        circumstances::Environment,
         exchange::{Error, Terms, attributes::Names},
     },
 };
@@ -30,6 +29,8 @@ impl Backend for PolicySet {
         let Exchange { app, http, realm, wanted, who, subject, trail } = *exchange;
         let set = app.policy_set(realm, &self.name);
         let set = set.ok_or_else(|| Error::Undecided(format!("there is no policy set {}", self.name)))?;
+        let mut environment = who.environment();
+        environment.insert("jwt".to_owned(), vec![unsigned(wanted.subject())]);
         let question = Question {
             app,
             http,
@@ -37,7 +38,7 @@ impl Backend for PolicySet {
             name: &self.name,
             set: &set,
             who,
-            environment: &Environment::from_iter([("jwt".to_owned(), vec![unsigned(wanted.subject())])]),
+            environment: &environment,
             purpose: Purpose::Token,
         };
         let mut rules = Vec::new();

@@ -262,6 +262,7 @@ pub(super) fn by_service(
             Ok(services.iter().any(|service| service == wanted || unqualified(service)))
         }
         None => {
+            let session = session.filter(|session| !session.is_record || !session.services.is_empty());
             let services = &session.ok_or(Fault::NoSession(kind))?.services;
             observer.compared(|| {
                 let found: Value = services.iter().map(ToString::to_string).collect();

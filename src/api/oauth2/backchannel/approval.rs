@@ -12,6 +12,7 @@ use super::stored::{BackchannelRequest, Milestone};
 use crate::{
     api::oauth2::{
         authorize::journey,
+        basis::{self, Basis},
         client::Client,
         details::Details,
         error::Result,
@@ -23,6 +24,7 @@ use crate::{
     app::AppState,
     authn::journey::unattended::Reaches,
     crypto::secrets::new_grant_id,
+    decisions::tokens::Login,
     identity::{caller::Caller, origin},
 };
 use actix_web::HttpRequest;
@@ -95,18 +97,24 @@ impl Approver<'_> {
         let (Some(client), Some(owner_fence)) = (request.client(app), contents.user_fence) else { return Ok(false) };
         let provider = Provider::of(app, realm);
         let settings = provider.settings(&client);
-        let asker = self
-            .session
-            .map_or(PolicySubject::User(self.name), |it| PolicySubject::Owner(it, origin::address(app, http)));
+        let (asker, approval, login) = match self.session {
+            Some(caller) => {
+                let address = origin::address(app, http);
+                (PolicySubject::Owner(caller, address), basis::Approval::Consent, Login::of(caller, address))
+            }
+            None => {
+                let journey = contents.journey.as_ref().map(|(_, name)| name.as_str());
+                let login = Login { journey, ..Login::new(self.level, self.at.unix_secs()) };
+                (PolicySubject::User(self.name, login), basis::Approval::Journey, login)
+            }
+        };
         let (scope, actions) = (contents.scope.clone(), contents.details.clone());
         let scope = scope_policy::put(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
         let mut details = match self.session {
             Some(caller) => Details::by(&provider, caller, &scope),
-            None => {
-                let used = contents.journey.as_ref().map(|(_, name)| name.as_str());
-                Details { amr: provider.openid.methods_of(used.as_slice()), ..Details::default() }
-            }
+            None => Details { amr: provider.openid.methods_of(login.journey.as_slice()), ..Details::default() },
         };
+        details.basis = Basis::new((&client, &settings), approval, login, &scope);
         details.authorized = scope_policy::put_details(app, http, realm, id, &settings, actions, asker).await?.allowed;
         details.exchanged = Exchanged::addressed(contents.audience.clone()).map(Box::new);
         let client_fence = request.record.request.client_fence;

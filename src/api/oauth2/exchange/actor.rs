@@ -9,7 +9,8 @@ use quorate_raft::{Kind, RealmPath};
 pub struct Actor<'a> {
     /// Name of the user, or id of the client.
     pub name: &'a str,
-    is_user: bool,
+    /// Whether it is a user, and not a client.
+    pub is_user: bool,
     app: &'a AppState,
     realm: &'a RealmPath,
 }
@@ -18,7 +19,12 @@ impl<'a> Actor<'a> {
     /// Returns the owner of the actor's `token`, or else the `client` that asks for the exchange.
     pub fn of(app: &'a AppState, realm: &'a RealmPath, token: Option<&'a Presented>, client: &'a str) -> Self {
         let is_user = token.is_some_and(|token| matches!(token.owner, Owner::User(..)));
-        Self { name: token.map_or(client, |token| &token.sub), is_user, app, realm }
+        Self::named(app, realm, token.map_or(client, |token| &token.sub), is_user)
+    }
+
+    /// Returns the user or client `name`.
+    pub const fn named(app: &'a AppState, realm: &'a RealmPath, name: &'a str, is_user: bool) -> Self {
+        Self { name, is_user, app, realm }
     }
 
     /// Whether `name` means this actor. AM's forms `(usr!bob)` and `(age!orders)` tell users from clients. A plain name

@@ -19,6 +19,7 @@ use super::{
 };
 use crate::api::oauth2::{
     Request,
+    basis::Approval,
     client::Client,
     error::{Code, Error, Result},
     holder,
@@ -55,6 +56,8 @@ pub struct AllowedExchange {
     pub actor: Option<Presented>,
     /// Scope of the new token.
     pub scope: Vec<Arc<str>>,
+    /// Way in which the scope was approved.
+    pub approval: Approval,
     /// Its other properties.
     pub exchanged: Exchanged,
 }
@@ -79,11 +82,13 @@ impl ExchangeRequest<'_> {
         let actor = self.presented(["actor_token", "actor_token_type"])?.map(|(_, actor)| actor);
         record.parties(&subject, actor.as_ref());
         let by = Acting {
-            subject: &subject.sub,
+            subject: subject.subject().with_level(client.exchange.level_for(&subject)),
             actor: Actor::of(request.app, &request.realm, actor.as_ref(), id),
             needs_permission: self.permitted(&subject, actor.as_ref())?,
             trail: &record.trail,
         };
+        let (name, is_user) = (by.actor.name.into(), by.actor.is_user);
+        let approval = Approval::Exchange { actor: name, is_user, needs_permission: by.needs_permission };
         let scope = self.scope(&subject).await?;
         // Without any scope, no policy has given its permission.
         let needs_scope = !scope.is_empty() || by.needs_permission;
@@ -103,7 +108,7 @@ impl ExchangeRequest<'_> {
         if wanted == TokenType::Id && !matches!(subject.owner, Owner::User(..)) {
             return Err(record.refuse("it asked for an ID token about a client"));
         }
-        Ok(AllowedExchange { wanted, subject, actor, scope, exchanged })
+        Ok(AllowedExchange { wanted, subject, actor, scope, approval, exchanged })
     }
 
     /// Reads one of the tokens that the client presents, by the names of its parameters; `None` if it presents none.

@@ -7,11 +7,11 @@ use crate::{
         Request,
         attributes::Attributes,
         error::{Code, Error, Result},
-        scope_policy,
+        token_subject::TokenSubject,
     },
     audit::Purpose,
-    decisions::{DecisionSubject, NoDecision, Question},
-    policy::{audience::GRANT, circumstances::Environment},
+    decisions::{NoDecision, Question},
+    policy::audience::GRANT,
     state::consensus::Unavailable,
 };
 use serde_json::{Value, json};
@@ -20,11 +20,17 @@ use serde_json::{Value, json};
 ///
 /// # Errors
 /// `server_error` if a policy cannot be evaluated: it might have restricted the actors that another one leaves open.
-pub async fn decide(request: &Request<'_>, name: &str, client: &str, subject: &str) -> Result<Option<Value>> {
+pub async fn decide(
+    request: &Request<'_>,
+    name: &str,
+    client: &str,
+    subject: TokenSubject<'_>,
+) -> Result<Option<Value>> {
     let Request { app, http, realm, .. } = request;
     let failed = || Error::new(Code::ServerError, "The client's mayActPolicySet does not exist or cannot be evaluated");
     let set = app.policy_set(realm, name).ok_or_else(failed)?;
-    let (who, environment) = (&DecisionSubject::claims(scope_policy::claims(subject, client)), &Environment::new());
+    let who = &subject.for_policies(app, realm, subject.claims(client));
+    let environment = &who.environment();
     let question = Question { app, http, realm, name, set: &set, who, environment, purpose: Purpose::Token };
     let decisions = question.decide_for_token(&[client.to_owned()]).await.map_err(|error| match error {
         NoDecision::Refused(_) => failed(),

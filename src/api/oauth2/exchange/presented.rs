@@ -15,8 +15,10 @@ use crate::{
         id_token,
         issue::{Owner, now},
         session_reference::SessionReference,
+        token_subject::TokenSubject,
     },
     crypto::secrets::grant_fence,
+    decisions::tokens::Login,
     identity::caller::Caller,
 };
 use quorate_raft::{ClientId, Stamp};
@@ -188,6 +190,19 @@ impl Presented {
             session: behind.session,
             origins,
         })
+    }
+
+    /// Returns the owner as the subject of a new token.
+    pub fn subject(&self) -> TokenSubject<'_> {
+        match self.owner {
+            Owner::User(..) => TokenSubject::User(&self.sub, self.login()),
+            Owner::Client | Owner::OtherClient(_) => TokenSubject::Client(&self.sub),
+        }
+    }
+
+    /// Returns what the token says about the owner's login.
+    pub const fn login(&self) -> Login<'static> {
+        Login::new(self.auth_level, self.auth_time)
     }
 
     /// Returns the key to which it is bound, if it was issued to `client`, which then has to prove that it holds it. The

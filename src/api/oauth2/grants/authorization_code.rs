@@ -17,7 +17,6 @@ use crate::{
         details::Details,
         dpop::Proof,
         error::{Code, Error, Result, unexpected},
-        grant_type::GrantType,
         issue::TokenResponse,
         pkce, redirect, refresh, revoke,
         security_profile::Profile,
@@ -60,7 +59,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let user = user_tokens::owner(asked, &authorization).map_err(|cause| refused(asked, cause))?;
     let scope = authorization.scope.clone();
-    let tokens = UserTokens::prepare(asked, GrantType::AuthorizationCode, authorization.clone(), user, scope).await?;
+    let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
     let redeem = RedeemCode {
         hint: presented.hint,
         code: presented.hash,

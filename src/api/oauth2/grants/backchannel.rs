@@ -11,7 +11,6 @@ use crate::{
     api::oauth2::{
         backchannel::{settings::DeliveryMode, stored::BackchannelRequest},
         error::{Code, Error, Result, unexpected},
-        grant_type::GrantType,
         issue::{TokenResponse, now},
         token::TokenRequest,
         user_tokens::{self, UserTokens},
@@ -76,7 +75,7 @@ pub async fn redeem(asked: &TokenRequest<'_>, stored: &BackchannelRequest) -> Re
     };
     let user = user_tokens::owner(asked, &authorization).ok().filter(|user| !lockout::is_locked(user, now(app)));
     let (user, scope) = (user.ok_or_else(denied)?, authorization.scope.clone());
-    let tokens = UserTokens::prepare(asked, GrantType::Backchannel, authorization, user, scope).await?;
+    let tokens = UserTokens::prepare(asked, authorization, user, scope).await?;
     let pushed = stored.contents.auth_req_id.as_deref().filter(|_| stored.contents.mode == DeliveryMode::Push);
     tokens.pushed_for(pushed).start(stored.hash, MEMORY).await
 }

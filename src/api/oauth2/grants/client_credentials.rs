@@ -2,7 +2,7 @@
 //!
 //! | RFC         | requirement                            | implemented in                    |
 //! |-------------|----------------------------------------|-----------------------------------|
-//! | 6749 §4.4   | confidential clients only              | [`grant`]                         |
+//! | 6749 §4.4   | confidential clients only              | [`TokenRequest::admit`]           |
 //! | 6749 §4.4.2 | `scope` OPTIONAL                       | [`scope::resolve`]                |
 //! | 9396 §6     | exactly what the client wants to do    | [`authorization_details`]         |
 //! | 8707 §2.2   | the services that the client names     | [`resources::named`]              |
@@ -12,8 +12,9 @@
 
 use crate::{
     api::oauth2::{
+        addressees::Addressees,
         authorization_details,
-        error::{Code, Error, Result},
+        error::Result,
         exchange::Exchanged,
         grant_type::GrantType,
         issue::{Grant, Owner, TokenResponse, now},
@@ -22,23 +23,39 @@ use crate::{
         scope, scope_policy,
         scripts::scope::Purpose,
         token::TokenRequest,
+        token_subject::TokenSubject,
     },
     crypto::secrets,
 };
 use quorate_raft::blacklist::Spend;
+use std::sync::Arc;
 
 /// Issues a token to the client itself (RFC 6749 §4.4). `assertion` uses up the client's assertion, if that is still to be done.
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
 pub async fn grant(asked: &TokenRequest<'_>, assertion: Option<Spend>) -> Result<TokenResponse> {
-    let TokenRequest { http: request, client, provider, settings, .. } = asked;
-    let app = request.app;
-    if client.client.public {
-        return Err(Error::new(Code::UnauthorizedClient, "Public clients can't use client credentials grant."));
+    let TokenRequest { http: request, client, settings, .. } = asked;
+    let scope = scope::requested(request, (client.id.as_str(), &client.client), settings, Purpose::AccessToken).await?;
+    let grant = prepare(asked, scope, None).await?;
+    match assertion {
+        Some(assertion) => grant.issue_once(request, assertion).await,
+        None => Ok(grant.issue(request.reads).await?.0),
     }
-    let profile = (client.id.as_str(), &*client.client);
-    let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
+}
+
+/// Lets policies and plugins decide on a client's own token for a validated `scope`. The token is addressed to
+/// `default_audience` unless they name another one.
+///
+/// # Errors
+/// See RFC 6749 §5.2.
+pub async fn prepare<'g>(
+    asked: &'g TokenRequest<'_>,
+    scope: Vec<Arc<str>>,
+    default_audience: Option<Addressees>,
+) -> Result<Grant<'g>> {
+    let TokenRequest { http: request, client, provider, settings, .. } = asked;
+    let (app, profile) = (request.app, (client.id.as_str(), &*client.client));
     let (http, asker) = (request.http, scope_policy::PolicySubject::Client);
     let scope = scope_policy::without_consent(app, http, &request.realm, profile, settings, scope, asker).await?;
     let details = authorization_details::requested(request.params, provider, &client.client)?;
@@ -53,8 +70,7 @@ pub async fn grant(asked: &TokenRequest<'_>, assertion: Option<Spend>) -> Result
         request,
         client: profile,
         settings,
-        subject: client.id.as_str(),
-        is_user: false,
+        subject: TokenSubject::Client(client.id.as_str()),
         grant_type: GrantType::ClientCredentials,
         grant: id,
         scope,
@@ -62,27 +78,23 @@ pub async fn grant(asked: &TokenRequest<'_>, assertion: Option<Spend>) -> Result
         auth_level: 0,
     };
     let mut content = draft.modify().await?;
+    content.modification.aud = content.modification.aud.or(default_audience);
     authorization_details::add(&mut content, granted);
     if let Some(addressed) = Exchanged::addressed(audience) {
         content = addressed.shape(content, client.id.as_str(), now(app));
     }
-    let grant = Grant {
+    Ok(Grant {
         app,
         realm: &request.realm,
         provider,
         client,
         settings,
         owner: Owner::Client,
-        grant_type: GrantType::ClientCredentials,
+        admission: asked.admission(),
         id,
         content,
         issuer: request.issuer().into(),
         auth_time: None,
         auth_level: None,
-        cnf: asked.confirmation(),
-    };
-    match assertion {
-        Some(assertion) => grant.issue_once(request, assertion).await,
-        None => Ok(grant.issue(request.reads).await?.0),
-    }
+    })
 }

@@ -11,7 +11,6 @@
 use crate::{
     api::oauth2::{
         error::{Code, Error, Result, unexpected},
-        grant_type::GrantType,
         issue::TokenResponse,
         pkce,
         token::TokenRequest,
@@ -65,6 +64,6 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let user = user_tokens::owner(asked, &authorization).map_err(|_| declined())?;
     let scope = authorization.scope.clone();
-    let tokens = UserTokens::prepare(asked, GrantType::Device, authorization.clone(), user, scope).await?;
+    let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
     tokens.start(hash, Span::from_secs(MAX_CODE_SECS)).await
 }

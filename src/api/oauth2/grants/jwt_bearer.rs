@@ -10,13 +10,14 @@ use crate::{
     api::oauth2::{
         error::{Code, Error, Result},
         foreign_jwt,
-        grant_type::GrantType,
         issue::TokenResponse,
         token::TokenRequest,
         trusted_issuer::{TrustedIssuer, Vouched},
         user_tokens::UserTokens,
     },
+    app::AppState,
     crypto::{jose::Signed, keys::Algorithm, secrets::new_grant_id},
+    decisions::tokens::Login,
     identity::caller,
     state::views::Entry,
 };
@@ -43,7 +44,12 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     if !accepted.use_up((app, request.http), realm, "grant", name).await? {
         return Err(invalid("JWT was used before"));
     }
-    issue(asked, GrantType::JwtBearer, (&key, entry), scope).await
+    issue(asked, (&key, entry), scope).await
+}
+
+/// Returns the login that an assertion stands for: it happens now, and has no authentication level.
+pub fn login(app: &AppState) -> Login<'static> {
+    Login::new(0, app.views().now().unix_secs())
 }
 
 /// Issues tokens for `scope`, to which the user has consented in some other way. There is no refresh token.
@@ -52,13 +58,12 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
 /// `server_error` if tokens cannot be issued in the configured form.
 pub async fn issue(
     asked: &TokenRequest<'_>,
-    grant_type: GrantType,
     (key, entry): (&DocumentKey, Arc<Entry>),
     scope: Vec<Arc<str>>,
 ) -> Result<TokenResponse> {
     let TokenRequest { http: request, client, .. } = asked;
     let app = request.app;
-    let name = entry.user_name(&key.id);
+    let (name, login) = (entry.user_name(&key.id), login(app));
     let authorization = Arc::new(Authorization {
         realm: request.realm.clone(),
         client: client.id.clone(),
@@ -74,8 +79,8 @@ pub async fn issue(
         nonce: None,
         details: None,
         acr: None,
-        auth_level: 0,
-        auth_time: app.views().now().unix_secs(),
+        auth_level: login.level,
+        auth_time: login.time,
     });
-    UserTokens::prepare(asked, grant_type, authorization, entry, scope).await?.issue().await
+    UserTokens::prepare(asked, authorization, entry, scope).await?.issue().await
 }

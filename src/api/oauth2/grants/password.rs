@@ -11,8 +11,9 @@
 
 use crate::{
     api::oauth2::{
+        basis::{Approval, Basis},
+        details::Details,
         error::{Code, Error, Result},
-        grant_type::GrantType,
         issue::TokenResponse,
         scope, scope_policy,
         scripts::scope::Purpose,
@@ -27,6 +28,7 @@ use crate::{
         settings::AuthenticationSettings,
     },
     crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id},
+    decisions::tokens::Login,
     identity::caller,
 };
 use quorate_raft::{OwnerId, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
@@ -53,10 +55,12 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         .map_err(|failure| failed(&failure, provider.password_messages))?
         .ok_or_else(|| Error::new(Code::ServerError, "The journey asks for more than a user name and a password"))?;
     let name = entry.user_name(&key.id);
-    let asker = scope_policy::PolicySubject::User(name);
+    let login = Login::new(level, app.views().now().unix_secs());
+    let asker = scope_policy::PolicySubject::User(name, login);
     let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
 
-    let (owner, now) = (OwnerId::from(name), app.views().now());
+    let basis = Basis::new((&client.client, settings), Approval::Direct, login, &scope);
+    let owner = OwnerId::from(name);
     let hint = grant_set_hint(realm, &client.id, &owner);
     let authorization = Arc::new(Authorization {
         realm: realm.clone(),
@@ -71,12 +75,12 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         redirect_uri_sent: false,
         challenge: None,
         nonce: None,
-        details: None,
+        details: Details { basis, ..Details::default() }.to_text()?,
         acr: None,
         auth_level: level,
-        auth_time: now.unix_secs(),
+        auth_time: login.time,
     });
-    let tokens = UserTokens::prepare(asked, GrantType::Password, authorization.clone(), entry, scope).await?;
+    let tokens = UserTokens::prepare(asked, authorization.clone(), entry, scope).await?;
     tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(DRAFT_WINDOW_MS)).await
 }
 

@@ -5,6 +5,7 @@
 //! | 6749 §6          | `refresh_token` REQUIRED                                      | [`grant`]                   |
 //! | 6749 §6          | issued to this client                                         | [`grant`], `Refresh` (raft) |
 //! | 6749 §6          | scope: at most the one that the user authorized               | `scope_of`, `narrowed`      |
+//! | RFC 6749 §3.3    | and nothing that would be rejected today                      | [`UserTokens::prepare`]     |
 //! | AM               | a script may validate the scope                               | `scope_of`                  |
 //! | RFC 9700 §4.14.2 | each use replaces the token; use of an old one ends the grant | `Refresh` (raft)            |
 //! | AM               | the new refresh token has the whole scope again               | [`grant`]                   |
@@ -15,12 +16,11 @@ use crate::{
     api::oauth2::{
         Request, authenticate,
         error::{Code, Error, Result, unexpected},
-        grant_type::GrantType,
         holder::{self, Binding},
         issue::TokenResponse,
         macaroon::{self, Unwrapped},
         refresh, revoke, scope,
-        scripts::scope::{Purpose, validate},
+        scripts::scope::Purpose,
         token::TokenRequest,
         user_tokens::{self, UserTokens},
     },
@@ -62,7 +62,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
     }
     let user = user_tokens::owner(asked, authorization).map_err(|cause| refused(asked, cause))?;
     let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
-    let mut tokens = UserTokens::prepare(asked, GrantType::RefreshToken, authorization.clone(), user, scope).await?;
+    let mut tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
     tokens.add_claims_of(&token)?;
 
     let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
@@ -99,10 +99,8 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
 async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
     let TokenRequest { http: request, client, settings, .. } = asked;
     let scope = narrowed(request.params.get("scope"), authorized)?;
-    let Some(script) = settings.validate_scope.script(request).filter(|_| !scope.is_empty()) else { return Ok(scope) };
-    let (profile, wanted) =
-        ((client.id.as_str(), &*client.client), scope.iter().map(|scope| &**scope).collect::<Vec<_>>());
-    Box::pin(validate(request, profile, script, Purpose::RefreshToken, &wanted, authorized)).await
+    let profile = (client.id.as_str(), &*client.client);
+    scope::validated(request, profile, settings, Purpose::RefreshToken, scope, authorized).await
 }
 
 /// Returns the requested part of the authorized scope, or all of it.

@@ -15,7 +15,6 @@ use crate::{
     api::oauth2::{
         error::{Code, Error, Result},
         foreign_jwt::{Accepted, Rules},
-        grant_type::GrantType,
         issue::TokenResponse,
         token::TokenRequest,
         trusted_issuer::{TrustedIssuer, Vouched},
@@ -55,7 +54,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     if !Accepted::new(id, expires, now).use_up((app, request.http), realm, "saml", &name).await? {
         return Err(invalid("Assertion was used before"));
     }
-    issue(asked, GrantType::Saml2Bearer, (&key, entry), scope).await
+    issue(asked, (&key, entry), scope).await
 }
 
 fn decode(sent: &str) -> Option<String> {

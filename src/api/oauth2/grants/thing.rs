@@ -3,7 +3,7 @@
 //! The realm's service `iot`, or the thing's own profile, names the client that gets the tokens. That client lists the JWT
 //! bearer grant, because AM issues these tokens by it.
 
-use super::jwt_bearer::issue;
+use super::jwt_bearer::{issue, login};
 use crate::{
     api::oauth2::{
         Request,
@@ -33,7 +33,7 @@ pub async fn grant(request: &Request<'_>, thing: &Caller, client: &str) -> Resul
     let key = &thing.session.data.subject;
     let entry = app.views().entry(key).ok_or_else(|| Error::of(Code::InvalidGrant))?;
     let name = entry.user_name(&key.id).to_owned();
-    let asker = scope_policy::PolicySubject::User(&name);
+    let asker = scope_policy::PolicySubject::User(&name, login(app));
     let scope = scope_policy::without_consent(app, request.http, realm, profile, &asked.settings, scope, asker).await?;
-    issue(&asked, GrantType::JwtBearer, (key, entry), scope).await
+    issue(&asked, (key, entry), scope).await
 }

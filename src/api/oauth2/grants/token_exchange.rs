@@ -10,6 +10,7 @@
 use crate::{
     api::oauth2::{
         Reads, authorization_details,
+        basis::{Approval, Basis},
         details::Details,
         error::{Code, Error, Result},
         exchange::{
@@ -57,12 +58,12 @@ pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
 async fn answer(asked: &mut TokenRequest<'_>, record: &ExchangeRecord) -> Result<TokenResponse> {
     let (request, client) = (asked.http, (asked.client.id.as_str(), &*asked.client.client));
     let exchange = ExchangeRequest { request, client, provider: &asked.provider, settings: &asked.settings, record };
-    let AllowedExchange { wanted, subject, actor, scope, exchanged } = exchange.decide().await?;
+    let AllowedExchange { wanted, subject, actor, scope, approval, exchanged } = exchange.decide().await?;
     if let Some(key) = subject.key_of(client.0).filter(|_| asked.binding.is_none()) {
         // A token does not lose its key on the way.
         asked.binding = Some(Binding::Proved(key.clone()));
     }
-    let mut response = Exchange { asked, wanted, subject: &subject, record }.issue(scope, exchanged).await?;
+    let mut response = Exchange { asked, wanted, subject: &subject, approval, record }.issue(scope, exchanged).await?;
     let mut origins = actor.iter().flat_map(|actor| &actor.origins).chain(&subject.origins);
     if request.reads == Reads::ToBeConfirmed && origins.any(|origin| origin.is_revoked(request.app)) {
         // The token has ended before the log entry: the caller handles the request again, and refuses it. It also
@@ -78,6 +79,7 @@ struct Exchange<'e> {
     asked: &'e TokenRequest<'e>,
     wanted: TokenType,
     subject: &'e Presented,
+    approval: Approval,
     record: &'e ExchangeRecord,
 }
 
@@ -105,6 +107,7 @@ impl Exchange<'_> {
         let Self { asked, wanted, subject, .. } = *self;
         let TokenRequest { http: request, client, .. } = asked;
         let details = Details {
+            basis: Basis::new((&client.client, &asked.settings), self.approval.clone(), subject.login(), &scope),
             ends_with: subject.session.filter(|_| exchanged.until.is_some()),
             exchanged: Some(Box::new(exchanged)),
             ..Details::default()
@@ -131,7 +134,7 @@ impl Exchange<'_> {
         if wanted == TokenType::Id {
             return id_token_alone(asked, &authorization, user.json()).await;
         }
-        let tokens = UserTokens::prepare(asked, GrantType::TokenExchange, authorization.clone(), user, scope).await?;
+        let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
         if !client.client.exchange.outlives_subject {
             return tokens.issue().await;
         }
@@ -152,8 +155,7 @@ impl Exchange<'_> {
             request,
             client: (client.id.as_str(), &*client.client),
             settings,
-            subject: &subject.sub,
-            is_user: matches!(subject.owner, Owner::User(..)),
+            subject: subject.subject().with_level(self.auth_level()),
             grant_type: GrantType::TokenExchange,
             grant: id,
             scope,
@@ -170,20 +172,19 @@ impl Exchange<'_> {
             client,
             settings,
             owner: subject.owner.clone(),
-            grant_type: GrantType::TokenExchange,
+            admission: asked.admission(),
             id,
             content,
             issuer: request.issuer().into(),
             auth_time: Some(subject.auth_time),
             auth_level: Some(self.auth_level()),
-            cnf: asked.confirmation(),
         };
         Ok(grant.issue(request.reads).await?.0)
     }
 
-    /// Returns the authentication level of the new token: the client's, but never more than the subject has reached.
+    /// Returns the authentication level of the new token.
     fn auth_level(&self) -> i32 {
-        self.asked.client.client.exchange.auth_level.min(self.subject.auth_level)
+        self.asked.client.client.exchange.level_for(self.subject)
     }
 }
 

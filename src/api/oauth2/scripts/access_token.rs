@@ -84,10 +84,10 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
     let Draft { request, client, settings, subject, grant_type, scope, auth_time, auth_level, .. } = draft;
     let now = now(request.app);
     let expires = (now + settings.access_ttl).unix_secs() * 1000;
-    let mut input = input(request, client.0, draft.user());
+    let mut input = input(request, client.0, subject.user());
     let token = json!({
         "clientId": client.0,
-        "owner": subject,
+        "owner": subject.name(),
         "realm": request.realm.as_str(),
         "scope": scope,
         "expires": expires,

@@ -7,6 +7,7 @@ use crate::api::oauth2::{
     error::{Code, Error, Result},
     exchange::{may_act::is_valid, may_act_policy},
     plugins::Plugin,
+    token_subject::TokenSubject,
 };
 use serde_json::Value;
 
@@ -14,15 +15,15 @@ use serde_json::Value;
 pub const CONTEXTS: [&str; 2] = ["OAUTH2_MAY_ACT", "OAUTH2_MAY_ACT_NEXT_GEN"];
 
 /// Returns the claim for a token that is about to be issued; `None` if nobody may act for its subject. Without a script,
-/// the client's policy set or else its settings name those who may. `owner` is the subject if that is a user. `token`
-/// makes the description of the token for the script.
+/// the client's policy set or else its settings name those who may. `token` makes the description of the token
+/// for the script.
 ///
 /// # Errors
 /// `server_error` if the script fails.
 pub async fn decide(
     request: &Request<'_>,
     client: (&str, &Client),
-    (subject, owner): (&str, Option<&str>),
+    subject: TokenSubject<'_>,
     plugin: &Plugin,
     token: impl FnOnce() -> Value,
 ) -> Result<Option<Value>> {
@@ -32,7 +33,7 @@ pub async fn decide(
             None => Ok(client.1.may_act.clone()),
         };
     };
-    let mut input = input(request, client.0, owner);
+    let mut input = input(request, client.0, subject.user());
     input.insert("token".into(), token());
     let failed = || Error::new(Code::ServerError, "Error running may_act script");
     let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;

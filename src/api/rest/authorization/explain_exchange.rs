@@ -59,9 +59,9 @@ async fn decide(request: &Request<'_>, id: &str, is_grant: bool, record: &Exchan
     provider::check(app.views(), realm)?;
     let unknown = || oauth2::Error::new(Code::InvalidClient, "the realm has no active client with this id");
     let (client, _) = authenticate::find(app, realm, id).ok_or_else(unknown)?;
+    let provider = &Provider::of(app, realm);
     if is_grant {
-        let provider = &Provider::of(app, realm);
-        check_grant_type(provider, &client, GrantType::TokenExchange)?;
+        check_grant_type(provider, &client, GrantType::TokenExchange, None)?;
         let settings = &provider.settings(&client);
         return ExchangeRequest { request, client: (id, &client), provider, settings, record }.decide().await.map(drop);
     }
@@ -70,5 +70,6 @@ async fn decide(request: &Request<'_>, id: &str, is_grant: bool, record: &Exchan
     if client.scope(&settings.exchange_scope).is_none() {
         return Err(oauth2::Error::lacks_scope(realm, &settings.exchange_scope));
     }
-    microservices::exchange::decide(request, &settings, (id, &client.scopes), record).await.map(drop)
+    check_grant_type(provider, &client, GrantType::TokenExchange, Some(&settings.exchange_scope))?;
+    microservices::exchange::decide(request, &settings, (id, &client), &client.scopes, record).await.map(drop)
 }

@@ -6,7 +6,8 @@
 // | `ttl`                                      | no limit                   | end of the decision, epoch milliseconds  |
 // | `advice`, `responseAttributes`             | empty maps                 | lists of texts by name                   |
 // | `username`, `resourceURI`, `environment`   | about the request          |                                          |
-// | `identity`, `session`                      | only if there is a session |                                          |
+// | `identity`                                 | only if there is a user    |                                          |
+// | `session`                                  | only if there is a session |                                          |
 
 import { HashMap, HashSet, LinkedHashMap } from "../java/collections.js";
 import { toJava, toJson } from "../java/convert.js";

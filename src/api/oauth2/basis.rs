@@ -1,0 +1,84 @@
+//! The basis on which the scope of an authorization was granted. It is stored with the authorization, so that later
+//! token requests can repeat the decision.
+
+use super::{client::Client, plugins::Plugin, provider::TokenSettings};
+use crate::decisions::tokens::Login;
+use quorate_raft::grant_sets::Authorization;
+use serde::{Deserialize, Serialize};
+use std::{net::IpAddr, sync::Arc};
+
+/// Way in which scope was approved.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Approval {
+    /// The user consented in a session.
+    #[default]
+    Consent,
+    /// The user consented in a journey that the server ran, without a session.
+    Journey,
+    /// The user was not asked.
+    Direct,
+    /// The user was not asked: a token was exchanged.
+    Exchange {
+        /// Name of the actor.
+        actor: Box<str>,
+        /// Whether the actor is a user, and not a client.
+        is_user: bool,
+        /// Whether only a policy allowed the exchange.
+        needs_permission: bool,
+    },
+}
+
+/// Basis of an authorization. The default also stands for authorizations of releases that did not store one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Basis {
+    /// Way in which the scope was approved.
+    pub approval: Approval,
+    /// Address of the user, if policies decide for the client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    address: Option<IpAddr>,
+    /// Journey of the login, if policies decide for the client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    journey: Option<Box<str>>,
+    /// Scopes that were not in the client's profile, if a script validated the scope.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by_script: Option<Vec<Arc<str>>>,
+}
+
+impl Basis {
+    /// Creates the basis of an authorization of `client` for `scope`. It has only what the client's settings need.
+    pub fn new(
+        (client, settings): (&Client, &TokenSettings),
+        approval: Approval,
+        login: Login<'_>,
+        scope: &[Arc<str>],
+    ) -> Self {
+        let has_policies = settings.scope_policy_set.is_some()
+            || settings.modify_access == Plugin::Policy
+            || client.exchange.may_act_policy_set.is_some();
+        let unlisted = || scope.iter().filter(|scope| client.scope(scope).is_none()).cloned().collect();
+        Self {
+            approval,
+            address: login.address.filter(|_| has_policies),
+            journey: login.journey.filter(|_| has_policies).map(Into::into),
+            by_script: matches!(settings.validate_scope, Plugin::Script(_)).then(unlisted),
+        }
+    }
+
+    /// Whether there is nothing to store.
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Returns the login that the authorization goes back to.
+    pub fn login(&self, authorization: &Authorization) -> Login<'_> {
+        let (level, time) = (authorization.auth_level, authorization.auth_time);
+        Login { level, time, address: self.address, journey: self.journey.as_deref() }
+    }
+
+    /// Whether a script may have granted `scope` although the client's profile did not have it.
+    pub fn may_be_by_script(&self, scope: &Arc<str>) -> bool {
+        self.by_script.as_ref().is_none_or(|unlisted| unlisted.contains(scope))
+    }
+}
