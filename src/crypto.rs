@@ -5,6 +5,7 @@ pub mod distinguished_name;
 pub mod jose;
 pub mod keys;
 pub mod macaroon;
+pub mod password_schemes;
 pub mod passwords;
 pub mod refresh;
 pub mod revocation;

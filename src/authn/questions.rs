@@ -1,7 +1,7 @@
 //! Security questions for forgotten passwords. An answer is a secret like a password, so only its hash is stored (G5).
 
 use crate::{
-    crypto::passwords::{Passwords, is_secret},
+    crypto::passwords::{NotAccepted, Passwords, is_secret},
     state::consensus::Unavailable,
     text::spelling,
 };
@@ -46,7 +46,11 @@ pub async fn stored(passwords: &Passwords, question: &Value) -> Result<Option<Va
         return Ok(None);
     }
     let (name, question) = of;
-    Ok(Some(json!({name: question, "answer": passwords.hash(&answer).await?})))
+    match passwords.hash(&answer).await {
+        Ok(hash) => Ok(Some(json!({name: question, "answer": hash}))),
+        Err(NotAccepted::Unavailable(unavailable)) => Err(unavailable),
+        Err(NotAccepted::Hash(_) | NotAccepted::Argon2id) => Ok(None),
+    }
 }
 
 /// Whether `answer` is the one that belongs to a stored question.

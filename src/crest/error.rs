@@ -1,6 +1,6 @@
 //! Error responses: `{code, reason, message, detail?}`. The HTTP status is `code`.
 
-use crate::{app::WriteError, state::consensus::Unavailable};
+use crate::{app::WriteError, crypto::passwords::NotAccepted, state::consensus::Unavailable};
 use quorate_raft::{Kind, Refusal, Span};
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use serde_json::Value;
@@ -183,6 +183,15 @@ impl Serialize for Error {
             map.serialize_entry("detail", detail)?;
         }
         map.end()
+    }
+}
+
+impl From<NotAccepted> for Error {
+    fn from(error: NotAccepted) -> Self {
+        match error {
+            NotAccepted::Unavailable(unavailable) => unavailable.into(),
+            hash => Self::bad_request(hash.to_string()),
+        }
     }
 }
 

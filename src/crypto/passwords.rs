@@ -5,7 +5,13 @@
 //! the revision of the client's document, which avoids the slow hash for every token. User passwords are always
 //! verified with argon2id.
 
-use crate::{crypto::secrets, host, state::consensus::Unavailable, telemetry::trace, text::spelling};
+use crate::{
+    crypto::{password_schemes, secrets},
+    host,
+    state::consensus::Unavailable,
+    telemetry::trace,
+    text::spelling,
+};
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version, password_hash::phc::PasswordHash};
 use aws_lc_rs::hmac;
 use futures_util::{
@@ -64,10 +70,37 @@ type WeakChecking = WeakShared<BoxFuture<'static, Result<bool, Unavailable>>>;
 /// Handling of an argon2id hash that is sent instead of a password (`compat.pre_encoded_passwords`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoded {
-    /// Treated as an ordinary password.
+    /// Rejected, like the hashes of all other schemes.
     Plain,
     /// Stored unchanged, so that users can be migrated with the hashes of their passwords.
     Kept,
+}
+
+/// Reason why a new password or secret was not accepted.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotAccepted {
+    /// The value is the hash of a password, in this scheme.
+    #[error("The value is a password hash of the scheme {0}, which is not supported: send the password itself")]
+    Hash(String),
+    /// The value is an argon2id hash that cannot be stored here.
+    #[error(
+        "The value is a password hash of the scheme argon2id: send the password itself. Administrators can set such a \
+         hash for users only, with compat.pre_encoded_passwords, and up to m={}, t={}, p={}",
+        MOST_ENCODED.0, MOST_ENCODED.1, MOST_ENCODED.2
+    )]
+    Argon2id,
+    /// The value cannot be hashed now.
+    #[error(transparent)]
+    Unavailable(#[from] Unavailable),
+}
+
+/// Rejects a hash that is sent in place of a new password or secret.
+fn check_not_hashed(password: &str) -> Result<(), NotAccepted> {
+    match password_schemes::of(password) {
+        None => Ok(()),
+        Some(scheme) if scheme == "$argon2id$" => Err(NotAccepted::Argon2id),
+        Some(scheme) => Err(NotAccepted::Hash(scheme)),
+    }
 }
 
 /// Thread pool for hashing, with the cache of verified client secrets.
@@ -213,7 +246,10 @@ impl Passwords {
     pub async fn is_set_already(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Unavailable> {
         let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
         let is_brought = self.encoded == Encoded::Kept && secrets::equal(verifier.as_bytes(), secret.as_bytes());
-        if is_brought || lock(&self.compared).contains(&self.digest(Some(verifier), secret)) {
+        if is_brought || password_schemes::of(secret).is_some() {
+            return Ok(is_brought);
+        }
+        if lock(&self.compared).contains(&self.digest(Some(verifier), secret)) {
             return Ok(true);
         }
         let (answer, verified) = oneshot::channel();
@@ -234,11 +270,20 @@ impl Passwords {
         compared.insert(self.digest(Some(verifier), secret));
     }
 
-    /// Hashes `password` as a PHC string.
+    /// Hashes a new password or secret as a PHC string. Every request that sets one comes here.
+    ///
+    /// # Errors
+    /// If `password` is a hash itself, or if the queue is full.
+    pub async fn hash(&self, password: &str) -> Result<String, NotAccepted> {
+        check_not_hashed(password)?;
+        Ok(self.hash_verbatim(password).await?)
+    }
+
+    /// Hashes a password from the node's own settings, whatever it looks like.
     ///
     /// # Errors
     /// [`Unavailable::Overloaded`] if the queue is full.
-    pub async fn hash(&self, password: &str) -> Result<String, Unavailable> {
+    pub async fn hash_verbatim(&self, password: &str) -> Result<String, Unavailable> {
         let (answer, hashed) = oneshot::channel();
         let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
         submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), answer))?;
@@ -254,7 +299,7 @@ impl Passwords {
     ///
     /// # Errors
     /// Same as [`hash`](Self::hash).
-    pub async fn verifier(&self, password: &str) -> Result<String, Unavailable> {
+    pub async fn verifier(&self, password: &str) -> Result<String, NotAccepted> {
         match self.encoded {
             Encoded::Kept if is_verifier(password) => Ok(password.to_owned()),
             Encoded::Kept | Encoded::Plain => self.hash(password).await,
@@ -391,16 +436,15 @@ mod tests {
     }
 
     #[actix_web::test]
-    async fn a_verifier_is_kept_where_that_is_allowed_and_is_a_password_elsewhere() {
+    async fn a_verifier_is_kept_where_that_is_allowed_and_is_rejected_elsewhere() {
         let (plain, kept) = (Passwords::start(1, Encoded::Plain), Passwords::start(1, Encoded::Kept));
         let (plain, kept) = (plain.expect("threads"), kept.expect("threads"));
         let brought = plain.hash("correct horse").await.expect("hashes");
         assert_eq!(kept.verifier(&brought).await.as_deref(), Ok(brought.as_str()));
         assert_eq!(kept.verify(Some(&brought), "correct horse").await, Ok(true));
-        let hashed = plain.verifier(&brought).await.expect("hashes");
-        assert_eq!(plain.verify(Some(&hashed), &brought).await, Ok(true), "it is the password");
-        assert_eq!(plain.verify(Some(&hashed), "correct horse").await, Ok(false));
-        // Too expensive to check, of another type, or incomplete: treated as ordinary passwords.
+        assert_eq!(plain.verifier(&brought).await, Err(NotAccepted::Argon2id));
+        assert_eq!(kept.hash(&brought).await, Err(NotAccepted::Argon2id), "users cannot set a hash");
+        // Too expensive to check, of another type, or incomplete.
         for odd in [
             brought.replace(&format!("m={MEMORY_KIB}"), "m=1048576"),
             brought.replace("t=2", "t=1000"),
@@ -408,9 +452,7 @@ mod tests {
             "$argon2id$v=19$m=256,t=2,p=1$cXVvcmF0ZQ".to_owned(),
             "{SSHA}x".to_owned(),
         ] {
-            let made = kept.verifier(&odd).await.expect("hashes");
-            assert_ne!(made, odd);
-            assert_eq!(kept.verify(Some(&made), &odd).await, Ok(true), "{odd}");
+            assert!(matches!(kept.verifier(&odd).await, Err(NotAccepted::Argon2id | NotAccepted::Hash(_))), "{odd}");
         }
     }
 

@@ -60,7 +60,7 @@ pub async fn run(app: &AppState, settings: &ClusterSettings, password: &str) -> 
             "universalid": [format!("id={ADMINISTRATOR_ID},ou=user,ou=am-config")],
             "inetUserStatus": ["Active"],
             "roles": ["ui-global-admin", "ui-realm-admin"],
-            "userpassword": app.passwords().hash(password).await?,
+            "userpassword": app.passwords().hash_verbatim(password).await?,
         });
         writes.push(first(Kind::Settings, SETTINGS, &json!(settings)));
         writes.push(first(Kind::User, ADMINISTRATOR_ID, &administrator));

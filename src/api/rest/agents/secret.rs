@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 /// returns whether the write ends what the former secret has bought: it does unless that secret goes on counting.
 ///
 /// # Errors
-/// If too many secrets wait to be hashed.
+/// If `sent` is a hash, or if too many secrets wait to be hashed.
 pub async fn written(
     call: &Call<'_>,
     sent: Option<&str>,

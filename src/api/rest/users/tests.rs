@@ -26,6 +26,29 @@ fn demo() -> Value {
 }
 
 #[actix_web::test]
+async fn a_hash_never_becomes_a_password() {
+    let rig = rig().await;
+    assert_eq!(create(&rig, json!({"username": "demo", "userpassword": "{my}pa$$word$1"})).await.0, 201);
+    let hash = "{SSHA}SaVzp8nwItq8/MxjO6gTx5D0/UIAAQID";
+    let agents = "/realms/root/realms/alpha/realm-config/agents";
+    let change = json!({"currentpassword": "{my}pa$$word$1", "userpassword": hash});
+    for (method, path, body) in [
+        ("POST", format!("{USERS}?_action=create"), json!({"username": "new", "userpassword": hash})),
+        ("PUT", format!("{USERS}/new"), json!({"userPassword": [hash]})),
+        ("PUT", format!("{USERS}/demo"), json!({"userpassword": hash})),
+        ("PATCH", format!("{USERS}/demo"), json!([{"operation": "replace", "field": "userPassword", "value": hash}])),
+        ("POST", format!("{USERS}/demo?_action=changePassword"), change),
+        ("PUT", format!("{agents}/OAuth2Client/app"), json!({"coreOAuth2ClientConfig": {"userpassword": hash}})),
+        ("PUT", format!("{agents}/IdentityGateway/gw"), json!({"userpassword": hash})),
+    ] {
+        let reply = rig.send(method, &path, body).await;
+        assert_eq!(reply.status, 400, "{method} {path}: {}", reply.text);
+        assert!(reply.text.contains("scheme {SSHA}") && !reply.text.contains("SaVzp8"), "{}", reply.text);
+    }
+    assert_eq!(rig.get(&format!("{USERS}/new")).await.status, 404);
+}
+
+#[actix_web::test]
 async fn a_user_lives_and_dies() {
     let rig = rig().await;
     let created = rig.send("POST", &format!("{USERS}?_action=create"), demo()).await;

@@ -25,7 +25,7 @@ use crate::{
         providers::accounts,
         questions::{self, MAX_QUESTIONS, QUESTIONS},
     },
-    crypto::passwords::{MIN_PASSWORD, is_long_enough, is_secret},
+    crypto::passwords::{MIN_PASSWORD, NotAccepted, is_long_enough, is_secret},
     identity::{
         caller::user_status,
         names::{self, Named},
@@ -275,7 +275,11 @@ async fn verifier(
     if !is_secret(password) || !is_long_enough(password) {
         return Ok(Err(format!("Minimum password length is {MIN_PASSWORD}.")));
     }
-    Ok(Ok(Some(passwords.hash(password).await?)))
+    match passwords.hash(password).await {
+        Ok(hash) => Ok(Ok(Some(hash))),
+        Err(NotAccepted::Unavailable(unavailable)) => Err(unavailable.into()),
+        Err(hash) => Ok(Err(hash.to_string())),
+    }
 }
 
 /// Changes the profile of a user. Nothing changes for inactive accounts, nor for the built-in administrator.
