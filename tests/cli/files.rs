@@ -258,6 +258,67 @@ async fn removed_objects_stay_until_they_are_pruned() {
 }
 
 #[actix_web::test]
+async fn files_that_are_read_in_part_prune_nothing() {
+    let it = Described::new().await;
+    let directory = it.directory.path();
+    let till = json!({"till": {"_id": "till"}});
+    let good = json!({"application": till}).to_string();
+    it.write("shop.json", &json!({"application": {"shop": {"_id": "shop"}}}));
+    fs::write(directory.join("till.json"), &good).expect("written");
+    it.run(&["apply"], 0);
+    it.remove("till.json");
+    let is_stopped = |name: &str, cause: &str| {
+        for command in ["plan", "apply"] {
+            has(&it.run(&[command, "--prune"], 1), &[cause]);
+        }
+        it.remove(name);
+    };
+    for (name, content, cause) in [
+        ("till.json", json!({"applications": till}), "till.json: is neither an export"),
+        ("till.json", json!({}), "till.json: is neither an export"),
+        ("till.json", json!({"policy": {}, "applications": till}), "`applications` is not known"),
+        ("till.json", json!({"application": [till]}), "`application` is not a JSON object"),
+        ("till.json", json!({"global": {}, "realms": {"root": {"application": till}}}), "`realms` is not known"),
+        ("till.json", json!({"realm": {"root-typo": {"application": till}}}), "there is no realm /typo"),
+        ("till.json", json!({"application": {"_id": "till"}}), "it is no object"),
+        ("till.json", json!({"agent": {"till": {"_type": {"_id": "Mistyped"}}}}), "nothing like Mistyped"),
+        ("till.json.txt", json!({"application": till}), "does not end with .json"),
+        (".till.json", json!({"application": till}), "it is hidden"),
+        ("realm/rot/other.json", json!({"application": {"other": {}}}), "looks like a realm"),
+    ] {
+        it.write(name, &content);
+        is_stopped(name, cause);
+    }
+    fs::write(directory.join("till.json"), "").expect("written");
+    is_stopped("till.json", "till.json: is not a JSON object");
+    std::os::unix::fs::symlink("gone", directory.join("clients")).expect("a link");
+    is_stopped("clients", "target does not exist");
+    assert_eq!(it.read(&format!("{CLIENTS}/till")).await.0, StatusCode::OK);
+
+    // Other files do no harm, and neither do other spellings and encodings.
+    it.write(".git/config.json", &json!({}));
+    fs::write(directory.join("README.md"), "# Clients").expect("written");
+    let utf16: Vec<u8> = format!("\u{feff}{good}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fs::write(directory.join("till.JSON"), utf16).expect("written");
+    has(&it.run(&["apply", "--prune"], 0), &["unchanged 2"]);
+    it.remove("till.JSON");
+    has(&it.run(&["apply", "--prune"], 0), &["was applied: delete 1"]);
+}
+
+#[actix_web::test]
+async fn a_user_with_a_password_hash_fails() {
+    let it = Described::new().await;
+    let hash = "$2b$10$abcdefghijklmnopqrstuuIhCoPVlXa9Jlk2eeHTbLyyiwtRAAZHm";
+    it.write("ann.json", &json!({"user": {"ann": {"username": "ann", "userpassword": hash}}}));
+    for command in [&["import", "--dry-run"][..], &["import"], &["plan"], &["apply"]] {
+        let told = it.run(command, 1);
+        has(&told, &["user ann", "scheme bcrypt"]);
+        assert!(!told.contains("abcdefgh"), "{told}");
+    }
+    assert_eq!(it.read("/json/realms/root/users/ann").await.0, StatusCode::NOT_FOUND);
+}
+
+#[actix_web::test]
 async fn files_of_frodo_and_of_export_are_applied_once() {
     let it = Described::new().await;
     for file in [fixture("frodo-all.json"), fixture("frodo-people.json")] {

@@ -21,7 +21,7 @@ use super::{
     Exit,
     admin::{Admin, Session, Unreachable},
     transfer::{
-        Item, Realm, Shape, SkippedObject,
+        Contents, Item, Realm, Shape,
         frodo::path_of_realm,
         realm_named,
         report::{Entry, Report, Unfinished},
@@ -69,6 +69,13 @@ pub enum Stopped {
     /// Files have mistakes.
     #[error("{}", .0.join("\n"))]
     Unreadable(Vec<String>),
+    /// `--prune` might delete objects that are still in the files.
+    #[error(
+        "nothing was changed or deleted: --prune cannot tell which objects were removed from the files.\n{}\n\
+         Correct these files or move them out of the directory, or run the command without --prune.",
+        .0.join("\n")
+    )]
+    Incomplete(Vec<String>),
     /// The realms are not known.
     #[error("realms cannot be listed: {0}")]
     NoRealms(String),
@@ -121,7 +128,7 @@ pub fn apply(
     if dry_run {
         session.try_out(Purpose::DryRun)?;
     }
-    let (mut work, items, left) = prepare(session, found, realm)?;
+    let (mut work, Contents { items, left, .. }) = prepare(session, found, realm)?;
     let mut report = Report { dry_run, ..Report::default() };
     let mut items = items.into_iter();
     while let Some(item) = items.next() {
@@ -144,20 +151,17 @@ pub fn apply(
     Ok(report)
 }
 
-/// Returns the state of an import, the objects of the files in their order, and those that cannot be imported.
+/// Returns the state of an import, and the contents of the files with their objects in the order of import.
 ///
 /// # Errors
 /// If the import cannot begin.
-pub fn prepare(
-    mut session: Session,
-    found: Sources,
-    realm: &str,
-) -> Result<(Work, Vec<Item>, Vec<SkippedObject>), Stopped> {
+pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Work, Contents), Stopped> {
     let known = realms(&mut session)?;
     let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
     let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
     let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
-    Ok((Work::new(session, realms, &contents.left), order::ordered(contents.items), contents.left))
+    let work = Work::new(session, realms, &contents.left);
+    Ok((work, Contents { items: order::ordered(contents.items), ..contents }))
 }
 
 /// Returns the realms of a server.

@@ -6,10 +6,12 @@
 //! | step                                                        | where       |
 //! |-------------------------------------------------------------|-------------|
 //! | the objects of a realm are tried, removed ones are found    | `realm`     |
+//! | `--prune` deletes nothing unless all files are understood   | `prune`     |
 //! | two versions of an object become lines for a reviewer       | `diff`      |
 //! | results are printed, with the authors of changes by hand    | `report`    |
 
 mod diff;
+mod prune;
 mod realm;
 mod report;
 
@@ -142,12 +144,22 @@ fn run(directory: &Directory, choices: Choices) -> Exit {
 fn perform(directory: &Directory, choices: Choices, tell: &mut dyn FnMut(RealmReport)) -> Result<(), Stopped> {
     let found = sources::collect(std::slice::from_ref(&directory.path), &directory.options);
     let found = found.map_err(Stopped::Unreadable)?;
-    let (mut work, items, left) = import::prepare(Session::start(&directory.admin)?, found, &directory.options.realm)?;
-    let realms = by_realm(directory, items, left).map_err(Stopped::Unreadable)?;
-    if choices.mode != Mode::Apply {
+    let misplaced = (choices.removal == Removal::Prune).then(|| found.misplaced(&directory.path));
+    let (mut work, contents) = import::prepare(Session::start(&directory.admin)?, found, &directory.options.realm)?;
+    let skipped = misplaced.map(|misplaced| prune::Skipped::in_files(&contents, misplaced, &work)).transpose()?;
+    let realms = by_realm(directory, contents.items, contents.left).map_err(Stopped::Unreadable)?;
+    if choices.mode != Mode::Apply || skipped.is_some() {
         work.session().try_out(Purpose::Plan)?;
     }
     let mut run = realm::Run::new(work, choices);
+    if let Some(skipped) = skipped {
+        let plans = realms.iter().map(|files| run.planned(files)).collect::<Result<Vec<_>, _>>()?;
+        skipped.check(&plans)?;
+        if choices.mode == Mode::Plan {
+            plans.into_iter().for_each(tell);
+            return Ok(());
+        }
+    }
     for files in realms {
         tell(run.realm(&files)?);
     }

@@ -84,6 +84,8 @@ pub struct Contents {
     pub items: Vec<Item>,
     /// Objects that cannot be imported.
     pub left: Vec<SkippedObject>,
+    /// Descriptions of the parts that are not understood. They may be mistyped objects.
+    pub unknown: Vec<String>,
 }
 
 /// Reason why a file cannot be read.

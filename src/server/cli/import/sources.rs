@@ -8,8 +8,8 @@ use crate::{
     crest::Object,
     scripts::model::MAX_SOURCE_BYTES,
     server::cli::transfer::{
-        self, Contents, Item, Place, Realm, SkippedObject, Unreadable, managed_users, microservices, placeholders,
-        realm_of_key, references, scripts,
+        self, Contents, Item, Kind, Place, Realm, SkippedObject, Unreadable, amster, managed_users, microservices,
+        placeholders, realm_of_key, references, scripts,
     },
 };
 use clap::Args;
@@ -52,6 +52,8 @@ struct Source {
 pub struct Sources {
     files: Vec<Source>,
     left: Vec<SkippedObject>,
+    /// Entries of directories that were not read, because they are hidden or their names do not end with `.json`.
+    unread: Vec<PathBuf>,
     options: FileOptions,
     /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
     uploaded: Option<BTreeMap<String, String>>,
@@ -117,19 +119,31 @@ impl Sources {
         let mut inside = inside?;
         inside.sort();
         for path in inside {
-            if path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b".")) {
-                continue; // hidden: what version control and file managers keep
-            }
-            if path.is_dir() {
+            if is_hidden(&path) {
+                self.unread.push(path);
+            } else if path.is_dir() {
                 self.directory(&path, depth + 1)?;
             } else if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {
                 match read(&path) {
                     Ok(object) => self.files.push(Source { path, named: false, object }),
                     Err(why) => self.left.push(left(&path, true, why)),
                 }
+            } else {
+                self.unread.push(path);
             }
         }
         Ok(())
+    }
+
+    /// Describes the files below `root` whose objects may be missed or given to the wrong realm because of their path.
+    pub fn misplaced(&self, root: &Path) -> Vec<String> {
+        let unread = self.unread.iter().filter_map(|path| Some((path, why_unread(path)?)));
+        let relies_on_path = |source: &&Source| !amster::is_one(&source.object) && !source.object.contains_key("realm");
+        let read = self.files.iter().filter(relies_on_path).map(|source| &source.path);
+        let without_realm = read.filter(|path| has_mistyped_realm(path, root));
+        let without_realm =
+            without_realm.map(|path| (path, "its directory looks like a realm, but is not realm/root-NAME"));
+        unread.chain(without_realm).map(|(path, why)| format!("{}: {why}", path.display())).collect()
     }
 
     /// Returns the objects of all files, without duplicates. `realm` is the default realm; `known` are the realms on
@@ -142,10 +156,12 @@ impl Sources {
         let created = self.files.iter().flat_map(|source| transfer::realms_in(&source.object));
         let known: Vec<Realm> = known.iter().cloned().chain(created).collect();
         let (mut items, mut left_out, mut bad) = (Vec::new(), self.left, Vec::new());
+        let mut unknown = Vec::new();
         for Source { path, named, object } in self.files {
             match transfer::read(&object, &place_of(&path, &object, realm, &known), &known) {
                 Ok(contents) => {
                     left_out.extend(contents.left);
+                    unknown.extend(contents.unknown.iter().map(|part| format!("{}: {part}", path.display())));
                     for mut item in contents.items {
                         item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
                         item.id = placeholders::filled(&item.id, &self.options.values);
@@ -163,11 +179,51 @@ impl Sources {
                     left_out.push(left(&path, false, "nodes are configured by their own settings"));
                 }
                 Err(error) if named => bad.push(format!("{}: {error}", path.display())),
-                Err(error) => left_out.push(left(&path, error != Unreadable::Unknown, error)),
+                Err(error @ Unreadable::Unknown) => {
+                    unknown.push(format!("{}: {error}", path.display()));
+                    left_out.push(left(&path, false, error));
+                }
+                Err(error) => left_out.push(left(&path, true, error)),
             }
         }
-        if bad.is_empty() { Ok(Contents { items: unique(items), left: left_out }) } else { Err(bad) }
+        if bad.is_empty() { Ok(Contents { items: unique(items), left: left_out, unknown }) } else { Err(bad) }
     }
+}
+
+/// Whether a directory entry is hidden, as those of version control and file managers are.
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b"."))
+}
+
+/// Returns why a directory entry was not read, if it may contain objects. `None` for documentation, scripts and the like.
+fn why_unread(path: &Path) -> Option<&'static str> {
+    let text = path.is_file().then(|| file::read(path, MAX_FILE).ok()).flatten().unwrap_or_default();
+    let is_export = parsed(&text).is_ok_and(|object| transfer::read(&object, &Place::Realm("/".into()), &[]).is_ok());
+    if is_hidden(path) {
+        return is_export.then_some("it is not read, because it is hidden");
+    }
+    if !path.exists() {
+        return Some("it is a symbolic link whose target does not exist");
+    }
+    let name = path.file_name()?.to_string_lossy().to_lowercase();
+    let is_kind = |line: &str| line.trim_end().strip_suffix(':').and_then(Kind::of_member).is_some();
+    let has_objects = match name.rsplit('.').next()? {
+        "md" | "js" | "groovy" => false,
+        "yaml" | "yml" if text.lines().any(is_kind) => true,
+        _ => name.contains(".json") || text.trim_start().starts_with('{'),
+    };
+    (is_export || has_objects).then_some("it is not read, because its name does not end with .json")
+}
+
+/// Whether the directories between `root` and a file have only one half of `realm/root-alpha`.
+fn has_mistyped_realm(file: &Path, root: &Path) -> bool {
+    let names = |path: &Path| path.iter().map(|name| name.to_string_lossy().into_owned()).collect::<Vec<_>>();
+    let all = names(file.parent().unwrap_or(file));
+    let has_realm =
+        all.windows(2).any(|pair| matches!(pair, [realm, key] if realm == "realm" && realm_of_key(key, &[]).is_some()));
+    let below = all.get(root.iter().count()..).unwrap_or_default();
+    let is_half = |name: &String| name.eq_ignore_ascii_case("realm") || name.to_lowercase().starts_with("root-");
+    !has_realm && below.iter().any(is_half)
 }
 
 /// Returns the realm of a file from frodo's directory structure: `realm/root-alpha/policy/x.policy.json`,

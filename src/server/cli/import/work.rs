@@ -10,6 +10,7 @@ use super::journeys::Journeys;
 use crate::{
     api::rest::authentication::secrets::sounds_secret,
     crest::Object,
+    crypto::password_schemes,
     server::cli::{
         admin::{Reply, RetryTimer, Session, Unreachable},
         transfer::{
@@ -90,6 +91,11 @@ impl Work {
                 Err(error) => patience.wait_after(error)?,
             }
         }
+    }
+
+    /// Whether a realm exists or is in the files.
+    pub fn knows_realm(&self, realm: &str) -> bool {
+        self.realms.contains(realm)
     }
 
     /// Returns the session.
@@ -246,7 +252,8 @@ impl Work {
         let Some(secret) = secret(&item.body) else {
             return Ok(true);
         };
-        if self.wrong_secrets >= MAX_WRONG_SECRETS {
+        // A hash is no password to sign in with. The server decides whether it can be stored.
+        if self.wrong_secrets >= MAX_WRONG_SECRETS || password_schemes::of(secret).is_some() {
             return Ok(false);
         }
         let fits = match item.kind.member {

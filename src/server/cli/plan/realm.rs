@@ -125,7 +125,7 @@ impl Run {
     /// If the server does not respond. Then the realm was not changed.
     pub fn realm(&mut self, files: &RealmFiles) -> Result<RealmReport, Unreachable> {
         if self.choices.mode != Mode::Apply {
-            return self.tried(files).map(|(report, _)| report);
+            return self.planned(files);
         }
         let mut attempts = 0;
         loop {
@@ -143,6 +143,14 @@ impl Run {
             };
             return Ok(report);
         }
+    }
+
+    /// Plans a realm in the current trial, and commits nothing.
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn planned(&mut self, files: &RealmFiles) -> Result<RealmReport, Unreachable> {
+        self.tried(files).map(|(report, _)| report)
     }
 
     /// Sends an action to the trial itself.

@@ -152,7 +152,7 @@ impl From<Entry> for ObjectReport {
 
 /// Result for a realm and its objects.
 pub struct RealmReport {
-    realm: Realm,
+    pub realm: Realm,
     last: Option<LastApply>,
     pub objects: Vec<ObjectReport>,
     pub result: RealmResult,

@@ -56,6 +56,13 @@ const FOREIGN: &[(&str, &str)] = &[
     ("wsEntity", "there is no WS-Federation here"),
 ];
 
+/// Members of a journey that contain objects by id, or the journey itself.
+const OF_JOURNEY: [&str; 8] =
+    ["scripts", "emailTemplates", "socialIdentityProviders", "nodeTypes", "innerNodes", "innernodes", "nodes", "tree"];
+
+/// Members of a journey that are not imported.
+const LEFT_OF_JOURNEY: [&str; 3] = ["saml2Entities", "circlesOfTrust", "themes"];
+
 const PART_OF_SERVICE: &str = "it is part of the service";
 
 /// Reason for skipping a script that was not changed since it was shipped.
@@ -77,17 +84,46 @@ pub fn read(object: &Object, realm: &str, known: &[Realm]) -> Result<Contents, U
         .and_then(Value::as_object)
         .filter(|realms| realms.keys().any(|key| key.starts_with("root")));
     if object.contains_key("global") || of_realms.is_some() {
+        let is_read = |name: &str| name == "global" || (name == "realm" && of_realms.is_some());
+        note_unknown(&mut contents, object, is_read, |_| false);
         let empty = Object::new();
         let global = object.get("global").and_then(Value::as_object).unwrap_or(&empty);
         whole(&mut contents, global, of_realms.unwrap_or(&empty), known)?;
         return Ok(contents);
     }
-    let is_ours = |name: &String| Kind::of_member(name).is_some() || FOREIGN.iter().any(|(known, _)| known == name);
-    if !object.keys().any(is_ours) {
+    if !object.keys().any(|name| is_kind(name) || is_foreign(name)) {
         return Err(Unreadable::Unknown);
     }
     of_realm(&mut contents, realm, object);
     Ok(contents)
+}
+
+/// Notes the members that may contain objects and are not understood. `is_read` tells the members that are read if they
+/// are JSON objects, `is_foreign` those that are known to have no counterpart here.
+fn note_unknown(
+    contents: &mut Contents,
+    members: &Object,
+    is_read: impl Fn(&str) -> bool,
+    is_foreign: impl Fn(&str) -> bool,
+) {
+    for (name, value) in members.iter().filter(|(name, _)| *name != "meta" && !is_foreign(name)) {
+        let problem = match value {
+            Value::Object(inside) if inside.is_empty() || is_read(name) => continue,
+            Value::Array(inside) if inside.is_empty() => continue,
+            _ if is_read(name) => "is not a JSON object",
+            Value::Object(_) | Value::Array(_) => "is not known at this place",
+            _ => continue, // a remark, such as a version
+        };
+        contents.unknown.push(format!("the member `{name}` {problem}"));
+    }
+}
+
+fn is_kind(member: &str) -> bool {
+    Kind::of_member(member).is_some()
+}
+
+fn is_foreign(member: &str) -> bool {
+    reason(member).is_some()
 }
 
 /// Reads a file that frodo wrote for global configuration.
@@ -102,6 +138,7 @@ pub fn read_global(object: &Object) -> Result<Contents, Unreadable> {
 
 /// Reads an export of everything.
 fn whole(contents: &mut Contents, global: &Object, realms: &Object, known: &[Realm]) -> Result<(), Unreadable> {
+    note_unknown(contents, global, is_kind, is_foreign);
     let mut known = known.to_vec();
     let mut global = global.clone();
     if let Some(Value::Object(objects)) = global.get_mut("idm") {
@@ -160,6 +197,7 @@ pub fn path_of_realm(realm: &Value) -> Option<Realm> {
 
 /// Reads the objects of a realm.
 fn of_realm(contents: &mut Contents, realm: &str, members: &Object) {
+    note_unknown(contents, members, is_kind, is_foreign);
     let mut members = members.clone();
     if let Some(Value::Object(objects)) = members.get_mut("idm") {
         contents.items.extend(managed_users::take(realm, objects));
@@ -171,6 +209,7 @@ fn of_realm(contents: &mut Contents, realm: &str, members: &Object) {
         match name.as_str() {
             "meta" => {}
             "trees" => {
+                note_unknown(contents, objects, |_| true, |_| false);
                 for (id, tree) in objects {
                     if let Some(tree) = tree.as_object() {
                         journey(contents, realm, id, tree);
@@ -178,7 +217,7 @@ fn of_realm(contents: &mut Contents, realm: &str, members: &Object) {
                 }
             }
             "authentication" => section(contents, realm, name, &Object::from_iter([(String::new(), value.clone())])),
-            _ if Kind::of_member(name).is_some() => section(contents, realm, name, objects),
+            _ if is_kind(name) => section(contents, realm, name, objects),
             _ => {
                 let why = reason(name).unwrap_or("there is nothing like it here").to_owned();
                 let count = format!("{} in all", objects.len());
@@ -242,6 +281,15 @@ fn section(contents: &mut Contents, realm: &str, member: &str, objects: &Object)
 
 /// Reads a journey with its dependencies.
 fn journey(contents: &mut Contents, realm: &str, id: &str, members: &Object) {
+    note_unknown(
+        contents,
+        members,
+        |name| OF_JOURNEY.contains(&name),
+        |name| LEFT_OF_JOURNEY.contains(&name) || name == "variable",
+    );
+    if !members.contains_key("tree") {
+        contents.unknown.push(format!("the journey {id} has no member `tree`"));
+    }
     let objects = |name: &str| members.get(name).and_then(Value::as_object).cloned().unwrap_or_default();
     section(contents, realm, "script", &objects("scripts"));
     section(contents, realm, "emailTemplate", &objects("emailTemplates"));
@@ -254,8 +302,7 @@ fn journey(contents: &mut Contents, realm: &str, id: &str, members: &Object) {
     tree.extend(members.get("tree").cloned().map(|tree| (id.to_owned(), tree)));
     let first = contents.items.len();
     section(contents, realm, "trees", &tree);
-    let left_out = ["saml2Entities", "circlesOfTrust", "themes"];
-    for name in left_out {
+    for name in LEFT_OF_JOURNEY {
         let count = members.get(name).map_or(0, |value| match value {
             Value::Object(members) => members.len(),
             Value::Array(items) => items.len(),
