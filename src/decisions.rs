@@ -5,7 +5,7 @@
 //! |-------------------------------------------------------|------------------------------------------------------------|
 //! | data of the evaluated subject                         | [`DecisionSubject`]                                                    |
 //! | input of conditions                                   | `session`, [`Question`]                                    |
-//! | a policy that cannot be evaluated contributes nothing | `tell`                                                     |
+//! | a policy that cannot be evaluated is logged           | `tell`                                                     |
 //! | read your writes; side effects                        | [`Question::decide`], `effects`                            |
 //! | transactions that users have to confirm               | `services`, `effects`                                      |
 //! | scripts of conditions                                 | `scripts`                                                  |
@@ -311,8 +311,8 @@ impl Question<'_> {
         Ok(decisions.into_iter().zip(attributes).collect())
     }
 
-    /// In strict mode, rejects a decision if a policy could not be evaluated. Scopes of tokens are decided without that
-    /// policy instead.
+    /// In strict mode, rejects a decision if a policy could not be evaluated. Scopes of tokens are decided with only
+    /// the denials of that policy instead.
     fn judge(&self, decision: &Decision) -> Result<(), policy::Error> {
         match self.purpose {
             Purpose::Evaluate | Purpose::EvaluateTree | Purpose::AuthZen
@@ -418,7 +418,7 @@ impl Question<'_> {
                 policy,
                 %fault,
                 others,
-                "a policy could not be evaluated and grants nothing"
+                "a policy could not be evaluated and grants nothing; its denials apply"
             );
         }
     }

@@ -45,10 +45,10 @@ pub mod crypto;
 // The cluster's state on this node.
 pub mod state;
 
-// The policy engine. It knows nothing of the rest.
+// The policy engine: a pure library.
 pub mod policy;
 
-// The engine for scripts. It knows nothing of the rest, either.
+// The engine for scripts. It knows nothing of the rest.
 pub mod javascript;
 
 // Log lines and metrics.

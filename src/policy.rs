@@ -14,7 +14,8 @@
 //! | environment conditions             | [`condition`]; their input: [`circumstances`] |
 //! | resource patterns                  | [`resource`]                                  |
 //! | evaluation                         | [`decide`]; its index in `index`              |
-//! | errors inside a policy             | [`fault`]                                     |
+//! | errors inside a policy             | [`fault`]; under `AND` and `OR`: `logic`      |
+//! | JSON as input of conditions        | [`properties`]                                |
 //! | `evaluateTree`                     | [`tree`]                                      |
 //! | explanations (not in AM)           | [`explain`], [`trace`]                        |
 //! | scopes that name an audience       | [`audience`]                                  |
@@ -29,6 +30,7 @@
 //! | P-5 | matching takes linear time for any input                         | [`resource`], `tests/hostile.rs` |
 //! | P-6 | an explanation always agrees with the decision                   | [`trace`], `tests/agreement.rs`  |
 //! | P-7 | readers keep their snapshot of a set while it is changed         | `trie`, `tests/agreement.rs`     |
+//! | P-8 | an error in a policy never removes its denials                   | [`decide`], `tests/undecided.rs` |
 
 pub mod audience;
 pub mod budget;
@@ -42,8 +44,10 @@ pub mod exchange;
 pub mod explain;
 pub mod fault;
 mod index;
+mod logic;
 mod members;
 pub mod model;
+pub mod properties;
 pub mod resource;
 pub mod subject;
 pub mod trace;

@@ -17,8 +17,9 @@
 //! | `resource.type`, `resource.id`      | policy set, resource; an unknown set permits nothing                         |
 //! | `action.name`                       | action                                                                       |
 //! | `subject` of type `session`         | owner of the session whose token is `id`                                     |
-//! | `subject` of any other type         | claims: its properties, `sub` and `subject` (both the id), `type`            |
-//! | `context`                           | `environment`: strings, string lists, numbers, booleans; the rest is ignored |
+//! | `subject` of any other type         | claims `sub` and `subject` (both the id), `type`                             |
+//! | `properties` of the subject         | claims                                                                       |
+//! | `context`                           | `environment`; [`Properties`] converts JSON values to texts                  |
 //! | `properties` of resource and action | `environment`, as `resource.owner` and `action.method`                       |
 //! | `decision`                          | whether the action is allowed; `context`: attributes, advices, ttl, if any   |
 //!
@@ -39,7 +40,7 @@ use crate::{
         caller,
         realms::{self, Addressed, InPath},
     },
-    policy::{circumstances::Environment, condition::TTL_MAX},
+    policy::{circumstances::Environment, condition::TTL_MAX, properties::Properties, subject::Claims},
     state::{
         consensus::Unavailable,
         privileges::{Endpoint, Right},
@@ -135,7 +136,8 @@ impl From<Unavailable> for Failure {
 struct Evaluation<'b> {
     subject_type: &'b str,
     subject_id: &'b str,
-    properties: Option<&'b Object>,
+    /// Properties of the subject.
+    claims: Claims,
     action: &'b str,
     set: &'b str,
     resource: &'b str,
@@ -155,29 +157,24 @@ impl<'b> Evaluation<'b> {
             value.ok_or_else(|| Failure::bad(format!("{of}.{name} must be a string")))
         };
         let (subject, action, resource) = (entity("subject")?, entity("action")?, entity("resource")?);
-        let properties = match subject.get("properties") {
-            None | Some(Value::Null) => None,
-            Some(Value::Object(properties)) => Some(properties),
-            Some(_) => return Err(Failure::bad("subject.properties must be an object")),
-        };
-        let mut environment = match member("context") {
-            None => Environment::new(),
-            Some(Value::Object(context)) => context.iter().filter_map(|(k, v)| Some((k.clone(), texts(v)?))).collect(),
-            Some(_) => return Err(Failure::bad("context must be an object")),
-        };
-        for (name, entity) in [("resource", resource), ("action", action)] {
-            match entity.get("properties") {
-                None | Some(Value::Null) => {}
-                Some(Value::Object(properties)) => environment.extend(
-                    properties.iter().filter_map(|(key, value)| Some((format!("{name}.{key}"), texts(value)?))),
-                ),
-                Some(_) => return Err(Failure::bad(format!("{name}.properties must be an object"))),
+        let mut claims = properties("subject.properties", "", subject.get("properties"))?.into_claims();
+        // A property cannot replace the subject's id or type.
+        for name in ["sub", "subject", "type"] {
+            if let Some(value) = claims.remove(name) {
+                claims.insert(format!("properties.{name}"), value);
             }
+        }
+        let context = member("context").or_else(|| defaults.get("context"));
+        let mut environment = properties("context", "", context)?.into_environment();
+        for (member, prefix, entity) in
+            [("resource.properties", "resource.", resource), ("action.properties", "action.", action)]
+        {
+            environment.extend(properties(member, prefix, entity.get("properties"))?.into_environment());
         }
         Ok(Self {
             subject_type: text(subject, "subject", "type")?,
             subject_id: text(subject, "subject", "id")?,
-            properties,
+            claims,
             action: text(action, "action", "name")?,
             set: text(resource, "resource", "type")?,
             resource: text(resource, "resource", "id")?,
@@ -189,9 +186,10 @@ impl<'b> Evaluation<'b> {
         if self.subject_type == "session" {
             let owner = caller::session(app, self.subject_id);
             let owner = owner.ok_or_else(|| Failure::bad("subject is no live session"))?;
-            return Ok(DecisionSubject::session(app, &owner, None));
+            let claims = (!self.claims.is_empty()).then(|| self.claims.clone());
+            return Ok(DecisionSubject::session(app, &owner, None).and_claims(claims));
         }
-        let mut claims = self.properties.cloned().unwrap_or_default();
+        let mut claims = self.claims.clone();
         for (name, value) in [("sub", self.subject_id), ("subject", self.subject_id), ("type", self.subject_type)] {
             claims.insert(name.to_owned(), value.into());
         }
@@ -239,14 +237,14 @@ impl<'b> Evaluation<'b> {
     }
 }
 
-/// Converts a member of `context` to the values that policy conditions can read.
-fn texts(value: &Value) -> Option<Vec<String>> {
+/// Reads `value`, the optional object `member` of a request. The names of its properties begin with `prefix`.
+fn properties(member: &str, prefix: &str, value: Option<&Value>) -> Result<Properties, Failure> {
     match value {
-        Value::String(text) => Some(vec![text.clone()]),
-        Value::Number(number) => Some(vec![number.to_string()]),
-        Value::Bool(truth) => Some(vec![truth.to_string()]),
-        Value::Array(values) => values.iter().map(|value| value.as_str().map(str::to_owned)).collect(),
-        Value::Null | Value::Object(_) => None,
+        None | Some(Value::Null) => Ok(Properties::default()),
+        Some(Value::Object(object)) => {
+            Properties::of(prefix, object).map_err(|unusable| Failure::bad(format!("{member}: {unusable}")))
+        }
+        Some(_) => Err(Failure::bad(format!("{member} must be an object"))),
     }
 }
 

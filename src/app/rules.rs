@@ -23,7 +23,7 @@ impl Default for RuleSettings {
 #[derive(Debug)]
 pub struct Rules {
     /// Whether `evaluate`, `evaluateTree` and AuthZEN return an error if a policy cannot be evaluated, as AM does.
-    /// Otherwise that policy grants nothing, and the others decide.
+    /// Otherwise that policy grants nothing, its denials hold, and the others decide.
     pub strict: bool,
     /// Limits the number of dry runs.
     pub dry_runs: DryRuns,

@@ -12,7 +12,7 @@ use crate::{
     identity::transactions::{self, Ask},
     policy::{
         circumstances::{ScriptCall, Services, Transaction, TransactionAsk},
-        condition::Outcome,
+        condition::{Outcome, identity::PRINCIPAL},
         fault::Fault,
         subject::UniversalId,
     },
@@ -109,7 +109,11 @@ impl<'q> RequestServices<'q> {
 impl Services for RequestServices<'_> {
     fn groups(&self, of: &UniversalId) -> Result<Vec<UniversalId>, Fault> {
         let app = self.app();
-        Ok(located(app.views(), of.as_str()).map(|user| groups(app, &user)).unwrap_or_default())
+        match located(app.views(), of.normal()) {
+            Some(user) => Ok(groups(app, &user)),
+            None if of.normal().contains(",ou=user") => Err(Fault::environment(PRINCIPAL, of.as_str())),
+            None => Ok(Vec::new()),
+        }
     }
 
     fn script(&self, call: &ScriptCall<'_>) -> Result<Outcome, Fault> {

@@ -57,6 +57,15 @@ async fn scripts_see_what_rhino_showed_them() {
 }
 
 #[tokio::test]
+async fn a_condition_whose_result_is_no_boolean_fails() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    for source in ["authorized = 'true'", "authorized = 1", "authorized = {}"] {
+        let failure = engine.run(&Job { context: "policy", ..job(source) }, &host).await.expect_err(source);
+        assert!(failure.to_string().contains("authorized must be true or false"), "{source}: {failure}");
+    }
+}
+
+#[tokio::test]
 async fn a_script_returns_its_last_value() {
     assert_eq!(result("var x = n + 1; (function () { return {x: x} }()) // the end").await, Ok(json!({"x": 3})));
 }

@@ -16,6 +16,7 @@ use serde_json::Value;
 
 use super::{
     condition::Outcome,
+    error::excerpt,
     fault::Fault,
     subject::{Subject, UniversalId},
 };
@@ -52,14 +53,30 @@ impl<'a> Circumstances<'a> {
         self.environment.get(key).map(Vec::as_slice)
     }
 
-    /// Returns the first value of an environment key.
-    pub(crate) fn first(&self, key: &str) -> Option<&'a str> {
-        self.values(key)?.first().map(String::as_str)
+    /// Parses the value of an environment key of which a condition needs one. `None` if the key is absent or has no
+    /// values.
+    ///
+    /// # Errors
+    /// If `parse` rejects a value, or if there are several values with different meanings.
+    pub(crate) fn single<T: PartialEq>(
+        &self,
+        key: &str,
+        parse: impl Fn(&'a str) -> Option<T>,
+    ) -> Result<Option<T>, Fault> {
+        let mut single = None;
+        for text in self.values(key).unwrap_or_default() {
+            let value = parse(text.as_str()).ok_or_else(|| Fault::environment(key, text))?;
+            if single.as_ref().is_some_and(|other| *other != value) {
+                return Err(Fault::SeveralValues(excerpt(key)));
+            }
+            single = Some(value);
+        }
+        Ok(single)
     }
 }
 
 /// External services that conditions call. By default each method fails with "not supported here", so the calling
-/// policy has no effect. Calls block the evaluation: answer from memory and within bounded time.
+/// policy allows nothing. Calls block the evaluation: answer from memory and within bounded time.
 ///
 /// Equal conditions call a service only once per resource.
 pub trait Services {
@@ -70,7 +87,7 @@ pub trait Services {
 
     /// Returns the result of a policy condition script. Any `effects` in its outcome are ignored.
     fn script(&self, call: &ScriptCall<'_>) -> Result<Outcome, Fault> {
-        Err(Fault::ScriptNotLoaded(super::error::excerpt(call.script_id)))
+        Err(Fault::ScriptNotLoaded(excerpt(call.script_id)))
     }
 
     /// Whether `user`'s directory entry matches the filter. The filter is well-formed.

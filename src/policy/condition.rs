@@ -3,7 +3,7 @@
 //! | topic                              | here                   |
 //! |------------------------------------|------------------------|
 //! | result of a condition              | [`Outcome`]            |
-//! | `AND`, `OR`, `NOT`                 | `Condition::evaluate`  |
+//! | `AND`, `OR`, `NOT`                 | `Condition::join`      |
 //! | rejected without children          | [`Condition::parse`]   |
 //! | levels, modules, realms, services  | [`authentication`]     |
 //! | identities                         | [`identity`]           |
@@ -32,6 +32,7 @@ use super::{
     Error,
     circumstances::{Circumstances, Effect},
     fault::Fault,
+    logic::Junction,
     members::Members,
     subject::{MAX_DEPTH, Session, Subject, within_limit},
     trace::{Answer, Observer},
@@ -270,6 +271,15 @@ impl Condition {
         }
     }
 
+    /// Whether the condition can give advice when it is not satisfied.
+    pub(crate) fn may_advise(&self) -> bool {
+        match self {
+            Self::And(children) | Self::Or(children) => children.iter().any(Self::may_advise),
+            Self::Not(_) => false,
+            Self::Leaf(leaf) => leaf.may_advise(),
+        }
+    }
+
     /// Evaluates the tree; children in the order written.
     pub(crate) fn evaluate<'a>(
         &'a self,
@@ -278,8 +288,8 @@ impl Condition {
     ) -> Result<Outcome, Fault> {
         observer.enter(self.kind(), || self.to_json());
         let outcome = match self {
-            Self::And(children) => Self::until(children, false, scene, observer),
-            Self::Or(children) => Self::until(children, true, scene, observer),
+            Self::And(children) => self.join(children, Junction::and(), scene, observer),
+            Self::Or(children) => self.join(children, Junction::or(), scene, observer),
             Self::Not(child) => child.evaluate(scene, observer).map(Outcome::inverse),
             Self::Leaf(leaf) => leaf.evaluate(scene, observer),
         };
@@ -287,29 +297,31 @@ impl Condition {
         outcome
     }
 
-    /// Evaluates `AND` and `OR`: stops at the first child whose result is `decisive`. Without children the condition is
-    /// satisfied.
-    fn until<'a>(
+    /// Evaluates the children of this `AND` or `OR` until the result is known.
+    fn join<'a>(
+        &self,
         children: &'a [Self],
-        decisive: bool,
+        mut junction: Junction,
         scene: &ConditionInput<'a>,
         observer: &mut impl Observer,
     ) -> Result<Outcome, Fault> {
         let mut all = Outcome::plain(true);
-        let mut satisfied = children.is_empty() || !decisive;
-        let mut children = children.iter();
-        while let Some(child) = children.next() {
-            let outcome = child.evaluate(scene, observer);
-            let decided = outcome.as_ref().is_ok_and(|outcome| outcome.satisfied == decisive);
-            if decided || outcome.is_err() {
-                children.by_ref().for_each(|child| observer.skipped(child.kind(), || child.to_json()));
+        for child in children {
+            if !junction.is_open() {
+                observer.skipped(child.kind(), || child.to_json());
+                continue;
             }
-            all.add(outcome?);
-            if decided {
-                satisfied = decisive;
-            }
+            junction.add(child.evaluate(scene, observer).map(|outcome| {
+                let satisfied = outcome.satisfied;
+                all.add(outcome);
+                satisfied
+            }));
         }
-        Ok(if satisfied { all.satisfied() } else { all.not_satisfied() })
+        // Advice is part of an outcome that is not satisfied. It may depend on a child that has a fault.
+        let affects_advice =
+            |fault: &&Fault| !all.advices.is_empty() || (fault.is_malformed_input() && self.may_advise());
+        let fault = junction.fault().filter(affects_advice).cloned();
+        if junction.result()? { Ok(all.satisfied()) } else { fault.map_or(Ok(all.not_satisfied()), Err) }
     }
 }
 
@@ -341,6 +353,28 @@ impl Leaf {
     /// Returns the `type`.
     fn kind(&self) -> &'static str {
         each!(self, leaf => leaf.kind())
+    }
+
+    fn may_advise(&self) -> bool {
+        match self {
+            Self::AuthLevel(level) => level.may_advise(),
+            Self::AuthScheme(_)
+            | Self::AuthenticateToRealm(_)
+            | Self::AuthenticateToService(_)
+            | Self::ResourceEnvIp(_)
+            | Self::Script(_)
+            | Self::Session(_)
+            | Self::Transaction(_) => true,
+            Self::IdmUser(_)
+            | Self::Ip(_)
+            | Self::LdapFilter(_)
+            | Self::Legacy(_)
+            | Self::Membership(_)
+            | Self::OAuth2Scope(_)
+            | Self::SessionProperty(_)
+            | Self::Share(_)
+            | Self::SimpleTime(_) => false,
+        }
     }
 
     fn to_json(&self) -> Value {

@@ -4,7 +4,7 @@
 //! |----------------------------|-----------------------|
 //! | evaluation of a request    | [`decide`]            |
 //! | contribution of one policy | `contribution`        |
-//! | errors inside a policy     | [`Decision::faults`]  |
+//! | errors inside a policy     | `Decision::undecided` |
 //! | merging, `DenyOverride`    | `Decision::merge`     |
 //! | `ttl`                      | [`Decision::ttl`]     |
 //! | response attributes        | `promised`            |
@@ -25,7 +25,7 @@ use super::{
     Error,
     budget::Budget,
     circumstances::Effect,
-    condition::{ConditionInput, Outcome, TTL_MAX, ValueSets},
+    condition::{Condition, ConditionInput, Outcome, TTL_MAX, ValueSets},
     fault::Fault,
     index::Compiled,
     model::{Actions, AttributeSource, Policy, ResourceAttribute},
@@ -58,10 +58,11 @@ pub struct Decision {
     pub advices: ValueSets,
     /// Cache expiry in epoch milliseconds; 0 means "do not cache", [`TTL_MAX`] means no limit.
     pub ttl: i64,
-    /// Policies, by name, that contributed nothing because they could not be evaluated. Used for logging, or by a
-    /// strict caller to reject the request. Not part of the response. Not complete: a policy that the index excludes by
-    /// its subject is not evaluated and so has no fault.
+    /// Policies, by name, that could not be evaluated. Used for logging, or by a strict caller to reject the request.
+    /// Not part of the response.
     pub faults: BTreeMap<String, Fault>,
+    /// Whether no action is allowed because one of these policies might have given advice. Not part of the response.
+    pub is_withheld: bool,
     /// Side effects that conditions ask the caller to perform. Not part of the response.
     pub effects: BTreeSet<Effect>,
 }
@@ -75,6 +76,7 @@ impl Decision {
             advices: ValueSets::new(),
             ttl: TTL_MAX,
             faults: BTreeMap::new(),
+            is_withheld: false,
             effects: BTreeSet::new(),
         }
     }
@@ -94,8 +96,22 @@ impl Decision {
         match contributed {
             Ok(Some(contribution)) => self.merge(contribution),
             Ok(None) => {}
-            Err(fault) => drop(self.faults.insert(policy.policy.name.clone(), fault)),
+            Err(fault) => self.undecided(&policy.policy, fault),
         }
+    }
+
+    /// Adds a policy that could not be evaluated. It may apply, so it restricts the decision as if it did, and allows
+    /// nothing.
+    fn undecided(&mut self, policy: &Policy, fault: Fault) {
+        let (denials, withholds) = (denials(policy), withholds(policy, &fault));
+        self.faults.insert(policy.name.clone(), fault);
+        if denials.is_empty() && !withholds {
+            return;
+        }
+        self.is_withheld |= withholds;
+        let (attributes, advices, effects) = Default::default();
+        // The fault may be gone with the next request, so the decision must not be cached.
+        self.merge(Contribution { actions: Some(&denials), attributes, advices, ttl: 0, effects });
     }
 
     /// Merges by `DenyOverride`: a deny wins, and advice from any policy removes all actions. The result does not
@@ -113,10 +129,14 @@ impl Decision {
         for (action, allowed) in actions.into_iter().flatten() {
             self.actions.entry(action.clone()).and_modify(|so_far| *so_far &= allowed).or_insert(*allowed);
         }
+        if self.is_withheld {
+            self.actions.retain(|_, allowed| !*allowed);
+        }
     }
 
     /// Merges another row into this one.
     pub(crate) fn merge_row(&mut self, other: &Decision) {
+        self.is_withheld |= other.is_withheld;
         self.merge(Contribution {
             actions: Some(&other.actions),
             attributes: other.attributes.clone(),
@@ -125,6 +145,17 @@ impl Decision {
             effects: BTreeSet::new(),
         });
     }
+}
+
+/// Returns the actions that a policy denies.
+pub(crate) fn denials(policy: &Policy) -> Actions {
+    policy.action_values.iter().filter(|(_, allowed)| !**allowed).map(|(action, _)| (action.clone(), false)).collect()
+}
+
+/// Whether a policy with this fault keeps other policies from allowing anything. Advice would do that, and malformed
+/// input must not be a way around it.
+pub(crate) fn withholds(policy: &Policy, fault: &Fault) -> bool {
+    fault.is_malformed_input() && policy.condition.as_ref().is_some_and(Condition::may_advise)
 }
 
 /// Serializable response row of a [`Decision`].

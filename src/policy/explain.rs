@@ -19,7 +19,7 @@ use super::{
     Error,
     budget::Budget,
     condition::ConditionInput,
-    decide::{Contribution, Decision, PolicySetIndex, Request, contribution, distinct},
+    decide::{Contribution, Decision, PolicySetIndex, Request, contribution, denials, distinct, withholds},
     fault::Fault,
     index::Compiled,
     model::Actions,
@@ -44,7 +44,7 @@ pub struct Explanation {
     pub omitted: usize,
     /// Action → the policies that decided it: those that deny, or else those that allow.
     pub deciding: BTreeMap<String, BTreeSet<String>>,
-    /// Policies whose advice removed all actions.
+    /// Policies whose advice removed all actions, or that might have given advice if their input had been well-formed.
     pub advising: BTreeSet<String>,
 }
 
@@ -61,7 +61,7 @@ pub struct Considered {
     pub subject: Option<Step>,
     /// Trace of the condition tree, if it was evaluated.
     pub condition: Option<Step>,
-    /// Actions of a policy that applies.
+    /// Actions of a policy that applies; denials of one with a fault.
     pub actions: Option<Actions>,
     /// Changes that would make the policy apply; `None` if it applies.
     pub change: Option<Value>,
@@ -126,13 +126,16 @@ fn explain_one(
         let mut recorder = Recorder::default();
         let contributed = contribution(policy, &scene, &mut recorder);
         let name = policy.policy.name.as_str();
-        if let Ok(Some(contribution)) = &contributed {
-            note(&mut deciding, name, contribution.actions);
-            if !contribution.advices.is_empty() {
-                advising.insert(name.to_owned());
-            }
+        let advises = match &contributed {
+            Ok(contribution) => contribution.as_ref().is_some_and(|contribution| !contribution.advices.is_empty()),
+            Err(fault) => withholds(&policy.policy, fault),
+        };
+        if advises {
+            advising.insert(name.to_owned());
         }
-        looked_at.insert(name, considered(policy, resource, request, recorder, &contributed));
+        let considered = considered(policy, resource, request, recorder, &contributed);
+        note(&mut deciding, name, considered.actions.as_ref());
+        looked_at.insert(name, considered);
         decision.take(policy, contributed);
     }
     // Keeps only policies that agree with the decision.
@@ -182,7 +185,11 @@ fn considered(
         Verdict::Fault(Fault::NoProfile) => Some(json!({"profile": "must be known"})),
         _ => [&subject, &condition].into_iter().flatten().find_map(|step| step.to_change(true)),
     };
-    let actions = (verdict == Verdict::Applies).then(|| policy.policy.action_values.clone());
+    let actions = match verdict {
+        Verdict::Applies => Some(policy.policy.action_values.clone()),
+        Verdict::Fault(_) => Some(denials(&policy.policy)).filter(|denials| !denials.is_empty()),
+        _ => None,
+    };
     let matched = policy.matching(resource, request.subject).map(|pattern| pattern.canonical().to_owned());
     let (name, resources) = (policy.policy.name.clone(), policy.policy.resources.clone());
     Considered { name, verdict, resources, matched, subject, condition, actions, change }

@@ -1,8 +1,10 @@
 //! Reasons why a policy could not be decided. A fault differs from "not satisfied", which would grant access under
 //! `NOT`.
 
-/// Error inside a policy. The policy contributes nothing and the caller logs the fault; a strict caller rejects the
-/// request.
+use super::error::excerpt;
+
+/// Error inside a policy. The policy allows nothing, but its denials hold. The caller logs the fault; a strict caller
+/// rejects the request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// The claim is a number, a boolean, an object, or an array that contains other values than strings.
@@ -22,7 +24,10 @@ pub enum Fault {
     NoSession(&'static str),
     /// The condition cannot parse a value of the request's environment.
     #[error("environment value '{value}' of '{key}' cannot be read")]
-    Environment { key: &'static str, value: String },
+    Environment { key: String, value: String },
+    /// The condition needs one value, and the request's environment has several that differ.
+    #[error("environment key '{0}' has several values, but the condition needs one")]
+    SeveralValues(String),
     /// This host's database does not contain the time zone.
     #[error("time zone '{0}' is not known")]
     TimeZone(String),
@@ -44,4 +49,28 @@ pub enum Fault {
     /// The comparator of the policy set can no longer parse a stored resource.
     #[error("resource '{0}' cannot be read")]
     Resource(String),
+    /// Malformed input, and a final fault later in the same condition.
+    #[error("{0}; {1}")]
+    Both(Box<Fault>, Box<Fault>),
+}
+
+impl Fault {
+    /// Creates the fault for a value of the environment that a condition cannot parse.
+    pub fn environment(key: &str, value: &str) -> Self {
+        Self::Environment { key: excerpt(key), value: excerpt(value) }
+    }
+
+    /// Whether the request contains a malformed value, as opposed to a missing value or an error of the server.
+    pub(crate) fn is_malformed_input(&self) -> bool {
+        matches!(
+            self,
+            Self::ClaimNotText(_) | Self::Environment { .. } | Self::SeveralValues(_) | Self::Time | Self::Both(..)
+        )
+    }
+
+    /// Whether a script or service gave no result. The result might have had attributes that restrict what is allowed,
+    /// so no other condition can make up for it.
+    pub(crate) fn is_final(&self) -> bool {
+        matches!(self, Self::ScriptNotLoaded(_) | Self::ScriptFailed(_) | Self::Unavailable(_) | Self::Both(..))
+    }
 }

@@ -439,8 +439,12 @@ impl Group {
         self.open.iter().for_each(&mut *visit);
         if let Some(claims) = &subject.claims {
             for (name, values) in &self.by_claim {
-                // A claim that is not text satisfies no condition.
-                for text in claim_texts(name, claims.get(&**name)).unwrap_or_default() {
+                let Ok(texts) = claim_texts(name, claims.get(&**name)) else {
+                    // The claim may stand for any value, so each of these policies has a fault, and its denials hold.
+                    values.values().flatten().for_each(&mut *visit);
+                    continue;
+                };
+                for text in texts {
                     values.get(text.as_bytes()).into_iter().flatten().for_each(&mut *visit);
                 }
             }

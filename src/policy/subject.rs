@@ -6,7 +6,7 @@
 //! | the evaluated subject          | [`Subject`]                                           |
 //! | data of a session              | [`Session`]                                           |
 //! | subject types                  | [`SubjectTree::parse`], [`SubjectTree::is_satisfied`] |
-//! | an error in a child propagates | the `?` in `SubjectTree::evaluate`                    |
+//! | an error in a child            | `SubjectTree::join`                                   |
 //! | messages                       | [`SubjectTree::parse`]                                |
 //! | query for an identity          | [`SubjectTree::lists`]                                |
 //!
@@ -20,6 +20,7 @@ use serde_json::{Map, Value, json};
 pub use super::fault::Fault;
 use super::{
     Error,
+    logic::Junction,
     members::{Members, WrongType},
     trace::{Answer, Comparison, Observer},
 };
@@ -62,6 +63,11 @@ impl UniversalId {
 
     pub fn as_str(&self) -> &str {
         &self.sent
+    }
+
+    /// Whether the id has a name and a type, as in `id=mona,ou=user`.
+    pub(crate) fn is_well_formed(&self) -> bool {
+        self.normal.starts_with("id=") && self.normal.contains(",ou=")
     }
 
     /// Returns the normal form; equal ids have equal normal forms.
@@ -327,8 +333,7 @@ impl SubjectTree {
     /// Whether the policy applies to `subject`.
     ///
     /// # Errors
-    /// [`Fault`] if this cannot be decided. `AND` and `OR` stop as soon as the result is known, in the order written,
-    /// so later faults are not reported.
+    /// [`Fault`] if this cannot be decided. A fault of a child is not reported if another child decides the result.
     pub fn is_satisfied(&self, subject: &Subject) -> Result<bool, Fault> {
         self.evaluate(subject, &mut ())
     }
@@ -364,30 +369,28 @@ impl SubjectTree {
                     .compared(|| Comparison::new(format!("claims.{claim_name}"), claim_value.as_str(), claim.cloned()));
                 Ok(claim_texts(claim_name, claim)?.contains(&claim_value.as_str()))
             }
-            Self::And(children) => Self::until(children, false, subject, observer),
-            Self::Or(children) => Self::until(children, true, subject, observer),
+            Self::And(children) => Self::join(children, Junction::and(), subject, observer),
+            Self::Or(children) => Self::join(children, Junction::or(), subject, observer),
             Self::Not(child) => Ok(!child.evaluate(subject, observer)?),
             Self::None => Ok(false),
             Self::Policy { .. } => Err(Fault::LegacySubject),
         }
     }
 
-    /// Evaluates `children` until one returns `decisive`, which is then the result.
-    fn until(
+    /// Evaluates `children` in the order written, until the result is known.
+    fn join(
         children: &[Self],
-        decisive: bool,
+        mut junction: Junction,
         subject: &Subject,
         observer: &mut impl Observer,
     ) -> Result<bool, Fault> {
-        let mut children = children.iter();
-        while let Some(child) = children.next() {
-            let said = child.evaluate(subject, observer);
-            if said != Ok(!decisive) {
-                children.for_each(|child| observer.skipped(child.kind(), || child.to_json()));
-                return said;
+        for child in children {
+            match junction.is_open() {
+                true => junction.add(child.evaluate(subject, observer)),
+                false => observer.skipped(child.kind(), || child.to_json()),
             }
         }
-        Ok(!decisive)
+        junction.result()
     }
 
     /// Whether the tree lists `id` in an `Identity` subject that is not below a `NOT`. Used for queries by identity.
@@ -561,8 +564,8 @@ mod tests {
             ("no", "yes", "no", "yes", "yes"),
             ("no", "no", "no", "no", "yes"),
             ("no", "fault", "no", "fault", "yes"),
-            ("fault", "yes", "fault", "fault", "fault"),
-            ("fault", "no", "fault", "fault", "fault"),
+            ("fault", "yes", "fault", "yes", "fault"),
+            ("fault", "no", "no", "fault", "fault"),
             ("fault", "fault", "fault", "fault", "fault"),
         ] {
             let pair = json!([value(a), value(b)]);

@@ -16,6 +16,7 @@ mod acceptance;
 mod agreement;
 mod hostile;
 pub mod naive;
+mod undecided;
 
 /// 2024-05-21T14:36:51Z, a Tuesday.
 const NOW: i64 = 1_716_302_211_000;

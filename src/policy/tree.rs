@@ -57,8 +57,8 @@ pub fn evaluate_tree(
     Ok(std::iter::once(first).chain(rows).collect())
 }
 
-/// Returns the contribution of `policy` to a tree of `resource`: one row per relevant pattern if the policy applies,
-/// otherwise a single row without actions. Adds faults and effects to `first`.
+/// Returns the contribution of `policy` to a tree of `resource`: one row per relevant pattern if the policy applies or
+/// restricts by its fault, otherwise a single row without actions. Adds faults and effects to `first`.
 fn entries<'a>(
     policy: &'a Compiled,
     scene: &ConditionInput<'a>,
@@ -88,6 +88,7 @@ fn entries<'a>(
         let contributed = contribution(policy, scene, &mut ());
         applies = matches!(&contributed, Ok(Some(contribution)) if contribution.actions.is_some());
         row.take(policy, contributed);
+        applies |= !row.actions.is_empty() || row.is_withheld;
         first.faults.append(&mut row.faults);
         first.effects.append(&mut row.effects);
     }

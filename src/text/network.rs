@@ -1,7 +1,7 @@
-//! IP networks as written in settings.
+//! IP networks as written in settings, and addresses as written by proxies and gateways.
 
 use std::{
-    net::{IpAddr, Ipv4Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     str::FromStr,
 };
 
@@ -99,6 +99,42 @@ fn cause(text: &str) -> &'static str {
         ": names are not looked up"
     } else {
         ""
+    }
+}
+
+/// Parses one address in each form that proxies and gateways use: with and without port and brackets. Returns an
+/// IPv4-mapped address (RFC 4291 §2.5.5.2) as IPv4. An obfuscated port (RFC 7239 §6.3) counts as none.
+pub fn endpoint(text: &str) -> Option<(IpAddr, Option<u16>)> {
+    // The rest of a list must not pass for a zone or an obfuscated port.
+    if text.contains([',', ' ']) {
+        return None;
+    }
+    let (ip, port) = match text.strip_prefix('[').map(|inside| inside.split_once(']')) {
+        Some(bracketed) => {
+            let (ip, after) = bracketed?;
+            (without_zone(ip)?, if after.is_empty() { "" } else { after.strip_prefix(':')? })
+        }
+        None => match (without_zone(text), text.rsplit_once(':')) {
+            // Without brackets, digits after an IPv6 address are read as part of the address if possible, not as a
+            // port.
+            (Some(ip), _) => (ip, ""),
+            (None, Some((ip, port))) => (without_zone(ip)?, port),
+            (None, None) => return None,
+        },
+    };
+    let port = match port {
+        "" => None,
+        hidden if hidden.starts_with('_') => None,
+        port => Some(port.parse().ok()?),
+    };
+    Some((ip.to_canonical(), port))
+}
+
+/// Parses an address and drops the zone of a link-local one (RFC 4007 §11).
+fn without_zone(text: &str) -> Option<IpAddr> {
+    match text.split_once('%') {
+        Some((address, _)) => address.parse::<Ipv6Addr>().ok().map(IpAddr::V6),
+        None => text.parse().ok(),
     }
 }
 

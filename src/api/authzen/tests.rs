@@ -92,6 +92,53 @@ async fn properties_are_circumstances() {
     assert_eq!(Evaluation::of(&wrong, &none).err().map(|failure| failure.status), Some(400));
 }
 
+/// A denial holds for every JSON form of the value that it is about.
+#[actix_web::test]
+async fn properties_of_every_type_reach_policies() {
+    let rig = rig().await;
+    let claim = |name: &str| json!({"type": "JwtClaim", "claimName": name, "claimValue": "7"});
+    let block = |name: &str, subject: Value, condition: Value| {
+        json!({"name": name, "applicationName": "docs", "resourceTypeUuid": "D", "resources": ["*"],
+            "actionValues": {"can_read": false}, "subject": subject, "condition": condition})
+    };
+    let everybody = json!({"type": "NOT", "subject": {"type": "NONE"}});
+    for policy in [
+        block("held", json!({"type": "OR", "subjects": [claim("holds"), claim("lock.by")]}), Value::Null),
+        block("scope", everybody, json!({"type": "OAuth2Scope", "requiredScopes": ["7"]})),
+    ] {
+        let create = rig.admin("POST", "/realms/root/realms/alpha/policies?_action=create");
+        assert_eq!(create.at(routes(crate::api::rest::routes())).json(&policy).await.status, 201);
+    }
+    for (value, decision) in [
+        (json!(8), true),
+        (json!([8, false]), true),
+        (json!(7), false),
+        (json!([7.0]), false),
+        (json!(["x", [7], null]), false),
+        (json!({"id": 7}), false),
+    ] {
+        let (mut by_subject, mut by_context) = (question("1", "can_read"), question("1", "can_read"));
+        by_subject["subject"]["properties"]["holds"] = value.clone();
+        by_context["context"] = json!({"scope": value});
+        for mut body in [by_subject, by_context] {
+            assert_eq!(ask(&rig, "evaluation", body.clone()).await.json["decision"], decision, "{body}");
+            body["evaluations"] = json!([{}, {"context": null}]);
+            let batch = ask(&rig, "evaluations", body.clone()).await.json;
+            assert_eq!([0, 1].map(|n| batch["evaluations"][n]["decision"].as_bool()), [Some(decision); 2], "{body}");
+        }
+    }
+    let mut nested = question("1", "can_read");
+    nested["subject"]["properties"]["lock"] = json!({"by": 7});
+    assert_eq!(ask(&rig, "evaluation", nested).await.json["decision"], false);
+    for entity in ["subject", "resource", "action"] {
+        let mut body = question("1", "can_read");
+        body[entity]["properties"] = json!({"a.b": 1, "a": {"b": 2}});
+        let answer = ask(&rig, "evaluation", body).await;
+        assert_eq!(answer.status, 400);
+        assert!(answer.text.starts_with(&format!("{entity}.properties: ")), "{}", answer.text);
+    }
+}
+
 fn question(id: &str, action: &str) -> Value {
     json!({"subject": alice(), "action": {"name": action}, "resource": {"type": "docs", "id": id}})
 }

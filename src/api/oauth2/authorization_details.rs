@@ -16,7 +16,7 @@ use super::{
     params::Params,
     provider::Provider,
 };
-use crate::policy::circumstances::Environment;
+use crate::policy::{circumstances::Environment, properties::Properties};
 use serde_json::{Map, Value};
 
 /// Name of the parameter, of the member of token responses, and of the claim.
@@ -66,32 +66,25 @@ pub fn kind(detail: &Value) -> &str {
     detail["type"].as_str().unwrap_or_default()
 }
 
-/// Returns what an object says, by path. Policies find it in their environment, under names that nothing else has.
-pub fn circumstances(detail: &Value) -> Environment {
-    let mut found = Environment::new();
-    collect(&mut found, NAME, detail);
-    found
+/// Reads the members of an object at all depths. Their names begin with `prefix`.
+fn properties(prefix: &str, detail: &Value) -> Result<Properties> {
+    let properties = detail.as_object().and_then(|members| Properties::of(prefix, members).ok());
+    properties.ok_or_else(|| invalid("The authorization details have ambiguous names or numbers that are too large."))
 }
 
-fn collect(found: &mut Environment, path: &str, value: &Value) {
-    match value {
-        Value::Object(members) => {
-            members.iter().for_each(|(name, value)| collect(found, &format!("{path}.{name}"), value))
-        }
-        Value::Array(values) => values.iter().for_each(|value| collect(found, path, value)),
-        Value::Null => {}
-        Value::String(text) => found.entry(path.to_owned()).or_default().push(text.clone()),
-        other => found.entry(path.to_owned()).or_default().push(other.to_string()),
-    }
+/// Returns what an object says, by path. Policies find it in their environment, under names that nothing else has.
+///
+/// # Errors
+/// `invalid_authorization_details` if policies could misread it.
+pub fn circumstances(detail: &Value) -> Result<Environment> {
+    properties(&format!("{NAME}."), detail).map(Properties::into_environment)
 }
 
 /// Returns an object as people read it.
 pub fn described(detail: &Value) -> String {
-    let lines = circumstances(detail).into_iter().filter_map(|(path, values)| {
-        let name = path.strip_prefix(NAME)?.strip_prefix('.').filter(|name| *name != "type")?.to_owned();
-        Some(format!("{name}: {}", values.join(", ")))
-    });
-    let lines: Vec<String> = lines.collect();
+    let Ok(properties) = properties("", detail) else { return detail.to_string() };
+    let members = properties.scalars().filter(|(name, _)| *name != "type");
+    let lines: Vec<String> = members.map(|(name, values)| format!("{name}: {}", values.join(", "))).collect();
     if lines.is_empty() { kind(detail).to_owned() } else { format!("{} ({})", kind(detail), lines.join("; ")) }
 }
 

@@ -192,7 +192,8 @@ pub async fn put_details(
     if details.is_empty() {
         return Ok(DetailsVerdict::default());
     }
-    let about = details.iter().map(|detail| (kind(detail).to_owned(), circumstances(detail))).collect();
+    let about = details.iter().map(|detail| Ok((kind(detail).to_owned(), circumstances(detail)?)));
+    let about = about.collect::<Result<_>>()?;
     let said = decide(app, http, realm, client_id, settings, about, asker).await?;
     let said = said.unwrap_or_else(|| vec![None; details.len()]);
     let mut verdict = DetailsVerdict::default();

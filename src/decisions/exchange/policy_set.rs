@@ -57,14 +57,15 @@ impl Backend for PolicySet {
                 Err(NoDecision::Unavailable(unavailable)) => return Err(Error::Undecided(unavailable.to_string())),
             };
             for (decision, by_policy) in decisions {
-                if decision.actions.values().any(|allowed| !allowed) {
+                // The decision also has the denials of policies with a fault, which are reported below.
+                let mut applying = by_policy.keys().filter_map(|name| set.get(name));
+                if applying.any(|policy| policy.action_values.values().any(|allowed| !allowed)) {
                     return Err(Error::Refused("a policy forbids it".into()));
                 }
                 // It might have forbidden the exchange, or named fewer actors.
                 if let Some((policy, fault)) = decision.faults.first_key_value() {
                     return Err(Error::Undecided(format!("the policy {policy} cannot be evaluated: {fault}")));
                 }
-                // Advice removes all actions, also one that forbids.
                 if !decision.advices.is_empty() {
                     return Err(Error::Refused("a policy asks the subject to authenticate again".into()));
                 }

@@ -3,12 +3,9 @@
 //! Lists are read from their end. The last element was written by the nearest proxy; text before it may come from the
 //! client, where an unclosed quotation mark must not hide what the proxy added.
 
-use crate::audit::context::Client;
+use crate::{audit::context::Client, text::network};
 use actix_web::http::header::{HeaderMap, HeaderName};
-use std::{
-    net::{IpAddr, Ipv6Addr},
-    str,
-};
+use std::str;
 
 /// Returns the elements of a list header from all its lines, last one first. Empty elements are ignored (RFC 9110
 /// §5.6.1.2).
@@ -56,35 +53,9 @@ pub fn parameter<'h>(element: &'h [u8], name: &str) -> Option<&'h str> {
     }
 }
 
-/// Parses an address in each form that proxies use: with and without port, brackets and quotation marks. `None` for
-/// `unknown`, for obfuscated identifiers (RFC 7239 §6.2, §6.3), and for anything else.
+/// Parses the address of a client or proxy, which may be quoted. `None` for `unknown`, for obfuscated identifiers
+/// (RFC 7239 §6.2, §6.3), and for anything else.
 pub fn node(text: &[u8]) -> Option<Client> {
-    let text = str::from_utf8(unquoted(text)).ok()?;
-    let (ip, port) = match text.strip_prefix('[').map(|inside| inside.split_once(']')) {
-        Some(bracketed) => {
-            let (ip, after) = bracketed?;
-            (address(ip)?, if after.is_empty() { "" } else { after.strip_prefix(':')? })
-        }
-        None => match (address(text), text.rsplit_once(':')) {
-            // Without brackets, digits after an IPv6 address are read as part of the address if possible, not as a
-            // port.
-            (Some(ip), _) => (ip, ""),
-            (None, Some((ip, port))) => (address(ip)?, port),
-            (None, None) => return None,
-        },
-    };
-    let port = match port {
-        "" => None,
-        hidden if hidden.starts_with('_') => None,
-        port => Some(port.parse().ok()?),
-    };
-    Some(Client { ip: ip.to_canonical(), port })
-}
-
-/// Parses an address and drops the zone of a link-local one (RFC 4007 §11).
-fn address(text: &str) -> Option<IpAddr> {
-    match text.split_once('%') {
-        Some((address, _)) => address.parse::<Ipv6Addr>().ok().map(IpAddr::V6),
-        None => text.parse().ok(),
-    }
+    let (ip, port) = network::endpoint(str::from_utf8(unquoted(text)).ok()?)?;
+    Some(Client { ip, port })
 }

@@ -48,6 +48,10 @@ impl AuthLevel {
         if self.at_most { "LEAuthLevel" } else { "AuthLevel" }
     }
 
+    pub(super) fn may_advise(&self) -> bool {
+        !self.at_most
+    }
+
     pub(super) fn members(&self) -> Value {
         json!({"authLevel": self.auth_level})
     }
@@ -68,7 +72,7 @@ pub(super) fn level(scene: &ConditionInput<'_>, session: Option<&Session>, kind:
     let Some(levels) = scene.circumstances.values(key) else {
         return session.map(|session| session.auth_level).ok_or(Fault::NoSession(kind));
     };
-    let unreadable = |value: &str| Fault::Environment { key, value: crate::policy::error::excerpt(value) };
+    let unreadable = |value: &str| Fault::environment(key, value);
     let read = |level: &String| {
         let unqualified = level.rsplit_once(':').map_or(level.as_str(), |(_, level)| level);
         unqualified.trim().parse::<i64>().map_err(|_| unreadable(level))

@@ -25,6 +25,9 @@ use crate::policy::{
     trace::{Comparison, Observer},
 };
 
+/// Key in the environment with the universal id whose membership is checked.
+pub const PRINCIPAL: &str = "invocatorPrincipalUuid";
+
 /// `AMIdentityMembership`: the principal in the environment is one of these identities, or a member of one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
@@ -51,9 +54,15 @@ impl Membership {
     }
 
     pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
-        let named = scene.circumstances.first("invocatorPrincipalUuid");
-        observer.compared(|| Comparison::new("environment.invocatorPrincipalUuid", json!(self.names()), named));
-        let Some(principal) = named.map(UniversalId::new) else {
+        let parse = |text: &str| {
+            Some(UniversalId::new(text)).filter(|id| id.is_well_formed() || self.am_identity_name.contains(id))
+        };
+        let principal = scene.circumstances.single(PRINCIPAL, parse)?;
+        observer.compared(|| {
+            let found = principal.as_ref().map(UniversalId::as_str);
+            Comparison::new(format!("environment.{PRINCIPAL}"), json!(self.names()), found)
+        });
+        let Some(principal) = principal else {
             return Ok(Outcome::plain(false));
         };
         if self.am_identity_name.contains(&principal) {

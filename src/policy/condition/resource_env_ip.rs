@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::{
     ConditionInput, Outcome,
+    address::{REQUEST_IP, Range, address},
     authentication::{
         AUTH_LEVEL_ADVICE, REALM_ADVICE, SCHEME_ADVICE, SERVICE_ADVICE, by_service, in_realm, level, passed,
     },
@@ -21,6 +22,7 @@ use super::{
 use crate::policy::{
     Error,
     fault::Fault,
+    logic,
     members::Members,
     resource::MAX_LENGTH,
     subject::Session,
@@ -47,7 +49,7 @@ struct Rule {
 /// Address expression in brackets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Addresses {
-    Range(IpAddr, IpAddr),
+    Range(Range),
     /// `None` matches any octet.
     Octets([Option<u8>; 4]),
     Any,
@@ -85,7 +87,7 @@ impl ResourceEnvIp {
     pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
         let session = scene.session(self.kind())?;
         for rule in &self.rules {
-            let applies = rule.applies(scene, session);
+            let applies = rule.applies(scene, session)?;
             observer.compared(|| Comparison::new(rule.if_name.as_str(), rule.sent.as_str(), applies));
             if applies {
                 return rule.outcome(scene, session, observer);
@@ -127,18 +129,29 @@ impl Rule {
         Some(Self { sent: sent.to_owned(), if_name, if_value, addresses, demand, then_value })
     }
 
-    fn applies(&self, scene: &ConditionInput<'_>, session: &Session) -> bool {
+    fn applies(&self, scene: &ConditionInput<'_>, session: &Session) -> Result<bool, Fault> {
         if let Some(values) = scene.circumstances.values(&self.if_name).filter(|values| !values.is_empty()) {
-            return values.iter().any(|value| same_letters(value, &self.if_value));
+            return logic::any(values.iter().map(|value| self.matches(value)));
         }
-        let Some(values) = scene.circumstances.values("requestIp") else {
-            return false;
+        let (Some(addresses), Some(_)) = (self.addresses, scene.circumstances.values(REQUEST_IP)) else {
+            return Ok(false);
         };
-        let address = match values.first() {
-            Some(text) => text.trim().parse().ok(),
-            None => session.address,
+        let address = scene.circumstances.single(REQUEST_IP, address)?.or(session.address);
+        Ok(address.is_some_and(|address| addresses.contain(address)))
+    }
+
+    /// Whether a value of the key that the rule names matches: as text, or else as an address if the rule is about
+    /// addresses.
+    fn matches(&self, value: &str) -> Result<bool, Fault> {
+        if same_letters(value, &self.if_value) {
+            return Ok(true);
+        }
+        let is_address_key = ["IP", REQUEST_IP].iter().any(|key| key.eq_ignore_ascii_case(&self.if_name));
+        let without_brackets = || is_address_key.then(|| Addresses::parse(&self.if_value)).flatten();
+        let Some(addresses) = self.addresses.or_else(without_brackets) else {
+            return Ok(false);
         };
-        self.addresses.zip(address).is_some_and(|(addresses, address)| addresses.contain(address))
+        Ok(addresses.contain(address(value).ok_or_else(|| Fault::environment(&self.if_name, value))?))
     }
 
     fn outcome(
@@ -185,19 +198,15 @@ impl Addresses {
             return octets.try_into().ok().map(Self::Octets);
         }
         let (start, end) = text.split_once('-').unwrap_or((text, text));
-        Some(Self::Range(start.trim().parse().ok()?, end.trim().parse().ok()?))
+        let (start, end): (IpAddr, IpAddr) = (start.trim().parse().ok()?, end.trim().parse().ok()?);
+        (start.to_canonical().is_ipv4() == end.to_canonical().is_ipv4()).then_some(Self::Range(Range(start, end)))
     }
 
     fn contain(self, address: IpAddr) -> bool {
         match self {
             Self::Any => true,
-            Self::Range(start, end) => {
-                start.is_ipv4() == address.is_ipv4()
-                    && end.is_ipv4() == address.is_ipv4()
-                    && start <= address
-                    && address <= end
-            }
-            Self::Octets(octets) => match address {
+            Self::Range(range) => range.contains(address),
+            Self::Octets(octets) => match address.to_canonical() {
                 IpAddr::V4(address) => covers(octets, address),
                 IpAddr::V6(_) => false,
             },

@@ -48,7 +48,11 @@ impl OAuth2Scope {
         let sent = scene.circumstances.values("scope");
         observer.compared(|| Comparison::new("environment.scope", json!(self.required_scopes), json!(sent)));
         let scopes: BTreeSet<&str> = sent.into_iter().flatten().flat_map(|text| text.split_whitespace()).collect();
-        Ok(Outcome::plain(self.required_scopes.iter().all(|scope| scopes.contains(scope.as_str()))))
+        let satisfied = self.required_scopes.iter().all(|scope| scopes.contains(scope.as_str()));
+        match scopes.iter().find(|scope| !satisfied && !is_scope(scope)) {
+            Some(malformed) => Err(Fault::environment("scope", malformed)),
+            None => Ok(Outcome::plain(satisfied)),
+        }
     }
 }
 

@@ -13,7 +13,6 @@ use super::{ConditionInput, Outcome, same_letters, within_limit};
 use crate::policy::{
     Error,
     circumstances::Effect,
-    error::excerpt,
     fault::Fault,
     members::{Members, WrongType},
     trace::{Comparison, Observer},
@@ -59,11 +58,8 @@ impl SessionAge {
         let Some(session) = &scene.subject.session else {
             return Ok(Outcome::plain(true));
         };
-        let key = "requestSessionCreationTime";
-        let start = match scene.circumstances.first(key) {
-            None => session.authenticated_at,
-            Some(text) => text.trim().parse().map_err(|_| Fault::Environment { key, value: excerpt(text) })?,
-        };
+        let sent = scene.circumstances.single("requestSessionCreationTime", |text| text.trim().parse::<i64>().ok())?;
+        let start = sent.unwrap_or(session.authenticated_at);
         let now = scene.circumstances.now;
         let end = start.saturating_add(self.max_session_time.saturating_mul(MINUTE));
         observer.compared(|| Comparison::new("now", json!({"before": end}), now));

@@ -92,7 +92,7 @@ impl ShareLimit {
     }
 
     pub(super) fn evaluate(&self, scene: &ConditionInput<'_>, observer: &mut impl Observer) -> Result<Outcome, Fault> {
-        let (now, client) = (scene.circumstances.now, scene.circumstances.first(CLIENT));
+        let (now, client) = (scene.circumstances.now, scene.circumstances.single(CLIENT, Some)?);
         observer.compared(|| match self {
             Self::Expiration(end) => Comparison::new("time", json!({"before": end}), json!(now / 1000)),
             Self::ClientId(ids) => Comparison::new("environment.clientId", json!(ids), json!(client)),

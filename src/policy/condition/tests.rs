@@ -129,7 +129,7 @@ fn levels_come_from_the_environment_or_else_the_session() {
     assert_eq!(says(&level(1), None, &[]), Err(Fault::NoSession("AuthLevel")));
     assert_eq!(says(&at_most(1), None, &[]), Err(Fault::NoSession("LEAuthLevel")));
     for unreadable in ["high", ""] {
-        let fault = Fault::Environment { key: "requestAuthLevel", value: unreadable.into() };
+        let fault = Fault::environment("requestAuthLevel", unreadable);
         assert_eq!(says(&level(1), Some(mona()), &sent(&[unreadable, "30"])), Err(fault));
     }
     assert!(says(&level(0), Some(mona()), &sent(&[])).is_err());
@@ -291,13 +291,13 @@ fn addresses_lie_in_a_range_or_have_a_name() {
         ("198.51.100.9", false),
         ("198.51.100.100", false),
         ("2001:db8::1", false),
-        ("198.51.100.256", false),
-        ("", false),
+        ("::ffff:198.51.100.10", true),
+        ("198.51.100.10:5000", true),
     ] {
         assert_eq!(says(&v4, Some(mona()), &ip(&[address])), Ok(Outcome::plain(expected)), "{address}");
     }
     assert_eq!(says(&v4, Some(mona()), &[]), yes(), "the session's");
-    assert_eq!(says(&v4, Some(mona()), &ip(&[])), no(), "an empty key is a key");
+    assert_eq!(says(&v4, Some(mona()), &ip(&[])), Err(Fault::environment("requestIp", "")), "an empty key is a key");
     assert_eq!(says(&v4, None, &[]), no());
     for (name, expected) in [
         ("a.corp.acme.test", true),
@@ -583,8 +583,11 @@ fn times_are_told_by_the_environment_or_the_clock() {
     assert_eq!(satisfied(&[("requestTimeZone", &["GMT-0015"])]), Ok(true));
     assert_eq!(satisfied(&[("requestTime", &["0"])]), Ok(false));
     assert_eq!(satisfied(&[("requestTime", &[])]), Ok(true));
-    assert_eq!(satisfied(&[("requestTimeZone", &["Mars/Base"])]), Err(Fault::TimeZone("Mars/Base".into())));
-    let unreadable = Fault::Environment { key: "requestTime", value: "noon".into() };
+    assert_eq!(
+        satisfied(&[("requestTimeZone", &["Mars/Base"])]),
+        Err(Fault::environment("requestTimeZone", "Mars/Base"))
+    );
+    let unreadable = Fault::environment("requestTime", "noon");
     assert_eq!(satisfied(&[("requestTime", &["noon"])]), Err(unreadable));
     assert_eq!(satisfied(&[("requestTime", &[&i64::MAX.to_string()])]), Err(Fault::Time));
     let mut own = afternoon.clone();
@@ -673,7 +676,7 @@ fn membership_is_that_of_the_environments_principal() {
     for (values, expected) in [
         (&["id=paul,ou=user,ou=am-config"][..], true),
         (&["ID=Eve,ou=user, ou=am-config"], true),
-        (&["id=nobody,ou=user,ou=am-config", "id=paul,ou=user,ou=am-config"], false), // only the first
+        (&["id=nobody,ou=user,ou=am-config"], false),
         (&[], false),
     ] {
         let said = says_with(&condition, None, &[("invocatorPrincipalUuid", values)], &Directory);

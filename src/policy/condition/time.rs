@@ -131,15 +131,18 @@ impl SimpleTime {
 
     /// Returns the current time in epoch milliseconds, and as local time in the time zone of the condition.
     fn moment(&self, scene: &ConditionInput<'_>) -> Result<(i64, Zoned), Fault> {
-        let key = "requestTime";
-        let now = match scene.circumstances.first(key) {
-            None => scene.circumstances.now,
-            Some(text) => text.trim().parse().map_err(|_| Fault::Environment { key, value: excerpt(text) })?,
-        };
-        let zone = match (&self.zone, scene.circumstances.first("requestTimeZone").filter(|id| !id.is_empty())) {
-            (Some(Zone { id, zone }), _) => zone.clone().ok_or_else(|| Fault::TimeZone(excerpt(id)))?,
-            (None, Some(id)) => zone(id).ok_or_else(|| Fault::TimeZone(excerpt(id)))?,
-            (None, None) => scene.circumstances.zone.clone(),
+        let circumstances = scene.circumstances;
+        let now = circumstances.single("requestTime", |text| text.trim().parse::<i64>().ok())?;
+        let now = now.unwrap_or(circumstances.now);
+        let zone = match &self.zone {
+            Some(Zone { id, zone }) => zone.clone().ok_or_else(|| Fault::TimeZone(excerpt(id)))?,
+            None => {
+                let key = "requestTimeZone";
+                match circumstances.single(key, Some)? {
+                    None | Some("") => circumstances.zone.clone(),
+                    Some(id) => zone(id).ok_or_else(|| Fault::environment(key, id))?,
+                }
+            }
         };
         let at = Timestamp::from_millisecond(now).map_err(|_| Fault::Time)?;
         Ok((now, at.to_zoned(zone)))

@@ -174,7 +174,7 @@ fn advice_leaves_no_action_standing_and_ttl_is_the_least() {
 }
 
 #[test]
-fn a_policy_that_cannot_be_decided_contributes_nothing_and_is_named() {
+fn a_policy_that_cannot_be_decided_allows_nothing_and_is_named() {
     let number = json!({"type": "JwtClaim", "claimName": "n", "claimValue": "1"});
     let negated = json!({"name": "negated", "subject": {"type": "NOT", "subject": number}});
     let legacy = json!({"name": "legacy", "subject": {"type": "Policy", "name": "x"}});
@@ -315,10 +315,8 @@ fn without_index(policies: &[Arc<Policy>], subject: &Subject, sent: &str) -> Dec
     let compiled: Vec<_> = policies.iter().map(|policy| Compiled::new(policy.clone(), Comparator::Url)).collect();
     let scene = ConditionInput::new(&circumstances, subject, resource.canonical());
     for policy in compiled.iter().filter(|compiled| compiled.policy.active) {
-        if policy.matching(&resource, subject).is_some()
-            && let Ok(Some(contribution)) = contribution(policy, &scene, &mut ())
-        {
-            decision.merge(contribution);
+        if policy.matching(&resource, subject).is_some() {
+            decision.take(policy, contribution(policy, &scene, &mut ()));
         }
     }
     decision
@@ -413,11 +411,6 @@ fn subjects() -> impl Strategy<Value = Subject> {
     })
 }
 
-fn without_faults(mut decision: Decision) -> Decision {
-    decision.faults.clear();
-    decision
-}
-
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(300))]
 
@@ -428,7 +421,7 @@ proptest! {
         policies.iter().cloned().for_each(|policy| index.upsert(policy));
         for decision in ask(&index, &subject, &RESOURCES).unwrap() {
             let expected = without_index(&policies, &subject, &decision.resource);
-            prop_assert_eq!(without_faults(decision), expected);
+            prop_assert_eq!(decision, expected);
         }
     }
 

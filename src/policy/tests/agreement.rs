@@ -201,7 +201,7 @@ fn subjects() -> impl Strategy<Value = Subject> {
 }
 
 fn environments() -> impl Strategy<Value = Environment> {
-    let entries: [(&str, &[&str]); 18] = [
+    let entries: [(&str, &[&str]); 22] = [
         ("region", &["eu"]),
         ("requestAuthLevel", &["/alpha:30", "5"]),
         ("requestAuthLevel", &["high"]),
@@ -211,6 +211,10 @@ fn environments() -> impl Strategy<Value = Environment> {
         ("requestAuthenticatedToServices", &["/beta:Strong", "Weak"]),
         ("requestIp", &["198.51.100.11"]),
         ("requestIp", &["::7"]),
+        ("requestIp", &["::ffff:198.51.100.11"]),
+        ("requestIp", &["10.0.0.1:5000"]),
+        ("requestIp", &["unknown"]),
+        ("requestIp", &["10.0.0.1", "198.51.100.11"]),
         ("requestIp", &[]),
         ("requestDnsName", &["x.A.test", "b.test"]),
         ("scope", &["r w"]),
@@ -301,9 +305,47 @@ proptest! {
                 prop_assert!(!passed_over || subject != Some(&Answer::Satisfied), "{:?}", policy);
                 prop_assert_eq!(policy.change.is_none(), policy.verdict == Verdict::Applies, "{:?}", policy);
             }
-            let applied = explained.policies.iter().filter(|policy| policy.verdict == Verdict::Applies);
+            let applied = explained.policies.iter().filter(|policy| policy.actions.is_some());
             let named = explained.deciding.values().flatten().count();
             prop_assert!(explained.decision.actions.is_empty() || named > 0 && applied.count() > 0);
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(cases())]
+
+    /// P-1, P-8: a malformed value allows only what every well-formed value in its place allows.
+    #[test]
+    fn malformed_input_allows_no_more_than_any_reading_of_it(
+        policies in policies(),
+        subject in subjects(),
+        environment in environments(),
+        (key, value) in one_of(&[
+            ("requestIp", "198.51.100.11"),
+            ("requestIp", "10.0.0.1"),
+            ("requestIp", "::7"),
+            ("requestDnsName", "x.a.test"),
+            ("requestAuthLevel", "0"),
+            ("requestAuthLevel", "30"),
+            ("requestTime", "1716249600000"),
+            ("requestTimeZone", "GMT+2:00"),
+            ("requestSessionCreationTime", "0"),
+            ("scope", "r w x"),
+            ("invocatorPrincipalUuid", "id=paul,ou=user"),
+        ]),
+    ) {
+        let index = built(&policies);
+        let [malformed, well_formed] = ["\"?\"", value].map(|value| {
+            let mut environment = environment.clone();
+            environment.insert(key.to_owned(), vec![value.to_owned()]);
+            environment
+        });
+        for resource in RESOURCES {
+            let allows = |environment: &Environment| {
+                decided(&index, &subject, environment, resource).is_some_and(|decision| decision.allows("GRANT"))
+            };
+            prop_assert!(!allows(&malformed) || allows(&well_formed), "{}", resource);
         }
     }
 }

@@ -32,8 +32,14 @@ pub struct Row {
     pub ttl: i64,
 }
 
-/// Error for a part of a policy that cannot be evaluated.
-struct Broken;
+/// Why a part of a policy cannot be evaluated. Of several reasons, the last one in this list counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Broken {
+    Other,
+    Input,
+    Script,
+    InputAndScript,
+}
 
 const MAX: i64 = i64::MAX;
 
@@ -41,12 +47,38 @@ const MAX: i64 = i64::MAX;
 pub fn evaluate(world: &World<'_>, resource: &str) -> Option<Row> {
     let requested = canon(resource)?;
     let mut row = Row { actions: BTreeMap::new(), attributes: Sets::new(), advices: Sets::new(), ttl: MAX };
+    let mut withheld = false;
     for policy in world.policies {
-        if let Ok(Some(other)) = contribution(world, policy, &requested) {
-            row = merge(row, other);
+        match contribution(world, policy, &requested) {
+            Ok(Some(other)) => row = merge(row, other),
+            Ok(None) => {}
+            Err(broken) => {
+                let denied = policy["actionValues"].as_object().unwrap().iter().filter(|(_, value)| **value == false);
+                let actions: BTreeMap<_, _> = denied.map(|(name, _)| (name.clone(), false)).collect();
+                let withholds =
+                    matches!(broken, Broken::Input | Broken::InputAndScript) && advises(&policy["condition"]);
+                let ttl = if withholds || !actions.is_empty() { 0 } else { MAX };
+                row = merge(row, Row { actions, attributes: Sets::new(), advices: Sets::new(), ttl });
+                withheld |= withholds;
+            }
         }
     }
+    row.actions.retain(|_, allowed| !(withheld && *allowed));
     Some(row)
+}
+
+/// Whether a condition can give advice.
+fn advises(tree: &Value) -> bool {
+    match tree["type"].as_str().unwrap_or_default() {
+        "AND" | "OR" => tree["conditions"].as_array().unwrap().iter().any(advises),
+        kind => kind.starts_with("Auth") || ["ResourceEnvIP", "Script", "Session", "Transaction"].contains(&kind),
+    }
+}
+
+/// Returns an IPv4 or IPv6 address without port, in its plain spelling. Knows the spellings that the tests use.
+fn plain_address(text: &str) -> Result<String, Broken> {
+    let text = text.trim_start_matches("::ffff:").trim_end_matches(":5000");
+    text.parse::<std::net::IpAddr>().map(|address| address.to_string()).map_err(|_| Broken::Input)
 }
 
 /// Merges two rows by `DenyOverride`.
@@ -127,7 +159,7 @@ fn contribution(world: &World<'_>, policy: &Value, requested: &str) -> Result<Op
             attributes.entry(name.to_owned()).or_default().extend(values);
             continue;
         }
-        let profile = world.profile.ok_or(Broken)?;
+        let profile = world.profile.ok_or(Broken::Other)?;
         for read in if values.is_empty() { vec![name.to_owned()] } else { values } {
             for value in profile.get(&read).into_iter().flatten() {
                 attributes.entry(name.to_owned()).or_default().insert(value.clone());
@@ -176,27 +208,18 @@ fn subject(world: &World<'_>, tree: &Value) -> Result<bool, Broken> {
                 Some(Value::Array(all)) if all.iter().all(Value::is_string) => {
                     Ok(all.iter().any(|found| found == wanted))
                 }
-                Some(_) => Err(Broken),
+                Some(_) => Err(Broken::Input),
             }
         }
-        "AND" => {
-            for child in tree["subjects"].as_array().unwrap() {
-                if !subject(world, child)? {
-                    return Ok(false);
-                }
+        kind @ ("AND" | "OR") => {
+            let all: Vec<_> = tree["subjects"].as_array().unwrap().iter().map(|child| subject(world, child)).collect();
+            if all.contains(&Ok(kind == "OR")) {
+                return Ok(kind == "OR");
             }
-            Ok(true)
-        }
-        "OR" => {
-            for child in tree["subjects"].as_array().unwrap() {
-                if subject(world, child)? {
-                    return Ok(true);
-                }
-            }
-            Ok(false)
+            all.into_iter().filter_map(Result::err).max().map_or(Ok(kind == "AND"), Err)
         }
         "NOT" => Ok(!subject(world, &tree["subject"])?),
-        _ => Err(Broken),
+        _ => Err(Broken::Other),
     }
 }
 
@@ -222,42 +245,40 @@ fn advise(satisfied: bool, name: &str, values: &[&str]) -> Said {
 /// Evaluates a condition.
 fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
     let env = |key: &str| world.environment.get(key);
-    let first = |key: &str| env(key).and_then(|values| values.first());
+    let single = |key: &str| match env(key).map(Vec::as_slice) {
+        None | Some([]) => Ok(None),
+        Some([one]) => Ok(Some(one)),
+        Some(_) => Err(Broken::Input),
+    };
     let text = |member: &str| tree[member].as_str().unwrap_or_default();
     let (name_of, full) =
         (|q: &str| q[q.find(':').unwrap() + 1..].to_owned(), |realm: &str, name: &str| format!("{realm}:{name}"));
     let session = world.session;
     match tree["type"].as_str().unwrap() {
-        "AND" => {
-            let mut all = said(true);
+        kind @ ("AND" | "OR") => {
+            let (mut all, mut broken, mut decided) = (said(kind == "AND"), None, false);
             for child in tree["conditions"].as_array().unwrap() {
-                let child = condition(world, child)?;
-                all.advices.extend(child.advices);
-                all.attributes.extend(child.attributes);
-                all.ttl = all.ttl.min(child.ttl);
-                if !child.satisfied {
-                    (all.satisfied, all.ttl) = (false, MAX);
-                    return Ok(all);
+                match condition(world, child) {
+                    Err(Broken::Script) if broken == Some(Broken::Input) => return Err(Broken::InputAndScript),
+                    Err(why @ (Broken::Script | Broken::InputAndScript)) => return Err(why),
+                    Err(why) => broken = broken.max(Some(why)),
+                    Ok(child) => {
+                        all.advices.extend(child.advices);
+                        all.attributes.extend(child.attributes);
+                        all.ttl = all.ttl.min(child.ttl);
+                        if child.satisfied == (kind == "OR") {
+                            (all.satisfied, decided) = (child.satisfied, true);
+                            break;
+                        }
+                    }
                 }
             }
-            all.advices.clear();
-            Ok(all)
-        }
-        "OR" => {
-            let mut all = said(false);
-            for child in tree["conditions"].as_array().unwrap() {
-                let child = condition(world, child)?;
-                all.advices.extend(child.advices);
-                all.attributes.extend(child.attributes);
-                all.ttl = all.ttl.min(child.ttl);
-                if child.satisfied {
-                    all.satisfied = true;
-                    all.advices.clear();
-                    return Ok(all);
-                }
+            match broken {
+                Some(why) if !decided => Err(why),
+                _ if all.satisfied => Ok(Said { advices: Sets::new(), ..all }),
+                Some(why) if !all.advices.is_empty() || why == Broken::Input && advises(tree) => Err(why),
+                _ => Ok(Said { ttl: MAX, ..all }),
             }
-            all.ttl = MAX;
-            Ok(all)
         }
         "NOT" => {
             let child = condition(world, &tree["condition"])?;
@@ -265,14 +286,14 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
         }
         kind @ ("AuthLevel" | "LEAuthLevel") => {
             let current = match env("requestAuthLevel") {
-                None => session.ok_or(Broken)?.auth_level,
+                None => session.ok_or(Broken::Other)?.auth_level,
                 Some(values) => {
                     let mut highest = None;
                     for value in values {
-                        let number = value.split(':').next_back().unwrap().parse::<i64>().map_err(|_| Broken)?;
+                        let number = value.split(':').next_back().unwrap().parse::<i64>().map_err(|_| Broken::Input)?;
                         highest = highest.max(Some(number));
                     }
-                    highest.ok_or(Broken)?
+                    highest.ok_or(Broken::Input)?
                 }
             };
             let wanted = tree["authLevel"].as_i64().unwrap();
@@ -301,7 +322,7 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
             let bare = |realm: &str| realm.to_lowercase().replacen('/', "", usize::from(realm.starts_with('/')));
             let realms = match env("requestAuthenticatedToRealms") {
                 Some(realms) => realms,
-                None => &session.ok_or(Broken)?.realms,
+                None => &session.ok_or(Broken::Other)?.realms,
             };
             let found = realms.iter().any(|realm| bare(realm) == bare(wanted));
             Ok(advise(found, "AuthenticateToRealmConditionAdvice", &[wanted]))
@@ -310,7 +331,7 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
             let wanted = text("authenticateToService");
             let services: Vec<String> = match env("requestAuthenticatedToServices") {
                 Some(services) => services.clone(),
-                None => session.ok_or(Broken)?.services.iter().map(|q| full(&q.realm, &q.name)).collect(),
+                None => session.ok_or(Broken::Other)?.services.iter().map(|q| full(&q.realm, &q.name)).collect(),
             };
             let found = services.iter().any(|service| {
                 service == wanted || service.contains(':') && !wanted.contains(':') && name_of(service) == wanted
@@ -335,7 +356,7 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
                 }
             };
             let address = match env("requestIp") {
-                Some(values) => values.first().cloned(),
+                Some(_) => Some(plain_address(single("requestIp")?.ok_or(Broken::Input)?)?),
                 None => session.and_then(|session| session.address).map(|address| address.to_string()),
             };
             let (start, end) = (number(text("startIp")), number(text("endIp")));
@@ -354,8 +375,8 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
         }
         "Session" => {
             let Some(session) = session else { return Ok(said(true)) };
-            let start = match first("requestSessionCreationTime") {
-                Some(text) => text.parse::<i64>().map_err(|_| Broken)?,
+            let start = match single("requestSessionCreationTime")? {
+                Some(text) => text.parse::<i64>().map_err(|_| Broken::Input)?,
                 None => session.authenticated_at,
             };
             let end = start + tree["maxSessionTime"].as_i64().unwrap() * 60 * 1000;
@@ -367,7 +388,7 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
             Ok(advise(false, "SessionConditionAdvice", values))
         }
         "SessionProperty" => {
-            let session = session.ok_or(Broken)?;
+            let session = session.ok_or(Broken::Other)?;
             let fold =
                 |text: &str| if tree["ignoreValueCase"] == false { text.to_owned() } else { text.to_lowercase() };
             for (name, values) in tree["properties"].as_object().unwrap() {
@@ -383,20 +404,20 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
             Ok(said(true))
         }
         "SimpleTime" => {
-            let now = match first("requestTime") {
-                Some(text) => text.parse::<i64>().map_err(|_| Broken)?,
+            let now = match single("requestTime")? {
+                Some(text) => text.parse::<i64>().map_err(|_| Broken::Input)?,
                 None => world.now,
             };
-            let zone = match (tree["enforcementTimeZone"].as_str(), first("requestTimeZone")) {
+            let zone = match (tree["enforcementTimeZone"].as_str(), single("requestTimeZone")?) {
                 (Some(own), _) => own,
                 (None, Some(sent)) => sent,
                 (None, None) => "UTC",
             };
-            time(tree, now, distance(zone).ok_or(Broken)?)
+            time(tree, now, distance(zone).ok_or(Broken::Input)?)
         }
         // Without a service for groups.
         "AMIdentityMembership" => {
-            let Some(principal) = first("invocatorPrincipalUuid") else { return Ok(said(false)) };
+            let Some(principal) = single("invocatorPrincipalUuid")? else { return Ok(said(false)) };
             let names = strings(&tree["amIdentityName"]);
             if names.iter().any(|name| same_id(name, principal)) {
                 return Ok(said(true));
@@ -406,11 +427,11 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
                     let groups = session.groups.iter().map(|group| group.as_str());
                     Ok(said(groups.into_iter().any(|group| names.iter().any(|name| same_id(name, group)))))
                 }
-                _ => Err(Broken),
+                _ => Err(Broken::Other),
             }
         }
         "ResourceEnvIP" => {
-            let session = session.ok_or(Broken)?;
+            let session = session.ok_or(Broken::Other)?;
             for rule in strings(&tree["resourceEnvIPConditionValue"]) {
                 let (condition, demand) = rule.strip_prefix("IF ").unwrap().split_once(" THEN ").unwrap();
                 let (name, value) = condition.split_once('=').unwrap();
@@ -418,8 +439,10 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
                 let matched = match (sent, env("requestIp")) {
                     (Some(values), _) => values.iter().any(|sent| sent.to_lowercase() == value.to_lowercase()),
                     (None, None) => false,
-                    (None, Some(values)) => {
-                        let address = values.first().cloned().or(session.address.map(|address| address.to_string()));
+                    (None, Some(_)) if !value.starts_with('[') => false,
+                    (None, Some(_)) => {
+                        let sent = single("requestIp")?.map(|text| plain_address(text)).transpose()?;
+                        let address = sent.or(session.address.map(|address| address.to_string()));
                         address.is_some_and(|address| inside(value, &address))
                     }
                 };
@@ -450,7 +473,8 @@ fn condition(world: &World<'_>, tree: &Value) -> Result<Said, Broken> {
             Ok(said(false))
         }
         // Conditions that need a service.
-        _ => Err(Broken),
+        "Script" => Err(Broken::Script),
+        _ => Err(Broken::Other),
     }
 }
 

@@ -31,6 +31,12 @@ function end(ttl) {
   return time < FOREVER ? time : undefined;
 }
 
+/** Whether the condition is met. A value such as `"true"` is an error: as "not met" it would permit under `NOT`. */
+function isAuthorized(value) {
+  if (value && value !== true) throw new TypeError("authorized must be true or false");
+  return value === true;
+}
+
 const condition = (nextGeneration) => ({
   nextGeneration,
   open(input, host) {
@@ -49,7 +55,7 @@ const condition = (nextGeneration) => ({
       environment: () => HashMap.freeze(environment),
     };
     const result = (_, script) => ({
-      authorized: toJson(script.authorized) === true,
+      authorized: isAuthorized(toJson(script.authorized)),
       ttl: end(toJson(script.ttl)),
       advice: valueSets(script.advice),
       responseAttributes: valueSets(script.responseAttributes),

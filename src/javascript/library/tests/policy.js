@@ -20,8 +20,7 @@ export default [
   ["a script allows", "authorized = true", decided(true)],
   ["also with `var`", "var authorized = true", decided(true)],
   ["also with Java's truth", "authorized = java.lang.Boolean.TRUE", decided(true)],
-  ["text is not the truth", "authorized = 'true'", decided(false)],
-  ["neither is an object", "authorized = {}", decided(false)],
+  ["null denies", "authorized = null", decided(false)],
   [
     "what a script knows of the request",
     "authorized = /payments\\/(\\d+)$/.exec(resourceURI)[1] === '7' && username.indexOf('id=ann,') === 0 && realm === '/alpha'",

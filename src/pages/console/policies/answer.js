@@ -75,6 +75,7 @@ function reason(row, policies, action) {
   if (deciding.length) return ['By ', h('b', deciding.join(', ')), '.'];
   const advice = Object.keys(row.advices ?? {});
   if (advice.length) return [`It needs more first: ${advice.join(', ')}.`];
+  if (row.advising?.length) return [h('b', row.advising.join(', ')), ' cannot read a value of the request.'];
   if (!policies.length) return ['This policy set has no policy yet.'];
   const nearest = policies.find((policy) => policy.wouldHaveToDiffer);
   if (!nearest) return [`No policy says yes to ${action} here.`];
