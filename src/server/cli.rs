@@ -104,9 +104,9 @@ pub enum Command {
     Serve(Serve),
     /// Start three nodes on this machine, walk through the main job, and stay up
     ///
-    /// Temporary data on loopback ports. Two APIs, a policy and a user are set up; tokens are issued on
-    /// one node and introspected on another, the leader is killed, a token is revoked, and every
-    /// request is shown with its answer and timing.
+    /// Uses temporary data and loopback ports. The service `orders` gets a token that a policy decides, and the
+    /// called API `stock` verifies it on another node. Then the leader is killed, the token is revoked, and
+    /// `stock` rejects it.
     Demo(Demo),
     /// Look at a cluster and change it
     #[command(subcommand)]
@@ -237,6 +237,9 @@ pub struct Demo {
     /// Also decide by scripts, as AM does it, and compare
     #[arg(long)]
     pub scripts: bool,
+    /// Show every request as a curl command, with its response, timing and checks
+    #[arg(long, short)]
+    pub verbose: bool,
 }
 
 /// `quorate cluster`

@@ -44,12 +44,15 @@ test('one API calls another, set up by mouse', async () => {
   await click(/^OAuth2 Provider/, 'link');
   await click('Save');
   await says(page, 'Saved.');
-  await menu('Clients');
-  await click('New client', 'link');
-  await fill('What is it called?', 'orders');
-  await picture('client');
-  await click('Register');
-  const secret = await page.locator('.secret code').textContent();
+  const clientSecrets = {};
+  for (const name of ['orders', 'stock']) {
+    await menu('Clients');
+    await click('New client', 'link');
+    await fill('What is it called?', name);
+    if (name === 'orders') await picture('client');
+    await click('Register');
+    clientSecrets[name] = await page.locator('.secret code').textContent();
+  }
 
   await create('Gateways', { Name: 'evaluator', Password: PASSWORD });
   await menu('Journeys');
@@ -92,12 +95,15 @@ test('one API calls another, set up by mouse', async () => {
   await picture('history');
 
   const endpoints = (base) => `${base}/am/oauth2/realms/root/realms/alpha`;
-  const call = (endpoint, form, base = am.base) => asClient(`${endpoints(base)}/${endpoint}`, 'orders', secret, form);
+  const call = (client, { port }, endpoint, form) =>
+    asClient(`${endpoints(`http://127.0.0.1:${port}`)}/${endpoint}`, client, clientSecrets[client], form);
+  /** `orders` gets a token from node 1, and `stock` verifies it on node 2. */
   async function isForStock(grant, subject) {
-    const issued = await call('access_token', grant);
+    const issued = await call('orders', am.nodes[0], 'access_token', grant);
     assert.ok(issued.access_token, JSON.stringify(issued));
-    const { scope, aud, policyResult, user_id: owner } = await call('introspect', { token: issued.access_token });
-    assert.deepEqual([scope, aud, policyResult, owner], ['read', 'stock', true, subject]);
+    const verified = await call('stock', am.nodes[1], 'introspect', { token: issued.access_token });
+    const { active, client_id: client, scope, aud, policyResult, user_id: owner } = verified;
+    assert.deepEqual([active, client, scope, aud, policyResult, owner], [true, 'orders', 'read', 'stock', true, subject]);
     return issued.access_token;
   }
   const token = await isForStock({ grant_type: 'client_credentials', scope: SCOPE }, 'orders');
@@ -126,7 +132,7 @@ test('one API calls another, set up by mouse', async () => {
   await click('orders', 'link');
   await click('End all its tokens');
   await says(page, /ended on all nodes, in \d+ ms/);
-  for (const { port } of am.nodes) assert.equal((await call('introspect', { token }, `http://127.0.0.1:${port}`)).active, false);
+  for (const node of am.nodes) assert.equal((await call('stock', node, 'introspect', { token })).active, false);
 
   // Each node shows the events of all.
   for (const { port } of am.nodes) {
@@ -145,4 +151,6 @@ test('one API calls another, set up by mouse', async () => {
   await menu('Who did what?');
   await says(page, 'Events may be missing: node 3 did not answer.');
   assert.deepEqual(page.violations, []);
+
+  await isForStock({ grant_type: 'client_credentials', scope: SCOPE }, 'orders');
 });

@@ -54,7 +54,7 @@ fn every_command_is_listed() {
                 "--dev",
             ],
         ),
-        (&["demo"], &["--exit", "--port-base <N>", "--scripts"]),
+        (&["demo"], &["--exit", "--port-base <N>", "--scripts", "--verbose"]),
         (&["backups"], &["list", "fetch", "drill"]),
         (&["cluster", "add"], &["<ID>", "<HOST:PORT>", "--peer", "--ca", "--cert", "--key"]),
         (&["cluster", "replace"], &["<ID>", "[HOST:PORT]", "--peer", "--ca", "--cert", "--key"]),

@@ -3,6 +3,7 @@
 mod backup;
 mod certs;
 mod config;
+mod demo;
 mod files;
 #[path = "../harness/mod.rs"]
 mod harness;

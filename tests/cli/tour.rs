@@ -1,12 +1,16 @@
 //! The commands of `docs/tour.md` work as they are written.
 
-use crate::harness::{free_port, http_client, plain_command};
+use crate::harness::free_port;
+use serde_json::Value;
 use std::{
-    fs,
+    env, fs,
+    path::Path,
     process::{Command, Stdio},
-    time::Duration,
 };
 use tempfile::TempDir;
+
+/// Stops the nodes that the tour has started, however it ends.
+const STOP_NODES: &str = "trap 'kill -KILL $(jobs -p); wait' EXIT\n";
 
 /// Notes each `curl` whose answer is an error. `head` may close the pipe early, which is none (23).
 const CURL: &str = r#"
@@ -15,31 +19,20 @@ curl() {
 }
 "#;
 
-#[tokio::test]
-async fn the_tour_works_as_it_is_written() {
+#[test]
+fn the_tour_works_as_it_is_written() {
     let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/tour.md")).expect("the page");
-    // The first block starts the node.
-    let blocks: Vec<&str> = page.split("```sh\n").skip(2).filter_map(|rest| rest.split("```").next()).collect();
-    let dir = TempDir::new().expect("a directory");
-    let http = format!("127.0.0.1:{}", free_port());
-    let mut node = plain_command()
-        .args(["serve", "--http", &http])
-        .env("QUORATE_ADMIN_PASSWORD", "changeit-please")
-        .current_dir(dir.path())
-        .stderr(Stdio::null())
-        .spawn()
-        .expect("starts");
-    let ready = format!("http://{http}/readyz");
-    for _ in 0..200 {
-        if http_client().get(&ready).send().await.is_ok_and(|answer| answer.status().is_success()) {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+    let blocks: Vec<&str> = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    let mut script = format!("{STOP_NODES}{CURL}{}", blocks.join("\n"));
+    for port in [8080, 8082, 8083, 8091, 8092, 8093] {
+        script = script.replace(&format!("127.0.0.1:{port}"), &format!("127.0.0.1:{}", free_port()));
     }
-    let script = format!("{CURL}{}", blocks.join("\n").replace("127.0.0.1:8080", &http));
-    let run = Command::new("bash").args(["-uc", &script]).current_dir(dir.path()).output().expect("bash");
-    node.kill().expect("runs");
-    node.wait().expect("ends");
+    let binaries = Path::new(env!("CARGO_BIN_EXE_quorate")).parent().expect("a directory");
+    let path = format!("{}:{}", binaries.display(), env::var("PATH").expect("a search path"));
+    let dir = TempDir::new().expect("a directory");
+    let mut bash = Command::new("bash");
+    bash.args(["-uc", &script]).env_clear().env("PATH", path).current_dir(dir.path()).stdin(Stdio::null());
+    let run = bash.output().expect("bash");
     let failed = fs::read_to_string(dir.path().join("failed")).unwrap_or_default();
     let (answers, errors) = (String::from_utf8_lossy(&run.stdout), String::from_utf8_lossy(&run.stderr));
     assert!(run.status.success() && failed.is_empty(), "{failed}\n{errors}\n{answers}");
@@ -47,4 +40,9 @@ async fn the_tour_works_as_it_is_written() {
     for part in [r#""GRANT":true"#, r#"{"active":true,"scope":"read""#, "Location: https://shop.example.com/cb?code="] {
         assert!(answers.to_lowercase().contains(&part.to_lowercase()), "{part} is missing in {answers}");
     }
+    // The last response is the one that the called API gets from node 2.
+    let last = answers.lines().next_back().expect("a response");
+    let verified: Value = serde_json::from_str(last).expect(last);
+    assert_eq!(verified["active"], true, "{last}");
+    assert_eq!([&verified["scope"], &verified["client_id"], &verified["aud"]], ["read", "shop", "warehouse"]);
 }

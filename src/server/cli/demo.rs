@@ -1,9 +1,9 @@
-//! `quorate demo`: starts three real nodes on this machine and runs the main use case, request by request.
+//! `quorate demo`: starts three real nodes on this machine and runs the main use case.
 //!
 //! | topic                                   | where   |
 //! |-----------------------------------------|---------|
 //! | child processes, their ports and files  | `nodes` |
-//! | requests as curl lines, answers, checks | `talk`  |
+//! | HTTP requests, checks and output        | `talk`  |
 //! | steps and expected results              | `story` |
 //! | an application to sign in to            | `shop`  |
 //!
@@ -101,7 +101,7 @@ async fn until_stopped(args: &Demo) -> Result<bool, Broken> {
 /// Runs all steps, and sets `walked` if all of them succeeded. A demo that is stopped earlier has failed.
 async fn show(args: &Demo, walked: &Cell<bool>) -> Result<bool, Broken> {
     let began = Instant::now();
-    let mut talk = Talk::new()?;
+    let mut talk = Talk::new(args.verbose)?;
     let mut nodes = Nodes::prepare(args.port_base)?;
 
     talk.heading("Three nodes on this machine");
@@ -117,7 +117,7 @@ async fn show(args: &Demo, walked: &Cell<bool>) -> Result<bool, Broken> {
     talk.summary(began.elapsed());
     if !held {
         for (id, tail) in nodes.log_tails() {
-            talk.note(&format!("last log lines of node {id}:\n{tail}"));
+            talk.say(&format!("Last log lines of node {id}:\n{tail}"));
         }
     }
     // After an aborted demo, there is no reason to keep the nodes running.
@@ -133,9 +133,10 @@ async fn show(args: &Demo, walked: &Cell<bool>) -> Result<bool, Broken> {
         talk.note(&format!("node {}  http://{}/am  log {}", node.id, node.http, node.log.display()));
     }
     let (url, password) = story::open_shop(&mut talk, &nodes).await?;
-    talk.hand_over(&format!("an application to sign in to, as {} with the password {password}:  {url}", story::USER));
-    talk.note(&format!("to repeat the lines above:  set -a; . {}", file.display()));
-    talk.note("Ctrl-C stops the nodes and removes their data");
+    talk.note(&format!("to repeat the requests above:  set -a; . {}", file.display()));
+    talk.say_unmasked(&format!("\nTry an example application at {url}"));
+    talk.say_unmasked(&format!("Sign in as {} with the password {password}", story::USER));
+    talk.say("Ctrl-C stops the nodes and removes their data.");
     std::future::pending().await
 }
 
@@ -147,5 +148,7 @@ async fn walk(talk: &mut Talk, nodes: &mut Nodes, scripts: bool) -> Result<(), B
             true,
         );
     }
+    let ports: Vec<String> = nodes.all().iter().map(|node| node.http.port().to_string()).collect();
+    talk.step(&format!("Three nodes run on 127.0.0.1, ports {}", ports.join(", ")));
     story::tell(talk, nodes, scripts).await
 }

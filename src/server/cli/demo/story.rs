@@ -1,6 +1,6 @@
-//! Steps of the demo with their expected results. One API gets a token for another API from any node, with scope and
-//! audience decided by policy. Every node can introspect it. A revocation on one node takes effect on all. Nothing is
-//! lost when the leader fails.
+//! Steps of the demo with their expected results. The service `orders` gets a token for the API `stock`, with scope
+//! and audience decided by policy. `stock` verifies it by introspection on any node, also after the leader has failed,
+//! and rejects it once it is revoked.
 
 mod delegation;
 
@@ -21,10 +21,14 @@ const DATA_STORE: &str = "c81e728d-9d4c-3f63-af06-7f89cc14862c";
 const SUCCESS: &str = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0";
 const FAILURE: &str = "e301438c-0bd0-429c-ab0c-66126501069a";
 const REALM: &str = "realms/root/realms/alpha";
-const CONSUMER: &str = "scopeDrivenAPI1Client";
-const PROVIDER: &str = "scopeDrivenAPI2Client";
-const SCOPE: &str = "api://scopeDrivenAPI2Client/read";
-const REDIRECT_URI: &str = "https://api1.example.com/callback";
+/// The calling service.
+const CONSUMER: &str = "orders";
+/// The called API. It has no privileges: it may introspect a token only because it is the token's audience.
+const PROVIDER: &str = "stock";
+/// Another API, which is not the audience of any token.
+const BYSTANDER: &str = "billing";
+const SCOPE: &str = "api://stock/read";
+const REDIRECT_URI: &str = "https://orders.example.com/callback";
 /// User of the demo.
 pub(super) const USER: &str = "ada";
 /// Application that people sign in to.
@@ -88,7 +92,7 @@ struct Application {
 pub(super) async fn tell(talk: &mut Talk, nodes: &mut Nodes, scripts: bool) -> Result<(), Broken> {
     let mut story = Story { talk, nodes, scripts: None };
     let user_id = story.set_up().await?;
-    story.client_credentials().await?;
+    story.service_calls_api().await?;
     if scripts {
         story.by_scripts().await?;
     }
@@ -137,10 +141,10 @@ struct Story<'a> {
 impl Story<'_> {
     /// Creates realm, clients, policy and user. Returns the user's id.
     async fn set_up(&mut self) -> Result<String, Broken> {
-        self.talk.heading("Setting up: a realm, two APIs, a policy between them, a user");
+        self.talk.heading("Setting up: a realm, three clients, a policy and a user");
         let password = self.nodes.admin_password().expose().to_owned();
         self.talk.hide("ADMIN_PASSWORD", &password);
-        for name in ["API1_SECRET", "API2_SECRET", "USER_PASSWORD"] {
+        for name in ["ORDERS_SECRET", "STOCK_SECRET", "BILLING_SECRET", "USER_PASSWORD"] {
             self.talk.hide(name, random()?.expose());
         }
 
@@ -158,6 +162,7 @@ impl Story<'_> {
 
         self.put_client(2, CONSUMER, Tokens::ServerSide).await?;
         self.put_client(3, PROVIDER, Tokens::ServerSide).await?;
+        self.put_client(1, BYSTANDER, Tokens::ServerSide).await?;
 
         let user = json!({
             "username": USER, "userpassword": self.talk.kept("USER_PASSWORD")?, "mail": "ada@example.com",
@@ -184,17 +189,35 @@ impl Story<'_> {
             "subject": {"type": "OR", "subjects": [is(CONSUMER), is(&user_id)]},
         });
         self.create(1, &POLICIES, policy).await?;
+        self.talk.step("A policy lets the service orders read from the API stock");
         Ok(user_id)
     }
 
-    /// First part: the API requests a token for itself.
-    async fn client_credentials(&mut self) -> Result<(), Broken> {
-        self.talk.heading("Client credentials: issued on node 1, introspected on node 2");
-        let issue = self.issue(1)?.keep(Kept::Member("access_token"), "TOKEN");
-        let answer = self.talk.send(issue).await?;
-        self.talk.must("a token was issued", answer.status == 200 && self.talk.kept("TOKEN").is_ok())?;
+    /// First part: the service gets a token for itself, and the called API verifies it on another node.
+    async fn service_calls_api(&mut self) -> Result<(), Broken> {
+        self.talk.heading("Client credentials: issued to orders on node 1, verified by stock on node 2");
+        self.get_token("TOKEN").await?;
+        self.talk.step("orders gets a token from node 1; the policy grants the scope read for stock");
+        self.verify_token("TOKEN").await?;
+        self.talk.step("stock verifies the token on node 2, with its own credentials");
+        let answer = self.introspect(3, "TOKEN", BYSTANDER).await?;
+        self.holds(&answer, "active", json!(false));
+        self.talk.step("billing, another API, is told that the token is not valid for it");
+        Ok(())
+    }
 
-        let answer = self.introspect(2, "TOKEN", CONSUMER).await?;
+    /// Requests a token for the consumer on node 1, and stores it under `name`.
+    async fn get_token(&mut self, name: &'static str) -> Result<(), Broken> {
+        let issue = self.issue(1)?.keep(Kept::Member("access_token"), name);
+        let answer = self.talk.send(issue).await?;
+        self.talk.must("a token was issued", answer.status == 200 && self.talk.kept(name).is_ok())?;
+        self.holds(&answer, "scope", json!("read"));
+        Ok(())
+    }
+
+    /// Introspects a token of the consumer on node 2, as the provider.
+    async fn verify_token(&mut self, name: &str) -> Result<(), Broken> {
+        let answer = self.introspect(2, name, PROVIDER).await?;
         self.holds(&answer, "active", json!(true));
         self.holds(&answer, "scope", json!("read"));
         self.holds(&answer, "realm", json!("/alpha"));
@@ -238,13 +261,13 @@ impl Story<'_> {
         }
         self.scripts = Some(ids);
         self.put_client(2, CONSUMER, Tokens::ServerSide).await?;
-        self.client_credentials().await?;
+        self.get_token("SCRIPTED_TOKEN").await?;
+        self.verify_token("SCRIPTED_TOKEN").await?;
         let scripted = self.time_of_tokens().await?;
         self.scripts = None;
         self.put_client(1, CONSUMER, Tokens::ServerSide).await?;
         let [native, scripted] = [native, scripted].map(millis);
-        self.talk
-            .note(&format!("a token takes {native} if the server asks its policies itself, and {scripted} by scripts"));
+        self.talk.step(&format!("Scripts decide the same: {scripted} per token, against {native} without them"));
         Ok(())
     }
 
@@ -290,7 +313,7 @@ impl Story<'_> {
         let answer = self.talk.send(put).await?;
         self.talk.must("there is a journey for name and password in headers", matches!(answer.status, 200 | 201))?;
 
-        let consumer = Application { client: CONSUMER, secret: "API1_SECRET", scope: SCOPE };
+        let consumer = Application { client: CONSUMER, secret: "ORDERS_SECRET", scope: SCOPE };
         self.sign_in(&consumer, USER, ["USER_PASSWORD", "USER_SSO", "CODE", "USER_TOKEN"]).await?;
         let jwt = self.talk.kept("USER_TOKEN").is_ok_and(|token| token.matches('.').count() == 2);
         self.talk.must("the token is a signed JWT", jwt)?;
@@ -302,9 +325,10 @@ impl Story<'_> {
         self.holds(&answer, "user_id", json!(user_id));
         self.holds(&answer, "policyResult", json!(true));
 
-        self.talk.note("a client-based token is its audience's: the API that asked for it may not look inside");
+        self.talk.note("as in AM, only the audience may introspect a client-based token");
         let answer = self.introspect(3, "USER_TOKEN", CONSUMER).await?;
         self.holds(&answer, "active", json!(false));
+        self.talk.step("The user ada signs in, orders gets a JWT for her, and stock verifies it");
         Ok(())
     }
 
@@ -379,35 +403,41 @@ impl Story<'_> {
         let answer = self.talk.send(issue.patient(NEW_LEADER_WITHIN)).await?;
         let what = format!("node {first} issued the next token {} after the leader's death", millis(died.elapsed()));
         self.talk.must(&what, answer.status == 200 && self.talk.kept("NEXT_TOKEN").is_ok())?;
+        let pause = millis(died.elapsed());
+        self.talk.step(&format!("The leader, node {leader}, is killed; node {first} issues a token {pause} later"));
 
         for node in &survivors {
-            let answer = self.introspect(*node, "TOKEN", CONSUMER).await?;
+            let answer = self.introspect(*node, "TOKEN", PROVIDER).await?;
             self.active_on(*node, &answer, "the first token", true);
         }
         let answer = self.introspect(last, "USER_TOKEN", PROVIDER).await?;
         self.active_on(last, &answer, "the user's token", true);
+        self.talk.step(&format!("stock still accepts the first token: it is active on nodes {first} and {last}"));
 
-        self.talk.heading("Revoked on one node, over on all");
+        self.talk.heading("Revoked on one node, inactive on all");
         let revoke = Call::new(Method::POST, self.oauth2(last, "token/revoke")?).form([
             ("token", &self.talk.kept("TOKEN")?),
             ("client_id", CONSUMER),
-            ("client_secret", &self.talk.kept("API1_SECRET")?),
+            ("client_secret", &self.talk.kept("ORDERS_SECRET")?),
         ]);
         let answer = self.talk.send(revoke).await?;
         self.talk.must(&format!("node {last} revoked the first token"), answer.status == 200)?;
+        self.talk.step(&format!("orders revokes that token on node {last}"));
         for node in &survivors {
-            let answer = self.introspect(*node, "TOKEN", CONSUMER).await?;
+            let answer = self.introspect(*node, "TOKEN", PROVIDER).await?;
             self.active_on(*node, &answer, "the first token", false);
         }
+        self.talk.step(&format!("stock rejects the token: it is inactive on nodes {first} and {last}"));
 
         self.talk.heading("The dead node comes back");
         self.nodes.start(leader)?;
         let took = self.nodes.ready(self.talk, leader, READY_WITHIN).await?;
         self.talk.check(&format!("node {leader} is ready again after {}", millis(took)), true);
-        let answer = self.introspect(leader, "TOKEN", CONSUMER).await?;
+        let answer = self.introspect(leader, "TOKEN", PROVIDER).await?;
         self.active_on(leader, &answer, "the token that was revoked while it was dead", false);
-        let answer = self.introspect(leader, "NEXT_TOKEN", CONSUMER).await?;
+        let answer = self.introspect(leader, "NEXT_TOKEN", PROVIDER).await?;
         self.active_on(leader, &answer, "the token that was issued while it was dead", true);
+        self.talk.step(&format!("Node {leader} restarts and catches up; stock rejects the token there too"));
         Ok(())
     }
 
@@ -416,12 +446,12 @@ impl Story<'_> {
             ("scope", SCOPE),
             ("grant_type", "client_credentials"),
             ("client_id", CONSUMER),
-            ("client_secret", &self.talk.kept("API1_SECRET")?),
+            ("client_secret", &self.talk.kept("ORDERS_SECRET")?),
         ]))
     }
 
     async fn introspect(&mut self, node: u64, token: &str, client: &str) -> Result<Answer, Broken> {
-        let secret = self.talk.kept(if client == CONSUMER { "API1_SECRET" } else { "API2_SECRET" })?;
+        let secret = self.secret_of(client)?;
         let call = Call::new(Method::POST, self.oauth2(node, "introspect")?).form([
             ("token", &self.talk.kept(token)?),
             ("client_id", client),
@@ -431,9 +461,13 @@ impl Story<'_> {
         self.talk.send(call.patient(NEW_LEADER_WITHIN)).await
     }
 
-    /// Creates one of the two APIs as an OAuth 2.0 client. The scopes of the consumer are decided by policy.
+    fn secret_of(&self, client: &str) -> Result<String, Broken> {
+        self.talk.kept(&format!("{}_SECRET", client.to_uppercase()))
+    }
+
+    /// Creates a service as an OAuth 2.0 client. The scopes of the consumer are decided by policy.
     async fn put_client(&mut self, node: u64, id: &str, tokens: Tokens) -> Result<(), Broken> {
-        let secret = self.talk.kept(if id == CONSUMER { "API1_SECRET" } else { "API2_SECRET" })?;
+        let secret = self.secret_of(id)?;
         let mut client = json!({
             "coreOAuth2ClientConfig": {
                 "userpassword": secret,

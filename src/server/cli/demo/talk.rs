@@ -1,5 +1,6 @@
-//! Output of the demo: requests as curl commands that can be pasted, responses with timing, and checks. Secrets are
-//! replaced by names such as `$API1_SECRET`.
+//! Requests, checks and output of the demo. By default it prints one line for each step, and the checks that fail.
+//! `--verbose` adds requests as curl commands that can be pasted, responses with timing, and all checks. Secrets are
+//! replaced by names such as `$ORDERS_SECRET`.
 
 use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
@@ -127,13 +128,16 @@ impl Answer {
 pub(super) struct Talk {
     client: reqwest::Client,
     colour: bool,
+    verbose: bool,
     secrets: Vec<(&'static str, String)>,
     held: u32,
     failed: u32,
+    /// Whether a check has failed since the last [`Talk::step`].
+    step_failed: bool,
 }
 
 impl Talk {
-    pub(super) fn new() -> Result<Self, Broken> {
+    pub(super) fn new(verbose: bool) -> Result<Self, Broken> {
         let client = reqwest::Client::builder()
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
@@ -142,7 +146,7 @@ impl Talk {
             .build()
             .map_err(|cause| Broken::Request { request: "HTTP client".into(), cause })?;
         let colour = std::io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none();
-        Ok(Self { client, colour, secrets: Vec::new(), held: 0, failed: 0 })
+        Ok(Self { client, colour, verbose, secrets: Vec::new(), held: 0, failed: 0, step_failed: false })
     }
 
     /// From now on, shows `value` as `$name`.
@@ -166,16 +170,20 @@ impl Talk {
         lines.join("\n")
     }
 
-    /// Prints a request, sends it and prints the response.
+    /// Sends a request. In verbose mode, prints it and its response.
     pub(super) async fn send(&mut self, call: Call) -> Result<Answer, Broken> {
-        line!("\n{}", self.curl(&call));
+        if self.verbose {
+            line!("\n{}", self.curl(&call));
+        }
         let (answer, in_vain) = self.ask(&call).await?;
         if let Some((part, name)) = call.keep
             && let Some(value) = answer.kept(part)
         {
             self.hide(name, &value);
         }
-        self.show(&answer, in_vain, call.brief);
+        if self.verbose {
+            self.show(&answer, in_vain, call.brief);
+        }
         Ok(answer)
     }
 
@@ -302,28 +310,46 @@ impl Talk {
         }
     }
 
+    /// Prints a heading in verbose mode.
     pub(super) fn heading(&self, text: &str) {
-        line!("\n{}", self.paint("1", &format!("== {text}")));
+        if self.verbose {
+            line!("\n{}", self.paint("1", &format!("== {text}")));
+        }
     }
 
-    /// Prints a line that shows a secret on purpose: people have to type it.
-    pub(super) fn hand_over(&self, text: &str) {
-        line!("  {text}");
-    }
-
+    /// Prints an explanation in verbose mode.
     pub(super) fn note(&self, text: &str) {
-        line!("  {}", self.masked(text));
+        if self.verbose {
+            line!("  {}", self.masked(text));
+        }
     }
 
-    /// Records whether a step succeeded; continues in both cases.
+    /// Prints text in both modes.
+    pub(super) fn say(&self, text: &str) {
+        self.say_unmasked(&self.masked(text));
+    }
+
+    /// Prints text that shows a secret on purpose, because the user has to type it.
+    pub(super) fn say_unmasked(&self, text: &str) {
+        line!("{text}");
+    }
+
+    /// Ends a step: prints its line, marked as failed if one of the checks since the previous step has failed.
+    pub(super) fn step(&mut self, text: &str) {
+        let mark =
+            if std::mem::take(&mut self.step_failed) { self.paint("31", "✗") } else { self.paint("32", "✓") };
+        line!("{}{mark} {text}", if self.verbose { "\n" } else { "" });
+    }
+
+    /// Records the result of a check; continues in both cases.
     pub(super) fn check(&mut self, what: &str, held: bool) {
-        let what = self.masked(what);
         if held {
             self.held += 1;
-            line!("  {} {what}", self.paint("32", "✓"));
+            self.note(&format!("{} {what}", self.paint("32", "✓")));
         } else {
             self.failed += 1;
-            line!("  {} {what}", self.paint("31", "✗"));
+            self.step_failed = true;
+            self.say(&format!("  {} {what}", self.paint("31", "✗")));
         }
     }
 
@@ -352,6 +378,9 @@ impl Talk {
                 self.paint("1;31", &format!("{failed} of {} checks failed, after {seconds:.1} s", held + failed))
             );
         }
+        if !self.verbose {
+            line!("Run the demo with --verbose to see each request and response.");
+        }
     }
 
     fn paint(&self, code: &str, text: &str) -> String {
@@ -372,7 +401,7 @@ mod tests {
     use super::*;
 
     fn talk() -> Talk {
-        let mut talk = Talk::new().unwrap();
+        let mut talk = Talk::new(true).unwrap();
         talk.hide("SECRET", "s3cr3t");
         talk.hide("LONG", "s3cr3t-and-more");
         talk

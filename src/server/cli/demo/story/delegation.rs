@@ -87,6 +87,7 @@ impl Story<'_> {
             let answer = self.acting(node).await?;
             self.active_on(node, &answer, "the token with which Bob acted", false);
         }
+        self.talk.step("By token exchange, bob acts for alice until her token is revoked");
         Ok(())
     }
 
