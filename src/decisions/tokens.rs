@@ -7,6 +7,7 @@ use crate::{
     identity::caller::Caller,
     policy::{
         circumstances::Environment,
+        condition::identity::PRINCIPAL,
         subject::{Qualified, Session, Subject, UniversalId},
     },
     state::principal::{universal_id, user_key},
@@ -72,6 +73,6 @@ impl DecisionSubject {
     /// Returns the environment in which `AMIdentityMembership` conditions check this subject's user.
     pub fn environment(&self) -> Environment {
         let user = self.subject.session.as_ref().map(|session| vec![session.user.as_str().to_owned()]);
-        user.map(|user| ("invocatorPrincipalUuid".to_owned(), user)).into_iter().collect()
+        user.map(|user| (PRINCIPAL.to_owned(), user)).into_iter().collect()
     }
 }

@@ -110,8 +110,8 @@ async fn client_credentials_with_an_audience_scope() {
         shown["exp"].is_u64() && shown["authGrantId"].is_string() && shown["auditTrackingId"].is_string(),
         "{shown}"
     );
-    // An opaque token belongs to the client it was issued to.
-    assert_eq!(introspect(&cluster, 2, PROVIDER, &text).await, json!({ "active": false }));
+    // The API that the token is addressed to gets the same response, on another node.
+    assert_eq!(introspect(&cluster, 2, PROVIDER, &text).await, shown);
     // Only scopes granted by a policy are granted. Only the first audience counts.
     let nothing = token(&cluster, 1, "api://scopeDrivenAPI2Client/write").await;
     assert_eq!(nothing.get("scope"), None, "{nothing}");
