@@ -27,12 +27,12 @@
 //! yet. So a leader that finds something overdue writes the time before it answers (`is_overdue`), and no read shows
 //! what has expired meanwhile.
 //!
-//! # Single voter
-//! A leader asks no other node if it is the only voter, in the current membership and in every membership change that
-//! has begun. No other node can be elected or commit anything before this node gives up its vote, which takes two
-//! rounds through its log. Everything that was acknowledged was applied on this node first. What an earlier run of this
-//! node acknowledged is applied as soon as an entry of the current term is. From then on, the barrier passes
-//! immediately.
+//! # Single node
+//! A leader asks no other node if it is the only member. No other node can be elected or commit anything before this
+//! node gives up its vote, which takes two rounds through its log. Everything that was acknowledged was applied on this
+//! node first. What an earlier run of this node acknowledged is applied as soon as an entry of the current term is.
+//! From then on, the barrier passes immediately. Being the only *voter* is not enough: a learner may apply an entry
+//! before the leader does, and a read there may already have shown it.
 //!
 //! A pause *during* a round is harmless. Every heartbeat that counts was acknowledged after the index was taken, by a
 //! follower that had not yet voted for a later leader. At that moment no later leader had committed anything. So the
@@ -125,7 +125,7 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    /// Whether this node is the leader and the only voter, and has applied an entry of its current term. See the module.
+    /// Whether this node is the leader and the only member, and has applied an entry of its current term. See the module.
     pub fn is_alone(&self) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -134,7 +134,7 @@ impl<O: Owners> Shared<O> {
         metrics.running_state.is_ok()
             && metrics.state == ServerState::Leader
             && applied.is_some_and(|applied| applied.leader_id.term == led)
-            && metrics.membership_config.membership().get_joint_config().iter().all(|voters| voters.iter().eq([&me]))
+            && metrics.membership_config.membership().nodes().map(|(id, _)| *id).eq([me])
     }
 
     /// Whether something should have expired by now, but log time has not reached that point.

@@ -1,6 +1,7 @@
 //! Membership changes.
 
 use crate::harness::{Cluster, fill, must_issue, plaintext, small_log};
+use futures_util::FutureExt;
 use quorate_cluster::{AdminError, ClusterId, Member, Operation, Peer, Role, Security, admin::Client};
 use std::time::Duration;
 
@@ -169,4 +170,20 @@ async fn the_dead_inherit_nothing() {
     let heir = cluster.leader().await;
     assert!(heir != leader && heir != dead);
     must_issue(cluster.node(heir), 2).await;
+}
+
+/// Goal: a single voter skips the read barrier only while it has no learner, which could apply an entry first (G2).
+#[tokio::test]
+async fn a_single_voter_with_a_learner_does_not_skip_the_read_barrier() {
+    let mut cluster = Cluster::of(1).await;
+    must_issue(cluster.node(1), 1).await;
+    assert_eq!(cluster.node(1).read_barrier().now_or_never(), Some(Ok(())));
+    let settings = cluster.newcomer(2);
+    let peer = settings.me.clone();
+    cluster.start_with(settings).await.expect("starts");
+    cluster.node(1).admin(Operation::Add { id: 2, peer }).await.expect("added");
+    cluster.until(2, "ready", |health| health.ready).await;
+    assert_eq!(cluster.node(1).read_barrier().now_or_never(), None);
+    cluster.stop(2).await;
+    assert_eq!(cluster.node(1).read_barrier().await, Ok(()), "the learner need not respond");
 }
