@@ -4,8 +4,9 @@
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
 //! (client and server side of raft messages), `propose` (how a draft gets into the log), `read` (linearizable reads),
 //! `lane` (which thread carries those two), `clocks`, `room` (disk space), `membership`, `health`, `followers`,
-//! `succession`, `volumes` (lost data directories), `turnover` (members that come and go), `survey`, `upkeep`, `admin`,
-//! `backup` and `upgrade` (for operators), and [`start`], which connects them.
+//! `succession`, `volumes` (lost data directories), `restart` (old copies of them), `divergence`, `turnover` (members
+//! that come and go), `survey`, `upkeep`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects
+//! them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -16,11 +17,13 @@
 //! | C-5 | reads never rely on a leader lease                                 | `read`                                |
 //! | C-6 | without mTLS only loopback connections are allowed                 | `tls::Transport`                      |
 //! | C-7 | everything that waits has a limit, in number or in time            | `Limits`, `Timing`, `wire::MAX_FRAME` |
-//! | C-8 | a node that lost its data neither votes nor creates a cluster      | `volumes`                             |
+//! | C-8 | a node that lost its data neither votes nor creates a cluster      | `volumes`, `restart`                  |
+//! | C-9 | a node never follows a leader that lacks its committed entries     | `divergence`                          |
 
 pub mod admin;
 pub mod backup;
 mod clocks;
+mod divergence;
 mod followers;
 pub mod health;
 mod inquiry;
@@ -30,6 +33,7 @@ mod network;
 mod peers;
 pub mod propose;
 pub mod read;
+mod restart;
 mod room;
 mod server;
 pub mod settings;
@@ -69,7 +73,7 @@ use crate::{
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
     Command, Draft, Outcome, Owners, Stamp,
-    store::{self, Applied, Growth, Identity, Opened, Released, Snapshots},
+    store::{self, Applied, Growth, Identity, Opened, Released, Saved, Snapshots},
     time::Reckoning,
 };
 use std::{
@@ -151,6 +155,8 @@ pub(crate) struct Shared<O: Owners> {
     room: room::Room,
     responder: OnceLock<inquiry::Responder>,
     volumes: volumes::Volumes,
+    restart: Arc<restart::Restart>,
+    saved: Saved,
     /// Locked during a membership change.
     changing: tokio::sync::Mutex<()>,
     departed: mpsc::Sender<u64>,
@@ -219,11 +225,19 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     };
 
     let held = volumes::Mark::of(&mut log).await.map_err(StartError::Store)?;
-    let volumes = volumes::Volumes::new(&settings.data_dir, (settings.random)(), held);
+    let volumes = volumes::Volumes::new(&settings.data_dir, (settings.random)());
+    let (restart, saved) = (Arc::new(restart::Restart::new(id, held)), log.saved());
     let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), transport }));
-    let witnesses = Witnesses::new(log.saved());
+    let witnesses = Witnesses::default();
     let announced = witnesses.announced.clone();
-    let network = Network { me: id, peers: peers.clone(), announced, append_patience: settings.timing.election_max };
+    let network = Network {
+        me: id,
+        peers: peers.clone(),
+        announced,
+        restart: restart.clone(),
+        saved: saved.clone(),
+        append_patience: settings.timing.election_max,
+    };
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
     let raft = Raft::<O>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
 
@@ -254,6 +268,8 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         room: room::Room::default(),
         responder: OnceLock::new(),
         volumes,
+        restart,
+        saved,
         changing: tokio::sync::Mutex::default(),
         departed,
         store: Mutex::new(Some(Store { snapshots, identity })),
@@ -262,6 +278,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         released: tokio::sync::Mutex::new(Some(released)),
     });
 
+    shared.stay_excluded();
     let mut tasks = Tasks { stop: shared.stop.clone(), set: JoinSet::new() };
     tasks.forever(server::run(shared.clone(), listener));
     if matches!(shared.settings.security, Security::Closed) {
@@ -284,7 +301,9 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     if let Some(removal) = shared.settings.turnover.removal {
         tasks.forever(turnover::remove(shared.clone(), removal));
     }
-    tasks.once(volumes::recognise(shared.clone()));
+    tasks.once(restart::check(shared.clone()));
+    tasks.once(restart::report_flushes(shared.clone()));
+    tasks.once(upkeep::record_committed(shared.clone()));
     tasks.once(volumes::found(shared.clone()));
     tasks.once(membership::announce(shared.clone()));
     tasks.once(health::recover(shared.clone()));

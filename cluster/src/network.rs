@@ -10,10 +10,12 @@
 use crate::{
     peers::{CallError, Link, Peer, Peers, Pending},
     read::witness::Announced,
+    restart::Restart,
     types::{
         AppendRequest, AppendResponse, Entry, LogId, TransferRequest, TransferResponse, TypeConfig, Vote, VoteRequest,
         VoteResponse,
     },
+    volumes::{ASK, Heard},
     wire::{self, Answer, Blob, Purpose, Refused, Request},
 };
 use futures_util::{
@@ -28,7 +30,7 @@ use openraft::{
     network::{RPCOption, RPCTypes},
     raft::{SnapshotResponse, StreamAppendResult},
 };
-use quorate_raft::store::{Peer as Place, Snapshot, SnapshotHandle};
+use quorate_raft::store::{Peer as Place, Saved, Snapshot, SnapshotHandle};
 use std::{collections::VecDeque, future::Future, sync::Arc, time::Duration};
 
 /// Maximum size of the entries in one `Append`, in bytes. A longer request is split, and each piece has its own answer.
@@ -52,6 +54,8 @@ pub(crate) struct Network {
     pub me: u64,
     pub peers: Arc<Peers>,
     pub announced: Arc<Announced>,
+    pub restart: Arc<Restart>,
+    pub saved: Saved,
     /// Timeout for a follower to make entries durable.
     pub append_patience: Duration,
 }
@@ -65,6 +69,8 @@ impl Network {
             peer,
             purpose,
             announced: self.announced.clone(),
+            restart: self.restart.clone(),
+            saved: self.saved.clone(),
             append_patience: self.append_patience,
         }
     }
@@ -93,6 +99,8 @@ pub(crate) struct Client {
     peer: Arc<Peer>,
     purpose: Purpose,
     announced: Arc<Announced>,
+    restart: Arc<Restart>,
+    saved: Saved,
     append_patience: Duration,
 }
 
@@ -122,6 +130,11 @@ impl Client {
     }
 
     async fn ask(&self, action: RPCTypes, request: Request, patience: Duration) -> Result<Answer, RpcError> {
+        if let Request::Vote(rpc) | Request::PreVote(rpc) = &request
+            && !self.restart.allows_election(rpc)
+        {
+            return Err(Unreachable::new(&Refused::Unavailable).into());
+        }
         self.peer.control.call(&request, patience).await.map_err(|e| self.error(action, patience, e))
     }
 
@@ -166,12 +179,30 @@ impl Client {
         }
     }
 
+    /// Sends the follower the log id that this leader has at the follower's applied index. A snapshot does not contain
+    /// it, and without it the follower cannot check that the snapshot includes its committed entries.
+    async fn send_log_id_at_applied(&self, vote: Vote) -> Result<(), RpcError> {
+        let applied = match self.peer.news.call(&Request::Volume, ASK).await.into() {
+            Heard::Report(report) => report.applied,
+            Heard::OlderBuild => return Ok(()),
+            Heard::Nothing => return Err(Unreachable::new(&Refused::Unavailable).into()),
+        };
+        // A node that has applied nothing reports 0, too.
+        let Some(own) = self.saved.log_id_at(applied).filter(|_| applied > 0) else { return Ok(()) };
+        let probe = AppendRequest { vote, prev_log_id: Some(own), entries: Vec::new(), leader_commit: None };
+        match self.ask(RPCTypes::AppendEntries, Request::Append(probe), PART_PATIENCE).await? {
+            Answer::Append(_) => Ok(()),
+            _ => Err(Unreachable::new(&Refused::Unavailable).into()),
+        }
+    }
+
     async fn send_snapshot(&self, vote: Vote, snapshot: &Snapshot) -> Result<Vote, StreamingError<TypeConfig>> {
         let unreachable = |e: std::io::Error| StreamingError::Unreachable(Unreachable::new(&e));
         let failed = |e: CallError| match e {
             CallError::NotSent(e) => unreachable(e),
             e @ (CallError::Lost | CallError::Late) => StreamingError::Network(NetworkError::new(&e)),
         };
+        self.send_log_id_at_applied(vote).await?;
         let connection = self.peer.snapshot.dial().await.map_err(unreachable)?;
         let sum = snapshot.snapshot.sum();
         let begin = Request::SnapshotBegin { vote, meta: snapshot.meta.clone(), sum };

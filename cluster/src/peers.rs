@@ -25,7 +25,7 @@ use std::{
 use tokio::{
     io::AsyncWriteExt,
     runtime::Handle,
-    sync::{mpsc, oneshot},
+    sync::{mpsc, oneshot, watch},
     time::{Instant, timeout},
 };
 use tokio_util::{codec::FramedRead, sync::CancellationToken};
@@ -447,10 +447,14 @@ pub(crate) struct Peer {
     pub snapshot: Link,
     /// Requests that older builds do not know. Those builds close the connection, which must not disturb `control`.
     pub news: Link,
+    /// `Flushed` messages. Builds that know the requests on `news` may still close this connection.
+    pub flushes: Link,
     /// Reads and proposals, by lane.
     pub lanes: [LaneLinks; LANES],
     /// Newest vote and entry that the peer has confirmed to this node, since this process started.
     mark: Mutex<Option<Mark>>,
+    /// Newest term of which the peer has confirmed an entry, while this node led that term.
+    matched_term: watch::Sender<Option<u64>>,
 }
 
 impl Peer {
@@ -458,9 +462,29 @@ impl Peer {
         self.lanes.iter().flat_map(|lane| [&lane.reads, &lane.proposals])
     }
 
-    /// Records that the peer has saved `vote`, and the log up to `last`.
+    /// Records that the peer has accepted this node's `vote`, and has saved the log up to `last`.
     pub fn confirm(&self, vote: Vote, last: Option<LogId>) {
-        let (confirmed, mut mark) = (Mark { vote, last }, lock(&self.mark));
+        self.raise_mark(Mark { vote, last });
+        let term = last.filter(|last| last.leader_id == vote.leader_id).map(|last| last.leader_id.term);
+        if term > *self.matched_term.borrow() {
+            self.matched_term.send_modify(|matched| *matched = term.max(*matched));
+        }
+    }
+
+    /// Whether the peer has confirmed an entry that this node wrote under its `vote`.
+    pub fn has_entry_of(&self, vote: Vote) -> bool {
+        *self.matched_term.borrow() == Some(vote.leader_id.term)
+    }
+
+    /// Waits until [`has_entry_of`](Self::has_entry_of) holds.
+    pub async fn wait_for_entry_of(&self, vote: Vote) {
+        let mut matched = self.matched_term.subscribe();
+        let _ = matched.wait_for(|term| *term == Some(vote.leader_id.term)).await; // `self` keeps the channel open
+    }
+
+    /// Records a vote and an entry that the peer has on its disk.
+    pub fn raise_mark(&self, confirmed: Mark) {
+        let mut mark = lock(&self.mark);
         if (*mark).is_none_or(|mark| confirmed.is_after(&mark)) {
             *mark = Some(confirmed);
         }
@@ -498,7 +522,7 @@ impl Peers {
     /// Returns the peer, and adds it if necessary. If its address has changed, its links are moved to the new one.
     pub fn place(&self, id: u64, addr: &str) -> Arc<Peer> {
         if let Some(peer) = self.get(id) {
-            let shared = [&peer.control, &peer.append, &peer.snapshot, &peer.news];
+            let shared = [&peer.control, &peer.append, &peer.snapshot, &peer.news, &peer.flushes];
             for link in shared.into_iter().chain(peer.links_of_lanes()) {
                 if !link.is_at(addr) {
                     link.move_to(addr);
@@ -524,8 +548,10 @@ impl Peers {
             append: link(Purpose::Append),
             snapshot: link(Purpose::Snapshot),
             news: link(Purpose::Control),
+            flushes: link(Purpose::Control),
             lanes: std::array::from_fn(|_| LaneLinks { reads: of_lane(), proposals: of_lane() }),
             mark: Mutex::default(),
+            matched_term: watch::Sender::new(None),
         });
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         known.entry(id).or_insert(peer).clone()

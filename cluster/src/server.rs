@@ -165,7 +165,7 @@ async fn side_by_side<O: Owners>(
                 let (id, request) = request.map_err(invalid)?;
                 // Checked before the next request is read. If requests waited for this check concurrently, entries
                 // could overtake each other.
-                if request.is_raft() && !shared.follows(from).await {
+                if request.is_raft() && !shared.admits(from, &request).await {
                     answers.give(id, &FAILED).await?;
                     continue;
                 }
@@ -190,7 +190,7 @@ async fn snapshot<O: Owners>(
     let mut begun: Option<(Vote, SnapshotReceiver)> = None;
     while let Some(request) = requests.next().await {
         let (id, request) = request.map_err(invalid)?;
-        if request.is_raft() && !shared.follows(from).await {
+        if request.is_raft() && !shared.admits(from, &request).await {
             answers.give(id, &FAILED).await?;
             continue;
         }
@@ -208,6 +208,10 @@ async fn snapshot<O: Owners>(
             }
             (Request::SnapshotEnd, Some((vote, receiver))) => {
                 let snapshot = receiver.finish().await?;
+                // Checked again, because another leader may have committed entries during the transfer.
+                if !shared.agrees_with_snapshot(vote, &snapshot.meta).await {
+                    return answers.give(id, &FAILED).await;
+                }
                 let response = shared.raft.install_full_snapshot(vote, snapshot).await.map_err(io::Error::other)?;
                 Answer::Installed(response.vote)
             }
@@ -263,10 +267,27 @@ impl<O: Owners> Shared<O> {
         }
     }
 
+    /// Whether a raft message of the node `from` may be passed to openraft.
+    async fn admits(&self, from: Option<u64>, request: &Request) -> bool {
+        if !self.follows(from).await {
+            return false;
+        }
+        match request {
+            Request::Append(rpc) => {
+                self.agrees_with(rpc.vote, [rpc.prev_log_id, rpc.leader_commit], &rpc.entries).await
+            }
+            Request::SnapshotBegin { vote, meta, .. } => self.agrees_with_snapshot(*vote, meta).await,
+            Request::Vote(rpc) | Request::PreVote(rpc) => self.restart.allows_election(rpc),
+            _ => true,
+        }
+    }
+
     /// Answers a request for a read, if votes decide it.
     fn answer_read(&self, from: Option<u64>, request: &Request) -> Option<Answer> {
         match *request {
-            Request::ReadIndexFor(vote) => self.witnessed_index(Witness { id: from?, vote }).map(Answer::ReadIndex),
+            Request::ReadIndexFor(vote) if self.shares_log_with(from?) => {
+                self.witnessed_index(Witness { id: from?, vote }).map(Answer::ReadIndex)
+            }
             Request::SavedVote => self.vote_for(from?).map(Answer::SavedVote),
             _ => None,
         }
@@ -274,6 +295,10 @@ impl<O: Owners> Shared<O> {
 
     /// Answers any other request of a node.
     async fn answer(&self, from: Option<u64>, request: Request) -> Answer {
+        let returns_index = matches!(request, Request::Propose(_) | Request::ReadIndex | Request::ReadIndexFor(_));
+        if returns_index && !self.wait_for_shared_log(from).await {
+            return Answer::NotLeader(self.leader.borrow().filter(|leader| *leader != self.settings.node_id));
+        }
         match request {
             // Heartbeats are still accepted. The leader sends the entries again later.
             Request::Append(rpc) if self.room.is_used_up() && !rpc.entries.is_empty() => FAILED,
@@ -307,6 +332,13 @@ impl<O: Owners> Shared<O> {
             Request::Admin(operation) => Answer::Admin(Box::pin(self.admin(operation, false)).await),
             Request::Clock => Answer::Clock((self.settings.clock)()),
             Request::Volume => Answer::Volume(self.report(from).await),
+            Request::Flushed(mark) => match from.and_then(|id| self.peers.get(id)) {
+                Some(leader) => {
+                    leader.raise_mark(mark);
+                    Answer::Continue
+                }
+                None => FAILED,
+            },
             Request::Invite { cluster, run } => self.accept_invitation(cluster, run).await,
             Request::Hello(_)
             | Request::Propose(_)

@@ -63,6 +63,9 @@ pub struct Timing {
     pub propose: Duration,
     /// How long a read waits for its barrier.
     pub read: Duration,
+    /// How long a restarted node delays elections for peers that could show that its data directory is an old copy, but
+    /// do not respond.
+    pub restart_wait: Duration,
 }
 
 impl Default for Timing {
@@ -73,6 +76,7 @@ impl Default for Timing {
             election_max: Duration::from_millis(600),
             propose: Duration::from_secs(5),
             read: Duration::from_secs(3),
+            restart_wait: Duration::from_secs(30),
         }
     }
 }

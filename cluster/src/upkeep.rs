@@ -6,7 +6,7 @@ use quorate_raft::{Command, Owners, store::Progress};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
-    time::{Instant, MissedTickBehavior, interval},
+    time::{Instant, MissedTickBehavior, interval, sleep},
 };
 
 /// Shortest interval at which the leader writes an entry only to advance log time.
@@ -25,6 +25,9 @@ const KEPT: u64 = 64 << 20;
 /// (`HANGS`). A disk that hangs reports no error, and neither does a store thread that has ended.
 const SLOW: Duration = Duration::from_secs(2);
 const HANGS: Duration = Duration::from_secs(20);
+
+/// Shortest interval between two writes of the committed position.
+const RECORD: Duration = Duration::from_millis(10);
 
 /// Advances log time when an item should expire and no other entry does it.
 pub(crate) async fn tick<O: Owners>(shared: Arc<Shared<O>>) {
@@ -74,6 +77,16 @@ pub(crate) async fn snapshot<O: Owners>(shared: Arc<Shared<O>>) {
     }
 }
 
+/// Writes the committed position soon after it changes. Otherwise it waits for the next entry, and a node that is killed
+/// before then would not know that it had applied its last entries.
+pub(crate) async fn record_committed<O: Owners>(shared: Arc<Shared<O>>) {
+    let mut applied = shared.applied.clone();
+    while applied.changed().await.is_ok() {
+        shared.saved.record_committed();
+        sleep(RECORD).await;
+    }
+}
+
 /// Monitors the log's writer. A node with a slow disk must not be leader, and one with a hanging disk must stop.
 pub(crate) async fn watch_disk<O: Owners>(shared: Arc<Shared<O>>, progress: Progress) {
     let mut look = interval(TICK);
@@ -109,26 +122,31 @@ pub(crate) async fn watch_disk<O: Owners>(shared: Arc<Shared<O>>, progress: Prog
     }
 }
 
-/// Publishes the current leader, and updates the addresses of the peers.
+/// Publishes the current leader, and updates the addresses of the peers. An excluded node has no leader, so all its
+/// reads and proposals fail.
 pub(crate) async fn observe<O: Owners>(shared: Arc<Shared<O>>, leader: watch::Sender<Option<u64>>) {
     let mut metrics = shared.raft.server_metrics();
     loop {
         {
             let now = metrics.borrow_and_update();
-            if *leader.borrow() != now.current_leader {
+            let current = now.current_leader.filter(|_| !shared.volumes.is_behind());
+            if *leader.borrow() != current {
                 shared.peers.renew_lanes();
             }
             // A follower still reports a leader that no longer responds. This is enough to know which node to ask.
-            leader.send_if_modified(|before| std::mem::replace(before, now.current_leader) != now.current_leader);
+            leader.send_if_modified(|before| std::mem::replace(before, current) != current);
             for (id, peer) in now.membership_config.membership().nodes() {
                 if *id != shared.settings.node_id {
                     shared.peers.place(*id, &peer.addr);
                 }
             }
         }
-        if metrics.changed().await.is_err() {
-            leader.send_replace(None);
-            return;
+        tokio::select! {
+            () = shared.volumes.fell_behind.notified() => {}
+            changed = metrics.changed() => if changed.is_err() {
+                leader.send_replace(None);
+                return;
+            },
         }
     }
 }

@@ -8,7 +8,7 @@
 //! | blank    | belongs to no cluster                                                | no                                 |
 //! | founding | belongs to a cluster, but has no log yet                             | yes                                |
 //! | member   | has a log or a vote                                                  | yes                                |
-//! | behind   | lacks a vote or an entry that this node has confirmed to another one | no, until the directory is emptied |
+//! | behind   | is an old copy (`restart`), or has diverged (`divergence`)           | no, until the directory is emptied |
 //!
 //! **Creating** a cluster from a static list takes two rounds, and needs all listed nodes:
 //! 1. A blank node claims the cluster id, durably, after every other listed node has reported that it is blank or
@@ -51,23 +51,27 @@ use quorate_raft::{
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
+    fmt,
     fs::{self, File},
     io::{self, Write as _},
     os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, PoisonError, RwLock,
+        Arc, Mutex,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
 };
-use tokio::time::{Instant, sleep, timeout};
+use tokio::{
+    sync::Notify,
+    time::{Instant, sleep, timeout},
+};
 
-/// File that marks a data directory as outdated: it must not be used any more.
+/// File that marks a data directory as outdated: it must not be used any more. Contains the reason.
 const BEHIND: &str = "BEHIND";
 
 /// Timeout of one request to another node.
-const ASK: Duration = Duration::from_millis(1000);
+pub(crate) const ASK: Duration = Duration::from_millis(1000);
 
 /// Longest pause between two rounds of requests while a cluster is created.
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
@@ -78,9 +82,6 @@ const GRACE: Duration = Duration::from_secs(3);
 /// Time until a node that waits for others logs a warning, and the interval at which it repeats the warning.
 const FIRST_WORD: Duration = Duration::from_secs(5);
 const REPEAT: Duration = Duration::from_secs(300);
-
-/// How long a restarted node refuses raft messages of a peer that does not report what it remembers of the node.
-const RECOGNITION: Duration = Duration::from_secs(5);
 
 /// Interval at which the leader checks members that do not answer, and interrupted membership changes.
 const TEND: Duration = Duration::from_millis(250);
@@ -99,7 +100,7 @@ pub enum Volume {
     Founding,
     /// The directory has a log or a vote.
     Member,
-    /// The directory lacks votes or entries that this node has confirmed.
+    /// The directory lacks votes or entries that this node has confirmed, or its log has diverged from the leader's.
     Behind,
 }
 
@@ -120,7 +121,7 @@ impl Mark {
     }
 
     /// Returns the mark of a new directory.
-    fn nothing() -> Self {
+    pub(crate) fn nothing() -> Self {
         Self { vote: Vote::new(0, 0), last: None }
     }
 
@@ -128,6 +129,13 @@ impl Mark {
     /// one vote.
     pub(crate) fn is_after(&self, other: &Self) -> bool {
         (self.vote.leader_id, self.last) > (other.vote.leader_id, other.last)
+    }
+}
+
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "term {}", self.vote.leader_id.term)?;
+        self.last.map_or(Ok(()), |last| write!(f, " and entry {}", last.index))
     }
 }
 
@@ -172,50 +180,37 @@ pub enum Step {
 pub(crate) struct Volumes {
     dir: PathBuf,
     run: u128,
-    began: Instant,
-    /// Mark of the directory when the process started.
-    held: Mark,
     behind: AtomicBool,
+    /// Notified when `behind` is set.
+    pub fell_behind: Notify,
     /// Whether another node is a member while this one is blank.
     lost: AtomicBool,
-    /// Peers that were asked, and remember nothing that the directory lacks.
-    recognised: RwLock<HashSet<u64>>,
     /// Runs for which a warning was logged.
     reported: Mutex<HashSet<u128>>,
 }
 
 impl Volumes {
-    /// Creates the state for the data directory `dir`, whose mark was `held` when the process started.
-    pub fn new(dir: &Path, run: u128, held: Mark) -> Self {
+    /// Creates the state for the data directory `dir`.
+    pub fn new(dir: &Path, run: u128) -> Self {
         Self {
             dir: dir.into(),
             run,
-            began: Instant::now(),
-            held,
             behind: AtomicBool::new(dir.join(BEHIND).exists()),
+            fell_behind: Notify::new(),
             lost: AtomicBool::new(false),
-            recognised: RwLock::default(),
             reported: Mutex::default(),
         }
     }
 
-    fn is_behind(&self) -> bool {
+    /// Whether the directory is an old copy, or has diverged.
+    pub fn is_behind(&self) -> bool {
         self.behind.load(Ordering::Relaxed)
     }
 
-    fn recognises(&self, peer: u64) -> bool {
-        self.held == Mark::nothing() || self.recognised.read().unwrap_or_else(PoisonError::into_inner).contains(&peer)
-    }
-
-    fn recognise(&self, peer: u64) -> bool {
-        self.recognised.write().unwrap_or_else(PoisonError::into_inner).insert(peer)
-    }
-
-    /// Marks the directory as outdated, durably: after a restart, the peer that detected it may be unreachable.
-    fn condemn(&self) -> io::Result<()> {
-        self.behind.store(true, Ordering::Relaxed);
+    /// Marks the directory as outdated, durably: after a restart, the peer that showed it may be unreachable.
+    fn condemn(&self, reason: &str) -> io::Result<()> {
         let mut file = File::create(self.dir.join(BEHIND))?;
-        file.write_all(b"This data directory lacks votes or entries that its node has confirmed. Do not use it.\n")?;
+        writeln!(file, "{reason}")?;
         file.sync_all()?;
         File::open(&self.dir)?.sync_all()
     }
@@ -295,7 +290,7 @@ impl<O: Owners> Shared<O> {
             Volume::Behind
         } else if self.peers.caller.cluster().is_none() {
             Volume::Blank
-        } else if self.volumes.held == Mark::nothing() && matches!(self.raft.is_initialized().await, Ok(false)) {
+        } else if self.restart.began_empty() && matches!(self.raft.is_initialized().await, Ok(false)) {
             Volume::Founding // asks the raft core itself, because its metrics may lag behind a vote that it gave
         } else {
             Volume::Member
@@ -345,74 +340,27 @@ impl<O: Owners> Shared<O> {
         heard.iter().filter_map(Heard::report).find(|report| report.reason.is_none())?.leader.filter(|id| *id != me)
     }
 
-    /// Whether this node takes part in the cluster, and `peer` has found nothing missing in its data directory.
-    pub fn is_recognised_by(&self, peer: u64) -> bool {
-        self.excluded().is_none() && self.volumes.recognises(peer)
-    }
-
-    /// Whether this node may answer raft messages of `from`. After a restart, it first asks what `from` remembers of it.
-    pub async fn follows(&self, from: Option<u64>) -> bool {
-        let Some(from) = from else { return false };
-        if self.excluded().is_some() {
-            return false;
-        }
-        if self.volumes.recognises(from) {
-            return true;
-        }
-        let peer = match (self.peers.get(from), self.members()) {
-            (Some(peer), _) => peer,
-            // The raft core has not started yet.
-            (None, members) if members.is_empty() => return false,
-            (None, members) => match members.iter().find(|member| member.id == from) {
-                Some(member) => self.peers.place(from, &member.peer.addr),
-                None => return true, // the peer is no member, so this node has confirmed nothing to it
-            },
-        };
-        // Connects at once, without the pause after a failure: the peer has just sent a message, so it is reachable.
-        let ask = async || match timeout(ASK, peer.news.dial()).await {
-            Ok(Ok(connection)) => connection.call(&Request::Volume, ASK).await.into(),
-            Ok(Err(_)) | Err(_) => Heard::Nothing,
-        };
-        let mut heard = ask().await;
-        if matches!(heard, Heard::OlderBuild) {
-            // An older build closes the connection on this request. So does a peer that stops at this moment: ask again.
-            heard = ask().await;
-        }
-        if self.volumes.recognises(from) {
-            // Another request was answered first. The peer may now remember votes and entries that this run has
-            // confirmed since.
-            return !self.volumes.is_behind();
-        }
-        match heard {
-            Heard::Report(Report { mark: Some(mark), .. }) if mark.is_after(&self.volumes.held) => {
-                self.fall_behind(from, mark);
-                false
-            }
-            Heard::Nothing if self.volumes.began.elapsed() < RECOGNITION => false,
-            Heard::Report(_) | Heard::OlderBuild | Heard::Nothing => {
-                self.volumes.recognise(from);
-                !self.volumes.is_behind()
-            }
-        }
-    }
-
-    fn fall_behind(&self, witness: u64, mark: Mark) {
-        if self.volumes.is_behind() {
+    /// Takes this node out of the cluster until its data directory is emptied. `reason` tells the operator what to do.
+    pub fn exclude(&self, reason: &str) {
+        if self.volumes.behind.swap(true, Ordering::Relaxed) {
             return;
         }
-        self.raft.runtime_config().elect(false);
-        let me = self.settings.node_id;
-        tracing::error!(
-            node = me,
-            witness,
-            held = ?self.volumes.held,
-            confirmed = ?mark,
-            "this node's data directory is older than what the node has confirmed: an old copy, or a disk that lost writes. \
-             It takes no part in the cluster. Stop the node, move the directory away, start the node again with an empty one, \
-             and run `quorate cluster replace {me}`"
-        );
-        if let Err(error) = self.volumes.condemn() {
-            tracing::error!(node = me, %error, "cannot mark the data directory as outdated: do not start this node with it again");
+        self.volumes.fell_behind.notify_one();
+        self.raft.runtime_config().tick(false); // no heartbeats and no elections
+        let node = self.settings.node_id;
+        tracing::error!(node, "{reason}");
+        if let Err(error) = self.volumes.condemn(reason) {
+            tracing::error!(node, %error, "cannot mark the data directory as outdated: do not start this node with it again");
+        }
+    }
+
+    /// Keeps this node out of the cluster if an earlier run has excluded it, and logs the reason again.
+    pub fn stay_excluded(&self) {
+        if self.volumes.is_behind() {
+            self.raft.runtime_config().tick(false);
+            let reason = fs::read_to_string(self.volumes.dir.join(BEHIND)).unwrap_or_default();
+            let node = self.settings.node_id;
+            tracing::error!(node, "an earlier run marked the data directory as outdated: {}", reason.trim_end());
         }
     }
 
@@ -422,26 +370,6 @@ impl<O: Owners> Shared<O> {
             return Answer::Refused(crate::wire::Refused::Unavailable);
         }
         Answer::Volume(self.report(None).await)
-    }
-}
-
-/// Asks every other member what it remembers of this node, before this node may stand for election again.
-pub(crate) async fn recognise<O: Owners>(shared: Arc<Shared<O>>) {
-    if shared.volumes.held == Mark::nothing() {
-        return;
-    }
-    shared.raft.runtime_config().elect(false);
-    while shared.members().is_empty() && shared.volumes.began.elapsed() < ASK {
-        sleep(Duration::from_millis(5)).await; // the raft core has not started yet
-    }
-    let members = shared.members();
-    for member in members.iter().filter(|member| member.id != shared.settings.node_id) {
-        shared.peers.place(member.id, &member.peer.addr);
-    }
-    let others = members.iter().map(|member| member.id).filter(|id| *id != shared.settings.node_id);
-    join_all(others.map(|id| shared.follows(Some(id)))).await;
-    if !shared.volumes.is_behind() {
-        shared.raft.runtime_config().elect(true);
     }
 }
 
@@ -613,8 +541,9 @@ impl<O: Owners> Shared<O> {
             (Volume::Behind, _) if lock(&self.volumes.reported).insert(report.run) => tracing::warn!(
                 node = self.settings.node_id,
                 lost = id,
-                "node {id} came back with an outdated data directory. It does not vote. Start it with an empty one and run \
-                 `quorate cluster replace {id}`"
+                "node {id} has an outdated or diverged data directory, and does not vote. Read its log first: if it has \
+                 diverged, this cluster has lost acknowledged writes. To bring it back, start it with an empty directory \
+                 and run `quorate cluster replace {id}`"
             ),
             _ => {}
         }

@@ -24,6 +24,7 @@
 //! | `Clock` → `Clock`                                | nodes compare their clocks                                    |
 //! | `Volume` → `Volume`                              | ask whether the other node still has its data                 |
 //! | `Invite` → `Volume`                              | the leader admits a node with an empty data directory         |
+//! | `Flushed` → `Continue`                           | the leader reports what it has on its own disk                |
 
 use crate::{
     admin::{self, AdminError},
@@ -31,7 +32,7 @@ use crate::{
         AppendRequest, AppendResponse, ClusterId, SnapshotMeta, TransferRequest, TransferResponse, Vote, VoteRequest,
         VoteResponse,
     },
-    volumes::Report,
+    volumes::{Mark, Report},
 };
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -135,6 +136,9 @@ pub enum Request {
     ReadIndexFor(Vote),
     /// Asks for the node's vote, which confirms a read of the leader. Uses the same connection as `ReadIndexFor`.
     SavedVote,
+    /// Reports the vote and the last entry that the leader has flushed. Older builds close the connection, so it needs
+    /// its own connection.
+    Flushed(Mark),
 }
 
 impl Request {
@@ -153,6 +157,7 @@ impl Request {
             | Self::ReadIndex
             | Self::ReadIndexFor(_)
             | Self::SavedVote
+            | Self::Flushed(_)
             | Self::Admin(_)
             | Self::BackupOpen
             | Self::BackupParts
@@ -175,7 +180,7 @@ pub enum Answer {
     Vote(VoteResponse),
     /// To [`Request::TransferLeader`].
     TransferLeader(TransferResponse),
-    /// To [`Request::SnapshotBegin`] and [`Request::SnapshotParts`]: the sender may continue.
+    /// To [`Request::SnapshotBegin`], [`Request::SnapshotParts`] and [`Request::Flushed`]: the sender may continue.
     Continue,
     /// To [`Request::SnapshotEnd`]: the receiver's vote.
     Installed(Vote),
@@ -387,7 +392,7 @@ mod tests {
         health::{Health, Member, Reason, Role},
         survey::{Condition, Seen, Survey},
         types::LogId,
-        volumes::{Mark, Step, Volume},
+        volumes::{Step, Volume},
     };
     use openraft::{Membership, StoredMembership, entry::RaftEntry, vote::RaftLeaderId};
     use quorate_raft::{Batch, Command, ProposalId, Stamp, store::Peer};
@@ -465,6 +470,7 @@ mod tests {
             (Request::Inquiry(Blob(vec![7])), "100107"),
             (Request::ReadIndexFor(vote), "11020101"),
             (Request::SavedVote, "12"),
+            (Request::Flushed(Mark { vote, last: Some(log_id(2, 8)) }), "1302010101020108"),
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
             (Request::Admin(Operation::Survey), "0a07"),
         ]

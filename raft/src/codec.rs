@@ -50,16 +50,21 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, CodecError> {
 
 /// Decodes the value in `bytes`. Fails if there are extra bytes.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    match decode_prefix(bytes)? {
+        (value, 0) => Ok(value),
+        (_, rest) => Err(CodecError::Trailing(rest)),
+    }
+}
+
+/// Decodes the value at the start of `bytes`. Also returns the number of bytes that follow it.
+pub(crate) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, usize), CodecError> {
     let (&version, body) = bytes.split_first().ok_or(CodecError::Empty)?;
     if version != VERSION {
         return Err(CodecError::Version(version));
     }
     let (value, read) =
         bincode::serde::decode_from_slice(body, config()).map_err(|e| CodecError::Malformed(e.to_string()))?;
-    match body.len() - read {
-        0 => Ok(value),
-        rest => Err(CodecError::Trailing(rest)),
-    }
+    Ok((value, body.len() - read))
 }
 
 #[cfg(test)]

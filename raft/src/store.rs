@@ -4,7 +4,8 @@
 //! Read `disk` (interface to the hardware), `records` (binary format), `log` and `writer` (one queue, one writer, one
 //! barrier per group), `snapshot`, `machine` (openraft's apply → [`Owners::apply`]), `log_disk` over `journal`
 //! (entries) and `sled_disk` with `sync` (votes and identity), `file_disk` (snapshots), `frames` (binary format of both
-//! kinds of files), `memory` (a disk for tests), `layout` (versions of the directory).
+//! kinds of files), `memory` (a disk for tests), `layout` (versions of the directory), `history` (log ids of
+//! purged entries).
 //!
 //! | rule                                                          | held by                                               |
 //! |---------------------------------------------------------------|-------------------------------------------------------|
@@ -17,11 +18,12 @@
 //! | a snapshot's position and state are taken together (R-5)      | [`Machine`]                                           |
 //! | a snapshot is durable before `install_snapshot` returns       | `snapshot`; `tests/replicated/crash_points.rs`        |
 //! | data from the disk are checked before they are used           | `records::unseal`; `tests/replicated/crash_points.rs` |
+//! | committed entries are never truncated or skipped              | [`Saved`]; `tests/replicated/divergence.rs`           |
 //! | a directory belongs to one node, and to one process at a time | [`Identity`], `sled_disk::Lock`                       |
 //!
 //! ```text
 //! <data>/LOCK        exclusive, taken before the rest is opened
-//! <data>/log/          sled:  "meta"  vote, purged, format, node, cluster
+//! <data>/log/          sled:  "meta"  vote, purged, history, format, node, cluster
 //! <data>/log/entries/  files: "log"   entries, as `records`             "committed"  how far they are known to be committed
 //! <data>/snapshots/    files: "s-<n>" parts of a snapshot, as `records` "meta"  current → number, position, membership, checksum
 //! ```
@@ -30,6 +32,7 @@ pub mod disk;
 mod fatal;
 mod file_disk;
 mod frames;
+mod history;
 mod journal;
 mod layout;
 mod log;
@@ -47,7 +50,7 @@ mod writer;
 pub use disk::{Disk, Disks};
 pub use fatal::{Fatal, Progress};
 pub use layout::{FORMAT, allow_new_layout};
-pub use log::{Identity, LogStore, Saved};
+pub use log::{Divergence, Identity, LogStore, Saved};
 pub use machine::{Applied, Machine};
 pub use runtime::Runtime;
 pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};

@@ -20,7 +20,7 @@ use crate::{
     wire::{Answer, Request},
 };
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::{Owners, store::Saved};
+use quorate_raft::Owners;
 use std::{
     collections::{BTreeMap, BTreeSet},
     pin::pin,
@@ -91,22 +91,16 @@ impl Delays {
 }
 
 /// State for being a witness, and for using one.
+#[derive(Default)]
 pub(crate) struct Witnesses {
-    saved: Saved,
     pub announced: Arc<Announced>,
     delays: Mutex<Delays>,
-}
-
-impl Witnesses {
-    pub fn new(saved: Saved) -> Self {
-        Self { saved, announced: Arc::default(), delays: Mutex::default() }
-    }
 }
 
 impl<O: Owners> Shared<O> {
     /// Returns this node's vote, to tell `leader`. `None` if this node would not answer its heartbeats, either.
     pub fn vote_for(&self, leader: u64) -> Option<Vote> {
-        self.witnesses.saved.vote().filter(|_| self.is_recognised_by(leader))
+        self.saved.vote().filter(|_| self.is_recognised_by(leader))
     }
 
     /// Returns the read index, if `witness` confirms this node as leader and log time need not be written first.
@@ -118,7 +112,7 @@ impl<O: Owners> Shared<O> {
         // run. Their membership is at most one change behind, and the quorums of two such memberships overlap.
         let metrics = self.raft.server_metrics();
         let metrics = metrics.borrow_watched();
-        let Witnesses { saved, announced, .. } = &self.witnesses;
+        let (saved, announced) = (&self.saved, &self.witnesses.announced);
         let vote = saved.vote().filter(|vote| vote.leader_id.node_id == self.settings.node_id)?;
         let voters = metrics.membership_config.membership().get_joint_config();
         let is_confirmed = metrics.state == ServerState::Leader && witness.confirms(vote, voters);

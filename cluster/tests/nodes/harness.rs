@@ -1,7 +1,13 @@
 //! Real nodes in one process, over loopback TCP and on real disks. Each node has its own runtime with one worker. So a
 //! test can freeze a node (like `SIGSTOP`) or end it abruptly (like `SIGKILL`).
 
-use quorate_cluster::{Health, Limits, Node, Peer, ProposeError, Security, Settings, StartError};
+use futures_util::StreamExt;
+use quorate_cluster::{
+    AdminError, Health, Limits, Node, Operation, Peer, ProposeError, Security, Settings, StartError,
+    admin::Answer,
+    volumes::Step,
+    wire::{self, Frames, Hello, Purpose, Request},
+};
 use quorate_raft::{
     ClientId, Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp, TokenHash,
     grant_sets::{IssueAccess, NewAccess, RevokeAccess, Template},
@@ -10,9 +16,11 @@ use quorate_raft::{
 };
 use std::{
     collections::{BTreeMap, HashMap},
+    fs,
     future::Future,
+    io,
     net::SocketAddr,
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -21,7 +29,8 @@ use std::{
     time::{Duration, SystemTime},
 };
 use tempfile::TempDir;
-use tokio::{runtime::Runtime, time::Instant};
+use tokio::{io::AsyncWriteExt, net::TcpStream, runtime::Runtime, time::Instant};
+use tokio_util::codec::FramedRead;
 
 // The tests of whole processes start nodes on ports from the same range.
 #[path = "../../../tests/harness/ports.rs"]
@@ -252,6 +261,25 @@ impl Drop for Frozen {
     }
 }
 
+/// Connection to a peer port on which a test sends the messages itself.
+pub struct RawPeer(FramedRead<TcpStream, Frames<wire::Answer>>);
+
+impl RawPeer {
+    /// Connects to `addr` as the node `from`, or as an operator.
+    pub async fn connect(addr: &str, from: Option<u64>, purpose: Purpose) -> Self {
+        let stream = TcpStream::connect(addr).await.expect("connects");
+        let mut peer = Self(FramedRead::new(stream, Frames::new(wire::MAX_FRAME)));
+        let welcome = peer.call(&Request::Hello(Hello { cluster: None, from, to: None, purpose })).await;
+        assert!(matches!(welcome, wire::Answer::Welcome(_)), "{welcome:?}");
+        peer
+    }
+
+    pub async fn call(&mut self, request: &Request) -> wire::Answer {
+        self.0.get_mut().write_all(&wire::frame(0, request).expect("fits")).await.expect("sends");
+        self.0.next().await.expect("a response").expect("decodes").1
+    }
+}
+
 pub fn now() -> Stamp {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).expect("after 1970");
     Stamp(since.as_millis() as u64)
@@ -330,4 +358,47 @@ pub fn small_log(settings: &mut Settings) {
 
 pub fn is_unavailable(outcome: &Result<Outcome, ProposeError>) -> bool {
     matches!(outcome, Err(ProposeError::NoQuorum | ProposeError::Unknown))
+}
+
+pub fn others(cluster: &Cluster, but: &[u64]) -> Vec<u64> {
+    cluster.ids().into_iter().filter(|id| !but.contains(id)).collect()
+}
+
+/// Takes one step to replace node `id`, through node `at`.
+pub async fn step(cluster: &Cluster, at: u64, id: u64) -> Result<Step, AdminError> {
+    match cluster.node(at).admin(Operation::Replace { id, peer: None }).await {
+        Ok(Answer::Replacing(step)) => Ok(step),
+        Ok(other) => panic!("{other:?}"),
+        Err(error) => Err(error),
+    }
+}
+
+pub async fn replace(cluster: &Cluster, at: u64, id: u64) -> Vec<Step> {
+    let (mut steps, begun) = (Vec::new(), Instant::now());
+    loop {
+        assert!(begun.elapsed() < PATIENCE * 2, "{steps:?}");
+        match step(cluster, at, id).await {
+            Ok(step @ (Step::Promoted | Step::Whole)) => {
+                steps.push(step);
+                return steps;
+            }
+            Ok(step) => steps.push(step),
+            Err(error @ AdminError::Refused(_)) => panic!("{error} after {steps:?}"),
+            Err(_) => {} // the leader changed
+        }
+    }
+}
+
+pub fn empty(cluster: &Cluster, id: u64) {
+    fs::remove_dir_all(cluster.data_dir(id)).expect("the directory goes");
+}
+
+pub fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let to = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() { copy(&entry.path(), &to)? } else { fs::copy(entry.path(), &to).map(drop)? }
+    }
+    Ok(())
 }

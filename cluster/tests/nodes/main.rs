@@ -4,6 +4,7 @@ mod backup;
 mod clocks;
 mod failover;
 mod harness;
+mod images;
 mod lanes;
 mod membership;
 mod security;

@@ -1,7 +1,8 @@
 //! Lost and outdated data directories.
 
 use crate::harness::{
-    Cluster, PATIENCE, active, fill, is_unavailable, issue, must_issue, plaintext, revoke, small_log,
+    Cluster, active, copy, empty, fill, is_unavailable, issue, must_issue, others, plaintext, replace, revoke,
+    small_log, step,
 };
 use quorate_cluster::{
     AdminError, Health, Operation, Reason, Role,
@@ -10,12 +11,8 @@ use quorate_cluster::{
     volumes::Step,
 };
 use quorate_raft::Outcome;
-use std::{fs, io, path::Path, time::Duration};
+use std::{fs, path::Path, time::Duration};
 use tokio::time::{Instant, sleep};
-
-fn others(cluster: &Cluster, but: &[u64]) -> Vec<u64> {
-    cluster.ids().into_iter().filter(|id| !but.contains(id)).collect()
-}
 
 async fn survey(cluster: &Cluster, id: u64) -> Survey {
     match cluster.node(id).admin(Operation::Survey).await {
@@ -26,45 +23,6 @@ async fn survey(cluster: &Cluster, id: u64) -> Survey {
 
 fn condition(survey: &Survey, id: u64) -> Option<Condition> {
     survey.members.iter().find(|seen| seen.member.id == id).map(|seen| seen.condition)
-}
-
-/// Takes one step to replace node `id`, through node `at`.
-async fn step(cluster: &Cluster, at: u64, id: u64) -> Result<Step, AdminError> {
-    match cluster.node(at).admin(Operation::Replace { id, peer: None }).await {
-        Ok(Answer::Replacing(step)) => Ok(step),
-        Ok(other) => panic!("{other:?}"),
-        Err(error) => Err(error),
-    }
-}
-
-async fn replace(cluster: &Cluster, at: u64, id: u64) -> Vec<Step> {
-    let (mut steps, begun) = (Vec::new(), Instant::now());
-    loop {
-        assert!(begun.elapsed() < PATIENCE * 2, "{steps:?}");
-        match step(cluster, at, id).await {
-            Ok(step @ (Step::Promoted | Step::Whole)) => {
-                steps.push(step);
-                return steps;
-            }
-            Ok(step) => steps.push(step),
-            Err(error @ AdminError::Refused(_)) => panic!("{error} after {steps:?}"),
-            Err(_) => {} // the leader changed
-        }
-    }
-}
-
-fn empty(cluster: &Cluster, id: u64) {
-    fs::remove_dir_all(cluster.data_dir(id)).expect("the directory goes");
-}
-
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let entry = entry?;
-        let to = to.join(entry.file_name());
-        if entry.file_type()?.is_dir() { copy(&entry.path(), &to)? } else { fs::copy(entry.path(), &to).map(drop)? }
-    }
-    Ok(())
 }
 
 /// Goal: a node that lost its data directory does not help to form a majority that lacks acknowledged entries (G1, G3).

@@ -1,10 +1,15 @@
 //! openraft's log storage: [`LogStore`] writes, [`LogReader`] reads. Appending returns at once, and the writer reports
 //! when the entries are durable. The newest entries are read from memory, older ones from disk.
 
+mod saved;
+
+pub use saved::{Divergence, Saved};
+
 use super::{
     Entry, LogId, Runtime, TypeConfig, Vote,
     disk::{Disk, Tree, away},
     fatal::{FailStop, Progress},
+    history::History,
     layout,
     records::{self, corrupt, setting},
     snapshot::{Growth, Restored, Snapshots, WeakSnapshots},
@@ -21,7 +26,7 @@ use std::{
     fmt::Debug,
     io,
     ops::{Bound, ControlFlow, RangeBounds},
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -45,21 +50,6 @@ pub struct LogReader {
     shared: Arc<Shared>,
 }
 
-/// Vote and commit index as openraft has saved them, for callers that cannot wait for its core. Does not keep the store open.
-pub struct Saved(Weak<Shared>);
-
-impl Saved {
-    /// Returns the vote on disk. No later vote of this node counts anywhere yet, not even for itself.
-    pub fn vote(&self) -> Option<Vote> {
-        self.0.upgrade()?.state().vote
-    }
-
-    /// Returns the last entry that is known to be committed. This node has applied no later one from its log.
-    pub fn committed(&self) -> Option<LogId> {
-        self.0.upgrade()?.state().committed
-    }
-}
-
 struct Shared {
     disk: Arc<dyn Disk>,
     log: Arc<dyn Tree>,
@@ -73,7 +63,10 @@ struct Shared {
 struct State {
     vote: Option<Vote>,
     committed: Option<LogId>,
+    /// Last entry of the snapshot that the process started with. The saved `committed` may be older.
+    restored: Option<LogId>,
     purged: Option<LogId>,
+    history: History,
     /// First index of a log without purged entries. Always 0, except in openraft's tests.
     begin: u64,
     last: Option<LogId>,
@@ -133,6 +126,11 @@ impl State {
     /// Returns the first index that can be read.
     fn first(&self) -> u64 {
         next(self.purged).max(self.begin)
+    }
+
+    /// Returns the last entry that this node has applied or is about to apply, in this run or an earlier one.
+    fn last_committed(&self) -> Option<LogId> {
+        self.committed.max(self.restored)
     }
 }
 
@@ -285,11 +283,6 @@ impl RaftLogReader<TypeConfig> for LogReader {
 }
 
 impl LogStore {
-    /// Returns a view of vote and commit index that stays up to date.
-    pub fn saved(&self) -> Saved {
-        Saved(Arc::downgrade(&self.shared))
-    }
-
     /// Sends a request to the writer.
     fn ask(&self, io: Io) -> io::Result<()> {
         ask(&self.shared.stop, &self.queue, io)
@@ -377,6 +370,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             for (entry, size) in encoded {
                 self.shared.growth.append(entry.log_id.index, size);
                 state.last = Some(entry.log_id);
+                state.history.push(entry.log_id);
                 state.tail.push(entry, size);
             }
         }
@@ -390,6 +384,14 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             if next(state.last) <= from {
                 return Ok(());
             }
+            if let Some(committed) = state.last_committed().filter(|committed| from <= committed.index) {
+                let error = io::Error::other(format!(
+                    "entries from {from} on were to be removed, but {committed} is committed: the leader has lost \
+                     acknowledged writes. Keep this data directory, and see \"Diverged logs\" in docs/operating.md"
+                ));
+                return self.shared.stop.guard("truncating committed entries", Err(error));
+            }
+            state.history.truncate(from);
             state.last = if from > state.first() { after } else { state.purged };
             state.tail.truncate(from);
         }
@@ -397,7 +399,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
-        {
+        let history = {
             let mut state = self.shared.state();
             if next(state.purged) > upto.index {
                 return Ok(());
@@ -407,8 +409,10 @@ impl RaftLogStorage<TypeConfig> for LogStore {
                 state.last = Some(upto);
             }
             state.tail.purge(upto.index + 1);
-        }
-        self.ask_and_wait(|done| Io::Purge(upto, done)).await
+            let uncommitted = next(state.committed);
+            codec::encode(&state.history.purge(upto, uncommitted))?
+        };
+        self.ask_and_wait(|done| Io::Purge { upto, history, done }).await
     }
 }
 
@@ -530,6 +534,8 @@ fn recover(disk: &dyn Disk, covered: Option<LogId>, growth: &Growth) -> io::Resu
         vote: setting(&*meta, meta::VOTE.as_bytes())?,
         committed: setting(&*disk.tree(COMMITTED)?, COMMITTED.as_bytes())?,
         purged: setting(&*meta, meta::PURGED.as_bytes())?,
+        restored: covered,
+        history: setting(&*meta, meta::HISTORY.as_bytes())?.unwrap_or_default(),
         ..State::default()
     };
     // sled truncates a damaged log without an error. So compare the log with all other information.
@@ -543,9 +549,13 @@ fn recover(disk: &dyn Disk, covered: Option<LogId>, growth: &Growth) -> io::Resu
     records::sweep(&*log, state.first(), usize::MAX)?;
     disk.check()?;
     state.last = state.purged;
+    // The history is saved before the purge, so it may overlap the log.
+    state.history.truncate(state.first());
     let (mut first, mut frames, mut held) = (None, VecDeque::<(u64, Vec<u8>)>::new(), 0);
     records::read(&*log, state.first(), &mut |index, frame| {
         first.get_or_insert(index);
+        // An encoded entry begins with its log id.
+        state.history.push(codec::decode_prefix::<LogId>(frame)?.0);
         if index < next(covered) {
             growth.found(index, frame.len());
         } else {

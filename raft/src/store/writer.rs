@@ -35,6 +35,8 @@ pub mod meta {
     pub const VOTE: &str = "vote";
     /// Last purged log id.
     pub const PURGED: &str = "purged";
+    /// Log ids of purged entries. Older builds neither read nor update it, which only leaves a gap.
+    pub const HISTORY: &str = "history";
     /// Version of the layout.
     pub const FORMAT: &str = "format";
     /// Id of the node.
@@ -56,8 +58,17 @@ pub enum Io {
     },
     /// Removes entries from this index on.
     Truncate(u64, Done),
-    /// Removes entries up to this one. The records may be deleted later.
-    Purge(LogId, Done),
+    /// Removes the oldest entries. The records may be deleted later.
+    Purge {
+        /// Last entry to remove.
+        upto: LogId,
+        /// Encoded log ids of the purged entries.
+        history: Vec<u8>,
+        /// Gets the result.
+        done: Done,
+    },
+    /// Writes the committed log id as soon as its entry is durable, without a barrier.
+    RecordCommitted,
     /// Sets a record of the tree "meta".
     Set(&'static str, Vec<u8>, Done),
 }
@@ -89,6 +100,8 @@ pub struct Writer<P> {
     durable: u64,
     /// The last log id that was saved as committed.
     committed: Option<LogId>,
+    /// The committed log id that was to be saved at the last [`Io::RecordCommitted`].
+    requested: Option<LogId>,
     /// Entries below this index are purged, but some of their records are not removed yet.
     sweep: Option<u64>,
 }
@@ -108,7 +121,19 @@ impl<P: Durable> Writer<P> {
     /// Creates a writer for an open log, in which every entry below `durable` is durable.
     pub fn new(disk: Arc<dyn Disk>, stop: FailStop, work: Progress, progress: P, durable: u64) -> io::Result<Self> {
         let (log, position, meta) = (disk.tree("log")?, disk.tree(COMMITTED)?, disk.tree("meta")?);
-        Ok(Self { disk, log, position, meta, stop, progress, work, durable, committed: None, sweep: None })
+        Ok(Self {
+            disk,
+            log,
+            position,
+            meta,
+            stop,
+            progress,
+            work,
+            durable,
+            committed: None,
+            requested: None,
+            sweep: None,
+        })
     }
 
     /// Whether the disk is simulated, so that the writer can run as a task instead of on its own thread.
@@ -187,6 +212,7 @@ impl<P: Durable> Writer<P> {
                         group.next = Some(number + 1);
                     }
                 }
+                Io::RecordCommitted => self.requested = self.progress.committed(),
                 exclusive => return Ok(Some(exclusive)),
             }
             if group.entries < GROUP_ENTRIES && group.bytes < GROUP_BYTES {
@@ -198,15 +224,17 @@ impl<P: Durable> Writer<P> {
 
     /// Flushes the group.
     async fn commit(&mut self, group: &mut Group) -> io::Result<()> {
-        if group.waiting.is_empty() {
-            return Ok(());
+        if !group.waiting.is_empty() {
+            group.packer.flush(&*self.log)?;
+            self.save_committed()?;
+            self.barrier().await?;
         }
-        group.packer.flush(&*self.log)?;
-        self.save_committed()?;
-        self.barrier().await?;
         if let Some(next) = group.next {
             self.durable = next;
             self.progress.durable(next);
+        }
+        if self.requested > self.committed {
+            self.save_committed()?;
         }
         Ok(())
     }
@@ -225,9 +253,9 @@ impl<P: Durable> Writer<P> {
     async fn exclusive(&mut self, io: Io) {
         let (done, doing, result) = match io {
             Io::Truncate(from, done) => (done, "truncating the log", self.truncate(from).await),
-            Io::Purge(upto, done) => (done, "purging the log", self.purge(upto).await),
+            Io::Purge { upto, history, done } => (done, "purging the log", self.purge(upto, &history).await),
             Io::Set(key, value, done) => (done, "saving vote or identity", self.save(key, &value).await),
-            Io::Append { .. } => return,
+            Io::Append { .. } | Io::RecordCommitted => return,
         };
         let result = self.stop.guard(doing, result);
         // The caller may have stopped waiting.
@@ -243,7 +271,8 @@ impl<P: Durable> Writer<P> {
     }
 
     /// Records the purge before it deletes anything: remaining entries do no harm, but missing ones would.
-    async fn purge(&mut self, upto: LogId) -> io::Result<()> {
+    async fn purge(&mut self, upto: LogId, history: &[u8]) -> io::Result<()> {
+        self.set(meta::HISTORY, history)?;
         self.set(meta::PURGED, &codec::encode(&upto)?)?;
         self.barrier().await?;
         self.sweep = Some(upto.index + 1);
@@ -271,7 +300,8 @@ impl<P: Durable> Writer<P> {
         let why = self.stop.check();
         match io {
             Io::Append { done, .. } => done.io_completed(why),
-            Io::Truncate(_, done) | Io::Purge(_, done) | Io::Set(_, _, done) => drop(done.send(why)),
+            Io::Truncate(_, done) | Io::Purge { done, .. } | Io::Set(_, _, done) => drop(done.send(why)),
+            Io::RecordCommitted => {}
         }
     }
 
@@ -279,7 +309,7 @@ impl<P: Durable> Writer<P> {
     async fn finish(&mut self) -> io::Result<()> {
         let saved = self.committed;
         self.save_committed()?;
-        if self.committed == saved { Ok(()) } else { self.barrier().await }
+        if self.committed == saved && self.requested.is_none() { Ok(()) } else { self.barrier().await }
     }
 }
 

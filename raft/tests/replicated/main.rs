@@ -9,9 +9,11 @@
 //! | streams, and the events that they get                 | `signals`      |
 //! | openraft's own suite for stores                       | `store_suite`  |
 //! | a power failure, full disk or damage at any operation | `crash_points` |
+//! | committed entries against a leader that lacks them    | `divergence`   |
 //! | three nodes with faults, in simulated time            | `simulation`   |
 
 mod crash_points;
+mod divergence;
 mod pins;
 mod properties;
 mod scripts;
