@@ -12,7 +12,7 @@ use crate::{
 };
 use quorate_raft::store::Peer;
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
+use std::{path::PathBuf, time::Duration};
 
 /// An operation on the cluster. Any node accepts it. The order of the variants is part of the format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,6 +126,13 @@ impl From<CallError> for AdminError {
 /// An operator's connection to one node.
 pub struct Client {
     connection: Connection,
+    endpoint: Endpoint,
+}
+
+/// Where a [`Client`] connects to.
+enum Endpoint {
+    PeerPort(String, Security),
+    DataDir(PathBuf),
 }
 
 impl Client {
@@ -139,7 +146,7 @@ impl Client {
         let transport = Transport::open(security)?;
         let opened = Connection::open(&transport, addr, Self::HELLO).await;
         let (connection, _) = opened.map_err(|e| AdminError::Unreachable(e.to_string()))?;
-        Ok(Self { connection })
+        Ok(Self { connection, endpoint: Endpoint::PeerPort(addr.into(), security.clone()) })
     }
 
     /// Connects to the node without a peer port that runs on `data_dir`.
@@ -149,7 +156,15 @@ impl Client {
     pub async fn connect_local(data_dir: &std::path::Path) -> Result<Self, AdminError> {
         let opened = Connection::over(crate::socket::dial(data_dir), Self::HELLO).await;
         let (connection, _) = opened.map_err(|e| AdminError::Unreachable(format!("{}: {e}", data_dir.display())))?;
-        Ok(Self { connection })
+        Ok(Self { connection, endpoint: Endpoint::DataDir(data_dir.into()) })
+    }
+
+    /// Opens another connection to the same node. Older builds close a connection on a request that they do not serve.
+    pub(crate) async fn reconnect(&self) -> Result<Self, AdminError> {
+        match &self.endpoint {
+            Endpoint::PeerPort(addr, security) => Self::connect(addr, security).await,
+            Endpoint::DataDir(data_dir) => Self::connect_local(data_dir).await,
+        }
     }
 
     /// Sends `operation` to the node, and returns the result.

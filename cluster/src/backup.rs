@@ -20,11 +20,13 @@
 //! **From a data directory**, every entry of the log is used, even if the node does not know that it was committed: the
 //! lost majority may have acknowledged it. The directory is only read, and keeps its data.
 
+mod download;
+
+pub use download::Freshness;
+
 use crate::{
     AdminError, ClusterId, Node,
-    admin::Client,
     types::{Entry, LogId, SnapshotMeta, TypeConfig, Vote},
-    wire,
 };
 use futures_util::stream;
 use openraft::{
@@ -96,6 +98,12 @@ pub enum BackupError {
     /// The node did not provide a backup.
     #[error(transparent)]
     Node(#[from] AdminError),
+    /// The node cannot confirm with a quorum that it has every acknowledged write.
+    #[error(
+        "no backup was written: the node cannot confirm with a quorum that its data is current. Back up another node, \
+         or pass --allow-stale to accept a backup that may lack recent changes and revocations"
+    )]
+    Stale,
     /// The file, or the directory, cannot be used.
     #[error("{path}")]
     Io {
@@ -144,7 +152,7 @@ fn write_record(to: &mut impl io::Write, bytes: &[u8]) -> io::Result<()> {
     to.write_all(bytes)
 }
 
-/// Writes a backup. The file gets its final name only when it is complete and flushed.
+/// Writes a backup. The file gets its final name only when it is complete, flushed and verified.
 struct Output {
     file: BufWriter<File>,
     partial: Partial,
@@ -174,11 +182,18 @@ impl Output {
         write_record(&mut self.file, bytes)
     }
 
-    fn finish(self, path: &Path) -> io::Result<()> {
+    fn flush(self) -> io::Result<Partial> {
         self.file.into_inner().map_err(io::IntoInnerError::into_error)?.sync_all()?;
+        Ok(self.partial)
+    }
+}
+
+impl Partial {
+    /// Gives the file its final name.
+    fn publish(self, path: &Path) -> io::Result<()> {
         // Unlike a rename, a hard link never replaces a file that was created meanwhile.
-        match fs::hard_link(&self.partial.0, path) {
-            Err(e) if e.kind() != io::ErrorKind::AlreadyExists && !path.exists() => fs::rename(&self.partial.0, path)?,
+        match fs::hard_link(&self.0, path) {
+            Err(e) if e.kind() != io::ErrorKind::AlreadyExists && !path.exists() => fs::rename(&self.0, path)?,
             linked => linked?,
         }
         sync_parent(path)
@@ -514,55 +529,17 @@ impl BackupStream {
 }
 
 impl<O: Owners> Node<O> {
-    /// Begins a backup: takes a new snapshot of this node.
+    /// Begins a backup: takes a snapshot that contains every write that was acknowledged before this call.
     ///
     /// # Errors
-    /// If the node has no snapshot to give.
+    /// If no quorum confirms that this node is current, or the node cannot take a snapshot.
     pub async fn backup(&self) -> io::Result<BackupStream> {
-        let snapshot = match self.0.excluded() {
-            None => self.0.fresh_snapshot().await,
-            Some(_) => None,
-        };
-        let snapshot = snapshot.ok_or_else(|| io::Error::other("the node has no snapshot to give now"))?;
+        self.read_barrier().await.map_err(io::Error::other)?;
+        let snapshot = self.0.take_snapshot().await;
+        let snapshot = snapshot.ok_or_else(|| io::Error::other("the node could not take a snapshot"))?;
         let header = Header { cluster: self.cluster(), meta: snapshot.meta.clone(), sum: snapshot.snapshot.sum() };
         let mut head = MAGIC.to_vec();
         write_record(&mut head, &codec::encode(&header)?)?;
         Ok(BackupStream { snapshot, head, parts: 0, bytes: 0 })
-    }
-}
-
-impl Client {
-    /// Writes a backup to `path`: a new snapshot of the node.
-    ///
-    /// # Errors
-    /// See [`BackupError`]. On an error, no file `path` is created.
-    pub async fn backup(&self, path: &Path) -> Result<Summary, BackupError> {
-        const FIRST: Duration = Duration::from_secs(60);
-        const NEXT: Duration = Duration::from_secs(30);
-        if path.symlink_metadata().is_ok() {
-            return Err(BackupError::Exists(path.into()));
-        }
-        let cluster = self.status().await?.cluster;
-        let (meta, sum) = match self.call(&wire::Request::BackupOpen, FIRST).await? {
-            wire::Answer::Backup { meta, sum } => (meta, sum),
-            _ => return Err(AdminError::refused("the node has no snapshot to give now").into()),
-        };
-        let header = codec::encode(&Header { cluster, meta, sum });
-        let header = header.map_err(|e| failed(path)(e.into()))?;
-        let mut output = Output::create(path).map_err(failed(path))?;
-        output.record(&header).map_err(failed(path))?;
-        loop {
-            match self.call(&wire::Request::BackupParts, NEXT).await? {
-                wire::Answer::BackupParts(parts) if parts.is_empty() => break,
-                wire::Answer::BackupParts(parts) => {
-                    for part in parts {
-                        output.record(&part.0).map_err(failed(path))?;
-                    }
-                }
-                _ => return Err(AdminError::refused("the node stopped giving").into()),
-            }
-        }
-        output.finish(path).map_err(failed(path))?;
-        verify(path)
     }
 }

@@ -224,13 +224,26 @@ async fn snapshot<O: Owners>(
 
 async fn operator<O: Owners>(shared: Arc<Shared<O>>, mut requests: Requests, answers: Answers) -> io::Result<()> {
     let mut backup: Option<(Snapshot, u64)> = None;
+    // Whether the caller has requested a read barrier, and so knows whether a backup may be stale.
+    let mut knows_freshness = false;
     while let Some(request) = requests.next().await {
         let (id, request) = request.map_err(invalid)?;
         let answer = match request {
             Request::Admin(operation) => Answer::Admin(shared.admin(operation, true).await),
             Request::Inquiry(question) => shared.respond(question).await.map_or(FAILED, Answer::Inquiry),
-            Request::BackupOpen if shared.excluded().is_some() => FAILED,
-            Request::BackupOpen => match shared.fresh_snapshot().await {
+            Request::ReadIndex => {
+                knows_freshness = true;
+                shared.read_barrier().await.map_or(FAILED, |()| Answer::ReadIndex(shared.health().applied))
+            }
+            Request::BackupOpen if !knows_freshness && shared.read_barrier().await.is_err() => {
+                tracing::warn!(
+                    node = shared.settings.node_id,
+                    "backup rejected: no quorum confirms that this node is current. Back up another node, or use \
+                     `quorate cluster backup --allow-stale` of this release"
+                );
+                FAILED
+            }
+            Request::BackupOpen => match shared.take_snapshot().await {
                 Some(snapshot) => {
                     let (meta, sum) = (snapshot.meta.clone(), snapshot.snapshot.sum());
                     backup = Some((snapshot, 0));
@@ -351,11 +364,10 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    /// Takes a snapshot that contains everything that any node acknowledged before. Without a majority, this cannot be
-    /// ensured. Then the snapshot contains what this node has, which is better than no backup.
-    pub async fn fresh_snapshot(&self) -> Option<Snapshot> {
-        if let Err(error) = self.read_barrier().await {
-            tracing::warn!(node = self.settings.node_id, %error, "this backup may lack what other nodes have written last");
+    /// Takes a snapshot of everything that this node has applied. It is current only after a read barrier.
+    pub async fn take_snapshot(&self) -> Option<Snapshot> {
+        if self.excluded().is_some() {
+            return None;
         }
         let wanted = self.applied.borrow().log_id;
         self.raft.trigger().snapshot().await.ok()?;

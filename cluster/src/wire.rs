@@ -65,7 +65,7 @@ pub enum Purpose {
     Append,
     /// Transfer of one snapshot.
     Snapshot,
-    /// Connection of an operator: only `Admin` and `Backup…` are answered.
+    /// Connection of an operator: only `Admin`, `Inquiry`, `ReadIndex` and `Backup…` are answered.
     Operator,
 }
 
@@ -110,11 +110,13 @@ pub enum Request {
     SnapshotEnd,
     /// Drafts for the leader's log. In an `Arc`, because a retry sends the same drafts.
     Propose(Arc<Vec<Draft>>),
-    /// Asks up to which index the caller must apply the log before it reads.
+    /// Asks up to which index the caller must apply the log before it reads. From an operator: asks the node to pass a
+    /// read barrier itself, before a backup.
     ReadIndex,
     /// Asks for an operation on the cluster.
     Admin(admin::Operation),
-    /// Asks for a new snapshot, for a backup.
+    /// Asks for a new snapshot, for a backup. Rejected without a quorum, unless a `ReadIndex` on the same connection has
+    /// told the caller whether there is one.
     BackupOpen,
     /// Asks for the next parts of that snapshot.
     BackupParts,

@@ -249,7 +249,7 @@ pub enum Cluster {
     ///
     /// Any node answers, also one without a majority or without data. States: healthy; lagging (lacks
     /// much of the log); not ready (with the reason); unreachable; empty (lost its data directory);
-    /// outdated (an old copy of its data directory); older build.
+    /// outdated (its data directory is an old copy, or its log has diverged); older build.
     Status {
         /// How to reach the cluster.
         #[command(flatten)]
@@ -334,6 +334,8 @@ pub enum Cluster {
     ///
     /// The file holds hashes of tokens, verifiers of passwords, and private keys encrypted under the
     /// master key; keep that key elsewhere. Only its owner can read it.
+    ///
+    /// Fails and writes no file if the node cannot confirm with a quorum that its data is current.
     Backup {
         /// How to reach the cluster.
         #[command(flatten)]
@@ -341,6 +343,9 @@ pub enum Cluster {
         /// File to write; must not exist
         #[arg(value_name = "FILE")]
         file: PathBuf,
+        /// Write a backup even without a quorum; it may lack recent changes and revocations
+        #[arg(long)]
+        allow_stale: bool,
     },
     /// Fill an empty data directory from a backup, as the first node of a new cluster
     ///

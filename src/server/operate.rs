@@ -8,7 +8,7 @@ use crate::server::{
 use quorate_cluster::{
     ClusterId, Member, Role, Security,
     admin::{AdminError, Client},
-    backup::{self, NewCluster, Summary},
+    backup::{self, Freshness, NewCluster, Summary},
     survey::{Condition, Outlook, Seen, Survey},
     volumes::Step,
 };
@@ -111,9 +111,15 @@ async fn perform(command: &Cluster) -> Outcome {
             Ok("the formats are switched; each data directory takes the new layout when its node starts next"
                 .to_owned())
         }
-        Cluster::Backup { target, file } => {
-            let client = connect(target).await?;
-            Ok(summary("written", &client.backup(file).await?))
+        Cluster::Backup { target, file, allow_stale } => {
+            let required = if *allow_stale { Freshness::PossiblyStale } else { Freshness::Confirmed };
+            Ok(match connect(target).await?.backup(file, required).await? {
+                (written, Freshness::Confirmed) => summary("written", &written),
+                (written, Freshness::PossiblyStale) => format!(
+                    "{}\nno quorum confirmed that this node is current: the backup may lack recent changes and revocations",
+                    summary("written, possibly stale", &written)
+                ),
+            })
         }
         Cluster::Verify { file } => Ok(summary("whole", &backup::verify(file)?)),
         Cluster::Restore { file, node } => restore(file, node).await,
@@ -265,7 +271,7 @@ fn advice(seen: &Seen) -> String {
     match (seen.condition, seen.reason, seen.lacks) {
         (Condition::Empty, ..) => format!("has no data and does not vote: quorate cluster replace {id}"),
         (Condition::Outdated, ..) => {
-            format!("does not vote: empty its data directory, then quorate cluster replace {id}")
+            format!("does not vote: read its log, move its data directory away, then quorate cluster replace {id}")
         }
         (Condition::Lagging, _, Some(lacks)) => format!("lacks {lacks} entries"),
         (Condition::NotReady, Some(reason), _) => reason.label().to_owned(),

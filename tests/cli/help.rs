@@ -56,6 +56,7 @@ fn every_command_is_listed() {
         ),
         (&["demo"], &["--exit", "--port-base <N>", "--scripts", "--verbose"]),
         (&["backups"], &["list", "fetch", "drill"]),
+        (&["cluster", "backup"], &["<FILE>", "--allow-stale"]),
         (&["cluster", "add"], &["<ID>", "<HOST:PORT>", "--peer", "--ca", "--cert", "--key"]),
         (&["cluster", "replace"], &["<ID>", "[HOST:PORT]", "--peer", "--ca", "--cert", "--key"]),
         (

@@ -1,11 +1,12 @@
 //! Backup and restore.
 
-use crate::harness::{Cluster, PATIENCE, active, fill, issue, must_issue, plaintext, revoke, small_log};
+use crate::harness::{Cluster, PATIENCE, RawPeer, active, fill, issue, must_issue, plaintext, revoke, small_log};
 use quorate_cluster::{
     ClusterId, Operation, Security,
     admin::{Answer, Client},
-    backup::{BackupError, NewCluster, Summary, restore, verify},
+    backup::{BackupError, Freshness, NewCluster, Summary, restore, verify},
     volumes::Step,
+    wire::{self, Purpose, Request},
 };
 use quorate_raft::{
     Command, GrantId, Kind, Outcome, Precondition, RealmPath, Span, Stamp, Write,
@@ -26,7 +27,7 @@ fn write_alice(when: Precondition) -> Command {
 
 async fn back_up(cluster: &Cluster, id: u64, file: &Path) -> Summary {
     let operator = Client::connect(&cluster.addr(id), &Security::PlaintextLoopback).await.expect("connects");
-    operator.backup(file).await.expect("a backup")
+    operator.backup(file, Freshness::Confirmed).await.expect("a backup").0
 }
 
 /// Goal: documents are restored into a new cluster that can grow. Bearer secrets are not, and revoked items stay
@@ -148,9 +149,36 @@ async fn a_backup_overwrites_nothing_and_is_private() {
     assert_eq!(fs::metadata(&file).expect("there").permissions().mode() & 0o777, 0o600);
     let before = fs::read(&file).expect("reads");
     let operator = Client::connect(&cluster.addr(1), &Security::PlaintextLoopback).await.expect("connects");
-    assert!(matches!(operator.backup(&file).await, Err(BackupError::Exists(_))));
+    assert!(matches!(operator.backup(&file, Freshness::Confirmed).await, Err(BackupError::Exists(_))));
     assert_eq!(fs::read(&file).expect("reads"), before);
     assert_eq!(fs::read_dir(&dir).expect("reads").count(), 1, "nothing is left beside it");
+}
+
+/// Goal: without a quorum, a node provides a backup only to a caller that accepts a stale one.
+#[tokio::test]
+async fn a_backup_needs_a_quorum_unless_a_stale_one_is_allowed() {
+    let mut cluster = Cluster::of(3).await;
+    let dir = cluster.dir().path().join("backups");
+    fs::create_dir(&dir).expect("made");
+    let operator = Client::connect(&cluster.addr(1), &Security::PlaintextLoopback).await.expect("connects");
+    let current = operator.backup(&cluster.dir().path().join("current"), Freshness::PossiblyStale).await;
+    assert_eq!(current.expect("a backup").1, Freshness::Confirmed);
+    assert!(matches!(cluster.node(1).propose(write_alice(Precondition::Absent)).await, Ok(Outcome::Written(_))));
+    cluster.stop(2).await;
+    cluster.stop(3).await;
+
+    let file = dir.join("backup");
+    let rejected = operator.backup(&file, Freshness::Confirmed).await;
+    assert!(matches!(rejected, Err(BackupError::Stale)), "{rejected:?}");
+    assert_eq!(fs::read_dir(&dir).expect("reads").count(), 0, "no file is left");
+    assert!(cluster.node(1).backup().await.is_err(), "a scheduled backup");
+    let mut older_cli = RawPeer::connect(&cluster.addr(1), None, Purpose::Operator).await;
+    assert!(matches!(older_cli.call(&Request::BackupOpen).await, wire::Answer::Refused(_)));
+
+    let (_, freshness) = operator.backup(&file, Freshness::PossiblyStale).await.expect("a backup");
+    assert_eq!(freshness, Freshness::PossiblyStale);
+    let (_, state) = quorate_cluster::backup::read(&file).expect("whole");
+    assert!(state.documents.get(&alice()).is_some());
 }
 
 /// Goal: after a majority is lost for good, one node becomes a new cluster, with everything in its log and without
