@@ -110,7 +110,7 @@ impl Reason {
             Self::VolumeLost => "data directory lost: run `quorate cluster replace`",
             Self::ClockWrong => "clock wrong",
             Self::VolumeBlank => "data directory empty: waiting for the other nodes",
-            Self::VolumeBehind => "data directory outdated: empty it and run `quorate cluster replace`",
+            Self::VolumeBehind => "data directory outdated: read the log before `quorate cluster replace`",
         }
     }
 }
