@@ -3,6 +3,7 @@
 pub mod base32;
 pub mod file;
 pub mod hex;
+pub mod invisible;
 pub mod json;
 pub mod locales;
 pub mod network;

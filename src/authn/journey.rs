@@ -18,12 +18,14 @@
 //! | users as managed objects                    | [`objects`]             |
 //! | persistent cookies                          | [`persistent`]          |
 //! | the engine for trees, and a journey's state | [`engine`], [`state`]   |
+//! | results that belong to one user             | [`attribution`]         |
 //! | chains                                      | [`chain`]               |
 //! | journeys that wait for a link in a mail     | [`suspended`]           |
 //! | journeys that run without a browser         | [`unattended`]          |
 //! | journeys whose browser is somewhere else    | [`parked`]              |
 
 pub mod advice;
+pub mod attribution;
 pub mod auth_id;
 pub mod callback;
 pub mod chain;
@@ -51,6 +53,7 @@ pub mod unattended;
 
 use self::{
     advice::{Index, RequestedService},
+    attribution::Attribution,
     auth_id::NotSealed,
     callback::{Answer, Callback, answers},
     engine::{Halt, extend},
@@ -67,6 +70,7 @@ use crate::{
     identity::{
         caller::{self, Caller},
         realms,
+        request_filter::RequestFilter,
     },
 };
 use actix_web::HttpRequest;
@@ -123,9 +127,11 @@ pub async fn authenticate(
     params: Params,
     body: &Object,
 ) -> Result<Reply, Failure> {
-    answer(app, realm, request, Incoming::of(app, request, params), body).await
+    app.barrier().await?;
+    answer(app, realm, request, Incoming::of(app, realm, request, params), body).await
 }
 
+/// Starts or continues a journey. Call [`AppState::barrier`] first.
 async fn answer(
     app: &AppState,
     realm: &RealmPath,
@@ -133,7 +139,6 @@ async fn answer(
     incoming: Incoming,
     body: &Object,
 ) -> Result<Reply, Failure> {
-    app.barrier().await?;
     if !realms::standing(app.views(), realm).active {
         return Err(Failure::plain(Code::OrgInactive));
     }
@@ -187,8 +192,7 @@ async fn existing(scene: &JourneyContext<'_>, request: &HttpRequest) -> Result<O
     if scene.request.params.get("arg") == Some("newsession") {
         return Ok(None);
     }
-    let explicit = scene.request.params.get("sessionUpgradeSSOTokenId");
-    let (caller, token) = match explicit {
+    let (caller, token) = match &scene.request.upgrade_token {
         Some(token) => {
             let caller = caller::session(scene.app, token);
             (Some(caller.ok_or_else(|| Failure::bad_request("Invalid SSO token to upgrade"))?), token.to_owned())
@@ -207,7 +211,9 @@ async fn begin(scene: &JourneyContext<'_>, request: &HttpRequest, body: &Object)
     let Index { wanted, told } = Index::of(scene, params)?;
     let existing = existing(scene, request).await?;
     let forced = params.get("ForceAuth") == Some("true");
-    let goto = scene.valid_goto(params.get("goto").or_else(|| body.get("goto").and_then(Value::as_str)));
+    // It becomes a session property, which scripts read.
+    let in_body = || body.get("goto")?.as_str().filter(|url| RequestFilter::new(scene.app, scene.realm).allows(url));
+    let goto = scene.valid_goto(params.get("goto").or_else(in_body));
     let (wanted, transaction) = match wanted {
         RequestedService::Transaction(id) => (confirm::wanted(scene, &id, existing.as_ref())?, Some(id)),
         RequestedService::Resource(url) => {
@@ -239,6 +245,7 @@ async fn begin(scene: &JourneyContext<'_>, request: &HttpRequest, body: &Object)
         identified: None,
         login_name: None,
         confirmed: None,
+        attribution: Attribution::default(),
         elsewhere: ProviderState::default(),
         logins: 0,
         level: 0,

@@ -248,6 +248,7 @@ impl Provider {
     pub async fn profile(
         &self,
         app: &AppState,
+        realm: &RealmPath,
         secret: Option<&str>,
         request: &Request,
         answer: &Answer,
@@ -270,7 +271,7 @@ impl Provider {
             _ => {}
         }
         let code = answer.code.as_deref().ok_or_else(|| NoProfile::of("its answer has no code"))?;
-        let tokens = self.tokens(app, secret, request, code).await?;
+        let tokens = self.tokens(app, realm, secret, request, code).await?;
         let mut profile = self.of_tokens(app, secret, tokens, Some(&request.nonce)).await?;
         let told = answer.user.as_deref().and_then(|user| json::object(user.as_bytes(), MAX_VALUES));
         if let Some(name) = told.and_then(|mut told| told.remove("name")) {
@@ -318,6 +319,7 @@ impl Provider {
     pub async fn native(
         &self,
         app: &AppState,
+        realm: &RealmPath,
         secret: Option<&str>,
         request: &Request,
         kind: &str,
@@ -329,10 +331,10 @@ impl Provider {
             "authorization_code" => {
                 // The app has asked by itself, so the code belongs to no verifier of this server.
                 let request = Request { verifier: String::new(), ..request.clone() };
-                let tokens = self.tokens(app, secret, &request, token).await?;
+                let tokens = self.tokens(app, realm, secret, &request, token).await?;
                 self.of_tokens(app, secret, tokens, None).await
             }
-            "access_token" if self.is_ours(app, secret, token).await? => {
+            "access_token" if self.is_ours(app, realm, secret, token).await? => {
                 let claims = self.of_access_token(app, token).await?;
                 Ok(Profile { subject: self.settings.subject(&claims)?, claims, tokens: only("access_token") })
             }

@@ -63,6 +63,11 @@ impl Params {
         self.0.iter().map(|(name, value)| (&**name, value.as_str()))
     }
 
+    /// Keeps the parameters for whose name and value `keep` returns `true`.
+    pub fn retain(&mut self, keep: impl Fn(&str, &str) -> bool) {
+        self.0.retain(|(name, value)| keep(name, value));
+    }
+
     /// Returns all values of a parameter.
     pub fn all<'p>(&'p self, name: &'p str) -> impl Iterator<Item = &'p str> {
         self.0.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())

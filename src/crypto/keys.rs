@@ -6,6 +6,7 @@
 
 mod algorithm;
 mod derived;
+pub mod issuer;
 pub mod jwe;
 pub mod ring;
 pub mod rotation;
@@ -14,6 +15,7 @@ pub mod sealing;
 mod tests;
 
 pub use algorithm::Algorithm;
+pub use issuer::{IssuerPolicy, SignError};
 pub use ring::{Purpose, Ring};
 
 use crate::{
@@ -344,20 +346,26 @@ pub fn derive(ring: &[SigningKey], label: &str) -> Result<Zeroizing<[u8; 32]>, K
 }
 
 impl SigningKey {
-    /// Creates a compact JWS of `claims` (RFC 7515 §3.1) with the key's own algorithm.
+    /// Creates a compact JWS (RFC 7515 §3.1) of `claims` that only this cluster reads, with the key's own algorithm.
     ///
     /// # Errors
-    /// [`KeyError::Crypto`].
+    /// [`KeyError::Crypto`], also if the claims have an issuer: use [`Self::sign_with`] for those.
     pub fn sign(&self, claims: &(impl Serialize + ?Sized)) -> Result<String, KeyError> {
-        self.sign_with(self.algorithm, claims)
+        self.sign_with(&issuer::NoIssuer, self.algorithm, claims).map_err(|_| KeyError::Crypto)
     }
 
     /// Creates a compact JWS of `claims` with one of the algorithms that the key serves.
     ///
     /// # Errors
-    /// [`KeyError::Missing`] if the key does not serve the algorithm, else [`KeyError::Crypto`].
-    pub fn sign_with(&self, algorithm: Algorithm, claims: &(impl Serialize + ?Sized)) -> Result<String, KeyError> {
-        self.sign_as("JWT", algorithm, claims)
+    /// [`SignError::Issuer`] if `issuers` does not allow the claim `iss`; [`KeyError::Missing`] if the key does not
+    /// serve the algorithm.
+    pub fn sign_with(
+        &self,
+        issuers: &impl IssuerPolicy,
+        algorithm: Algorithm,
+        claims: &(impl Serialize + ?Sized),
+    ) -> Result<String, SignError> {
+        self.sign_as(issuers, "JWT", algorithm, claims)
     }
 
     /// Like [`Self::sign_with`], with another type in the header (RFC 7515 §4.1.9).
@@ -366,25 +374,40 @@ impl SigningKey {
     /// As [`Self::sign_with`].
     pub fn sign_as(
         &self,
+        issuers: &impl IssuerPolicy,
         r#type: &str,
         algorithm: Algorithm,
         claims: &(impl Serialize + ?Sized),
-    ) -> Result<String, KeyError> {
-        let claims = serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?;
-        self.compact(&json!({ "typ": r#type, "kid": self.kid, "alg": algorithm.name() }), algorithm, &claims)
+    ) -> Result<String, SignError> {
+        self.compact(issuers, &json!({ "typ": r#type, "kid": self.kid, "alg": algorithm.name() }), algorithm, claims)
     }
 
     /// Like [`Self::sign_with`], with the claims compressed (RFC 1951). `zip` in a JWS is an extension of AM.
     ///
     /// # Errors
     /// As [`Self::sign_with`].
-    pub fn sign_compressed(&self, algorithm: Algorithm, claims: &impl Serialize) -> Result<String, KeyError> {
-        let claims = serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?;
+    pub fn sign_compressed(
+        &self,
+        issuers: &impl IssuerPolicy,
+        algorithm: Algorithm,
+        claims: &impl Serialize,
+    ) -> Result<String, SignError> {
         let header = json!({ "typ": "JWT", "kid": self.kid, "alg": algorithm.name(), "zip": "DEF" });
-        self.compact(&header, algorithm, &compress_to_vec(&claims, 6))
+        self.compact(issuers, &header, algorithm, claims)
     }
 
-    fn compact(&self, header: &Value, algorithm: Algorithm, payload: &[u8]) -> Result<String, KeyError> {
+    /// Creates a JWS. Every JWT that a key of the cluster signs is made here, after the check of its issuer.
+    fn compact(
+        &self,
+        issuers: &impl IssuerPolicy,
+        header: &Value,
+        algorithm: Algorithm,
+        claims: &(impl Serialize + ?Sized),
+    ) -> Result<String, SignError> {
+        let mut payload = issuer::payload(issuers, claims)?;
+        if header.get("zip").is_some() {
+            payload = compress_to_vec(&payload, 6);
+        }
         let mut jws = URL_SAFE_NO_PAD.encode(header.to_string());
         jws.push('.');
         URL_SAFE_NO_PAD.encode_string(payload, &mut jws);

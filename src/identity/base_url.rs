@@ -237,6 +237,22 @@ impl BaseUrl {
         }
     }
 
+    /// Whether `url` is a base URL that `realm` has for some request, ignoring scheme, letter case of the host and
+    /// default ports. A DNS alias of the realm `asking` counts only if requests can choose the base URL.
+    pub(super) fn may_be_of(app: &AppState, realm: &RealmPath, url: &str, asking: &RealmPath) -> bool {
+        let cluster = Self::of(app);
+        let at = |base: &Self| Named::parse(url.strip_suffix(&base.0.context_path)?);
+        let is_same = |base: &Self| at(base).zip(Named::parse(base.origin())).is_some_and(|(one, own)| one.is_at(&own));
+        let is_known = |named: Named| {
+            let is_own_alias =
+                || app.views().realms.alias(realms::bare_host(&named.authority)).as_ref() == Some(asking);
+            named.is_ours(app, &cluster) && (app.front().base_url_from_request || !is_own_alias())
+        };
+        let own_path = cluster.clone().with(None, BaseUrlSource::of(app, realm).text("contextPath"));
+        Self::fixed(app, realm).is_some_and(|fixed| is_same(&fixed))
+            || [&cluster, &own_path].into_iter().any(|base| is_same(base) || at(base).is_some_and(is_known))
+    }
+
     fn with(self, origin: Option<String>, context_path: Option<&str>) -> Self {
         if origin.is_none() && context_path.is_none() {
             return self;

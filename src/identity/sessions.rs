@@ -141,6 +141,7 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
         app.audit().client_session_started(&data);
         return Ok(Started { token });
     }
+    // `RequestFilter` finds tokens in requests by this hint.
     let minted = Minted::new(HandleKind::Session, 0);
     let command = StartSession {
         hash: minted.hash(),

@@ -14,7 +14,7 @@ use crate::{
         secrets,
     },
     host,
-    identity::sessions::cookies,
+    identity::{request_filter::FORM_COOKIE, sessions::cookies},
 };
 use actix_web::{
     HttpRequest,
@@ -82,10 +82,7 @@ impl Decision<'_> {
     }
 }
 
-/// Name of the cookie that ties forms to a browser.
-const COOKIE: &str = "page";
-
-/// Length of its value: 16 bytes in base64.
+/// Length of the value of [`FORM_COOKIE`]: 16 bytes in base64.
 const COOKIE_LENGTH: usize = 22;
 
 /// A browser without a session. An old form is worth nothing after somebody has signed in or out, because the browser has
@@ -99,7 +96,7 @@ pub struct Browser {
 impl Browser {
     /// Recognizes the browser by its cookie, or gives it a new one.
     pub fn of(request: &HttpRequest) -> Self {
-        let known = request.cookie(COOKIE).filter(|cookie| cookie.value().len() == COOKIE_LENGTH);
+        let known = request.cookie(FORM_COOKIE).filter(|cookie| cookie.value().len() == COOKIE_LENGTH);
         known.map_or_else(Self::renewed, |cookie| Self { cookie: cookie.value().to_owned(), is_new: false })
     }
 
@@ -115,7 +112,8 @@ impl Browser {
 
     /// Returns the cookie to set, if it is new.
     pub fn cookie(&self, app: &AppState, request: &HttpRequest) -> Option<Cookie<'static>> {
-        let cookie = || Cookie::build(COOKIE, self.cookie.clone()).path("/").http_only(true).same_site(SameSite::Lax);
+        let cookie =
+            || Cookie::build(FORM_COOKIE, self.cookie.clone()).path("/").http_only(true).same_site(SameSite::Lax);
         self.is_new.then(|| cookie().secure(cookies::is_secure(app, request)).finish())
     }
 

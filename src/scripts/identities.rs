@@ -5,7 +5,7 @@ use crate::{
     audit::redact,
     state::{
         attributes::text,
-        principal::{named_user, realm_dn, universal_id, user_key},
+        principal::{named_user, realm_dn, resolve_user, universal_id, user_key},
     },
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -22,9 +22,17 @@ pub fn identity(realm: &RealmPath, key: &DocumentKey) -> Value {
 }
 
 /// Returns the user whom a name or a universal id means, as scripts get it; `None` if there is none.
-pub fn user(app: &AppState, realm: &RealmPath, name: &str) -> Option<Value> {
-    let key = user_key(app.views(), realm, &named_user(realm, name)?);
-    app.views().entry(&key).map(|_| identity(realm, &key))
+///
+/// # Errors
+/// If the name is that of one user and the universal id of another. The script must not continue with either.
+pub fn user(app: &AppState, realm: &RealmPath, name: &str) -> Result<Option<Value>, &'static str> {
+    match resolve_user(app.views(), realm, name) {
+        Some(key) => Ok(app.views().entry(&key).map(|_| identity(realm, &key))),
+        None if named_user(realm, name).is_some() => {
+            Err("This is the name of one user and the universal id of another. Delete the user who has it as a name")
+        }
+        None => Ok(None),
+    }
 }
 
 /// Returns the document that a universal id names in `realm`.

@@ -236,7 +236,7 @@ impl Host for Services<'_> {
                 let _waiting = http::WaitingScript::of(self.runner.http);
                 evaluate(*self.runner, name, input).await
             }
-            "user" => Ok(identities::user(app, realm, text("name")).into()),
+            "user" => Ok(identities::user(app, realm, text("name"))?.into()),
             "attributes" => Ok(identities::attributes(app, realm, text("universalId")).into()),
             "groups" => Ok(identities::groups(app, realm, text("universalId")).into()),
             "property" => Ok(answer(self.property(text("name")), text("type"), &mut self.secrets.borrow_mut())),

@@ -1,5 +1,6 @@
 //! Attributes of users: which exist, how their values are stored, and how large a profile may be.
 
+use super::principal::NewName;
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 
@@ -117,7 +118,8 @@ pub fn canonical(name: &str) -> Option<Cow<'_, str>> {
 }
 
 /// Returns the document of a new user, with the attributes that every user has.
-pub fn of_new_user(name: &str) -> Map<String, Value> {
+pub fn of_new_user(name: NewName<'_>) -> Map<String, Value> {
+    let name = name.as_str();
     let attributes = [("uid", name), ("cn", name), ("sn", name), (STATUS, "Active")];
     let mut body: Map<String, Value> =
         attributes.into_iter().map(|(attribute, value)| (attribute.to_owned(), json!([value]))).collect();

@@ -1,7 +1,10 @@
 //! Names of users, groups and agents: document ids, distinguished names (RFC 4514), AM's universal ids, and the
 //! administrator's name.
 
-use crate::{state::views::Views, text::spelling};
+use crate::{
+    state::views::Views,
+    text::{invisible, spelling},
+};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 
 /// User name of the administrator in the top-level realm.
@@ -32,9 +35,27 @@ pub fn user_key(views: &Views, realm: &RealmPath, name: &str) -> DocumentKey {
     former.into_iter().find(|key| views.entry(key).is_some()).unwrap_or(own)
 }
 
+/// Returns the key of the user that `text` names, where it may be a user name or one of the other forms of
+/// [`named_user`]. The user need not exist.
+///
+/// Older versions accepted user names in these forms. Such a name means its own user; if it is also the exact universal
+/// id or directory name of another user of the realm, it means neither.
+pub fn resolve_user(views: &Views, realm: &RealmPath, text: &str) -> Option<DocumentKey> {
+    let literal = user_key(views, realm, text);
+    let parsed = named_user(realm, text).map(|id| user_key(views, realm, &id));
+    if parsed.as_ref() == Some(&literal) || views.entry(&literal).is_none() {
+        return parsed;
+    }
+    let is_exact = |other: &DocumentKey| {
+        let forms = [universal_id(realm, other), user_dn(realm, &other.id)];
+        views.entry(other).is_some() && forms.iter().any(|form| user_id(form) == user_id(text))
+    };
+    (!parsed.as_ref().is_some_and(is_exact)).then_some(literal)
+}
+
 /// Returns the id of the user that `text` names in `realm`: a user name, a universal id of this realm
 /// (`id=demo,ou=user,…`), or a directory name with any suffix (`uid=demo,ou=people,…`). `None` for the universal id of
-/// something else.
+/// something else. Use [`resolve_user`] for text that may be a user name.
 pub fn named_user(realm: &RealmPath, text: &str) -> Option<String> {
     let of_directory = text.split_once(",ou=people,").and_then(|(head, _)| head.strip_prefix("uid="));
     if let Some(name) = of_directory {
@@ -111,6 +132,53 @@ pub fn escaped(value: &str) -> String {
 pub fn is_name(name: &str) -> bool {
     let bounded = !name.is_empty() && name.len() <= 255;
     bounded && name != "." && name != ".." && name.trim() == name && !name.chars().any(char::is_control)
+}
+
+/// Name that a new user, group, client or agent may have: no reader takes it for that of another identity. Existing
+/// identities only need to satisfy [`is_name`].
+#[derive(Clone, Copy, Debug)]
+pub struct NewName<'n>(&'n str);
+
+/// Reason why a new identity cannot have a name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NameError {
+    /// It does not satisfy [`is_name`].
+    #[error("A name must have 1 to 255 bytes, no control characters, and no space at either end.")]
+    Invalid,
+    /// It has the syntax of a reference to an identity.
+    #[error("The name looks like a directory name, universal id or subject of another identity. Choose a plain name.")]
+    Reference,
+    /// It contains an invisible character.
+    #[error("The name contains the invisible or direction character U+{:04X}. Remove it.", u32::from(*.0))]
+    Invisible(char),
+}
+
+impl<'n> NewName<'n> {
+    /// Checks a name.
+    ///
+    /// # Errors
+    /// See [`NameError`].
+    pub fn parse(name: &'n str) -> Result<Self, NameError> {
+        match invisible::find(name) {
+            _ if !is_name(name) => Err(NameError::Invalid),
+            _ if is_reference(name) => Err(NameError::Reference),
+            Some(c) => Err(NameError::Invisible(c)),
+            None => Ok(Self(name)),
+        }
+    }
+
+    /// Returns the name.
+    pub const fn as_str(self) -> &'n str {
+        self.0
+    }
+}
+
+/// Whether `name` has the form of a universal id, the directory name of a user or group, or AM's compound subjects
+/// `(usr!…)` and `(age!…)`. Some readers ignore letter case and spaces in these.
+fn is_reference(name: &str) -> bool {
+    let name = user_id(name).replace(' ', "");
+    let forms = [("id=", ",ou="), ("uid=", ",ou="), ("cn=", ",ou=groups,"), ("(usr!", ")"), ("(age!", ")")];
+    forms.into_iter().any(|(start, later)| name.starts_with(start) && name.contains(later))
 }
 
 #[cfg(test)]

@@ -11,6 +11,21 @@ pub fn decode(element: &str) -> Option<String> {
     String::from_utf8(decoded).ok()
 }
 
+/// Decodes `text` until no escape is left, however often it was encoded. Invalid escapes stay as they are.
+pub fn decode_all(text: &str) -> Vec<u8> {
+    let mut decoded = Vec::with_capacity(text.len());
+    for byte in text.bytes() {
+        decoded.push(byte);
+        while let [.., b'%', high, low] = decoded[..]
+            && let (Some(high), Some(low)) = (hex(high), hex(low))
+        {
+            decoded.truncate(decoded.len() - 3);
+            decoded.push(high << 4 | low);
+        }
+    }
+    decoded
+}
+
 fn hex(digit: u8) -> Option<u8> {
     char::from(digit).to_digit(16).and_then(|digit| u8::try_from(digit).ok())
 }
@@ -39,6 +54,11 @@ mod tests {
             assert_eq!(decode(broken), None, "{broken}");
         }
         assert_eq!(decode("a+b%2Fc%2a").as_deref(), Some("a+b/c*"));
+    }
+
+    #[test]
+    fn nested_escapes_are_decoded() {
+        assert_eq!(decode_all("%41%2542%25%34%33 100% %zz"), b"ABC 100% %zz");
     }
 
     proptest! {

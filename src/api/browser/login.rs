@@ -32,7 +32,7 @@ use crate::{
     },
     crest::{Object, Params},
     crypto::keys::KeyError,
-    identity::{caller, sessions, sessions::cookies},
+    identity::{caller, request_filter::WAITING_COOKIE, sessions, sessions::cookies},
     pages::{csrf::Browser, login::Step, speech::Text},
     text::percent,
 };
@@ -57,11 +57,8 @@ const INDEXES: [(&str, &str); 6] = [
     ("role", "role"),
 ];
 
-/// Cookie with the state of a journey that waits, for browsers without script: they can only open an address again, and
+/// Parameter that continues the journey in [`WAITING_COOKIE`]. Browsers without script can only open a URL again, and
 /// the state does not belong into one.
-const WAITING: &str = "waiting";
-
-/// Parameter of that address.
 const AGAIN: &str = "again";
 
 /// Longest state in the cookie, bytes. Browsers keep 4096 bytes of a cookie (RFC 6265 §6.1).
@@ -190,7 +187,7 @@ impl Login {
     fn waiting(&self) -> Option<(String, Journey)> {
         let Visit { app, http, realm, query, .. } = &self.visit;
         query.get(AGAIN)?;
-        let auth_id = http.cookie(WAITING)?.value().to_owned();
+        let auth_id = http.cookie(WAITING_COOKIE)?.value().to_owned();
         let journey = auth_id::open(app, realm, &auth_id, app.views().now()).ok()?.journey;
         let waits = journey.asked.iter().any(|asked| asked.kind() == Kind::PollingWait.name());
         waits.then_some((auth_id, journey))
@@ -345,7 +342,7 @@ impl Login {
         };
         let mut response = self.with_proof(step.page(frame));
         let waiting = waits.then(|| {
-            let cookie = Cookie::build(WAITING, auth_id.to_owned()).path(http.path().to_owned()).http_only(true);
+            let cookie = Cookie::build(WAITING_COOKIE, auth_id.to_owned()).path(http.path().to_owned()).http_only(true);
             cookie.same_site(SameSite::Strict).secure(cookies::is_secure(app, http)).finish()
         });
         if let Some(cookie) = &waiting {

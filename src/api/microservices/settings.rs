@@ -5,6 +5,7 @@ use crate::{
     app::AppState,
     crest::{Call, Error, Object},
     decisions::exchange::{Backend, Policies, Policy, opa, policy_set::PolicySet, rego::RegoModule, rules},
+    identity::issuers::{self, CUSTOM_ISSUERS, IssuerOwner, RealmIssuers},
     javascript::Failure,
     policy::exchange::{
         attributes::Names,
@@ -18,7 +19,7 @@ use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 
 /// Id of the service.
-pub const SERVICE: &str = "microservices";
+pub const SERVICE: &str = issuers::MICROSERVICES;
 
 /// Default lifetime of tokens, seconds.
 pub const LIFETIME: u64 = 3600;
@@ -87,15 +88,33 @@ fn module(own: Attributes<'_>) -> RegoModule {
     RegoModule::new(own.text("rego").unwrap_or_default(), data, patience(own, "regoTimeout"))
 }
 
+/// Rejects the issuers of other realms. Signing would fail with those of providers. A custom issuer can be shared by a
+/// caller who administers both realms.
+fn check_issuers(call: &Call<'_>, settings: Attributes<'_>) -> Result<(), Error> {
+    for name in CUSTOM_ISSUERS {
+        match settings.text(name).and_then(|issuer| RealmIssuers::new(call.app, call.realm).other_owner(issuer)) {
+            None => {}
+            Some(IssuerOwner::Custom(realm)) if call.signed_in()?.administers(&realm) => {}
+            Some(_) => {
+                let advice = "Choose another value, or leave it empty to use the issuer of this realm";
+                return Err(Error::bad_request(format!("The {name} belongs to another realm. {advice}")));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Checks settings that are about to be stored.
 ///
 /// # Errors
-/// 400 for a module that does not compile; 503 if it cannot be compiled now.
+/// 400 for the issuer of another realm, or a module that does not compile; 503 if it cannot be compiled now.
 pub async fn check(call: &Call<'_>, stored: &Object) -> Result<(), Error> {
+    let document = Value::Object(stored.clone());
+    check_issuers(call, Attributes::of(&document))?;
     if !stored.contains_key("rego") {
         return Ok(());
     }
-    let module = module(Attributes::of(&Value::Object(stored.clone())));
+    let module = module(Attributes::of(&document));
     module.compile(call.app, call.request).await.map_err(|failure| match failure {
         Failure::Busy | Failure::Unavailable(_) | Failure::TooDeep => Unavailable::Overloaded.into(),
         failure => Error::bad_request(format!("The module does not compile. {failure}")),
@@ -130,13 +149,6 @@ fn policies(own: Attributes<'_>) -> Policies {
     };
     let names = own.list("exchangePolicies").unwrap_or_else(|| vec!["policySet"]);
     Policies(names.into_iter().filter_map(policy).collect())
-}
-
-/// Whether a realm's service issues tokens under this name.
-pub fn has_issued(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
-    MicroserviceSettings::of(app, realm).is_some_and(|settings| {
-        [&settings.issuer, &settings.exchange_issuer].into_iter().any(|own| own.as_deref() == Some(issuer))
-    })
 }
 
 /// Settings of a realm.

@@ -23,6 +23,8 @@ use quorate_raft::{
 use serde_json::Value;
 use std::sync::Arc;
 
+mod issuers;
+
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const URL_TYPE: &str = crate::policy::model::built_in::URL;
 

@@ -277,7 +277,7 @@ impl<'r> AuthorizeRequest<'r> {
                     client.response_algorithm,
                     client.response_encryption,
                 )?;
-                let signer = Signer::new(request.app, &provider, &client, client.response_algorithm)?;
+                let signer = Signer::new(request.app, &request.realm, &provider, &client, client.response_algorithm)?;
                 Some(signer.encrypting(request.app, &client, client.response_encryption).await?)
             }
             _ => None,
@@ -392,7 +392,9 @@ async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Result<Checked<
     let details = authorization_details::requested(params, &asked.provider, &asked.client)?;
     let audience = resources::named(params, &asked.client, &asked.settings, &[Parameter::Resource])?;
     let signer = match openid && (types.code || types.id_token) {
-        true => Some(Signer::of_id_tokens(asked.request.app, &asked.provider, &asked.client).await?),
+        true => {
+            Some(Signer::of_id_tokens(asked.request.app, &asked.request.realm, &asked.provider, &asked.client).await?)
+        }
         false => None,
     };
     if signer.is_some() {

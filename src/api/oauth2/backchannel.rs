@@ -89,7 +89,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
         profile.check_client(client)?;
     }
     settings::check(client, profile, app.front()).map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
-    Signer::of_id_tokens(app, provider, client).await?;
+    Signer::of_id_tokens(app, &request.realm, provider, client).await?;
     client.subject(provider, "")?;
     if app.keeps_old_formats() {
         return Err(Error::upgrading());

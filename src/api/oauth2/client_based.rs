@@ -22,13 +22,15 @@ use super::{
     session_reference::SessionReference,
 };
 use crate::{
-    api::microservices::settings as microservices,
     app::AppState,
     crypto::{
-        keys::{self, Algorithm, KeyError, Purpose, Ring, SigningKey, jwe},
+        keys::{self, Algorithm, KeyError, Purpose, Ring, SignError, SigningKey, jwe},
         secrets::{self, HandleKind},
     },
-    identity::base_url::BaseUrl,
+    identity::{
+        base_url::BaseUrl,
+        issuers::{RealmIssuers, has_custom_issuer},
+    },
 };
 use quorate_raft::{GrantId, RealmPath, Seq, Stamp, TokenHash};
 use serde::{Deserialize, Serialize};
@@ -199,16 +201,17 @@ pub fn looks_like_jwt(token: &str) -> bool {
 /// content (RFC 8725 §3.6).
 ///
 /// # Errors
-/// [`KeyError`] if the key does not serve the algorithm.
+/// As [`SigningKey::sign_with`].
 pub fn sign(
+    issuers: &RealmIssuers<'_>,
     key: &SigningKey,
     algorithm: Algorithm,
     settings: &TokenSettings,
     claims: &impl Serialize,
-) -> Result<String, KeyError> {
+) -> Result<String, SignError> {
     match settings.compressed && !settings.encrypted {
-        true => key.sign_compressed(algorithm, claims),
-        false => key.sign_with(algorithm, claims),
+        true => key.sign_compressed(issuers, algorithm, claims),
+        false => key.sign_with(issuers, algorithm, claims),
     }
 }
 
@@ -256,7 +259,7 @@ pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
     };
     (claims.fields, claims.is_standard) = (added_fields(json), is_standard);
     let realm = RealmPath::from(&*claims.realm);
-    let ours = BaseUrl::has_issued(app, &realm, &claims.iss) || microservices::has_issued(app, &realm, &claims.iss);
+    let ours = BaseUrl::has_issued(app, &realm, &claims.iss) || has_custom_issuer(app, &realm, &claims.iss);
     Ok(ours.then(|| Read::Access(Box::new(claims))))
 }
 

@@ -11,7 +11,12 @@
 //! Messages to the client are fixed texts. Internal causes go to the log only.
 
 use super::answer;
-use crate::{authn::attempts::Stopped, crypto::keys::KeyError, state::consensus::Unavailable, telemetry::Cause};
+use crate::{
+    authn::attempts::Stopped,
+    crypto::keys::{KeyError, SignError},
+    state::consensus::Unavailable,
+    telemetry::Cause,
+};
 use actix_web::{
     HttpResponse,
     http::{
@@ -477,6 +482,18 @@ impl From<KeyError> for Error {
     fn from(error: KeyError) -> Self {
         tracing::error!(%error, "cannot sign");
         Self::of(Code::ServerError)
+    }
+}
+
+impl From<SignError> for Error {
+    fn from(error: SignError) -> Self {
+        match error {
+            SignError::Key(error) => error.into(),
+            SignError::Issuer => Self::new(
+                Code::ServerError,
+                "The issuer of the token belongs to another realm or is not a string. Correct the realm's settings",
+            ),
+        }
     }
 }
 

@@ -138,7 +138,9 @@ async fn respond(
         iat: now(request.app).unix_secs(),
         token_introspection: told,
     };
-    let jwt = form.apply(request.app, provider, &client.client, (JwtKind::Introspection, TYPE), &statement).await?;
+    let jwt = form
+        .apply(request.app, &request.realm, provider, &client.client, (JwtKind::Introspection, TYPE), &statement)
+        .await?;
     let mut builder = http_answer::builder(StatusCode::OK);
     Ok(builder.insert_header((header::CONTENT_TYPE, format!("application/{TYPE}"))).body(jwt))
 }

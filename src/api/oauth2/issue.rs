@@ -27,6 +27,7 @@ use crate::{
         keys::{Algorithm, Purpose, Ring},
         secrets::{self, HandleKind, Minted},
     },
+    identity::issuers::RealmIssuers,
 };
 use quorate_raft::{
     Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
@@ -243,9 +244,10 @@ impl Grant<'_> {
                 let mut claims = self.claims(jti, issued, expires);
                 claims.session = self.content.modification.session.map(|session| session.seal(&ring)).transpose()?;
                 claims.origins = origin::seal(&ring, &self.content.modification.origins)?;
+                let issuers = RealmIssuers::new(self.app, self.realm);
                 let signed = match self.settings.has_standard_tokens {
-                    true => key.sign_as("at+jwt", algorithm, &claims.standard())?,
-                    false => client_based::sign(key, algorithm, self.settings, &claims)?,
+                    true => key.sign_as(&issuers, "at+jwt", algorithm, &claims.standard())?,
+                    false => client_based::sign(&issuers, key, algorithm, self.settings, &claims)?,
                 };
                 if self.settings.encrypted { client_based::encrypt(&ring, signed)? } else { signed }
             }

@@ -173,7 +173,7 @@ impl Notice {
                 (true, false) => "SESSION_MAX_TIMEOUT",
             },
         };
-        let signer = Signer::new(app, &provider, &client, client.id_token_algorithm)?;
+        let signer = Signer::new(app, realm, &provider, &client, client.id_token_algorithm)?;
         Ok(Some((address.url.clone(), signer.sign(&claims)?)))
     }
 }

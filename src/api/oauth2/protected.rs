@@ -20,6 +20,7 @@ use crate::{
         keys::Algorithm,
     },
 };
+use quorate_raft::RealmPath;
 use serde::Serialize;
 
 /// Form in which a client gets a kind of response.
@@ -68,6 +69,7 @@ impl Protection {
     pub async fn apply(
         self,
         app: &AppState,
+        realm: &RealmPath,
         provider: &Provider,
         client: &Client,
         (kind, r#type): (JwtKind, &str),
@@ -80,9 +82,11 @@ impl Protection {
             Self::Unknown => {}
         }
         match self {
-            Self::Signed(algorithm) => Signer::new(app, provider, client, Some(algorithm))?.sign_as(r#type, claims),
+            Self::Signed(algorithm) => {
+                Signer::new(app, realm, provider, client, Some(algorithm))?.sign_as(r#type, claims)
+            }
             Self::Both(algorithm, how) => {
-                let signer = Signer::new(app, provider, client, Some(algorithm))?;
+                let signer = Signer::new(app, realm, provider, client, Some(algorithm))?;
                 signer.encrypting(app, client, Some(how)).await?.sign_as(r#type, claims)
             }
             Self::Encrypted(how) => {

@@ -26,6 +26,7 @@ use crate::{
         refresh::RefreshToken,
         secrets,
     },
+    identity::issuers::RealmIssuers,
 };
 use quorate_raft::{
     Span,
@@ -103,7 +104,7 @@ pub fn text(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Re
 }
 
 /// Returns the token in its opaque or client-based form.
-fn formatted(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Result<String, KeyError> {
+fn formatted(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> Result<String, Error> {
     let Format::ClientBased(_) = settings.format else { return Ok(token.reveal()) };
     // Gone already: then the token is of no use in any form.
     let Some(stored) = app.views().refresh(&token.handle().hash) else { return Ok(token.reveal()) };
@@ -133,8 +134,9 @@ fn formatted(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> R
     let ring = app.ring()?;
     // Only this cluster reads the token. HMAC is the fastest algorithm, and gives everybody the same text.
     let key = ring.signer(Purpose::ClientBasedTokens, Algorithm::HS256)?;
-    let signed = client_based::sign(key, Algorithm::HS256, settings, &claims)?;
-    if settings.encrypted { client_based::encrypt(&ring, signed) } else { Ok(signed) }
+    let issuers = RealmIssuers::new(app, &authorization.realm);
+    let signed = client_based::sign(&issuers, key, Algorithm::HS256, settings, &claims)?;
+    Ok(if settings.encrypted { client_based::encrypt(&ring, signed)? } else { signed })
 }
 
 /// Parses a refresh token of either kind; `None` if this server did not issue it. The log decides whether it is valid.

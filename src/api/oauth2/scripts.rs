@@ -26,15 +26,13 @@ use super::{
     client::{Client, RESERVED},
     error::Error,
     issue::now,
-    params::Params,
 };
 use crate::{
-    identity::caller,
+    identity::{caller, request_filter::RequestFilter},
     javascript::Failure,
     scripts::{NoResult, Runner, built_in, identities, sessions},
     state::{consensus::Unavailable, principal::user_key},
 };
-use actix_web::HttpRequest;
 use quorate_raft::{DocumentKey, Kind};
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, sync::Arc};
@@ -92,9 +90,8 @@ async fn run(
     script: &str,
     input: Map<String, Value>,
 ) -> Result<Value, NoResult> {
-    let cookie = &request.app.front().cookie_name;
     let on_demand = |name: &str| match name {
-        "request" => request_properties(request.http, request.realm.as_str(), request.params, cookie),
+        "request" => request_properties(request),
         "client" => client_properties(request, client.0, client.1),
         _ => Value::Null,
     };
@@ -123,20 +120,24 @@ fn session(request: &Request<'_>, owner: &DocumentKey) -> Value {
     caller.map_or(Value::Null, |caller| sessions::session(&caller, now(request.app)))
 }
 
-/// Returns `requestProperties`, without anything that a script could use to act as the caller.
-fn request_properties(http: &HttpRequest, realm: &str, params: &Params<'_>, cookie: &str) -> Value {
+/// Returns `requestProperties`: what passes the [`RequestFilter`], without this realm's own credentials.
+fn request_properties(request: &Request<'_>) -> Value {
+    let (filter, cookie) = (RequestFilter::new(request.app, &request.realm), &request.app.front().cookie_name);
     let mut named: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (name, value) in params.iter().filter(|(name, _)| !SECRET_PARAMETERS.contains(name)) {
-        named.entry(name).or_default().push(value);
+    for (name, value) in request.params.iter() {
+        if !SECRET_PARAMETERS.contains(&name) && filter.allows_parameter(name, value) {
+            named.entry(name).or_default().push(value);
+        }
     }
+    let allowed = filter.headers(request.http.headers());
     let mut headers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (name, value) in http.headers() {
+    for (name, value) in &allowed {
         let name = name.as_str();
         if !SECRET_HEADERS.contains(&name) && !name.eq_ignore_ascii_case(cookie) {
             headers.entry(name).or_default().extend(value.to_str().ok());
         }
     }
-    json!({"uri": http.uri().path(), "realm": realm, "params": named, "headers": headers})
+    json!({"uri": request.http.uri().path(), "realm": request.realm.as_str(), "params": named, "headers": headers})
 }
 
 /// Returns the custom properties of a client.

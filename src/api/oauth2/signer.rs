@@ -24,9 +24,10 @@ use crate::{
             self, Mac, SignatureAlgorithm, Signed,
             encryption::{Encryption, Recipient},
         },
-        keys::{KeyError, Purpose, Ring, sealing},
+        keys::{KeyError, Purpose, Ring, issuer, sealing},
         secrets,
     },
+    identity::issuers::RealmIssuers,
 };
 use quorate_raft::RealmPath;
 use serde::Serialize;
@@ -44,6 +45,9 @@ const LABEL: &str = "mark of signed claims";
 pub struct Signer {
     /// Keys of the cluster.
     pub ring: Arc<Ring>,
+    app: AppState,
+    /// Realm that signs.
+    realm: RealmPath,
     algorithm: SignatureAlgorithm,
     /// Secret of the client, if it is the key.
     secret: Zeroizing<Vec<u8>>,
@@ -72,6 +76,7 @@ impl Signer {
     /// security profile forbids it.
     pub fn new(
         app: &AppState,
+        realm: &RealmPath,
         provider: &Provider,
         client: &Client,
         algorithm: Option<SignatureAlgorithm>,
@@ -92,16 +97,16 @@ impl Signer {
                 secret.ok_or_else(|| Error::new(Code::ServerError, says))?
             }
         };
-        Ok(Self { ring, algorithm, secret, recipient: None })
+        Ok(Self { ring, app: app.clone(), realm: realm.clone(), algorithm, secret, recipient: None })
     }
 
     /// Returns what signs and encrypts the ID tokens of `client`.
     ///
     /// # Errors
     /// As [`Self::new`] and [`recipient`].
-    pub async fn of_id_tokens(app: &AppState, provider: &Provider, client: &Client) -> Result<Self> {
+    pub async fn of_id_tokens(app: &AppState, realm: &RealmPath, provider: &Provider, client: &Client) -> Result<Self> {
         provider.algorithms.check(JwtKind::IdToken, client.id_token_algorithm, client.id_token_encryption)?;
-        let signer = Self::new(app, provider, client, client.id_token_algorithm)?;
+        let signer = Self::new(app, realm, provider, client, client.id_token_algorithm)?;
         signer.encrypting(app, client, client.id_token_encryption).await
     }
 
@@ -127,11 +132,14 @@ impl Signer {
     /// # Errors
     /// As [`Self::sign`].
     pub fn sign_as(&self, r#type: &str, claims: &impl Serialize) -> Result<String> {
+        let issuers = RealmIssuers::new(&self.app, &self.realm);
         let signed = match self.algorithm {
             SignatureAlgorithm::Key(algorithm) => {
-                self.ring.signer(Purpose::OpenId, algorithm)?.sign_as(r#type, algorithm, claims)?
+                self.ring.signer(Purpose::OpenId, algorithm)?.sign_as(&issuers, r#type, algorithm, claims)?
             }
-            SignatureAlgorithm::Secret(mac) => self.sign_with_secret(mac, r#type, claims)?,
+            SignatureAlgorithm::Secret(mac) => {
+                self.sign_with_secret(mac, r#type, &issuer::payload(&issuers, claims)?)?
+            }
         };
         match &self.recipient {
             Some(recipient) => Ok(recipient.encrypt(&signed, Some("JWT"))?),
@@ -139,8 +147,10 @@ impl Signer {
         }
     }
 
-    fn sign_with_secret(&self, mac: Mac, r#type: &str, claims: &impl Serialize) -> Result<String> {
-        let Ok(Value::Object(mut claims)) = serde_json::to_value(claims) else { return Err(KeyError::Crypto.into()) };
+    fn sign_with_secret(&self, mac: Mac, r#type: &str, payload: &[u8]) -> Result<String> {
+        let Ok(Value::Object(mut claims)) = serde_json::from_slice(payload) else {
+            return Err(KeyError::Crypto.into());
+        };
         let mark = sealing::seal(&self.ring, LABEL, &digest(&claims))?;
         claims.insert(MARK.to_owned(), json!({ "sig": mark }));
         Ok(jose::sign_with_secret(mac, &self.secret, r#type, &claims).ok_or(KeyError::Crypto)?)

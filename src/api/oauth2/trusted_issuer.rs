@@ -20,11 +20,7 @@ use crate::{
     api::rest::agents::flat::TRUSTED_JWT_ISSUER,
     app::AppState,
     identity::{agents::by_unique, caller},
-    state::{
-        inheritance,
-        principal::{named_user, user_key},
-        views::Entry,
-    },
+    state::{inheritance, principal::resolve_user, views::Entry},
 };
 use quorate_raft::{DocumentKey, RealmPath};
 use serde_json::{Map, Value};
@@ -84,7 +80,7 @@ impl TrustedIssuer {
         let (app, realm) = (request.app, &request.realm);
         let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
         let owner = self.owner(claims).map_err(invalid)?;
-        let key = named_user(realm, owner).map(|id| user_key(app.views(), realm, &id));
+        let key = resolve_user(app.views(), realm, owner);
         let user = key.and_then(|key| Some((app.views().entry(&key)?, key)));
         let user = user.filter(|(entry, key)| caller::standing(app.views(), key, entry).active);
         let (entry, key) = user.ok_or_else(|| invalid("Not able to read user information."))?;

@@ -94,7 +94,8 @@ impl<'t> UserTokens<'t> {
         };
         let id_token = match scope.iter().any(|scope| **scope == *"openid") {
             true => {
-                let signer = Box::pin(Signer::of_id_tokens(request.app, provider, &client.client)).await?;
+                let signer =
+                    Box::pin(Signer::of_id_tokens(request.app, &request.realm, provider, &client.client)).await?;
                 let draft = id_token::Draft {
                     request,
                     provider,

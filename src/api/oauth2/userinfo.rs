@@ -105,7 +105,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let Some(form) = client.userinfo else { return Ok(http_answer::json(StatusCode::OK, &body)) };
     body.insert("iss".into(), facts.issuer.into());
     body.insert("aud".into(), facts.client.into());
-    let jwt = form.apply(app, &provider, &client, (JwtKind::UserInfo, "JWT"), &body).await?;
+    let jwt = form.apply(app, &realm, &provider, &client, (JwtKind::UserInfo, "JWT"), &body).await?;
     let mut builder = http_answer::builder(StatusCode::OK);
     Ok(builder.insert_header((header::CONTENT_TYPE, "application/jwt")).body(jwt))
 }

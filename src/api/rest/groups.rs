@@ -24,7 +24,7 @@ use crate::{
     },
     state::{
         groups::{EVERYBODY, Group, PRIVILEGES, documents},
-        principal::{is_name, user_id},
+        principal::user_id,
         privileges::Privileges,
     },
 };
@@ -199,9 +199,7 @@ impl Resource for Groups {
         if given.is_some_and(|given| user_id(given) != user_id(name)) {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }
-        if !is_name(name) {
-            return Err(Error::invalid_value("username"));
-        }
+        super::identity::new_name(name, "username")?;
         if exists(name) {
             return Err(create.taken(call, "Resource already exists"));
         }
@@ -210,7 +208,7 @@ impl Resource for Groups {
         body.insert("username".into(), name.into());
         body.insert("cn".into(), json!([name]));
         let blank = Stored { key, revision: Seq(0), privileges: Privileges::NONE, roster: Roster::default(), body };
-        let changes = Changes::of(create.content, &shown(&blank, call.version).content, &blank)?;
+        let changes = Changes::of(call.app.views(), create.content, &shown(&blank, call.version).content, &blank)?;
         beyond(call, changes.privileges)?;
         let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
             Ok(error) => error,
@@ -236,7 +234,7 @@ impl Resource for Groups {
         if content.is_empty() {
             return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
         }
-        let changes = Changes::of(content, &shown(&stored, call.version).content, &stored)?;
+        let changes = Changes::of(call.app.views(), content, &shown(&stored, call.version).content, &stored)?;
         if changes.username.is_some_and(|name| user_id(name) != *stored.key.id) {
             return Err(Error::bad_request("id in path does not match id in request body"));
         }

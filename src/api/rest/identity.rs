@@ -2,8 +2,9 @@
 
 use crate::{
     app::WriteError,
-    crest::Call,
+    crest::{Call, Error},
     identity::names::{absent, rivals},
+    state::principal::{NameError, NewName},
 };
 use quorate_raft::{Refusal, Seq, Write};
 
@@ -47,4 +48,15 @@ pub async fn create_all(call: &Call<'_>, mut writes: Vec<Write>, name: &str, wan
         Err(WriteError::Refused(Refusal::Exists(key))) if rivals.contains(&key) => Err(NotCreated::Taken),
         Err(error) => Err(NotCreated::Other(error)),
     }
+}
+
+/// Checks the name of a new user, group, client or agent. `label` is the attribute in AM's error message.
+///
+/// # Errors
+/// 400 if no new identity may have this name.
+pub fn new_name<'n>(name: &'n str, label: &str) -> Result<NewName<'n>, Error> {
+    NewName::parse(name).map_err(|error| match error {
+        NameError::Invalid => Error::invalid_value(label),
+        NameError::Reference | NameError::Invisible(_) => Error::bad_request(error.to_string()),
+    })
 }

@@ -42,6 +42,27 @@ pub(crate) async fn observed(
     origin::observe(&app, "/am", request, next).await
 }
 
+/// Creates a session of the subject with this document.
+pub(crate) async fn session(app: &AppState, realm: &RealmPath, kind: Kind, id: &str) -> String {
+    let entry = app.document(realm, kind, id).expect("a subject");
+    let minted = Minted::new(HandleKind::Session, 0);
+    let data = SessionData {
+        realm: realm.clone(),
+        subject: DocumentKey::new(realm, kind, id),
+        fence: entry.document.fence,
+        name: entry.json()["username"].as_str().unwrap_or(id).into(),
+        universal_id: universal_id(realm, &DocumentKey::new(realm, kind, id)).as_str().into(),
+        auth_level: 0,
+        max_life: Span::from_secs(7200),
+        max_idle: Span::from_secs(1800),
+        properties: Default::default(),
+    };
+    let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };
+    let outcome = app.propose(Command::CreateSession(create)).await.expect("decided");
+    assert!(matches!(outcome, Outcome::Issued { .. }));
+    minted.reveal()
+}
+
 /// Response.
 pub(crate) struct Reply {
     pub status: u16,
@@ -95,23 +116,7 @@ impl Rig {
 
     /// Creates a session of the subject with this document.
     pub async fn session(&self, realm: &RealmPath, kind: Kind, id: &str) -> String {
-        let entry = self.app.document(realm, kind, id).expect("a subject");
-        let minted = Minted::new(HandleKind::Session, 0);
-        let data = SessionData {
-            realm: realm.clone(),
-            subject: DocumentKey::new(realm, kind, id),
-            fence: entry.document.fence,
-            name: entry.json()["username"].as_str().unwrap_or(id).into(),
-            universal_id: universal_id(realm, &DocumentKey::new(realm, kind, id)).as_str().into(),
-            auth_level: 0,
-            max_life: Span::from_secs(7200),
-            max_idle: Span::from_secs(1800),
-            properties: Default::default(),
-        };
-        let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };
-        let outcome = self.app.propose(Command::CreateSession(create)).await.expect("decided");
-        assert!(matches!(outcome, Outcome::Issued { .. }));
-        minted.reveal()
+        session(&self.app, realm, kind, id).await
     }
 
     /// Creates a request with only the version header.

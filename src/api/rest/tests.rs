@@ -3,6 +3,7 @@
 mod administration;
 mod framework;
 mod login_names;
+mod new_names;
 mod settings;
 
 use super::{

@@ -53,7 +53,7 @@ use crate::{
     identity::{caller::Role, origin},
     state::{
         attributes,
-        principal::{is_name, user_id, user_key},
+        principal::{user_id, user_key},
         privileges::Endpoint,
     },
 };
@@ -295,9 +295,7 @@ impl Resource for Users {
         if name.is_empty() {
             return Err(Error::bad_request("Identity name not provided"));
         }
-        if !is_name(name) {
-            return Err(Error::invalid_value("username"));
-        }
+        let new_name = identity::new_name(name, "username")?;
         let key = DocumentKey::new(call.realm, Kind::User, &user_id(name));
         if call.app.views().entry(&key).is_some() {
             return Err(create.taken(call, "Resource already exists"));
@@ -311,7 +309,7 @@ impl Resource for Users {
         if has_password {
             check_password(password.ok_or_else(required)?)?;
         }
-        let mut body = attributes::of_new_user(name);
+        let mut body = attributes::of_new_user(new_name);
         changes.apply(&mut body)?;
         if let Some(password) = password {
             body.insert(PASSWORD.into(), call.app.passwords().verifier(password).await?.into());

@@ -21,6 +21,7 @@ use crate::{
         jose::SignatureAlgorithm,
         keys::{Algorithm, Purpose},
     },
+    identity::issuers::RealmIssuers,
 };
 use actix_web::web;
 use quorate_raft::{
@@ -233,9 +234,12 @@ impl Reader {
             _ => Algorithm::RS256,
         };
         let (ring, all) = (self.app.ring()?, items.iter().map(|item| self.claims(item)).collect::<Result<Vec<_>>>()?);
+        let (app, realm) = (self.app.clone(), self.stream.receiver.realm.clone());
         let signed = web::block(move || {
-            let key = ring.signer(Purpose::OpenId, algorithm)?;
-            all.iter().map(|claims| Ok(key.sign_as("secevent+jwt", algorithm, claims)?)).collect::<Result<Vec<_>>>()
+            let (key, issuers) = (ring.signer(Purpose::OpenId, algorithm)?, RealmIssuers::new(&app, &realm));
+            all.iter()
+                .map(|claims| Ok(key.sign_as(&issuers, "secevent+jwt", algorithm, claims)?))
+                .collect::<Result<Vec<_>>>()
         });
         signed.await.map_err(|_| Error::of(Code::ServerError))?
     }

@@ -10,7 +10,7 @@ use super::{
 use crate::{
     app::AppState,
     crest::Error,
-    state::principal::{named_user, user_key},
+    state::principal::{resolve_user, user_key},
 };
 use quorate_raft::RealmPath;
 use serde_json::Value;
@@ -102,7 +102,7 @@ impl<'s> Sharer<'s> {
     /// 400 if there is none.
     pub fn subject(&self, name: &str) -> Result<String, Error> {
         let (views, realm) = (self.store.app.views(), self.store.realm);
-        let key = named_user(realm, name.trim()).map(|name| user_key(views, realm, &name));
+        let key = resolve_user(views, realm, name.trim());
         let key = key.filter(|key| views.entry(key).is_some()).ok_or_else(|| Error::bad_request(UNKNOWN_USER))?;
         Ok(key.id.to_string())
     }

@@ -21,7 +21,7 @@ use crate::{
     identity::names::{self, Named},
     state::{
         attributes::{self, ALIASES, stamped, stored},
-        principal::{is_administrator, user_key},
+        principal::{NewName, is_administrator, user_key},
         privileges,
         views::{Entry, Views},
     },
@@ -113,7 +113,9 @@ pub async fn user(
     if app.views().entry(&key).is_some() || !AuthenticationSettings::of(app, realm).userprofile.are_created() {
         return Ok(key);
     }
-    let mut body = attributes::of_new_user(name);
+    let unfit =
+        |error| Undecided::Misconfigured(format!("no profile was created for a directory entry: {error}").into());
+    let mut body = attributes::of_new_user(NewName::parse(name).map_err(unfit)?);
     let own =
         source.attributes(person).filter_map(|(name, values)| Some((name.clone(), stored(&name, &json!(values))?)));
     let own: Vec<_> = own.chain([(ALIASES.to_owned(), json!([alias(person)]))]).collect();

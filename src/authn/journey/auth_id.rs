@@ -17,7 +17,7 @@ use super::{failure::Failure, state::Journey};
 use crate::{
     app::AppState,
     crypto::{
-        keys::{self, KeyError},
+        keys::{self, KeyError, jwe::HEADER_WITHOUT_KID},
         secrets::{HandleKind, hash},
     },
     host,
@@ -32,9 +32,6 @@ use serde::{Deserialize, Serialize};
 
 /// `{"typ":"JWT","alg":"HS256"}`, encoded.
 pub(super) const HEADER: &str = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9";
-
-/// `{"typ":"JWT","alg":"dir","enc":"A256GCM"}`, encoded (RFC 7516 §4).
-const STATE_HEADER: &str = "eyJ0eXAiOiJKV1QiLCJhbGciOiJkaXIiLCJlbmMiOiJBMjU2R0NNIn0";
 
 /// Prefix of AM's session references: site `01`, type `JWT_AUTH`, no server.
 const REFERENCE: &str = "*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQAA*";
@@ -101,9 +98,9 @@ fn state_key(app: &AppState, realm: &RealmPath, otk: &str) -> Result<RandomizedN
 
 /// Returns a compact JWE with direct encryption (RFC 7516 §7.1).
 pub(super) fn encrypt(key: &RandomizedNonceKey, mut state: Vec<u8>) -> Result<String, KeyError> {
-    let nonce = key.seal_in_place_append_tag(Aad::from(STATE_HEADER), &mut state)?;
+    let nonce = key.seal_in_place_append_tag(Aad::from(HEADER_WITHOUT_KID), &mut state)?;
     let (text, tag) = state.split_at_checked(state.len().saturating_sub(TAG)).ok_or(KeyError::Crypto)?;
-    let mut jwe = format!("{STATE_HEADER}..");
+    let mut jwe = format!("{HEADER_WITHOUT_KID}..");
     for (part, separator) in [(nonce.as_ref().as_slice(), "."), (text, "."), (tag, "")] {
         BASE64.encode_string(part, &mut jwe);
         jwe.push_str(separator);
@@ -112,12 +109,12 @@ pub(super) fn encrypt(key: &RandomizedNonceKey, mut state: Vec<u8>) -> Result<St
 }
 
 pub(super) fn decrypt(key: &RandomizedNonceKey, jwe: &str) -> Option<Vec<u8>> {
-    let mut parts = jwe.strip_prefix(STATE_HEADER)?.strip_prefix("..")?.split('.');
+    let mut parts = jwe.strip_prefix(HEADER_WITHOUT_KID)?.strip_prefix("..")?.split('.');
     let (nonce, text, tag) = (parts.next()?, parts.next()?, parts.next()?);
     let nonce = Nonce::try_assume_unique_for_key(&BASE64.decode(nonce).ok()?).ok()?;
     let mut state = BASE64.decode(text).ok()?;
     state.extend(BASE64.decode(tag).ok()?);
-    let length = key.open_in_place(nonce, Aad::from(STATE_HEADER), &mut state).ok()?.len();
+    let length = key.open_in_place(nonce, Aad::from(HEADER_WITHOUT_KID), &mut state).ok()?.len();
     state.truncate(length);
     parts.next().is_none().then_some(state)
 }

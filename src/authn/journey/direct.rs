@@ -40,7 +40,8 @@ pub async fn identify(
     if let Some(service) = service {
         query.append_pair("authIndexType", "service").append_pair("authIndexValue", service);
     }
-    let mut incoming = Incoming::of(app, request, Params::parse(&query.finish())?);
+    app.barrier().await?;
+    let mut incoming = Incoming::of(app, realm, request, Params::parse(&query.finish())?);
     for (name, value) in [(zero_page::USERNAME, username), (zero_page::PASSWORD, password)] {
         set(&mut incoming.headers, name, value)?;
     }

@@ -57,6 +57,7 @@ pub fn enter(scene: &JourneyContext<'_>, journey: &mut Journey, name: &str) -> R
     }
     let node = tree(scene, name)?.entry_node_id.clone();
     journey.at.push(Frame { tree: name.to_owned(), node });
+    journey.attribution.arrive(&journey.at);
     Ok(())
 }
 
@@ -71,9 +72,11 @@ fn follow(scene: &JourneyContext<'_>, journey: &mut Journey, outcome: &str) -> R
     let node_type = place.node_type.as_str();
     record(scene.app, scene.realm, AuthenticationEvent::Node { service: name, node_type, node, outcome, principal });
     journey.note_outcome(node_type, outcome);
+    journey.attribution.leave(&journey.at, node_type, &place.connections);
     if let Some(frame) = journey.at.last_mut() {
         frame.node = next;
     }
+    journey.attribution.arrive(&journey.at);
     Ok(())
 }
 
@@ -105,6 +108,8 @@ pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, mut answers:
             }
             None => visit(scene, journey, &frame, &std::mem::take(&mut answers), &mut headers).await,
         };
+        // No error outcome of an inner tree may catch this.
+        journey.attribution.check()?;
         match step {
             Ok(Step::Outcome(outcome)) => follow(scene, journey, &outcome)?,
             Ok(Step::Enter(_)) => {}

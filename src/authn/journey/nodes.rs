@@ -67,6 +67,7 @@ pub mod things;
 pub mod webauthn;
 
 use super::{
+    attribution,
     callback::{Answer, Callback},
     model::without_nulls,
     scene::JourneyContext,
@@ -299,6 +300,19 @@ pub fn runs(node_type: &str) -> bool {
     TYPES.contains(&node_type) || node_type.starts_with(designed::PREFIX)
 }
 
+impl NodeConfig {
+    /// Runs the node, in a tree, on a page or with the configuration of a script.
+    ///
+    /// # Errors
+    /// See [`Fault`].
+    pub async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let before = Box::new(attribution::before_visit(visit, self)?);
+        let step = self.dispatch(visit).await;
+        attribution::after_visit(visit, self, &before, step.as_ref().ok())?;
+        step
+    }
+}
+
 macro_rules! nodes {
     ($($node_type:literal => $name:ident: $config:path),* $(,)?) => {
         /// Configuration of a node, parsed once per revision.
@@ -331,11 +345,15 @@ macro_rules! nodes {
                 }
             }
 
-            /// Runs the node.
-            ///
-            /// # Errors
-            /// See [`Fault`].
-            pub async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+            /// Returns the type of the node, if it has an implementation in this module.
+            pub const fn node_type(&self) -> Option<&'static str> {
+                match self {
+                    $(Self::$name(_) => Some($node_type),)*
+                    Self::InnerTree(_) | Self::Designed(_) | Self::Unusable(_) => None,
+                }
+            }
+
+            async fn dispatch(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
                 match self {
                     $(Self::$name(config) => apart(config, visit).await,)*
                     Self::InnerTree(inner) => Ok(Step::Enter(inner.tree.clone())),

@@ -227,6 +227,12 @@ impl Visit<'_, '_> {
         }
     }
 
+    /// Returns the user that [`subject`](Self::subject) names, if there is one.
+    pub fn user(&self) -> Option<ManagedUser> {
+        let key = self.subject().ok().filter(|key| key.kind == Kind::User)?;
+        self.scene.app.views().entry(&key).map(|entry| ManagedUser { key, entry })
+    }
+
     /// Returns the object that the journey is about; `None` if there is no such user. Once somebody has authenticated
     /// or was identified, it is that user: a value that is typed later cannot lead to somebody else's profile.
     ///
@@ -235,9 +241,7 @@ impl Visit<'_, '_> {
     pub async fn object(&self, attribute: &str) -> Result<Option<ManagedUser>, Fault> {
         let journey = &self.journey;
         if journey.subject.is_some() || journey.identified.is_some() {
-            let key = self.subject()?;
-            let entry = self.scene.app.views().entry(&key).filter(|_| key.kind == Kind::User);
-            return Ok(entry.map(|entry| ManagedUser { key, entry }));
+            return Ok(self.user());
         }
         let typed = self.typed_identity(attribute).ok_or_else(|| Fault::of("nothing names a user yet"))?;
         find(self.scene, attribute, &typed).await

@@ -8,7 +8,7 @@ use crate::{
         zero_page::{self, Credentials, Headers},
     },
     crest::Params,
-    identity::{base_url::BaseUrl, origin, sessions::cookies},
+    identity::{base_url::BaseUrl, origin, request_filter::RequestFilter, sessions::cookies},
     scripts::Runner,
     text::locales::Locales,
 };
@@ -17,9 +17,10 @@ use quorate_raft::{RealmPath, Stamp};
 use serde_json::{Map, Value};
 use std::net::IpAddr;
 
-/// Parts of the request that journeys use.
+/// Parts of the request that journeys use. Headers, parameters and cookies have passed the realm's [`RequestFilter`],
+/// so nodes may copy them and give them to scripts.
 pub struct Incoming {
-    /// HTTP request without its body.
+    /// HTTP request without its body. It is not filtered.
     pub(super) http: HttpRequest,
     /// Request headers.
     pub headers: HeaderMap,
@@ -27,6 +28,8 @@ pub struct Incoming {
     pub params: Params,
     /// Cookies, by name.
     pub cookies: Vec<(String, String)>,
+    /// Parameter `sessionUpgradeSSOTokenId`. It is not filtered.
+    pub(super) upgrade_token: Option<String>,
     /// Client address, taking trusted proxies into account.
     pub from: Option<IpAddr>,
     /// Run of the server itself, if there is no caller.
@@ -36,21 +39,22 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Reads a request.
-    pub fn of(app: &AppState, request: &HttpRequest, params: Params) -> Self {
-        let cookies = request.cookies().map(|cookies| {
-            cookies.iter().map(|cookie| (cookie.name().to_owned(), cookie.value().to_owned())).collect()
-        });
-        let locales = Locales::of(request.headers(), params.get("locale"));
-        Self {
-            http: request.clone(),
-            headers: request.headers().clone(),
-            params,
-            cookies: cookies.unwrap_or_default(),
-            from: origin::address(app, request),
-            unattended: None,
-            locales,
-        }
+    /// Reads a request to `realm`. Call [`AppState::barrier`] first.
+    pub fn of(app: &AppState, realm: &RealmPath, request: &HttpRequest, mut params: Params) -> Self {
+        let filter = RequestFilter::new(app, realm);
+        let mut cookies = cookies_of(request);
+        cookies.retain(|(name, value)| filter.allows_cookie(name, value));
+        let upgrade_token = params.get("sessionUpgradeSSOTokenId").map(str::to_owned);
+        params.retain(|name, value| filter.allows_parameter(name, value));
+        let headers = filter.headers(request.headers());
+        let locales = Locales::of(&headers, params.get("locale"));
+        let from = origin::address(app, request);
+        Self { http: request.clone(), headers, params, cookies, upgrade_token, from, unattended: None, locales }
+    }
+
+    /// Returns the values of the cookies with this name, also of withheld ones. They must not be copied anywhere.
+    pub fn unfiltered_cookies(&self, name: &str) -> Vec<String> {
+        cookies_of(&self.http).into_iter().filter(|(known, _)| known == name).map(|(_, value)| value).collect()
     }
 
     /// Returns the best of `texts`, which are keyed by locale; `default` if there is none.
@@ -67,6 +71,11 @@ impl Incoming {
     pub fn choose<'t>(&self, texts: &'t Map<String, Value>) -> Option<&'t str> {
         choose(&self.locales, texts)
     }
+}
+
+fn cookies_of(request: &HttpRequest) -> Vec<(String, String)> {
+    let Ok(cookies) = request.cookies() else { return Vec::new() };
+    cookies.iter().map(|cookie| (cookie.name().to_owned(), cookie.value().to_owned())).collect()
 }
 
 fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t str> {
@@ -146,7 +155,7 @@ mod tests {
         let chosen = |header: &str, query: &str| {
             let request = TestRequest::default().insert_header(("Accept-Language", header)).to_http_request();
             let params = Params::parse(query).expect("parameters");
-            Incoming::of(&app, &request, params).localized(texts, "default").to_owned()
+            Incoming::of(&app, &RealmPath::root(), &request, params).localized(texts, "default").to_owned()
         };
         assert_eq!(chosen("de-AT", ""), "Servus");
         assert_eq!(chosen("de", ""), "Servus");
@@ -155,7 +164,8 @@ mod tests {
         assert_eq!(chosen("de", "locale=fr_FR"), "Bonjour");
         assert_eq!(chosen("it, *;q=0.1", ""), "Sign in");
         assert_eq!(chosen("de;q=0, ;q=x,,", ""), "Sign in");
-        let request = Incoming::of(&app, &TestRequest::default().to_http_request(), Params::default());
+        let request =
+            Incoming::of(&app, &RealmPath::root(), &TestRequest::default().to_http_request(), Params::default());
         assert_eq!(request.localized(&Map::new(), "default"), "default");
     }
 }

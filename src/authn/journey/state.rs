@@ -3,7 +3,7 @@
 //! The client stores shared and secure state for the server, encrypted ([`super::auth_id`]). Transient state exists
 //! during one request only. When the journey pauses, transient values that later nodes need become secure state.
 
-use super::{callback::SentCallback, persistent::PendingCookie};
+use super::{attribution::Attribution, callback::SentCallback, persistent::PendingCookie};
 use crate::{
     authn::providers::Request,
     identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
@@ -115,6 +115,15 @@ impl NodeState {
             .or_insert_with(|| secure.cloned().unwrap_or_else(|| Value::Object(Map::new())));
         if let Value::Object(object) = object {
             object.insert(member.to_owned(), value.into());
+        }
+    }
+
+    /// Removes a member of the object at `key` from all kinds of state.
+    pub fn remove_member(&mut self, key: &str, member: &str) {
+        for values in [&mut self.transient, &mut self.secure, &mut self.shared] {
+            if let Some(Value::Object(object)) = values.get_mut(key) {
+                object.remove(member);
+            }
         }
     }
 
@@ -294,6 +303,9 @@ pub struct Journey {
     /// Id of the user whose device, mailbox or answers the caller has shown to have, without a password.
     #[serde(default)]
     pub confirmed: Option<String>,
+    /// User to whom the results so far belong.
+    #[serde(default)]
+    pub attribution: Attribution,
     /// Accounts at other providers.
     #[serde(default)]
     pub elsewhere: ProviderState,
@@ -342,7 +354,7 @@ pub struct Journey {
 impl Journey {
     /// Returns the key of the document of the identity that the journey is about: the authenticated one, else the user
     /// that a node has found, else the user with the name that was typed. All nodes and the end of the journey use
-    /// this, so what is proved for one identity never counts for another.
+    /// this; [`attribution`](super::attribution) handles its changes.
     pub fn identity(&self, views: &Views, realm: &RealmPath) -> Option<DocumentKey> {
         match (&self.subject, &self.identified) {
             (Some((kind, id)), _) => Some(DocumentKey::new(realm, *kind, id)),

@@ -9,7 +9,10 @@ use crate::{
     app::{front::SiteSettings, mail::post_office::PostOffice, put},
 };
 use aws_lc_rs::hmac;
-use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use base64::{
+    Engine,
+    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
+};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use serde_json::{Value, json};
@@ -202,6 +205,16 @@ impl Am {
             ("count", "IncrementLoginCountNode", json!({"identityAttribute": "userName"}), &[("outcome", "SUCCESS")]),
         ];
         self.tree("Registration", &plan).await;
+    }
+
+    /// Stores a script whose id is its name.
+    pub async fn script(&self, name: &str, context: &str, version: &str, source: &str) {
+        let body = json!({
+            "name": name, "description": null, "script": STANDARD.encode(source), "default": false,
+            "language": "JAVASCRIPT", "context": context, "evaluatorVersion": version, "createdBy": "null",
+            "creationDate": 0, "lastModifiedBy": "null", "lastModifiedDate": 0,
+        });
+        self.put(Kind::Script, name, &body).await;
     }
 
     /// Stores the authentication settings of the top-level realm.

@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
 
 mod consent;
+mod foreign_credentials;
 mod people;
+mod user_changes;
 
 const ENDS: &[(&str, &str)] = &[("true", "SUCCESS"), ("false", "FAILURE")];
 

@@ -111,7 +111,7 @@ impl Unattended {
     ) -> Result<Progress, Failure> {
         let pairs = [("noSession", "true"), ("authIndexType", "service"), ("authIndexValue", &self.service)];
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        let mut incoming = Incoming::of(app, request, Params::parse(&query)?);
+        let mut incoming = Incoming::of(app, realm, request, Params::parse(&query)?);
         incoming.unattended = Some(self.clone());
         let settings = AuthenticationSettings::of(app, realm);
         let scene = JourneyContext { app, realm, request: &incoming, settings, now: app.views().now() };

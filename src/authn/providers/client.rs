@@ -5,13 +5,15 @@ use crate::{
     app::AppState,
     crypto::{
         jose::Signed,
-        keys::{Algorithm, Purpose},
+        keys::{Algorithm, Purpose, SignError},
     },
+    identity::issuers::RealmIssuers,
     text::json,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use http_body_util::Full;
 use hyper::{Request as HttpRequest, body::Bytes};
+use quorate_raft::RealmPath;
 use reqwest::Url;
 use serde_json::{Map, Value};
 use std::time::Duration;
@@ -62,6 +64,7 @@ impl Provider {
     pub(super) async fn tokens(
         &self,
         app: &AppState,
+        realm: &RealmPath,
         secret: Option<&str>,
         request: &Request,
         code: &str,
@@ -75,7 +78,7 @@ impl Provider {
         if settings.challenge.is_some() && !request.verifier.is_empty() {
             form.append_pair("code_verifier", &request.verifier);
         }
-        let header = self.authenticate(app, secret, &url, &mut form)?;
+        let header = self.authenticate(app, realm, secret, &url, &mut form)?;
         let mut post = HttpRequest::post(url.as_str())
             .header("content-type", "application/x-www-form-urlencoded")
             .header("accept", "application/json");
@@ -95,6 +98,7 @@ impl Provider {
     fn authenticate(
         &self,
         app: &AppState,
+        realm: &RealmPath,
         secret: Option<&str>,
         url: &Url,
         form: &mut form_urlencoded::Serializer<'_, String>,
@@ -109,7 +113,7 @@ impl Provider {
             Method::Post => form.append_pair("client_id", id).append_pair("client_secret", secret()?),
             Method::None => form.append_pair("client_id", id),
             Method::PrivateKeyJwt => {
-                let assertion = self.assertion(app, url);
+                let assertion = self.assertion(app, realm, url);
                 let assertion =
                     assertion.map_err(|error| NoProfile::of(format!("nothing was signed for it: {error}")))?;
                 form.append_pair("client_id", id)
@@ -121,14 +125,15 @@ impl Provider {
     }
 
     /// Returns a JWT with which this server authenticates (RFC 7523 §3), signed like ID tokens.
-    fn assertion(&self, app: &AppState, url: &Url) -> Result<String, crate::crypto::keys::KeyError> {
+    fn assertion(&self, app: &AppState, realm: &RealmPath, url: &Url) -> Result<String, SignError> {
         let id = self.settings.client_id.as_str();
         let now = app.views().now().unix_secs();
         let life = self.settings.assertion_life.clamp(10, 3600);
         let claims = serde_json::json!({
             "iss": id, "sub": id, "aud": url.as_str(), "jti": random(), "iat": now, "exp": now + life,
         });
-        app.ring()?.signer(Purpose::OpenId, Algorithm::RS256)?.sign(&claims)
+        let issuers = RealmIssuers::new(app, realm);
+        app.ring()?.signer(Purpose::OpenId, Algorithm::RS256)?.sign_with(&issuers, Algorithm::RS256, &claims)
     }
 
     /// Returns the profile of the owner of an access token.
@@ -155,13 +160,19 @@ impl Provider {
     }
 
     /// Whether an access token was issued to this client. Others could bring tokens that people gave to them.
-    pub(super) async fn is_ours(&self, app: &AppState, secret: Option<&str>, token: &str) -> Result<bool, NoProfile> {
+    pub(super) async fn is_ours(
+        &self,
+        app: &AppState,
+        realm: &RealmPath,
+        secret: Option<&str>,
+        token: &str,
+    ) -> Result<bool, NoProfile> {
         let configured = &self.settings.introspection_endpoint;
         let url = self.endpoint(app, configured, |metadata| &metadata.introspection_endpoint).await;
         let url = url.ok_or_else(|| NoProfile::of("its introspectEndpoint is not known"))?;
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.append_pair("token", token);
-        let header = self.authenticate(app, secret, &url, &mut form)?;
+        let header = self.authenticate(app, realm, secret, &url, &mut form)?;
         let mut post = HttpRequest::post(url.as_str()).header("content-type", "application/x-www-form-urlencoded");
         if let Some(header) = header {
             post = post.header("authorization", header);
@@ -170,5 +181,24 @@ impl Provider {
         let told = json::object(&body, MAX_VALUES).unwrap_or_default();
         let is_active = told.get("active") == Some(&Value::Bool(true));
         Ok(is_active && told.get("client_id").is_some_and(|id| *id == *self.settings.client_id))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{authn::providers::settings::ProviderSettings, testing};
+    use serde_json::json;
+
+    #[actix_web::test]
+    async fn a_client_id_cannot_be_the_issuer_of_another_realm() {
+        let (app, _alone) = testing::app().await;
+        let url = Url::parse("https://provider.example/token").expect("a URL");
+        let sign = |client_id: &str| {
+            let provider = Provider::new(ProviderSettings::read(&json!({"clientId": client_id})));
+            provider.assertion(&app, &"/beta".into(), &url).map(drop)
+        };
+        assert_eq!(sign("shop"), Ok(()));
+        assert_eq!(sign("https://am.example.com:8443/am/oauth2"), Err(SignError::Issuer));
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     },
     authn::journey::testing::Am,
     crypto::{
-        keys::{Algorithm, Purpose},
+        keys::{Algorithm, Purpose, issuer::AnyIssuer},
         secrets::s256,
     },
     testing,
@@ -52,7 +52,8 @@ type Shared = web::Data<(AppState, String, Arc<Mutex<BTreeMap<String, Grant>>>)>
 
 fn sign(app: &AppState, claims: &Value) -> String {
     let ring = app.ring().expect("keys");
-    ring.signer(Purpose::OpenId, Algorithm::RS256).expect("a key").sign(claims).expect("signs")
+    let key = ring.signer(Purpose::OpenId, Algorithm::RS256).expect("a key");
+    key.sign_with(&AnyIssuer, Algorithm::RS256, claims).expect("signs")
 }
 
 async fn metadata(shared: Shared) -> HttpResponse {

@@ -58,7 +58,7 @@ async fn only_what_the_provider_says_about_this_request_counts() {
         let provider = provider(more.clone());
         let (request, address) = asked(&am, &provider).await;
         let back = there.sign_in_as(&address, &ann, &of_token);
-        let profile = provider.profile(&am.rig.app, Some(SECRET), &request, &answer(&back)).await;
+        let profile = provider.profile(&am.rig.app, &"/".into(), Some(SECRET), &request, &answer(&back)).await;
         let subject = profile.map(|profile| profile.subject);
         let expected = expected.map(str::to_owned).map_err(NoProfile::of);
         assert_eq!(subject, expected, "{more} {of_token}");
@@ -78,7 +78,7 @@ async fn an_answer_counts_for_its_request() {
     let app = &am.rig.app;
     let ask = async |request: &Request, answer: &Answer| {
         provider
-            .profile(app, Some(SECRET), request, answer)
+            .profile(app, &"/".into(), Some(SECRET), request, answer)
             .await
             .map(|profile| profile.subject)
             .map_err(|it| it.to_string())
@@ -109,9 +109,11 @@ async fn a_provider_that_is_away_or_not_secure_is_named() {
     let provider = Provider::new(ProviderSettings::read(&said));
     let (request, _) = asked(&am, &provider).await;
     let answer = Answer { state: request.state.clone(), code: Some("x".into()), ..Answer::default() };
-    let failed = provider.profile(&am.rig.app, Some(SECRET), &request, &answer).await.expect_err("nobody is there");
+    let failed =
+        provider.profile(&am.rig.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("nobody is there");
     assert!(failed.to_string().starts_with("its token endpoint at 127.0.0.1 does not answer"), "{failed}");
     let ordinary = Am::new().await;
-    let failed = provider.profile(&ordinary.rig.app, Some(SECRET), &request, &answer).await.expect_err("no https");
+    let failed =
+        provider.profile(&ordinary.rig.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("no https");
     assert!(failed.to_string().ends_with("only https is allowed"), "{failed}");
 }

@@ -10,6 +10,10 @@ use serde_json::{Value, json};
 /// Length of the authentication tag, in bytes.
 const TAG_LEN: usize = 16;
 
+/// `{"typ":"JWT","alg":"dir","enc":"A256GCM"}`, encoded (RFC 7516 §4): the header of journey states and
+/// persistent cookies.
+pub const HEADER_WITHOUT_KID: &str = "eyJ0eXAiOiJKV1QiLCJhbGciOiJkaXIiLCJlbmMiOiJBMjU2R0NNIn0";
+
 /// Returns the cipher for a purpose.
 pub(super) fn cipher(key: &SigningKey, label: &str) -> Result<RandomizedNonceKey, KeyError> {
     let derived = key.derived(label)?;

@@ -179,11 +179,13 @@ async fn compressed_claims_are_unpacked_up_to_a_limit() {
     let ring = app.ring().expect("keys");
     let key = ring.signer(Purpose::ClientBasedTokens, Algorithm::ES256).expect("mapped");
     let [fits, too_long] = [MAX_INFLATED_BYTES - 100, MAX_INFLATED_BYTES].map(|n| json!({ "a": "a".repeat(n) }));
-    let sign = |claims: &Value| key.sign_compressed(Algorithm::ES256, claims).expect("signs");
+    let sign = |claims: &Value| key.sign_compressed(&issuer::AnyIssuer, Algorithm::ES256, claims).expect("signs");
     assert_eq!(verify(&ring, &sign(&fits)), Some(fits));
     assert_refused(&app, &ring, &sign(&too_long), "too long");
     for zip in [json!("DEF"), json!("GZIP"), json!(true)] {
         let header = json!({ "alg": "ES256", "kid": key.kid, "zip": zip });
-        assert_refused(&app, &ring, &key.compact(&header, Algorithm::ES256, b"{}").expect("signs"), "not deflated");
+        let message = [header.to_string(), "{}".to_owned()].map(|part| URL_SAFE_NO_PAD.encode(part)).join(".");
+        let signature = URL_SAFE_NO_PAD.encode(key.signature(message.as_bytes()).expect("signs"));
+        assert_refused(&app, &ring, &format!("{message}.{signature}"), "not deflated");
     }
 }

@@ -29,14 +29,18 @@ pub fn normal(presented: &str) -> Option<Cow<'_, str>> {
     if !text.contains(['+', '/', '=', '@', '#']) {
         return Some(text);
     }
-    let substituted = text.chars().map(|c| match c {
+    Some(Cow::Owned(text.chars().map(c66).collect()))
+}
+
+/// Applies the c66 substitution to one character.
+pub const fn c66(c: char) -> char {
+    match c {
         '+' => '-',
         '/' => '_',
         '=' => '.',
         '@' | '#' => '*',
         other => other,
-    });
-    Some(Cow::Owned(substituted.collect()))
+    }
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ use crate::{
     },
     crest::{Object, Params},
     crypto::secrets::sha256,
-    identity::{realms, sessions::cookies},
+    identity::{realms, request_filter::PARKED_COOKIE_PREFIX, sessions::cookies},
     pages::speech::Text,
 };
 use actix_web::{
@@ -40,9 +40,6 @@ use actix_web::{
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use reqwest::Url;
 use serde_json::Value;
-
-/// Start of the names of cookies with a journey. What follows depends on `state`.
-const COOKIE: &str = "journey-";
 
 /// Most logins that can be at a provider at the same time: proxies refuse long headers.
 const MAX_AWAY: usize = 4;
@@ -72,7 +69,7 @@ pub(super) fn is_of_answer(name: &str) -> bool {
 fn cookie_name(state: &str) -> String {
     let hash = sha256(state.as_bytes());
     let start = hash.get(..6).unwrap_or_default();
-    format!("{COOKIE}{}", URL_SAFE_NO_PAD.encode(start))
+    format!("{PARKED_COOKIE_PREFIX}{}", URL_SAFE_NO_PAD.encode(start))
 }
 
 /// Returns the journey to which an answer belongs.
@@ -144,7 +141,13 @@ impl Login {
         let mut response = self.visit.leave(url);
         let away: Vec<String> = http.cookies().map_or_else(
             |_| Vec::new(),
-            |cookies| cookies.iter().map(|it| it.name().to_owned()).filter(|name| name.starts_with(COOKIE)).collect(),
+            |cookies| {
+                cookies
+                    .iter()
+                    .map(|it| it.name().to_owned())
+                    .filter(|name| name.starts_with(PARKED_COOKIE_PREFIX))
+                    .collect()
+            },
         );
         let over =
             away.into_iter().rev().skip(MAX_AWAY - 1).map(|name| self.cookie(name, String::new(), Duration::ZERO));

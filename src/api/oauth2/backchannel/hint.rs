@@ -18,7 +18,7 @@ use crate::{
         provider::Provider,
     },
     crypto::jose::Signed,
-    state::principal::{named_user, user_key},
+    state::principal::resolve_user,
 };
 use quorate_raft::DocumentKey;
 
@@ -37,9 +37,8 @@ pub async fn user(request: &Request<'_>, provider: &Provider, asker: &Authentica
         [None, None, Some(token)] => of_hint_token(request, provider, asker, token).await?,
         _ => return Err(Error::invalid_request("Send exactly one of login_hint, id_token_hint and login_hint_token")),
     };
-    let id = named_user(&request.realm, &name).filter(|id| id.len() <= MAX_BYTES);
-    let id = id.ok_or_else(|| Error::invalid_request("The hint must be a user name"))?;
-    Ok(user_key(request.app.views(), &request.realm, &id))
+    let user = resolve_user(request.app.views(), &request.realm, &name).filter(|user| user.id.len() <= MAX_BYTES);
+    user.ok_or_else(|| Error::invalid_request("The hint must be a user name"))
 }
 
 fn of_id_token(request: &Request<'_>, asker: &AuthenticatedClient, token: &str) -> Option<String> {

@@ -195,7 +195,7 @@ async fn id_token_alone(
     profile: &serde_json::Value,
 ) -> Result<TokenResponse> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
-    let signer = Signer::of_id_tokens(request.app, provider, &client.client).await?;
+    let signer = Signer::of_id_tokens(request.app, &request.realm, provider, &client.client).await?;
     let draft = id_token::Draft {
         request,
         provider,

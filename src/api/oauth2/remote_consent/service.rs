@@ -16,6 +16,7 @@ use crate::{
         },
         keys::Purpose,
     },
+    identity::issuers::RealmIssuers,
     identity::{agents::TYPE, party_keys::PartyKeys},
     state::{inheritance, views::Entry},
 };
@@ -167,7 +168,8 @@ impl<'a> ConsentService<'a> {
         let secret = || Secrets::compile(&self.agent).current(app);
         let mut jwt = match self.signature(&REQUEST)? {
             SignatureAlgorithm::Key(algorithm) => {
-                app.ring()?.signer(Purpose::OpenId, algorithm)?.sign_with(algorithm, claims)?
+                let issuers = RealmIssuers::new(app, &self.asked.request.realm);
+                app.ring()?.signer(Purpose::OpenId, algorithm)?.sign_with(&issuers, algorithm, claims)?
             }
             SignatureAlgorithm::Secret(mac) => secret()
                 .and_then(|secret| jose::sign_with_secret(mac, &secret, "JWT", claims))

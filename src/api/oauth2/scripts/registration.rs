@@ -89,9 +89,8 @@ async fn run(
     client: Value,
     [body, statement]: [&Object; 2],
 ) -> Result<Value> {
-    let cookie = &request.app.front().cookie_name;
     let input = Object::from_iter([
-        ("request".to_owned(), request_properties(request.http, request.realm.as_str(), request.params, cookie)),
+        ("request".to_owned(), request_properties(request)),
         ("requestBody".to_owned(), json!(body)),
         ("operation".to_owned(), operation.into()),
         ("clientIdentity".to_owned(), client),

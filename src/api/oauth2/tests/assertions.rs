@@ -17,7 +17,10 @@ pub(super) const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-b
 /// Signs as a client does. In these tests, it has a key of the cluster.
 pub(super) fn signed(world: &World, algorithm: Algorithm, claims: &Value) -> String {
     let ring = world.app.ring().expect("keys");
-    ring.signer(Purpose::OpenId, algorithm).expect("a key").sign_with(algorithm, claims).expect("signs")
+    ring.signer(Purpose::OpenId, algorithm)
+        .expect("a key")
+        .sign_with(&crate::crypto::keys::issuer::AnyIssuer, algorithm, claims)
+        .expect("signs")
 }
 
 pub(super) fn jwk(world: &World, algorithm: Algorithm) -> Value {

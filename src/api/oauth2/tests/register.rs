@@ -239,7 +239,8 @@ async fn a_software_statement_goes_before_the_request() {
     let base = json!({ "redirect_uris": ["https://elsewhere.example/cb"], "token_endpoint_auth_method": "none" });
     let said = json!({ "iss": PUBLISHER, "client_name": "Shop", "redirect_uris": [CALLBACK] });
     let with = |claims: &Value| {
-        let statement = key.sign_with(Algorithm::ES256, claims).expect("signs");
+        let statement =
+            key.sign_with(&crate::crypto::keys::issuer::AnyIssuer, Algorithm::ES256, claims).expect("signs");
         merged(base.clone(), &json!({ "software_statement": statement }))
     };
     let sent = with(&said);

@@ -13,7 +13,10 @@ use crate::{
 /// Signs as a client does. In these tests, it has a key of the cluster.
 fn signed(world: &World, algorithm: Algorithm, claims: &Value) -> String {
     let ring = world.app.ring().expect("keys");
-    ring.signer(Purpose::OpenId, algorithm).expect("a key").sign_with(algorithm, claims).expect("signs")
+    ring.signer(Purpose::OpenId, algorithm)
+        .expect("a key")
+        .sign_with(&crate::crypto::keys::issuer::AnyIssuer, algorithm, claims)
+        .expect("signs")
 }
 
 fn with_key(world: &World, algorithm: Algorithm, more: &Value) -> Value {

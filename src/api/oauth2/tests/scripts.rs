@@ -97,3 +97,24 @@ async fn a_script_decides_on_scope() {
     let failed = (500, "server_error".into(), "Error while running validate scope script".into());
     assert_eq!(world.issue("read").await.error(), failed, "no function");
 }
+
+#[actix_web::test]
+async fn request_properties_have_no_session_token_of_another_realm() {
+    let world = World::new().await;
+    let source = "accessToken.addExtraData('seen', String(requestProperties.requestParams));";
+    world.script(SCRIPT, "OAUTH2_ACCESS_TOKEN_MODIFICATION", source).await;
+    world.client("/alpha", "c", modified_by(SCRIPT)).await;
+    let token = crate::api::rest::testing::session(&world.app, &"/".into(), Kind::User, "amadmin").await;
+    let goto = format!("https://app.example/?sso={token}");
+    let asked = [
+        ("grant_type", "client_credentials"),
+        ("scope", "read"),
+        ("client_id", "c"),
+        ("client_secret", SECRET),
+        ("goto", &goto),
+        ("theme", "dark"),
+    ];
+    let response = world.post("access_token", &asked).await.json();
+    let seen = response["seen"].as_str().expect("the parameters");
+    assert!(seen.contains("dark") && !seen.contains(&token), "{seen}");
+}

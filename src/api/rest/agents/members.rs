@@ -218,6 +218,7 @@ impl Agents {
         if self.find(call, id).is_ok() {
             return Err(create.taken(call, EXISTS));
         }
+        identity::new_name(id, "Name")?;
         // Always 409, because an update would fail too.
         let in_use = || Error::new(409, format!("The name {id} is in use in this realm"));
         let wanted = Named::Agent(self.0.kind);

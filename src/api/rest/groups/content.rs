@@ -7,9 +7,9 @@ use crate::{
     crest::{Error, Item, Object, Version, scan::Rows},
     state::{
         groups::{EVERYBODY, MEMBERS, PRIVILEGES, group_id},
-        principal::{group_dn, named_user, universal_id, user_dn},
+        principal::{group_dn, resolve_user, universal_id, user_dn},
         privileges::{Privilege, Privileges},
-        views::{Ordered, Row},
+        views::{Ordered, Row, Views},
     },
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath, Refusal, Seq};
@@ -77,7 +77,7 @@ pub fn check_count(members: usize) -> Result<(), Error> {
 }
 
 /// Returns the sorted user ids that a list names.
-fn members(realm: &RealmPath, list: &Value) -> Result<Vec<Arc<str>>, Error> {
+fn members(views: &Views, realm: &RealmPath, list: &Value) -> Result<Vec<Arc<str>>, Error> {
     let invalid = || Error::invalid_value(MEMBERS);
     let list = match list {
         Value::Array(list) => list.as_slice(),
@@ -86,7 +86,7 @@ fn members(realm: &RealmPath, list: &Value) -> Result<Vec<Arc<str>>, Error> {
     };
     let one = |value: &Value| {
         let text = value.as_str().filter(|text| !text.is_empty() && text.len() <= 1024).ok_or_else(invalid)?;
-        named_user(realm, text).map(Arc::from).ok_or_else(|| no_user(text))
+        resolve_user(views, realm, text).map(|user| user.id).ok_or_else(|| no_user(text))
     };
     let mut members = list.iter().map(one).collect::<Result<Vec<Arc<str>>, Error>>()?;
     members.sort_unstable();
@@ -126,7 +126,7 @@ impl<'c> Changes<'c> {
     ///
     /// # Errors
     /// 400 for an unknown member or an invalid value.
-    pub fn of(content: &'c Object, current: &Object, stored: &Stored) -> Result<Self, Error> {
+    pub fn of(views: &Views, content: &'c Object, current: &Object, stored: &Stored) -> Result<Self, Error> {
         let realm = &stored.key.realm;
         let mut changes = Self {
             username: None,
@@ -150,7 +150,7 @@ impl<'c> Changes<'c> {
                     if std::mem::replace(&mut listed, true) {
                         return Err(Error::invalid_value(MEMBERS)); // listed twice, in two places
                     }
-                    changes.members = members(realm, list)?;
+                    changes.members = members(views, realm, list)?;
                 }
             } else if name.eq_ignore_ascii_case("username") {
                 changes.username = Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?);

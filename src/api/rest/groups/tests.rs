@@ -133,7 +133,9 @@ async fn every_mistake_is_told_and_changes_nothing() {
         roster: Roster::default(),
         body: Object::new(),
     };
-    let refusal = Changes::of(&Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full).err();
+    let refusal =
+        Changes::of(rig.app.views(), &Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full)
+            .err();
     assert_eq!(refusal, Some(Error::bad_request("A group cannot have more than 250000 members")));
     rig.group(ALPHA, "x", &["ann"], &[]).await;
     let empty = error(&rig, "PUT", &format!("{GROUPS}/x"), json!({})).await;

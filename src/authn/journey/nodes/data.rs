@@ -113,7 +113,7 @@ pub struct CookiePresenceDecision {
 
 impl Node for CookiePresenceDecision {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        Step::decided(visit.scene.request.cookies.iter().any(|(name, _)| *name == self.cookie_name))
+        Step::decided(!visit.scene.request.unfiltered_cookies(&self.cookie_name).is_empty())
     }
 }
 

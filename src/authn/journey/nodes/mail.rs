@@ -145,7 +145,9 @@ impl Node for OneTimePasswordSmtpSender {
         let known = known.or_else(|| text(&collected(visit), &self.email_attribute));
         let to = match known {
             Some(known) => Some(known),
-            None => visit.object(USER_NAME).await?.and_then(|user| user.text(&self.email_attribute)),
+            // The user who gets the code must be the one who gets the session, whatever `userName` was collected.
+            None if visit.subject().is_ok() => visit.user().and_then(|user| user.text(&self.email_attribute)),
+            None => visit.pinned_object(USER_NAME).await?.and_then(|user| user.text(&self.email_attribute)),
         };
         let to = to.ok_or_else(|| Fault::of("the user has no address"))?;
         let reader = visit.scene.request;

@@ -32,7 +32,7 @@ use std::fmt::Write as _;
 use zeroize::Zeroizing;
 
 /// State key of a device that will be stored later.
-const POSTPONED: &str = "oathDeviceProfile";
+pub const POSTPONED: &str = "oathDeviceProfile";
 /// Longest secret, bytes.
 const MAX_SECRET_BYTES: usize = 64;
 /// Largest number of counters or time steps to search.

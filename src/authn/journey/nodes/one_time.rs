@@ -12,8 +12,11 @@ use crate::{
 use serde::Deserialize;
 use serde_json::Value;
 
-const PASSWORD: &str = "oneTimePassword";
-const TIMESTAMP: &str = "oneTimePasswordTimestamp";
+/// Key of the code in the state.
+pub const PASSWORD: &str = "oneTimePassword";
+
+/// Key of the time at which the code was generated.
+pub const TIMESTAMP: &str = "oneTimePasswordTimestamp";
 
 /// `OneTimePasswordGeneratorNode`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]

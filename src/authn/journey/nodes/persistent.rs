@@ -94,10 +94,9 @@ impl Node for PersistentCookieDecision {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
         let name = self.cookie.name(visit)?;
         let node = format!("PersistentCookieDecisionNode/{}", visit.id);
-        let cookies = visit.scene.request.cookies.iter();
-        let mut named = cookies.filter(|(known, _)| known == name).map(|(_, value)| value);
+        let cookies = visit.scene.request.unfiltered_cookies(name);
         // If there are two cookies with this name, an attacker may have set one of them.
-        let (Some(cookie), None) = (named.next(), named.next()) else {
+        let [cookie] = cookies.as_slice() else {
             return Step::decided(false);
         };
         let Some(opened) = persistent::open(visit.scene, &node, name, cookie)? else {

@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 pub const TYPES: [&str; 2] = ["PushAuthenticationSenderNode", "PushResultVerifierNode"];
 
 /// Key in shared state: the time until which the user can answer, milliseconds.
-const UNTIL: &str = "pushMessageExpires";
+pub const UNTIL: &str = "pushMessageExpires";
 
 /// Default time for the answer, milliseconds.
 const TIMEOUT: u64 = 120_000;

@@ -30,7 +30,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 /// State key of the claims of the JWT, for scripts.
-const CLAIMS: &str = "org.forgerock.am.iot.jwt.pop.verified_claims";
+pub const CLAIMS: &str = "org.forgerock.am.iot.jwt.pop.verified_claims";
 
 /// State key of the [`Terms`] for a registration later in the journey.
 const TERMS: &str = "IotAuthenticationNode.terms";

@@ -21,7 +21,7 @@ use serde_json::json;
 /// Runs `test` as a node would, in the top-level realm.
 async fn on_scene<T>(am: &Am, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
     let (app, realm) = (&am.rig.app, RealmPath::root());
-    let request = Incoming::of(app, &TestRequest::default().to_http_request(), Params::default());
+    let request = Incoming::of(app, &realm, &TestRequest::default().to_http_request(), Params::default());
     let settings = AuthenticationSettings::of(app, &realm);
     test(&JourneyContext { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
 }

@@ -32,7 +32,7 @@ use crate::{
     },
     state::{
         attributes::{self, ALIASES, STATUS, canonical, is_own, stamped},
-        principal::{is_administrator, is_name, user_id, user_key},
+        principal::{NameError, NewName, is_administrator, user_id, user_key},
     },
 };
 use quorate_raft::{DocumentKey, Precondition, Refusal};
@@ -333,15 +333,17 @@ pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft
 pub async fn create(scene: &JourneyContext<'_>, draft: &Draft) -> Result<Written, Fault> {
     let refused = |reason: &str| Ok(Written::Refused(reason.to_owned()));
     let name = draft.values.get(USER_NAME).and_then(Value::as_str).unwrap_or_default();
-    if !is_name(name) {
-        return refused("A user name is needed.");
-    }
+    let new_name = match NewName::parse(name) {
+        Ok(name) => name,
+        Err(NameError::Invalid) => return refused("A user name is needed."),
+        Err(error) => return refused(&error.to_string()),
+    };
     let views = scene.app.views();
     let key = user_key(views, scene.realm, name);
     if views.entry(&key).is_some() || names::is_taken(views, scene.realm, name, Named::User) {
         return refused(NAME_TAKEN);
     }
-    let mut body = attributes::of_new_user(name);
+    let mut body = attributes::of_new_user(new_name);
     if let Err(reason) = fill(&mut body, draft, &UserSettings::of(scene.app, scene.realm), true) {
         return refused(&reason);
     }

@@ -30,7 +30,7 @@ use std::sync::Arc;
 const CHALLENGE: &str = "DeviceSigningVerifierNode.CHALLENGE";
 
 /// State key of the JWS, for scripts.
-const JWS: &str = "DeviceSigningVerifierNode.JWT";
+pub const JWS: &str = "DeviceSigningVerifierNode.JWT";
 
 /// State key of the reason for a failure.
 const FAILURE: &str = "DeviceSigningVerifierNode.FAILURE";

@@ -101,7 +101,7 @@ impl ProviderLogin<'_> {
                     tracing::info!(realm = %visit.scene.realm, provider = self.name, error, "a provider let nobody in");
                     return Ok(Progress::Interrupted);
                 }
-                Some(answer) => self.provider.profile(app, self.secret, &request, &answer).await,
+                Some(answer) => self.provider.profile(app, visit.scene.realm, self.secret, &request, &answer).await,
             },
         };
         match profile {
@@ -148,7 +148,7 @@ impl ProviderLogin<'_> {
         if token.is_empty() {
             return Err(Fault::of("the app sent no token of the provider"));
         }
-        Ok(self.provider.native(visit.scene.app, self.secret, request, kind, token).await)
+        Ok(self.provider.native(visit.scene.app, visit.scene.realm, self.secret, request, kind, token).await)
     }
 }
 

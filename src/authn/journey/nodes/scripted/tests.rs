@@ -1,23 +1,11 @@
 //! Journeys with scripts, over HTTP.
 
 use crate::authn::journey::testing::{Am, PASSWORD, Plan, named, token, types};
-use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 const DECISION: &str = "AUTHENTICATION_TREE_DECISION_NODE";
 
 impl Am {
-    /// Stores a script whose id is its name.
-    async fn script(&self, name: &str, context: &str, version: &str, source: &str) {
-        let body = json!({
-            "name": name, "description": null, "script": STANDARD.encode(source), "default": false,
-            "language": "JAVASCRIPT", "context": context, "evaluatorVersion": version, "createdBy": "null",
-            "creationDate": 0, "lastModifiedBy": "null", "lastModifiedDate": 0,
-        });
-        self.put(Kind::Script, name, &body).await;
-    }
-
     /// Stores a journey of one script, which signs a user in with the outcome `true`.
     async fn decided_by(&self, name: &str, version: &str, source: &str) {
         self.script(name, DECISION, version, source).await;

@@ -40,7 +40,7 @@ use crate::{
     },
     state::{
         attributes::{self, canonical, stamped},
-        principal::{is_name, user_key},
+        principal::{NewName, is_name, user_key},
     },
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -252,6 +252,7 @@ impl IotRegistration {
         if !self.create_identity {
             return Ok(Err(Refused::NotCreated));
         }
+        let Ok(new_name) = NewName::parse(name) else { return Ok(Err(Refused::Name)) };
         if names::is_taken(app.views(), realm, name, Named::User) {
             return Ok(Err(Refused::NoThing));
         }
@@ -261,7 +262,7 @@ impl IotRegistration {
         };
         let Some(keys) = things::stored(&evidence.keys) else { return Ok(Err(Refused::Key)) };
         given.push((KEYS.to_owned(), keys));
-        let mut body = attributes::of_new_user(name);
+        let mut body = attributes::of_new_user(new_name);
         if !attributes::apply(&mut body, given) {
             return Ok(Err(Refused::Attribute));
         }
