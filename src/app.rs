@@ -44,7 +44,8 @@ use crate::{
 };
 use actix::MailboxError;
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Session, Stamp, TokenHash, Write,
+    Command, DocumentKey, FormatLevel, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Session, Stamp, TokenHash,
+    Write,
     blacklist::Spend,
     documents::{Change, WriteDocuments},
     events::{Announce, Event, Revocation},
@@ -306,9 +307,17 @@ impl AppState {
         self.0.consensus.ask_others(question).await
     }
 
-    /// See [`Consensus::keeps_old_formats`].
-    pub fn keeps_old_formats(&self) -> bool {
-        self.0.consensus.keeps_old_formats()
+    /// Returns the format level of the cluster. A feature whose data older nodes would misread must check it (ADR 35).
+    pub fn format_level(&self) -> FormatLevel {
+        self.0.views.format_level()
+    }
+
+    /// See [`Consensus::raise_format_level`].
+    ///
+    /// # Errors
+    /// The reason why the level cannot be raised now.
+    pub async fn raise_format_level(&self) -> Result<(), String> {
+        self.0.consensus.raise_format_level().await
     }
 
     /// Writes all documents or none.

@@ -6,7 +6,7 @@
 
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
-use quorate_cluster::Space;
+use quorate_cluster::{Agreement, Space};
 
 mod cause;
 pub mod log;
@@ -137,6 +137,14 @@ pub const RAFT_APPLIED_INDEX: &str = "quorate_raft_applied_index";
 pub const CLOCK_ERROR: &str = "quorate_clock_error_seconds";
 /// How far log time is ahead of a majority's clocks.
 pub const LOG_TIME_ERROR: &str = "quorate_log_time_error_seconds";
+/// Format level of the cluster (G10).
+pub const FORMAT_LEVEL: &str = "quorate_format_level";
+/// Highest format level of this build.
+pub const FORMAT_LEVEL_SUPPORTED: &str = "quorate_format_level_supported";
+/// Comparisons of this node's state digest with that of another member (G9).
+pub const DIGEST_COMPARISONS: &str = "quorate_state_digest_comparisons_total";
+/// Members whose state digest differs from this node's.
+pub const DIGEST_MISMATCHES: &str = "quorate_state_digest_mismatches";
 /// Records alive, by owner (G8).
 pub const LIVE_RECORDS: &str = "quorate_live_records";
 /// Bytes on disk (G8).
@@ -170,6 +178,12 @@ pub fn record_space(space: Space) {
     for (name, bytes) in [(DISK_FREE_BYTES, space.free), (DISK_NEEDED_BYTES, space.needed)] {
         metrics::gauge!(name).set(bytes as f64);
     }
+}
+
+/// Records whether the replicas agree.
+pub fn record_agreement(agreement: &Agreement) {
+    metrics::counter!(DIGEST_COMPARISONS).absolute(agreement.comparisons);
+    metrics::gauge!(DIGEST_MISMATCHES).set(agreement.differing.len() as f64);
 }
 
 const fn metric(name: &'static str, kind: Kind, unit: Unit, help: &'static str) -> Metric {
@@ -274,6 +288,10 @@ pub const METRICS: &[Metric] = &[
     metric(RAFT_APPLIED_INDEX, Kind::Gauge, Unit::Count, "Index of the last applied entry"),
     metric(CLOCK_ERROR, Kind::Gauge, Unit::Seconds, "Seconds that this node's clock is ahead of a majority's clocks"),
     metric(LOG_TIME_ERROR, Kind::Gauge, Unit::Seconds, "Seconds that log time is ahead of a majority's clocks"),
+    metric(FORMAT_LEVEL, Kind::Gauge, Unit::Count, "Format level of the cluster"),
+    metric(FORMAT_LEVEL_SUPPORTED, Kind::Gauge, Unit::Count, "Highest format level that this build supports"),
+    metric(DIGEST_COMPARISONS, Kind::Counter, Unit::Count, "Comparisons of the state digest with another member's"),
+    metric(DIGEST_MISMATCHES, Kind::Gauge, Unit::Count, "Members whose last state digest differed from this node's"),
     metric(LIVE_RECORDS, Kind::Gauge, Unit::Count, "Records alive in the replicated state, by owner"),
     metric(DISK_BYTES, Kind::Gauge, Unit::Bytes, "Bytes of the data directory on disk"),
     metric(DISK_FREE_BYTES, Kind::Gauge, Unit::Bytes, "Free bytes on the disk of the data directory"),

@@ -7,6 +7,7 @@ use crate::{
     survey::Survey,
     tls::{Security, SecurityError, Transport},
     types::ClusterId,
+    upgrade::Levels,
     volumes::Step,
     wire::{self, Hello, Purpose, Request},
 };
@@ -59,8 +60,10 @@ pub enum Operation {
     Survey,
     /// Corrects log time after wrong clocks have moved it into the future. Everything with a lifetime expires.
     ResetTime,
-    /// Switches to the formats of this release, if every member can read them.
+    /// Raises the cluster to the format level of this release, if every member supports it.
     Upgrade,
+    /// Returns the format level of the cluster, and the highest one that each member supports.
+    Levels,
 }
 
 /// Result of an operation. The order of the variants is part of the format.
@@ -74,6 +77,8 @@ pub enum Answer {
     Replacing(Step),
     /// To [`Operation::Survey`].
     Survey(Survey),
+    /// To [`Operation::Levels`].
+    Levels(Levels),
 }
 
 /// State of a node.
@@ -265,7 +270,18 @@ impl Client {
         self.done(Operation::ResetTime).await
     }
 
-    /// Switches to the formats of this release, if every member can read them.
+    /// Returns the format levels of the cluster and its members.
+    ///
+    /// # Errors
+    /// See [`AdminError`]. Builds before 0.3 close the connection: [`AdminError::Unknown`].
+    pub async fn levels(&self) -> Result<Levels, AdminError> {
+        match self.ask(Operation::Levels).await? {
+            Answer::Levels(levels) => Ok(levels),
+            _ => Err(AdminError::Unknown),
+        }
+    }
+
+    /// Raises the cluster to the format level of the node's release, if every member supports it.
     ///
     /// # Errors
     /// See [`AdminError`].

@@ -4,9 +4,9 @@
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
 //! (client and server side of raft messages), `propose` (how a draft gets into the log), `read` (linearizable reads),
 //! `lane` (which thread carries those two), `clocks`, `room` (disk space), `membership`, `health`, `followers`,
-//! `succession`, `volumes` (lost data directories), `restart` (old copies of them), `divergence`, `turnover` (members
-//! that come and go), `survey`, `upkeep`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects
-//! them.
+//! `succession`, `volumes` (lost data directories), `restart` (old copies of them), `divergence` and `digests`
+//! (replicas that differ), `turnover` (members that come and go), `survey`, `upkeep`, `admin`, `backup` and `upgrade` (for
+//! operators), and [`start`], which connects them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -23,6 +23,7 @@
 pub mod admin;
 pub mod backup;
 mod clocks;
+mod digests;
 mod divergence;
 mod followers;
 pub mod health;
@@ -50,6 +51,7 @@ pub mod wire;
 mod write;
 
 pub use admin::{AdminError, Operation};
+pub use digests::Agreement;
 pub use followers::Follower;
 pub use health::{Health, Member, Reason, Role};
 pub use propose::ProposeError;
@@ -59,6 +61,7 @@ pub use room::Space;
 pub use settings::{Invalid, Limits, Settings, Timing};
 pub use tls::{Security, SecurityError};
 pub use types::ClusterId;
+pub use upgrade::Levels;
 
 use crate::{
     health::Pulse,
@@ -153,6 +156,7 @@ pub(crate) struct Shared<O: Owners> {
     pulse: Pulse,
     clocks: clocks::Clocks,
     room: room::Room,
+    comparisons: Mutex<digests::Comparisons>,
     responder: OnceLock<inquiry::Responder>,
     volumes: volumes::Volumes,
     restart: Arc<restart::Restart>,
@@ -227,7 +231,12 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     let held = volumes::Mark::of(&mut log).await.map_err(StartError::Store)?;
     let volumes = volumes::Volumes::new(&settings.data_dir, (settings.random)());
     let (restart, saved) = (Arc::new(restart::Restart::new(id, held)), log.saved());
-    let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), transport }));
+    let level = Box::new({
+        let owners = owners.clone();
+        move || owners.level()
+    });
+    let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), level, transport }));
+    let own_digests = machine.digests();
     let witnesses = Witnesses::default();
     let announced = witnesses.announced.clone();
     let network = Network {
@@ -266,6 +275,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         witnesses,
         clocks: clocks::Clocks::default(),
         room: room::Room::default(),
+        comparisons: Mutex::default(),
         responder: OnceLock::new(),
         volumes,
         restart,
@@ -289,6 +299,11 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     tasks.forever(succession::run(shared.clone(), departures));
     tasks.forever(upkeep::tick(shared.clone()));
     tasks.forever(upkeep::snapshot(shared.clone()));
+    if let Some(interval) = shared.settings.digest_interval {
+        tasks.forever(digests::request(shared.clone(), interval));
+    }
+    tasks.forever(digests::compute(shared.clone(), own_digests));
+    tasks.forever(digests::compare(shared.clone()));
     tasks.forever(clocks::run(shared.clone()));
     tasks.forever(room::run(shared.clone()));
     tasks.forever(upkeep::watch_disk(shared.clone(), progress));
@@ -442,7 +457,8 @@ impl<O: Owners> Node<O> {
     /// # Errors
     /// See [`ProposeError`].
     pub async fn propose_draft(&self, draft: Draft) -> Result<Outcome, ProposeError> {
-        self.0.propose_draft(draft).await
+        self.0.require_level(&draft.command)?;
+        self.0.submit(draft).await
     }
 
     /// Waits until reads from this node's owners reflect everything that any node acknowledged before the call (G2).

@@ -91,9 +91,12 @@ impl<O: Owners> Shared<O> {
         if let Operation::Survey = operation {
             return Ok(Answer::Survey(self.survey().await));
         }
-        // Not passed on: the leader may run a build that does not know this operation.
+        // Not passed on: the leader may run a build that does not know these operations, or has a lower level.
+        if let Operation::Levels = operation {
+            return Ok(Answer::Levels(self.levels().await));
+        }
         if let Operation::Upgrade = operation {
-            return self.switch_formats().await.map(|()| Answer::Done);
+            return self.raise_level().await.map(|()| Answer::Done);
         }
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -126,11 +129,7 @@ impl<O: Owners> Shared<O> {
 
     async fn pass_on(&self, leader: u64, operation: Operation) -> Result<Answer> {
         let peer = self.peers.get(leader).ok_or(AdminError::NotLeader(None))?;
-        let link = match operation {
-            Operation::Replace { .. } => &peer.news,
-            _ => &peer.control,
-        };
-        match link.call(&wire::Request::Admin(operation), PATIENCE).await {
+        match peer.control.call(&wire::Request::Admin(operation), PATIENCE).await {
             Ok(wire::Answer::Admin(answer)) => answer,
             Err(crate::peers::CallError::NotSent(_)) => Err(AdminError::NotLeader(None)),
             Ok(_) | Err(_) => Err(AdminError::Unknown),
@@ -146,7 +145,7 @@ impl<O: Owners> Shared<O> {
         };
         let role = |id| known.iter().find(|member| member.id == id).map(|member| member.role);
         match operation {
-            Operation::Status | Operation::Survey | Operation::Upgrade => {}
+            Operation::Status | Operation::Survey | Operation::Upgrade | Operation::Levels => {}
             Operation::Replace { id, peer } => return self.replace(id, peer, &known).await.map(Answer::Replacing),
             Operation::Add { id, peer } => {
                 if id == 0 {
@@ -202,6 +201,11 @@ impl<O: Owners> Shared<O> {
 
     /// Writes a membership change. Waits for a change that is in progress.
     pub async fn change(&self, change: ChangeMembers<u64, Peer>) -> Result<()> {
+        if let ChangeMembers::AddNodes(nodes) = &change {
+            for (id, peer) in nodes {
+                self.require_support(*id, &peer.addr).await?;
+            }
+        }
         let _changing = self.changing.lock().await;
         loop {
             let error = match self.raft.change_membership(change.clone(), false).await {

@@ -13,6 +13,7 @@ use crate::{
 };
 use bytes::Bytes;
 use futures_util::StreamExt;
+use quorate_raft::{FormatLevel, formats::Leveled};
 use std::{
     collections::HashMap,
     io,
@@ -256,6 +257,8 @@ async fn receive(
 pub(crate) struct Link {
     target: u64,
     purpose: Purpose,
+    /// Level of the requests that this connection always carries. The peer may close it if it does not support that level.
+    level: FormatLevel,
     caller: Arc<Caller>,
     /// Runtime that serves the connection, so that votes and heartbeats never wait for whichever thread has opened it. `None`
     /// for a link of a lane, which serves it itself.
@@ -319,6 +322,8 @@ struct Pause {
 pub(crate) struct Caller {
     pub id: u64,
     pub cluster: RwLock<Option<ClusterId>>,
+    /// Returns the format level of the cluster.
+    pub level: Box<dyn Fn() -> FormatLevel + Send + Sync>,
     pub transport: Transport,
 }
 
@@ -401,12 +406,19 @@ impl Link {
         Ok(connection)
     }
 
-    /// Sends a request and waits for its answer. Connects first if necessary.
+    /// Sends a request and waits for its answer. Connects first if necessary. A request that the peer may not know gets a
+    /// separate connection, because the peer would close this one.
     pub async fn call(&self, request: &Request, patience: Duration) -> Result<Answer, CallError> {
         let start = Instant::now();
-        let open = timeout(patience, self.connection())
-            .await
-            .map_err(|_| CallError::NotSent(io::ErrorKind::TimedOut.into()))??;
+        let is_known = request.level() <= self.level || request.level() <= (self.caller.level)();
+        let connect = async {
+            match is_known {
+                true => self.connection().await,
+                false => Box::pin(self.dial()).await.map(Arc::new).map_err(CallError::NotSent),
+            }
+        };
+        let open =
+            timeout(patience, connect).await.map_err(|_| CallError::NotSent(io::ErrorKind::TimedOut.into()))??;
         open.call(request, patience.saturating_sub(start.elapsed())).await
     }
 
@@ -445,7 +457,7 @@ pub(crate) struct Peer {
     pub append: Link,
     /// Snapshots, each on a new connection.
     pub snapshot: Link,
-    /// Requests that older builds do not know. Those builds close the connection, which must not disturb `control`.
+    /// Requests that release 0.1 does not know. It closes the connection, which must not disturb `control`.
     pub news: Link,
     /// `Flushed` messages. Builds that know the requests on `news` may still close this connection.
     pub flushes: Link,
@@ -534,6 +546,7 @@ impl Peers {
         let link = |purpose| Link {
             target: id,
             purpose,
+            level: FormatLevel::L1,
             caller: self.caller.clone(),
             runtime: Some(self.runtime.clone()),
             addr: RwLock::new(addr.into()),
@@ -547,9 +560,12 @@ impl Peers {
             control: link(Purpose::Control),
             append: link(Purpose::Append),
             snapshot: link(Purpose::Snapshot),
-            news: link(Purpose::Control),
-            flushes: link(Purpose::Control),
-            lanes: std::array::from_fn(|_| LaneLinks { reads: of_lane(), proposals: of_lane() }),
+            news: Link { level: FormatLevel::L2, ..link(Purpose::Control) },
+            flushes: Link { level: FormatLevel::L3, ..link(Purpose::Control) },
+            lanes: std::array::from_fn(|_| LaneLinks {
+                reads: Link { level: FormatLevel::L2, ..of_lane() },
+                proposals: of_lane(),
+            }),
             mark: Mutex::default(),
             matched_term: watch::Sender::new(None),
         });

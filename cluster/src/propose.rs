@@ -24,7 +24,9 @@ use crate::{
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
-use quorate_raft::{Command, Draft, Outcome, Owners, ProposalId, Refusal, limits::MAX_DRAFT_BYTES};
+use quorate_raft::{
+    Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Refusal, formats::Leveled, limits::MAX_DRAFT_BYTES,
+};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, oneshot},
@@ -60,6 +62,9 @@ pub enum ProposeError {
     /// The proposal is larger than the limit. It can never commit, and a retry does not help.
     #[error("the proposal is too large")]
     TooLarge,
+    /// The command needs this format level, and the cluster is below it. It was not proposed.
+    #[error("the proposal needs format level {0}: run `quorate cluster upgrade`")]
+    NeedsLevel(FormatLevel),
     /// No leader accepted it in time. It can never commit. The caller may retry later.
     #[error("the cluster has no quorum")]
     NoQuorum,
@@ -121,8 +126,23 @@ impl Proposals {
 impl<O: Owners> Shared<O> {
     /// Proposes `command` with a new id, and waits until it is applied on this node.
     pub async fn propose(&self, command: Command) -> Result<Outcome> {
+        self.require_level(&command)?;
+        self.propose_at_any_level(command).await
+    }
+
+    /// Rejects a command that some member may be unable to read (G10). So a feature that does not check the level itself
+    /// fails alone, and does not stop older nodes.
+    pub fn require_level(&self, command: &Command) -> Result<()> {
+        match command.level() {
+            needed if needed == FormatLevel::L1 || needed <= self.owners.level() => Ok(()),
+            needed => Err(ProposeError::NeedsLevel(needed)),
+        }
+    }
+
+    /// As [`propose`](Self::propose), without the check of the level. Only for the command that raises it.
+    pub async fn propose_at_any_level(&self, command: Command) -> Result<Outcome> {
         for _ in 0..RECKONINGS {
-            match self.propose_draft(self.draft(command.clone())).await {
+            match self.submit(self.draft(command.clone())).await {
                 Ok(Outcome::Refused(Refusal::Untimely)) => {
                     let (reading, applied) = (self.reading(), self.applied.borrow().at);
                     tracing::debug!(clock = ?reading.wall, log = ?applied, "log time is not what this node took it to be");
@@ -141,7 +161,7 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Proposes a draft that already has its id and deadline.
-    pub async fn propose_draft(&self, draft: Draft) -> Result<Outcome> {
+    pub async fn submit(&self, draft: Draft) -> Result<Outcome> {
         self.proposals.submit(self.lanes.here(), draft).await
     }
 

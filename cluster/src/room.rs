@@ -82,6 +82,8 @@ impl Room {
 fn adds(command: &Command) -> bool {
     match command {
         Command::Tick
+        | Command::ComputeDigest
+        | Command::RaiseLevel(_)
         | Command::RevokeAccess(_)
         | Command::RevokeGrant(_)
         | Command::BlacklistJti(_)

@@ -17,7 +17,7 @@ use crate::{
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use quorate_raft::{
-    Owners,
+    FormatLevel, Owners,
     state::Part,
     store::{Snapshot, SnapshotReceiver},
 };
@@ -344,6 +344,8 @@ impl<O: Owners> Shared<O> {
             Request::SavedVote => FAILED,
             Request::Admin(operation) => Answer::Admin(Box::pin(self.admin(operation, false)).await),
             Request::Clock => Answer::Clock((self.settings.clock)()),
+            Request::SupportedLevel => Answer::SupportedLevel(FormatLevel::LATEST.into()),
+            Request::Digests => Answer::Digests(self.digests()),
             Request::Volume => Answer::Volume(self.report(from).await),
             Request::Flushed(mark) => match from.and_then(|id| self.peers.get(id)) {
                 Some(leader) => {

@@ -39,6 +39,8 @@ pub struct Settings {
     pub next_expiration: NextExpiration,
     /// Intervals and timeouts.
     pub timing: Timing,
+    /// Interval at which this node, as leader, has the replicas compare their state. `None`: never.
+    pub digest_interval: Option<Duration>,
     /// Limits in number and size.
     pub limits: Limits,
     /// Whether processor time that this node does not use is lost, and not saved for later as under a quota. A busy
@@ -152,6 +154,7 @@ impl Settings {
             random,
             next_expiration: Arc::new(|| None),
             timing: Timing::default(),
+            digest_interval: None,
             limits: Limits::default(),
             has_own_processors: false,
         }
@@ -198,6 +201,7 @@ impl fmt::Debug for Settings {
             .field("turnover", &self.turnover)
             .field("security", &self.security)
             .field("timing", &self.timing)
+            .field("digest_interval", &self.digest_interval)
             .field("limits", &self.limits)
             .field("has_own_processors", &self.has_own_processors)
             .finish_non_exhaustive()

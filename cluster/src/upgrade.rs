@@ -1,45 +1,110 @@
-//! Last step of an upgrade: the switch of formats, after which there is no way back (ADR 35).
+//! Format levels between nodes: which level each member supports, and raising the cluster's, which finalizes an upgrade
+//! and ends the possibility of a rollback (ADR 35).
 
 use crate::{
-    Shared,
+    Node, Shared,
     admin::AdminError,
+    peers::{CallError, Connection},
     propose::ProposeError,
-    survey::{Condition, Survey},
+    wire::{Answer, Hello, Purpose, Request},
 };
-use quorate_raft::{Command, Outcome, Owners, Refusal, documents::WriteDocuments, formats};
+use futures_util::future::join_all;
+use quorate_raft::{Command, FormatLevel, Outcome, Owners};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, time::Duration};
 
-impl Survey {
-    /// Returns why the formats cannot be switched now. A member that does not answer may come back with an older build.
-    pub fn obstacle_to_upgrade(&self) -> Option<String> {
-        self.members.iter().find_map(|seen| {
-            let id = seen.member.id;
-            match seen.condition {
-                Condition::OlderBuild => Some(format!("node {id} runs an older build: upgrade it first")),
-                Condition::Unreachable | Condition::Unknown => {
-                    Some(format!("node {id} does not answer: start it with this build, or remove it from the cluster"))
-                }
-                Condition::Healthy
-                | Condition::Lagging
-                | Condition::NotReady
-                | Condition::Empty
-                | Condition::Outdated => None,
-            }
+/// Timeout for a node to report its level.
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Format levels in a cluster. They are numbers, because a member may support one that this build does not know. The
+/// fields are part of the format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Levels {
+    /// Level of the cluster, as far as the reporting node has applied the log.
+    pub cluster: u16,
+    /// Highest level that each member supports; `None` if it does not respond.
+    pub members: BTreeMap<u64, Option<u16>>,
+}
+
+impl Levels {
+    /// Returns why the cluster cannot rise to `level` now. A member that does not respond may return with an older build.
+    pub fn obstacle_to(&self, level: FormatLevel) -> Option<String> {
+        self.members.iter().find_map(|(id, supported)| match *supported {
+            None => Some(format!("node {id} does not answer: start it with this build, or remove it from the cluster")),
+            Some(supported) if supported < level.into() => Some(older_build(*id, supported, level)),
+            Some(_) => None,
         })
     }
 }
 
+fn older_build(id: u64, supported: u16, needed: FormatLevel) -> String {
+    format!("node {id} runs an older build, which supports format level {supported} but not {needed}: upgrade it first")
+}
+
 impl<O: Owners> Shared<O> {
-    /// Switches the formats if every member can read the new ones. Repeating it does no harm.
-    pub async fn switch_formats(&self) -> Result<(), AdminError> {
-        // A node that is behind may not know all members.
+    /// Asks every member for the highest level that it supports.
+    pub async fn levels(&self) -> Levels {
+        let members = self.members();
+        let asked =
+            members.iter().map(async |member| (member.id, self.supported_by(member.id, &member.peer.addr).await));
+        let members = join_all(asked).await.into_iter().collect();
+        Levels { cluster: self.owners.level().into(), members }
+    }
+
+    /// Returns the highest level that a node supports, or `None` if it does not respond.
+    ///
+    /// Releases before 0.3 cannot report it, and close the connection on a request that they do not know. So they are
+    /// recognized by the newest request that they respond to. A node that stops meanwhile is never overrated.
+    async fn supported_by(&self, id: u64, addr: &str) -> Option<u16> {
+        if id == self.settings.node_id {
+            return Some(FormatLevel::LATEST.into());
+        }
+        let caller = &self.peers.caller;
+        // Not `Purpose::Control`: when such a connection ends, the peer checks whether this node has failed.
+        let hello = Hello { cluster: caller.cluster(), from: Some(caller.id), to: Some(id), purpose: Purpose::Append };
+        for request in [Request::SupportedLevel, Request::Clock] {
+            let (connection, _) = Connection::open(&caller.transport, addr, hello.clone()).await.ok()?;
+            match connection.call(&request, TIMEOUT).await {
+                Ok(Answer::SupportedLevel(level)) => return Some(level),
+                Ok(Answer::Clock(_)) => return Some(FormatLevel::L2.into()),
+                Err(CallError::Lost) => {}
+                Ok(_) | Err(CallError::NotSent(_) | CallError::Late) => return None,
+            }
+        }
+        Some(FormatLevel::L1.into())
+    }
+
+    /// Rejects a new member whose build cannot read this cluster's log. A node that has not started yet is accepted: if its
+    /// build turns out to be too old, it never catches up, and so cannot be promoted.
+    pub async fn require_support(&self, id: u64, addr: &str) -> Result<(), AdminError> {
+        let level = self.owners.level();
+        match self.supported_by(id, addr).await {
+            Some(supported) if supported < level.into() => Err(AdminError::Refused(older_build(id, supported, level))),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Raises the cluster to this build's level if every member supports it. Idempotent.
+    pub async fn raise_level(&self) -> Result<(), AdminError> {
+        // A node that lags may not know all members.
         self.read_barrier().await.map_err(|_| AdminError::NotLeader(None))?;
-        if let Some(obstacle) = self.survey().await.obstacle_to_upgrade() {
+        if self.owners.level() == FormatLevel::LATEST {
+            return Ok(());
+        }
+        if let Some(obstacle) = self.levels().await.obstacle_to(FormatLevel::LATEST) {
             return Err(AdminError::Refused(obstacle));
         }
-        match self.propose(Command::WriteDocuments(WriteDocuments(vec![formats::switch()]))).await {
-            Ok(Outcome::Written(_) | Outcome::Refused(Refusal::Exists(_))) => Ok(()),
+        match self.propose_at_any_level(Command::RaiseLevel(FormatLevel::LATEST)).await {
+            Ok(Outcome::Done) => Ok(()),
             Err(ProposeError::NoQuorum) => Err(AdminError::NotLeader(None)),
             Ok(_) | Err(_) => Err(AdminError::Unknown),
         }
+    }
+}
+
+impl<O: Owners> Node<O> {
+    /// Returns the level of the cluster, and asks every member for the highest one that it supports.
+    pub async fn levels(&self) -> Levels {
+        self.0.levels().await
     }
 }

@@ -8,7 +8,8 @@
 //! connection.
 //!
 //! The previous and the next version must be able to read the messages (G10): variants are only appended, never
-//! reordered, and their fields never change. The tests at the end of this file pin the encodings.
+//! reordered, and their fields never change. Each has a format level (see `levels`). The tests at the end of this file
+//! pin the encodings and levels.
 //!
 //! | messages                                         | purpose                                                       |
 //! |--------------------------------------------------|---------------------------------------------------------------|
@@ -25,6 +26,10 @@
 //! | `Volume` → `Volume`                              | ask whether the other node still has its data                 |
 //! | `Invite` → `Volume`                              | the leader admits a node with an empty data directory         |
 //! | `Flushed` → `Continue`                           | the leader reports what it has on its own disk                |
+//! | `SupportedLevel` → `SupportedLevel`              | ask for the highest format level that the other node supports |
+//! | `Digests` → `Digests`                            | nodes compare digests of their state                          |
+
+mod levels;
 
 use crate::{
     admin::{self, AdminError},
@@ -36,7 +41,10 @@ use crate::{
 };
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use quorate_raft::{Draft, Outcome, Stamp, store::Sum};
+use quorate_raft::{
+    Draft, Outcome, Stamp,
+    store::{Digest, Sum},
+};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{marker::PhantomData, sync::Arc};
 use tokio_util::codec::Decoder;
@@ -141,6 +149,10 @@ pub enum Request {
     /// Reports the vote and the last entry that the leader has flushed. Older builds close the connection, so it needs
     /// its own connection.
     Flushed(Mark),
+    /// Asks for the highest format level that the node's build supports.
+    SupportedLevel,
+    /// Asks for the node's latest state digests.
+    Digests,
 }
 
 impl Request {
@@ -166,7 +178,9 @@ impl Request {
             | Self::Clock
             | Self::Volume
             | Self::Invite { .. }
-            | Self::Inquiry(_) => false,
+            | Self::Inquiry(_)
+            | Self::SupportedLevel
+            | Self::Digests => false,
         }
     }
 }
@@ -220,6 +234,10 @@ pub enum Answer {
     Inquiry(Blob),
     /// To [`Request::SavedVote`].
     SavedVote(Vote),
+    /// To [`Request::SupportedLevel`]. A number, because the caller may not know the level.
+    SupportedLevel(u16),
+    /// To [`Request::Digests`].
+    Digests(Vec<Digest>),
 }
 
 /// Reason why a well-formed message was refused.
@@ -394,10 +412,11 @@ mod tests {
         health::{Health, Member, Reason, Role},
         survey::{Condition, Seen, Survey},
         types::LogId,
+        upgrade::Levels,
         volumes::{Step, Volume},
     };
     use openraft::{Membership, StoredMembership, entry::RaftEntry, vote::RaftLeaderId};
-    use quorate_raft::{Batch, Command, ProposalId, Stamp, store::Peer};
+    use quorate_raft::{Batch, Command, FormatLevel, ProposalId, Stamp, formats::Leveled, store::Peer};
 
     fn log_id(term: u64, index: u64) -> LogId {
         LogId::new(openraft::impls::leader_id_adv::LeaderId::new(term, 1), index)
@@ -475,6 +494,9 @@ mod tests {
             (Request::Flushed(Mark { vote, last: Some(log_id(2, 8)) }), "1302010101020108"),
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
             (Request::Admin(Operation::Survey), "0a07"),
+            (Request::Admin(Operation::Levels), "0a0a"),
+            (Request::SupportedLevel, "14"),
+            (Request::Digests, "15"),
         ]
     }
 
@@ -534,6 +556,15 @@ mod tests {
                 Answer::Admin(Ok(admin::Answer::Survey(survey))),
                 "08000301010100010401000000000000000001010103613a31016801fb2c01010101020003613a3101680006010801080101",
             ),
+            (
+                Answer::Admin(Ok(admin::Answer::Levels(Levels {
+                    cluster: 2,
+                    members: [(1, Some(3)), (2, None)].into(),
+                }))),
+                "08000402020101030200",
+            ),
+            (Answer::SupportedLevel(3), "1203"),
+            (Answer::Digests(vec![Digest { index: 9, encoding: 3, bytes: 4, crc: 5 }]), "130109030405"),
         ]
     }
 
@@ -566,6 +597,32 @@ mod tests {
     #[test]
     fn answers_keep_their_encoding() {
         check(answers());
+    }
+
+    /// A message has the level of the first release that knew its tag. The arrays hold the number of variants in the
+    /// releases of levels 1 and 2.
+    #[test]
+    fn no_message_claims_a_level_whose_release_does_not_know_it() {
+        let level = |pinned: &str, byte: usize, [first, second]: [u8; 2]| match u8::from_str_radix(
+            &pinned[2 * byte..][..2],
+            16,
+        )
+        .expect("hex")
+        {
+            tag if tag < first => FormatLevel::L1,
+            tag if tag < second => FormatLevel::L2,
+            _ => FormatLevel::L3,
+        };
+        for (request, pinned) in requests() {
+            let is_admin = matches!(request, Request::Admin(_));
+            let expected = if is_admin { level(pinned, 1, [6, 10]) } else { level(pinned, 0, [13, 19]) };
+            assert_eq!(request.level(), expected, "{request:?}");
+        }
+        for (answer, pinned) in answers() {
+            let is_admin = matches!(answer, Answer::Admin(Ok(_)));
+            let expected = if is_admin { level(pinned, 2, [2, 4]) } else { level(pinned, 0, [14, 18]) };
+            assert_eq!(answer.level(), expected, "{answer:?}");
+        }
     }
 
     #[test]

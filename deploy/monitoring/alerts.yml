@@ -16,6 +16,14 @@ groups:
           description: Run `quorate cluster status` on any node, and start the nodes that are down.
           runbook: docs/operating.md#a-node-is-not-ready
 
+      - alert: QuorateReplicasDiverge
+        expr: quorate_state_digest_mismatches > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'The state of {{ $labels.instance }} differs from that of {{ $value }} other nodes. Responses may be wrong.'
+          description: Stop the node with the highest number, keep its data directory, and replace it.
+          runbook: docs/operating.md#replicas-that-diverge
+
       - alert: QuorateRequestsFail
         expr: sum by (job) (rate(quorate_http_requests_total{status="5xx",route!="health"}[5m])) / sum by (job) (rate(quorate_http_requests_total{route!="health"}[5m])) > 0.01
         for: 5m

@@ -1,7 +1,9 @@
 //! The log format: commands, their outcomes, and reasons for refusals.
 //!
 //! The order of the variants is part of the format: append at the end, never reorder, never change a variant's
-//! fields. Everything that needs a clock or random numbers is decided before a draft is written: secrets are stored as
+//! fields. Each variant has a format level (see [`formats`](crate::formats)).
+//!
+//! Everything that needs a clock or random numbers is decided before a draft is written: secrets are stored as
 //! hashes, ids as bytes, lifetimes as spans.
 //!
 //! A draft may arrive more than once, because it was sent again or delayed. A copy either gets the stored outcome of
@@ -13,9 +15,10 @@ use crate::{
     blacklist::{BlacklistJti, Spend},
     documents::{DocumentKey, RemoveRealm, WriteDocuments},
     events::Announce,
+    formats::FormatLevel,
     grant_sets::{
         IssueAccess, IssueCode, RedeemCode, RedeemWithRefresh, RevokeAccess, RevokeGrant, StartGrant, devices::Device,
-        refresh::Refresh,
+        redemption::Redeem, refresh::Refresh,
     },
     ids::{ProposalId, RealmPath, Seq},
     journeys::{Resume, Suspend},
@@ -116,6 +119,13 @@ pub enum Command {
     Announce(Box<Announce>),
     /// Uses something that may be used only once, and stores a new opaque access token if it was unused.
     IssueOnce(Spend, IssueAccess),
+    /// Raises the cluster's format level, unless it is that high already. A node that does not support the level cannot
+    /// decode this command, and so applies nothing after it.
+    RaiseLevel(FormatLevel),
+    /// Acts as a [`Tick`](Self::Tick), and makes every node compute a digest of its state after this entry.
+    ComputeDigest,
+    /// Redeems a code or refresh token. A replay revokes the grant for a stated time.
+    Redeem(Box<Redeem>),
 }
 
 impl Command {
@@ -151,6 +161,9 @@ impl Command {
             Self::Stream(_) => "stream",
             Self::Announce(_) => "announce",
             Self::IssueOnce(..) => "issue_once",
+            Self::RaiseLevel(_) => "raise_level",
+            Self::ComputeDigest => "compute_digest",
+            Self::Redeem(_) => "redeem",
         }
     }
 }

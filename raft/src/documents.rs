@@ -8,6 +8,7 @@ use crate::{
     codec,
     command::{Outcome, Refusal},
     events::Report,
+    formats::{self, FormatLevel},
     ids::{ProposalId, RealmPath, Seq},
     limits::{DRAFT_WINDOW_MS, MAX_ANSWERS},
     owners::{Committed, Owned},
@@ -204,6 +205,10 @@ impl Owned for Documents {
             }
             DocumentCommand::DeleteRealm(realm) => self.delete_realm(seq, &realm, Precondition::Present, changed),
             DocumentCommand::RemoveRealm(RemoveRealm { realm, when }) => self.delete_realm(seq, &realm, when, changed),
+            DocumentCommand::RaiseLevel(level) if level <= self.level() => Ok(Outcome::Done),
+            DocumentCommand::RaiseLevel(level) => {
+                self.write_all(seq, vec![formats::store(level)], changed).map(|_| Outcome::Done)
+            }
         }
         .unwrap_or_else(|refusal| {
             changed.truncate(mark);
@@ -405,6 +410,11 @@ impl Documents {
         Ok(Outcome::Written(vec![seq]))
     }
 
+    /// Returns the format level of the cluster.
+    pub fn level(&self) -> FormatLevel {
+        FormatLevel::of(self.get(formats::key()).map(|document| &**document))
+    }
+
     /// Returns the document with this key.
     pub fn get(&self, key: &DocumentKey) -> Option<&Arc<Document>> {
         self.collections.get(&(key.realm.clone(), key.kind))?.get(&key.id)
@@ -511,4 +521,6 @@ pub enum DocumentCommand {
     DeleteRealm(RealmPath),
     /// See [`RemoveRealm`].
     RemoveRealm(RemoveRealm),
+    /// See [`Command::RaiseLevel`](crate::Command::RaiseLevel).
+    RaiseLevel(FormatLevel),
 }

@@ -1,65 +1,108 @@
-//! Switch from the formats of release 0.1 to those of this one (G10, ADR 35).
+//! The format level of a cluster (G10, ADR 35).
 //!
-//! A cluster that was upgraded writes only what the former release can read, until its formats are switched. The switch
-//! is a document, so it takes effect at the same entry on every node, and is never undone.
+//! A cluster writes only what its level allows, so every release that supports this level can run in it. The level is
+//! replicated state: it rises at the same entry on every node, and never falls.
+//!
+//! To add a command, document kind, snapshot part or peer message: append the variant, and give it a level in its
+//! [`Leveled`] implementation, which does not compile until then. If [`FormatLevel::LATEST`] is released, add a level.
+
+mod declarations;
 
 use crate::{
-    command::Command,
-    documents::{Change, DocumentKey, Kind, Precondition, Write, WriteDocuments},
+    documents::{Change, Document, DocumentKey, Kind, Precondition, Write},
     ids::RealmPath,
 };
-use std::sync::Arc;
+use serde::{Deserialize, Serialize};
+use std::{
+    fmt,
+    sync::{Arc, LazyLock},
+};
 
-/// Returns the key of the document that exists once the formats are switched.
-pub fn key() -> DocumentKey {
-    DocumentKey::new(&RealmPath::root(), Kind::Settings, "formats")
+/// Set of formats that every member of a cluster must support. Each level includes the lower ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(into = "u16", try_from = "u16")]
+pub enum FormatLevel {
+    /// Release 0.1.
+    L1 = 1,
+    /// Release 0.2: refresh tokens, devices, suspended journeys, event streams, staged writes.
+    L2 = 2,
+    /// Release 0.3: numbered levels, state digests, replay detection that also covers ID tokens.
+    L3 = 3,
 }
 
-/// Returns the write that switches the formats. It is refused if they are switched already.
-pub fn switch() -> Write {
-    let body = Arc::from(br#"{"release":"0.2"}"#.as_slice());
-    Write { key: key(), when: Precondition::Absent, change: Change::Put { body, references: Vec::new(), fence: false } }
-}
+impl FormatLevel {
+    /// Highest level that this build supports.
+    pub const LATEST: Self = Self::L3;
 
-/// Whether release 0.1 can read `command`. Its nodes stop at the first command that they cannot read.
-pub fn is_old(command: &Command) -> bool {
-    if let Command::WriteDocuments(WriteDocuments(writes)) = command {
-        return writes.iter().all(|write| matches!(write.change, Change::Put { .. } | Change::Delete | Change::Keep));
+    /// Returns the level of a cluster whose document at [`key`] is `document`.
+    pub fn of(document: Option<&Document>) -> Self {
+        let Some(document) = document else { return Self::L1 };
+        // Release 0.2 wrote the document without a number.
+        serde_json::from_slice(&document.body).map_or(Self::L2, |Body { level }| level)
     }
-    matches!(
-        command,
-        Command::Tick
-            | Command::IssueAccess(_)
-            | Command::IssueCode(_)
-            | Command::RedeemCode(_)
-            | Command::RevokeAccess(_)
-            | Command::RevokeGrant(_)
-            | Command::BlacklistJti(_)
-            | Command::CreateSession(_)
-            | Command::TouchSession(_)
-            | Command::DestroySession(_)
-            | Command::DeleteRealm(_)
-            | Command::Spend(_)
-            | Command::StartSession(_)
-            | Command::UpdateSession(_)
-            | Command::DestroySessionsOf(_)
-            | Command::NoteFailure(_)
-            | Command::ClearFailures(_)
-            | Command::RemoveRealm(_)
-            | Command::Transact(_)
-    )
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{journeys::Suspend, time::Span, token::TokenHash};
-
-    #[test]
-    fn later_commands_and_changes_are_not_old() {
-        let write = |change| Command::WriteDocuments(WriteDocuments(vec![switch(), Write { change, ..switch() }]));
-        let suspend = Suspend { hash: TokenHash([0; 32]), state: Vec::new().into(), life: Span(1) };
-        let commands = [Command::Tick, write(Change::Keep), write(Change::Unpack), Command::Suspend(suspend)];
-        assert_eq!(commands.map(|command| is_old(&command)), [true, true, false, false]);
+impl fmt::Display for FormatLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        u16::from(*self).fmt(f)
     }
+}
+
+impl From<FormatLevel> for u16 {
+    fn from(level: FormatLevel) -> Self {
+        level as Self
+    }
+}
+
+/// A level that this build does not know. An entry or snapshot that names one cannot be decoded, so a node never gets
+/// past the point at which its cluster rose above [`FormatLevel::LATEST`].
+#[derive(Debug, thiserror::Error)]
+#[error("format level {0} is not supported by this release, whose highest is {latest}: upgrade this node", latest = FormatLevel::LATEST)]
+pub struct UnsupportedLevel(u16);
+
+impl TryFrom<u16> for FormatLevel {
+    type Error = UnsupportedLevel;
+
+    fn try_from(number: u16) -> Result<Self, UnsupportedLevel> {
+        match number {
+            1 => Ok(Self::L1),
+            2 => Ok(Self::L2),
+            3 => Ok(Self::L3),
+            other => Err(UnsupportedLevel(other)),
+        }
+    }
+}
+
+/// A value that is stored or sent to other nodes.
+pub trait Leveled {
+    /// Returns the lowest level at which every node can decode this value and handles it correctly.
+    fn level(&self) -> FormatLevel;
+}
+
+/// Content of the document at [`key`], from level 3 on.
+#[derive(Deserialize)]
+struct Body {
+    level: FormatLevel,
+}
+
+/// Returns the key of the document that holds the level. A cluster without it is at level 1.
+pub fn key() -> &'static DocumentKey {
+    static KEY: LazyLock<DocumentKey> =
+        LazyLock::new(|| DocumentKey::new(&RealmPath::root(), Kind::Settings, "formats"));
+    &KEY
+}
+
+/// Returns the write that raises a cluster from level 1 to level 2, as release 0.2 expects it.
+pub fn raise_to_level_2() -> Write {
+    put(Precondition::Absent, r#"{"release":"0.2"}"#)
+}
+
+/// Returns the write that stores `level`, for [`Command::RaiseLevel`](crate::Command::RaiseLevel).
+pub(crate) fn store(level: FormatLevel) -> Write {
+    put(Precondition::Any, &format!(r#"{{"level":{level}}}"#))
+}
+
+fn put(when: Precondition, body: &str) -> Write {
+    let change = Change::Put { body: Arc::from(body.as_bytes()), references: Vec::new(), fence: false };
+    Write { key: key().clone(), when, change }
 }

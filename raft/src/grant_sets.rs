@@ -10,17 +10,20 @@
 //! | revoking a grant revokes all its tokens and codes, also those still in flight | `revoke_grant`          |
 //! | G8 expired items are removed automatically; each operation is O(log n)        | `advance`               |
 //!
-//! Refresh tokens are in [`refresh`], requests of devices in [`devices`].
+//! Refresh tokens are in [`refresh`], requests of devices in [`devices`], the command that redeems codes and refresh
+//! tokens in [`redemption`].
 //!
 //! Data that many tokens share (client, owner, scope …) are stored once, as a [`Template`]. Each token has its own
 //! record, so an operation costs the same for a client with a million live tokens as for one with ten (G8).
 
 pub mod devices;
+pub mod redemption;
 pub mod refresh;
 
 use self::{
     devices::{Device, Devices, StoredDevice},
-    refresh::{NewRefresh, Refresh, StoredRefresh},
+    redemption::Redeem,
+    refresh::{NewRefresh, StoredRefresh},
 };
 use crate::{
     buckets::Buckets,
@@ -313,18 +316,14 @@ pub enum GrantCommand {
     IssueAccess(IssueAccess),
     /// See [`IssueCode`].
     IssueCode(IssueCode),
-    /// See [`RedeemCode`].
-    RedeemCode(RedeemCode),
+    /// See [`Redeem`]. Also stands for the older commands that redeem a code or refresh token.
+    Redeem(Redeem),
     /// See [`RevokeAccess`].
     RevokeAccess(RevokeAccess),
     /// See [`RevokeGrant`].
     RevokeGrant(RevokeGrant),
-    /// See [`RedeemWithRefresh`].
-    RedeemWithRefresh(RedeemWithRefresh),
     /// See [`StartGrant`].
     StartGrant(StartGrant),
-    /// See [`Refresh`].
-    Refresh(Refresh),
     /// See [`Device`].
     Device(Device),
 }
@@ -388,12 +387,10 @@ impl Owned for GrantSets {
         match committed.command {
             GrantCommand::IssueAccess(issue) => self.issue_access(issue, changed),
             GrantCommand::IssueCode(issue) => self.issue_code(issue, changed),
-            GrantCommand::RedeemCode(redeem) => self.redeem_code(redeem, None, changed),
+            GrantCommand::Redeem(redeem) => self.redeem(committed.id, redeem, changed),
             GrantCommand::RevokeAccess(revoke) => self.revoke_access(&revoke, changed),
             GrantCommand::RevokeGrant(revoke) => Ok(self.revoke_grant(revoke.grant, revoke.until, changed)),
-            GrantCommand::RedeemWithRefresh(with) => self.redeem_code(with.redeem, Some(with.refresh), changed),
             GrantCommand::StartGrant(start) => self.start_grant(start, changed),
-            GrantCommand::Refresh(refresh) => self.refresh(committed.id, refresh, changed),
             GrantCommand::Device(device) => self.device(committed.id, device, changed),
         }
         .unwrap_or_else(Outcome::Refused)
@@ -505,9 +502,10 @@ impl GrantSets {
         &mut self,
         redeem: RedeemCode,
         refresh: Option<NewRefresh>,
+        revoke_for: Span,
         changed: &mut Vec<GrantChange>,
     ) -> Result<Outcome, Refusal> {
-        // Decide first, without any change.
+        // Validate first. A replay revokes the grant; a mismatch invalidates the code.
         let stored = self.codes.get(&redeem.code).ok_or(Refusal::UnknownCode)?.clone();
         let authorization = &stored.authorization;
         if authorization.client != redeem.client || authorization.realm != redeem.realm {
@@ -520,7 +518,7 @@ impl GrantSets {
                 return Ok(Outcome::Issued { issued: *issued, expires: *expires });
             }
             Code::Spent { expires, .. } => {
-                self.revoke_replayed(authorization, *expires, changed);
+                self.revoke_replayed(authorization, (self.now + revoke_for).max(*expires), changed);
                 return Err(Refusal::Replayed);
             }
             Code::Invalidated => return Err(Refusal::Replayed),

@@ -3,8 +3,8 @@
 //!
 //! Read `ids`, `token`, `time` (basic types), `command` (the log format), `grant_sets`, `blacklist`, `sessions`,
 //! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `events` and `signals` (what others
-//! are told of them), `state` (all of them together), `owners` (interface to the live state), `formats` (what older
-//! nodes can read), `store` (openraft and the disk).
+//! are told of them), `state` (all of them together), `owners` (interface to the live state), `formats` (the format
+//! level: what older nodes can read), `store` (openraft and the disk).
 //!
 //! | id  | invariant                                                          | held by                                           |
 //! |-----|--------------------------------------------------------------------|---------------------------------------------------|
@@ -43,6 +43,7 @@ pub use attempts::Attempts;
 pub use blacklist::Blacklist;
 pub use command::{Batch, Command, Draft, Outcome, Refusal};
 pub use documents::{Document, DocumentKey, Documents, Kind, Precondition, Write};
+pub use formats::FormatLevel;
 pub use grant_sets::{AccessToken, GrantSets};
 pub use ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq};
 pub use journeys::Journeys;

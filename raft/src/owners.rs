@@ -7,7 +7,8 @@ use crate::{
     command::{Batch, Command, Outcome, Refusal, is_timely},
     documents::DocumentCommand,
     events::{Announce, Report, Revocation},
-    grant_sets::GrantCommand,
+    formats::FormatLevel,
+    grant_sets::{GrantCommand, redemption::Redemption},
     ids::{ProposalId, Seq},
     journeys::JourneyCommand,
     limits::SHARDS,
@@ -44,6 +45,9 @@ pub trait Owners: Send + Sync + 'static {
 
     /// Replaces the state, at the start and after a snapshot was received.
     fn install(&self, state: State) -> impl Future<Output = ()> + Send;
+
+    /// Returns the format level of the applied state. The cluster's may be higher, but never lower.
+    fn level(&self) -> FormatLevel;
 }
 
 /// Log time. Entries have the time stamps of their leaders, and a new leader's may be behind the old one's.
@@ -249,7 +253,7 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
         let seat = Seat { place, seq, at, id, deadline };
         let mut grant = |hint: u8, command| split.grants[usize::from(hint % SHARDS)].push(seat.task(command));
         match command {
-            Command::Tick => {
+            Command::Tick | Command::ComputeDigest => {
                 split.grants.iter_mut().for_each(|tasks| tasks.push(Task::Tick(place, at)));
                 split.blacklist.push(Task::Tick(place, at));
                 split.sessions.push(Task::Tick(place, at));
@@ -261,7 +265,7 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
             }
             Command::IssueAccess(c) => grant(c.hint, GrantCommand::IssueAccess(c)),
             Command::IssueCode(c) => grant(c.hint, GrantCommand::IssueCode(c)),
-            Command::RedeemCode(c) => grant(c.hint, GrantCommand::RedeemCode(c)),
+            Command::RedeemCode(c) => grant(c.hint, GrantCommand::Redeem(Redemption::Code(c, None).into())),
             Command::RevokeAccess(c) => grant(c.hint, GrantCommand::RevokeAccess(c)),
             Command::RevokeGrant(c) => grant(c.hint, GrantCommand::RevokeGrant(c)),
             Command::BlacklistJti(c) => split.blacklist.push(seat.task(BlacklistCommand::Revoke(c))),
@@ -272,15 +276,19 @@ pub fn split(batch: Vec<Committed<Command>>) -> Split {
             Command::WriteDocuments(c) => split.documents.push(seat.task(DocumentCommand::Write(c))),
             Command::DeleteRealm(c) => split.documents.push(seat.task(DocumentCommand::DeleteRealm(c))),
             Command::RemoveRealm(c) => split.documents.push(seat.task(DocumentCommand::RemoveRealm(c))),
+            Command::RaiseLevel(level) => split.documents.push(seat.task(DocumentCommand::RaiseLevel(level))),
             Command::StartSession(c) => split.sessions.push(seat.task(SessionCommand::Start(c))),
             Command::UpdateSession(c) => split.sessions.push(seat.task(SessionCommand::Update(c))),
             Command::DestroySessionsOf(c) => split.sessions.push(seat.task(SessionCommand::DestroyOf(c))),
             Command::NoteFailure(c) => split.attempts.push(seat.task(AttemptCommand::Note(c))),
             Command::ClearFailures(c) => split.attempts.push(seat.task(AttemptCommand::Clear(c))),
             Command::Transact(c) => split.transactions.push(seat.task(c)),
-            Command::RedeemWithRefresh(c) => grant(c.redeem.hint, GrantCommand::RedeemWithRefresh(c)),
+            Command::RedeemWithRefresh(c) => {
+                grant(c.redeem.hint, GrantCommand::Redeem(Redemption::Code(c.redeem, Some(c.refresh)).into()));
+            }
             Command::StartGrant(c) => grant(c.hint, GrantCommand::StartGrant(c)),
-            Command::Refresh(c) => grant(c.hint, GrantCommand::Refresh(c)),
+            Command::Refresh(c) => grant(c.hint, GrantCommand::Redeem(Redemption::Refresh(c).into())),
+            Command::Redeem(c) => grant(c.redemption.hint(), GrantCommand::Redeem(*c)),
             Command::Device(c) => grant(c.hint, GrantCommand::Device(c)),
             Command::Suspend(c) => split.journeys.push(seat.task(JourneyCommand::Suspend(c))),
             Command::Resume(c) => split.journeys.push(seat.task(JourneyCommand::Resume(c))),

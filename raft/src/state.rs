@@ -6,6 +6,7 @@ use crate::{
     codec::{self, CodecError},
     command::{Command, Outcome},
     documents::{Document, DocumentKey, Documents},
+    formats::{FormatLevel, Leveled},
     grant_sets::{
         AccessToken, Contents, GrantSets, StoredCode, Template, devices::StoredDevice, refresh::StoredRefresh,
     },
@@ -138,6 +139,16 @@ impl Frozen {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Part(pub Vec<u8>);
 
+impl Part {
+    /// Returns the format level that a node needs to read this part.
+    ///
+    /// # Errors
+    /// Fails if this build cannot read it.
+    pub fn level(&self) -> Result<FormatLevel, CodecError> {
+        codec::decode::<Content>(&self.0).map(|content| content.level())
+    }
+}
+
 /// Target size of a part: small enough for one record of the store, unless a single item is larger.
 const PART_BYTES: usize = 4096;
 
@@ -179,6 +190,39 @@ enum Content {
     Journeys(Stamp, Vec<(TokenHash, SuspendedJourney)>),
     /// Streams, their events, and answers to copies of their commands. Only written if there are any.
     Signals(Vec<Stored>),
+    /// Format level, from level 3 on. It comes first, so that a build that does not support the level reads no further.
+    Level(FormatLevel),
+}
+
+/// A part may only be written for state that commands of its level have created.
+#[deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
+impl Leveled for Content {
+    fn level(&self) -> FormatLevel {
+        let of_outcomes = |answers: &[(ProposalId, Outcome, Stamp)]| {
+            answers.iter().map(|(_, outcome, _)| outcome.level()).max().unwrap_or(FormatLevel::L1)
+        };
+        match self {
+            Self::Shard(..)
+            | Self::Templates(..)
+            | Self::Access(..)
+            | Self::Codes(..)
+            | Self::Blacklist(..)
+            | Self::Sessions(..)
+            | Self::Clock(_)
+            | Self::Ended(..)
+            | Self::EndedSessions(_)
+            | Self::Spent(_)
+            | Self::Attempts(..)
+            | Self::Transactions(..) => FormatLevel::L1,
+            Self::Documents(documents) => {
+                documents.iter().map(|(key, _)| key.kind.level()).max().unwrap_or(FormatLevel::L1)
+            }
+            Self::Answers(_, answers) | Self::SessionAnswers(answers) => of_outcomes(answers),
+            Self::Refresh(..) | Self::Devices(..) | Self::Journeys(..) | Self::Signals(_) => FormatLevel::L2,
+            Self::GrantAnswers(_, answers) => FormatLevel::L2.max(of_outcomes(answers)),
+            Self::Level(level) => FormatLevel::L3.max(*level),
+        }
+    }
 }
 
 /// Access token with the number of its template.
@@ -221,6 +265,10 @@ impl Frozen {
     /// Errors of `out`. Encoding itself does not fail on states that `apply` can reach.
     pub fn write(&self, clock: Clock, out: &mut dyn FnMut(Part) -> std::io::Result<()>) -> std::io::Result<()> {
         let Self(state) = self;
+        let level = state.documents.level();
+        if level >= FormatLevel::L3 {
+            out(Part(codec::encode(&Content::Level(level))?))?;
+        }
         out(Part(codec::encode(&Content::Clock(clock.now()))?))?;
         for (number, shard) in (0u8..).zip(&state.grants) {
             let revoked = shard.revoked().iter().map(|(&grant, &until)| (grant, until)).collect();
@@ -410,6 +458,8 @@ impl StateBuilder {
                 }
             }
             Content::Documents(documents) => self.documents.extend(documents),
+            // Decoding has checked it. The state has the level in its documents.
+            Content::Level(_) => {}
             Content::Clock(now) => self.clock = Clock::at(now),
             Content::Answers(now, answers) => {
                 self.answers.0 = now;
@@ -452,5 +502,9 @@ impl Owners for PlainOwners {
 
     async fn install(&self, state: State) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+    }
+
+    fn level(&self) -> FormatLevel {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).documents.level()
     }
 }

@@ -5,7 +5,7 @@
 //! barrier per group), `snapshot`, `machine` (openraft's apply → [`Owners::apply`]), `log_disk` over `journal`
 //! (entries) and `sled_disk` with `sync` (votes and identity), `file_disk` (snapshots), `frames` (binary format of both
 //! kinds of files), `memory` (a disk for tests), `layout` (versions of the directory), `history` (log ids of
-//! purged entries).
+//! purged entries), `digest` (for comparing replicas).
 //!
 //! | rule                                                          | held by                                               |
 //! |---------------------------------------------------------------|-------------------------------------------------------|
@@ -28,6 +28,7 @@
 //! <data>/snapshots/    files: "s-<n>" parts of a snapshot, as `records` "meta"  current → number, position, membership, checksum
 //! ```
 
+mod digest;
 pub mod disk;
 mod fatal;
 mod file_disk;
@@ -47,6 +48,7 @@ pub mod snapshot;
 mod sync;
 mod writer;
 
+pub use digest::{Digest, Digests};
 pub use disk::{Disk, Disks};
 pub use fatal::{Fatal, Progress};
 pub use layout::{FORMAT, allow_new_layout};

@@ -83,6 +83,7 @@ pub mod prompt;
 pub mod protected;
 pub mod provider;
 mod reassessment;
+mod redeem;
 pub mod redirect;
 pub mod refresh;
 pub mod register;

@@ -5,7 +5,7 @@
 use super::{AppState, WriteError, delete};
 use crate::{host, state::consensus::Unavailable};
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Write, codec,
+    Command, DocumentKey, FormatLevel, Kind, Outcome, Precondition, RealmPath, Write, codec,
     documents::{Change, WriteDocuments},
 };
 
@@ -40,11 +40,11 @@ impl AppState {
     /// Writes all documents or none, like [`write`](Self::write), up to [`MAX_STAGED_BYTES`].
     ///
     /// # Errors
-    /// As [`write`](Self::write). Until the formats are switched, the writes must fit one log entry.
+    /// As [`write`](Self::write). Below format level 2, the writes must fit one log entry.
     pub async fn write_large(&self, writes: Vec<Write>) -> Result<(), WriteError> {
         self.remove_abandoned().await;
         let parts = parts(&writes)?;
-        if parts.len() == 1 || self.keeps_old_formats() {
+        if parts.len() == 1 || self.format_level() < FormatLevel::L2 {
             return self.write(writes).await.map(drop);
         }
         let name = format!("{FOLDER}{}/{:032x}", self.views().now().unix_secs(), host::random_id());

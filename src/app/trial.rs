@@ -170,7 +170,6 @@ impl Trials {
 
 /// Creates a state on a copy of the documents.
 async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> {
-    let keeps_old_formats = app.keeps_old_formats();
     let documents = app.actors().copy_of_documents().await;
     let writes = (purpose != Purpose::DryRun).then(|| Arc::new(TrialWrites::on(documents.frozen())));
     let passwords = match purpose {
@@ -186,7 +185,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> 
     let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or_else(|| io::Error::other("no thread"))?;
     let actors = Arc::new(actors);
     actors.install(State { documents, ..State::default() }).await;
-    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone(), keeps_old_formats };
+    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone() };
     Ok(TrialState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
 }
 
@@ -195,7 +194,6 @@ struct Log {
     solo: Solo,
     arbiter: Arbiter,
     writes: Option<Arc<TrialWrites>>,
-    keeps_old_formats: bool,
 }
 
 impl Consensus for Log {
@@ -213,10 +211,6 @@ impl Consensus for Log {
             Ok(outcome)
         };
         decided.boxed()
-    }
-
-    fn keeps_old_formats(&self) -> bool {
-        self.keeps_old_formats
     }
 
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {

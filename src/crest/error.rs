@@ -205,7 +205,7 @@ impl From<Unavailable> for Error {
             Unavailable::DiskFull => {
                 Self::new(503, "The disk is nearly full: nothing can be added until there is room")
             }
-            Unavailable::OldFormats => Self::new(503, format!("The server is being upgraded: {unavailable}")),
+            Unavailable::FormatLevel => Self::new(503, format!("The server is being upgraded: {unavailable}")),
             _ => Self::plain(503),
         };
         Self { retry_after: Some(unavailable.retry_after()), ..error }

@@ -12,7 +12,7 @@ use crate::{
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
     },
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, formats};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Refusal, formats};
 use serde_json::json;
 
 /// Reason why a cluster could not be set up.
@@ -70,9 +70,16 @@ pub async fn run(app: &AppState, settings: &ClusterSettings, password: &str) -> 
     if !has_keys(app) {
         writes.push(first(Kind::Keys, RING, &app.keys().generate()?));
     }
-    // A new or restored cluster has no node that could go back to an older release.
-    if app.views().entry(&formats::key()).is_none() {
-        writes.push(formats::switch());
+    // A new or restored cluster has no earlier release to roll back to.
+    if let Err(reason) = app.raise_format_level().await {
+        tracing::warn!(
+            reason,
+            "the cluster starts below this release's format level; run `quorate cluster upgrade` later"
+        );
+    }
+    // Every node that can take part in founding a cluster supports level 2.
+    if app.format_level() < FormatLevel::L2 {
+        writes.push(formats::raise_to_level_2());
     }
     match app.write(writes).await {
         Ok(_) => Ok(founding),

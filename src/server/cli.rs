@@ -321,10 +321,10 @@ pub enum Cluster {
         #[command(flatten)]
         target: Target,
     },
-    /// Switch to the formats of this release, once all nodes run it; there is no way back afterwards
+    /// Finalize an upgrade: raise the cluster to this release's format level. No rollback is possible afterwards
     ///
-    /// Until then an upgraded cluster writes only what the former release can read, and features that need
-    /// more, such as refresh tokens, wait. Refused while a member runs an older build or does not answer.
+    /// Until then an upgraded cluster writes only what the previous release can read, and features that need
+    /// a higher level are off. Rejected while a member runs an older build or does not respond.
     Upgrade {
         /// How to reach the cluster.
         #[command(flatten)]

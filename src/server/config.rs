@@ -76,8 +76,10 @@ pub struct Config {
     pub peers: Peers,
     /// Members that come and go without an operator.
     pub turnover: quorate_cluster::turnover::Turnover,
-    /// Time for which all nodes run this release before the formats are switched; `None` to wait for the command.
+    /// Time for which all nodes run this release before the format level is raised; `None` to wait for the command.
     pub upgrade_after: Option<Duration>,
+    /// Interval at which replicas compare their state; `None` for never.
+    pub digest_interval: Option<Duration>,
     /// Address for clients.
     pub http: SocketAddr,
     /// Address for `/metrics`; `None` means the `http` address.
@@ -171,6 +173,7 @@ impl Config {
         listeners(reader, http, management.flatten(), peers.as_ref());
         let turnover = members::read(reader, peers.as_ref());
         let upgrade_after = reader.seconds_or_never("upgrade.after_seconds");
+        let digest_interval = reader.seconds_or_never("digest.interval_seconds");
         let site = Site::read(reader);
         let admin_password = reader.secret("admin_password");
         let master_key = master_key(reader, data_dir.as_deref(), peers.as_ref());
@@ -198,6 +201,7 @@ impl Config {
             peers: peers?,
             turnover: turnover?,
             upgrade_after: upgrade_after?,
+            digest_interval: digest_interval?,
             http: http?,
             management: management?,
             tls: tls?,

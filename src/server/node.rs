@@ -5,7 +5,6 @@ use crate::{
     state::{
         actors::Actors,
         consensus::{Consensus, Unavailable},
-        views::Views,
     },
     telemetry::{
         self, label,
@@ -14,10 +13,10 @@ use crate::{
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use quorate_cluster::{Node, ProposeError, ReadError};
-use quorate_raft::{Command, DocumentKey, Outcome, formats};
+use quorate_cluster::{Node, Operation, ProposeError, ReadError};
+use quorate_raft::{Command, Outcome};
 use serde_json::Value;
-use std::{sync::Arc, time::Instant};
+use std::time::Instant;
 
 /// Node of the cluster, with metrics.
 pub struct Clustered {
@@ -27,14 +26,11 @@ pub struct Clustered {
     barrier_seconds: Histogram,
     issued: Counter,
     done: Counter,
-    views: Arc<Views>,
-    /// Key of the document that switches the formats.
-    switch: DocumentKey,
 }
 
 impl Clustered {
     /// Creates it for the node of this process.
-    pub fn new(node: Node<Actors>, views: Arc<Views>) -> Self {
+    pub fn new(node: Node<Actors>) -> Self {
         Self {
             node,
             seconds: histogram!(telemetry::PROPOSAL_SECONDS),
@@ -42,8 +38,6 @@ impl Clustered {
             barrier_seconds: histogram!(telemetry::READ_BARRIER_SECONDS),
             issued: counter!(telemetry::PROPOSALS, label::OUTCOME => "issued"),
             done: counter!(telemetry::PROPOSALS, label::OUTCOME => "done"),
-            views,
-            switch: formats::key(),
         }
     }
 
@@ -61,9 +55,6 @@ impl Clustered {
 impl Consensus for Clustered {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         async move {
-            if !formats::is_old(&command) && self.keeps_old_formats() {
-                return Err(Unavailable::OldFormats);
-            }
             let mut span = Span::begin("change", Role::Client);
             span.text("quorate.command", command.label());
             if !self.node.has_room_for(&command) {
@@ -80,6 +71,7 @@ impl Consensus for Clustered {
                 Ok(outcome) => outcome.label(),
                 Err(ProposeError::Overloaded) => "overloaded",
                 Err(ProposeError::TooLarge) => "too_large",
+                Err(ProposeError::NeedsLevel(_)) => "format_level",
                 Err(ProposeError::NoQuorum) => "no_quorum",
                 Err(ProposeError::Unknown) => "unknown",
             };
@@ -97,6 +89,7 @@ impl Consensus for Clustered {
             answer.map_err(|error| match error {
                 ProposeError::Overloaded => Unavailable::Overloaded,
                 ProposeError::TooLarge => Unavailable::TooLarge,
+                ProposeError::NeedsLevel(_) => Unavailable::FormatLevel,
                 ProposeError::NoQuorum => Unavailable::NoQuorum,
                 ProposeError::Unknown => Unavailable::Unknown,
             })
@@ -104,8 +97,8 @@ impl Consensus for Clustered {
         .boxed()
     }
 
-    fn keeps_old_formats(&self) -> bool {
-        self.views.entry(&self.switch).is_none()
+    fn raise_format_level(&self) -> BoxFuture<'_, Result<(), String>> {
+        async { self.node.admin(Operation::Upgrade).await.map(drop).map_err(|error| error.to_string()) }.boxed()
     }
 
     fn survey(&self) -> BoxFuture<'_, Value> {

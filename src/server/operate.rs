@@ -6,7 +6,7 @@ use crate::server::{
     config::{Bootstrap, MasterKeySource, PeerAddress},
 };
 use quorate_cluster::{
-    ClusterId, Member, Role, Security,
+    ClusterId, Levels, Member, Role, Security,
     admin::{AdminError, Client},
     backup::{self, Freshness, NewCluster, Summary},
     survey::{Condition, Outlook, Seen, Survey},
@@ -76,8 +76,9 @@ async fn connect(target: &Target) -> Result<Client, AdminError> {
 async fn perform(command: &Cluster) -> Outcome {
     match command {
         Cluster::Status { target, json } => {
-            let survey = survey(target).await?;
-            Ok(if *json { as_json(&survey) } else { as_text(&survey) })
+            let (survey, levels) = tokio::join!(survey(target), async { connect(target).await?.levels().await });
+            let (survey, levels) = (survey?, levels.ok()); // builds before 0.3 cannot report levels
+            Ok(if *json { as_json(&survey, levels.as_ref()) } else { as_text(&survey, levels.as_ref()) })
         }
         Cluster::Add { target, node, address } => {
             connect(target).await?.add(*node, place(address)).await?;
@@ -101,16 +102,7 @@ async fn perform(command: &Cluster) -> Outcome {
             connect(target).await?.reset_time().await?;
             Ok("log time is right; all tokens and sessions have ended".to_owned())
         }
-        Cluster::Upgrade { target } => {
-            connect(target).await?.upgrade().await.map_err(|error| match error {
-                AdminError::Unknown => {
-                    format!("{error}: repeat the command. A node of an older build does not know it: upgrade all first")
-                }
-                other => other.to_string(),
-            })?;
-            Ok("the formats are switched; each data directory takes the new layout when its node starts next"
-                .to_owned())
-        }
+        Cluster::Upgrade { target } => upgrade(target).await,
         Cluster::Backup { target, file, allow_stale } => {
             let required = if *allow_stale { Freshness::PossiblyStale } else { Freshness::Confirmed };
             Ok(match connect(target).await?.backup(file, required).await? {
@@ -145,6 +137,38 @@ async fn survey(target: &Target) -> Result<Survey, AdminError> {
             Ok(Survey { leader: status.health.leader, members, status })
         }
         answer => answer,
+    }
+}
+
+/// Raises the format level. Asks for the levels first: an older node would report success for its own, lower level.
+async fn upgrade(target: &Target) -> Outcome {
+    let client = connect(target).await?;
+    client.levels().await.map_err(|error| match error {
+        AdminError::Unknown => "this node runs an older build, or has stopped: upgrade all nodes first".to_owned(),
+        other => other.to_string(),
+    })?;
+    client.upgrade().await.map_err(|error| match error {
+        AdminError::Unknown => format!("{error}: repeat the command"),
+        other => other.to_string(),
+    })?;
+    let level = client.levels().await?.cluster;
+    Ok(format!("the cluster is at format level {level}; a rollback to an earlier release is no longer possible"))
+}
+
+/// Describes the format level, and whether an upgrade waits to be finalized.
+fn format_level(Levels { cluster, members }: &Levels) -> String {
+    let highest = members.values().flatten().max().unwrap_or(cluster);
+    let behind = members.iter().filter(|(_, supported)| supported.is_none_or(|supported| supported < *highest));
+    let behind: Vec<String> = behind.map(|(id, _)| id.to_string()).collect();
+    match (highest > cluster, behind.is_empty()) {
+        (false, _) => format!("format level {cluster}"),
+        (true, true) => {
+            format!("format level {cluster}: rollback is possible; `quorate cluster upgrade` raises it to {highest}")
+        }
+        (true, false) => format!(
+            "format level {cluster}: rollback is possible; level {highest} waits for node {}",
+            behind.join(", ")
+        ),
     }
 }
 
@@ -304,7 +328,7 @@ fn outlook(survey: &Survey) -> String {
     }
 }
 
-fn as_text(survey: &Survey) -> String {
+fn as_text(survey: &Survey, levels: Option<&Levels>) -> String {
     let (mut text, health) = (String::new(), &survey.status.health);
     let ready = match health.reason {
         None => "ready".to_owned(),
@@ -313,7 +337,9 @@ fn as_text(survey: &Survey) -> String {
     let leader = survey.leader.map_or_else(|| "none".to_owned(), |id| id.to_string());
     // Writing to a String does not fail.
     let _ = writeln!(text, "node {} is {ready}; leader {leader}, term {}", health.id, health.term);
-    let _ = writeln!(text, "log {}, committed {}, applied {}", health.last_log, health.committed, health.applied);
+    let level = levels.map(|levels| format!(", {}", format_level(levels))).unwrap_or_default();
+    let _ =
+        writeln!(text, "log {}, committed {}, applied {}{level}", health.last_log, health.committed, health.applied);
     for seen in &survey.members {
         let Member { id, role: kind, peer, .. } = &seen.member;
         let log = seen.last_log.map_or_else(|| "-".to_owned(), |log| log.to_string());
@@ -332,7 +358,7 @@ fn as_text(survey: &Survey) -> String {
     text
 }
 
-fn as_json(survey: &Survey) -> String {
+fn as_json(survey: &Survey, levels: Option<&Levels>) -> String {
     let health = &survey.status.health;
     let members: Vec<_> = survey
         .members
@@ -343,6 +369,7 @@ fn as_json(survey: &Survey) -> String {
                 "id": m.id, "role": role(m.role), "peer": m.peer.addr, "http": m.peer.http, "matched": m.matched,
                 "state": state(seen.condition), "reason": seen.reason.map(|reason| reason.label()),
                 "lastLog": seen.last_log, "lacks": seen.lacks,
+                "supportedFormatLevel": levels.and_then(|levels| *levels.members.get(&m.id)?),
             })
         })
         .collect();
@@ -355,6 +382,7 @@ fn as_json(survey: &Survey) -> String {
         "leader": survey.leader, "term": health.term, "lastLog": health.last_log, "committed": health.committed,
         "applied": health.applied, "lag": health.lag, "members": members,
         "hasMajority": has_majority, "toleratedFailures": tolerated, "outlook": outlook(survey),
+        "formatLevel": levels.map(|levels| levels.cluster),
     })
     .to_string()
 }

@@ -189,7 +189,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let directory_authorities =
         roots::system_and(config.directories.ca.as_deref()).during("reading CA certificates (directories.ca)")?;
     let app = AppState::new(Parts {
-        consensus: Arc::new(Clustered::new(node.clone(), views.clone())),
+        consensus: Arc::new(Clustered::new(node.clone())),
         actors,
         views,
         passwords: Passwords::start(cores(), config.encoded_passwords).during("starting password threads")?,
@@ -256,6 +256,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         move || {
             telemetry::record_clocks(node.clock_error(), node.log_time_error());
             telemetry::record_space(node.space());
+            telemetry::record_agreement(&node.agreement());
             node.health()
         }
     })
@@ -378,6 +379,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
     settings.timing.heartbeat = config.raft.heartbeat;
     settings.timing.election_min = config.raft.election_min;
     settings.timing.election_max = config.raft.election_max;
+    settings.digest_interval = config.digest_interval;
     settings.limits.in_flight = config.limits.max_inflight_proposals;
     settings.has_own_processors = has_own_processors();
     settings

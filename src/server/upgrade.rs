@@ -1,46 +1,73 @@
-//! A node's part in an upgrade (ADR 35): it says that the formats are still the old ones, switches them after the stated
-//! time, and then lets its data directory change.
+//! A node's part in an upgrade (ADR 35): it reports that the cluster is below this build's format level, raises the level
+//! after the configured time, and lets its data directory change to the layout that the level allows.
 
 use crate::{app::AppState, server::bootstrap, state::actors::Actors};
-use quorate_cluster::{Node, Operation, admin::Answer};
-use quorate_raft::store;
+use quorate_cluster::{Node, Operation};
+use quorate_raft::{FormatLevel, store};
 use std::{path::PathBuf, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Interval between two looks at the builds of all members.
+/// Interval at which the cluster's level is checked.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs until the formats are switched. Switches them when all members have run this build for `after`.
+/// Longest interval at which the members are asked for their levels. Each time takes a new connection to each member.
+const MEMBERS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Runs until the cluster is at this build's level. Raises the level when all members have supported it for `after`.
 pub async fn run(app: AppState, node: Node<Actors>, data_dir: PathBuf, after: Option<Duration>) {
-    // Until then the views may not show a switch that was made long ago.
+    // Until then the views may show an outdated level.
     while app.barrier().await.is_err() || !bootstrap::is_done(&app) {
         sleep(INTERVAL).await;
     }
-    if app.keeps_old_formats() {
-        tracing::info!(
-            switch_after_seconds = after.map(|after| after.as_secs()),
-            "this cluster still writes the formats of release 0.1, so that its nodes can go back. Refresh tokens and other \
-             new grants begin with `quorate cluster upgrade`"
-        );
-        let mut since = Instant::now();
-        while app.keeps_old_formats() {
-            sleep(INTERVAL).await;
-            let Some(after) = after else { continue };
-            if !are_all_new(&node).await {
-                since = Instant::now();
-            } else if since.elapsed() >= after
-                && let Err(error) = node.admin(Operation::Upgrade).await
-            {
-                tracing::debug!(%error, "the formats are not switched yet");
-            }
+    let raise = async {
+        match after {
+            Some(after) => raise_after(&node, after).await,
+            None => std::future::pending().await,
         }
-        tracing::info!("the formats are switched: release 0.1 can no longer run in this cluster");
-    }
-    if let Ok(Err(error)) = actix_web::web::block(move || store::allow_new_layout(&data_dir)).await {
-        tracing::warn!(%error, "the data directory keeps its old, slower layout: look at its permissions and free space");
+    };
+    let finalized = async {
+        let (level, supported) = (app.format_level(), FormatLevel::LATEST);
+        if level < supported {
+            tracing::info!(
+                %level,
+                %supported,
+                raise_after_seconds = after.map(|after| after.as_secs()),
+                "the cluster is at the format level of an earlier release, so a rollback is possible. Features that need a \
+                 higher level begin with `quorate cluster upgrade`"
+            );
+        }
+        reached(&app, FormatLevel::L2).await;
+        if let Ok(Err(error)) = actix_web::web::block(move || store::allow_new_layout(&data_dir)).await {
+            tracing::warn!(%error, "the data directory keeps its old, slower layout: check its permissions and free space");
+        }
+        if level < supported {
+            reached(&app, supported).await;
+            tracing::info!(level = %supported, "the format level was raised: earlier releases can no longer run in this cluster");
+        }
+    };
+    tokio::select! {
+        () = finalized => {}
+        never = raise => match never {},
     }
 }
 
-async fn are_all_new(node: &Node<Actors>) -> bool {
-    matches!(node.admin(Operation::Survey).await, Ok(Answer::Survey(survey)) if survey.obstacle_to_upgrade().is_none())
+async fn reached(app: &AppState, level: FormatLevel) {
+    while app.format_level() < level {
+        sleep(INTERVAL).await;
+    }
+}
+
+/// Raises the level once all members have supported it for `after` without interruption.
+async fn raise_after(node: &Node<Actors>, after: Duration) -> std::convert::Infallible {
+    let mut since = Instant::now();
+    loop {
+        sleep(after.min(MEMBERS_INTERVAL)).await;
+        if node.levels().await.obstacle_to(FormatLevel::LATEST).is_some() {
+            since = Instant::now();
+        } else if since.elapsed() >= after
+            && let Err(error) = node.admin(Operation::Upgrade).await
+        {
+            tracing::debug!(%error, "the format level was not raised yet");
+        }
+    }
 }

@@ -24,8 +24,8 @@ use crate::state::views::Views;
 use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelope};
 use futures_util::future::join_all;
 use quorate_raft::{
-    Attempts, Blacklist, Command, Committed, Documents, Frozen, GrantSets, Journeys, Outcome, Owned, Owners, Sessions,
-    Signals, Stamp, State, Transactions,
+    Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys, Outcome, Owned,
+    Owners, Sessions, Signals, Stamp, State, Transactions,
     attempts::AttemptCommand,
     blacklist::BlacklistCommand,
     documents::{DocumentChange, DocumentCommand},
@@ -306,6 +306,10 @@ impl Owners for Actors {
         if let Some(now) = now {
             self.views.reach(now);
         }
+    }
+
+    fn level(&self) -> FormatLevel {
+        self.views.format_level()
     }
 }
 

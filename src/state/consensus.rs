@@ -4,7 +4,8 @@
 use crate::{host, state::actors::Actors};
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_raft::{
-    Batch, Command, Draft, Outcome, Owners, ProposalId, Seq, Span, Stamp, limits::DRAFT_WINDOW_MS, owners::Clock,
+    Batch, Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Seq, Span, Stamp, limits::DRAFT_WINDOW_MS,
+    owners::Clock,
 };
 use serde_json::Value;
 use std::sync::Arc;
@@ -32,9 +33,9 @@ pub enum Unavailable {
     /// The decision needs a directory, and none of its servers answers.
     #[error("no directory server answers")]
     NoDirectory,
-    /// The command is one that release 0.1 cannot read, and the formats are not switched yet. It was not proposed.
+    /// The command needs a higher format level than the cluster has. It was not proposed.
     #[error("this works after `quorate cluster upgrade`")]
-    OldFormats,
+    FormatLevel,
 }
 
 impl Unavailable {
@@ -46,7 +47,7 @@ impl Unavailable {
             | Self::NoQuorum
             | Self::Unknown
             | Self::NoDirectory
-            | Self::OldFormats => true,
+            | Self::FormatLevel => true,
             Self::TooLarge => false,
         }
     }
@@ -55,7 +56,7 @@ impl Unavailable {
     /// [`is_temporary`](Self::is_temporary).
     pub const fn retry_after(self) -> u32 {
         match self {
-            Self::DiskFull | Self::OldFormats => 60,
+            Self::DiskFull | Self::FormatLevel => 60,
             Self::NoDirectory => 5,
             Self::Overloaded | Self::TooLarge | Self::NoQuorum | Self::Unknown => 1,
         }
@@ -70,9 +71,11 @@ pub trait Consensus: Send + Sync + 'static {
     /// Waits until this node's views show everything that was acknowledged before the call (G2).
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>>;
 
-    /// Whether the cluster still writes only what release 0.1 can read and judge rightly (ADR 35).
-    fn keeps_old_formats(&self) -> bool {
-        false
+    /// Raises the cluster to this build's format level, or returns why that is not possible now (ADR 35). The default is
+    /// for a log without other members.
+    fn raise_format_level(&self) -> BoxFuture<'_, Result<(), String>> {
+        let raised = self.propose(Command::RaiseLevel(FormatLevel::LATEST));
+        async { raised.await.map(drop).map_err(|error| error.to_string()) }.boxed()
     }
 
     /// Returns the state of all nodes; null if this is no node of a cluster.

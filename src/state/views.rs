@@ -19,8 +19,9 @@ pub use remembered::Remembered;
 
 use papaya::HashMap;
 use quorate_raft::{
-    AccessToken, Document, DocumentKey, GrantId, Kind, RealmPath, Seq, Session, Span, Stamp, TokenHash,
+    AccessToken, Document, DocumentKey, FormatLevel, GrantId, Kind, RealmPath, Seq, Session, Span, Stamp, TokenHash,
     attempts::Counter,
+    formats,
     grant_sets::{StoredCode, refresh::StoredRefresh},
     journeys::SuspendedJourney,
     signals::{Feed, Feeds},
@@ -359,6 +360,11 @@ impl Views {
     /// Returns a document by its key.
     pub fn entry(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
         self.documents.pin().get(key).cloned()
+    }
+
+    /// Returns the format level of the cluster.
+    pub fn format_level(&self) -> FormatLevel {
+        FormatLevel::of(self.documents.pin().get(formats::key()).map(|entry| &*entry.document))
     }
 
     /// Returns all current documents of a kind in a realm. Costs only a lookup, see [`Ordered`].

@@ -4,9 +4,11 @@
 
 use crate::{
     faults::SmallDisk,
-    harness::{Cluster, plain_command},
+    harness::{Cluster, Node, plain_command},
     stand_in::{self, answer, until, value},
 };
+use quorate_cluster::{Peer, Security, Settings};
+use quorate_raft::{Committed, ProposalId, Seq, Span, Stamp, TokenHash, blacklist::BlacklistJti, state::PlainOwners};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
@@ -15,6 +17,7 @@ use std::{
     io::Write,
     path::{Path, PathBuf},
     process::Command,
+    sync::Arc,
 };
 use tempfile::TempDir;
 
@@ -328,4 +331,59 @@ async fn one_node_comes_back_with_few_files_and_another_version() {
     evening.0[1] =
         std::mem::take(&mut evening.0[1]).into_iter().map(|(series, value)| (renamed(series), value)).collect();
     evening.fires(&["QuorateOpenFilesNearlyUsedUp", "QuorateVersionsDiffer"]);
+}
+
+/// Runs a stopped node in this process, adds a revocation to its state that is in no log, and has it write a snapshot.
+fn corrupt(node: &Node) {
+    let me = Peer { addr: node.peer(), http: String::new() };
+    let (clock, random) = (Arc::new(quorate::host::now), Arc::new(quorate::host::random_id));
+    let listen = node.peer().parse().expect("an address");
+    let settings =
+        Settings::new(node.id, node.data_dir.clone(), listen, me, Security::PlaintextLoopback, clock, random);
+    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    let running = runtime.block_on(quorate_cluster::start(settings, Arc::new(PlainOwners::default()))).expect("starts");
+    runtime.block_on(until("the node has caught up", async || running.health().ready));
+    let at = running.log_time();
+    let command = quorate_raft::Command::BlacklistJti(BlacklistJti { jti: TokenHash([7; 32]), until: Stamp(at.0 * 2) });
+    let stray = Committed { seq: Seq(1), at, id: ProposalId(1), deadline: at + Span(1), command };
+    running.owners().0.lock().expect("not poisoned").apply(vec![stray]);
+    let backup = node.data_dir.with_extension("backup");
+    let output =
+        plain_command().args(["cluster", "backup", "--peer", &node.peer()]).arg(backup).output().expect("runs");
+    assert!(output.status.success(), "{output:?}");
+    runtime.block_on(running.shutdown());
+}
+
+/// G9: replicas that have applied the same log agree, also after a restart. One that differs is reported by all.
+#[actix_web::test]
+async fn a_replica_diverges() {
+    const COMPARISONS: &str = "quorate_state_digest_comparisons_total";
+    const MISMATCHES: &str = "quorate_state_digest_mismatches";
+    let often = [("QUORATE_DIGEST_INTERVAL_SECONDS", Path::new("1"))];
+    let mut cluster = Cluster::with(3, &often).await;
+    let admin = cluster.admin(0).await;
+    cluster.register(0, &admin, "root", "svc", json!({})).await;
+    let token = cluster.issue(1, "svc").await.expect("issued");
+    cluster.issue(2, "svc").await.expect("issued");
+    cluster.revoke(0, "svc", &token).await.expect("revoked");
+    cluster.nodes[1].stop();
+    cluster.nodes[1].start_with(&often);
+    cluster.all_ready().await;
+    for node in 0..3 {
+        let before = value(&cluster.metrics(node).await, COMPARISONS);
+        reaches(&cluster, node, COMPARISONS, |count| count >= before + 4.0).await;
+        assert_eq!(value(&cluster.metrics(node).await, MISMATCHES), 0.0);
+    }
+    let mut evening = Evening::begin(&mut cluster).await;
+
+    cluster.nodes[2].stop();
+    std::thread::scope(|scope| scope.spawn(|| corrupt(&cluster.nodes[2])).join().expect("no panic"));
+    cluster.nodes[2].start_with(&often);
+    for (node, differing) in [(0, 1.0), (1, 1.0), (2, 2.0)] {
+        cluster.ready(node).await;
+        reaches(&cluster, node, MISMATCHES, |count| count == differing).await;
+    }
+    assert!(cluster.nodes[0].log_text().contains("differs from that of another member"));
+    evening.look(&mut cluster).await;
+    evening.fires(&["QuorateReplicasDiverge"]);
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades three nodes under load, goes back, upgrades again, and switches the formats.
+"""Upgrades three nodes under load, rolls back, upgrades again, and raises the format level.
 
 Clients get, introspect and revoke tokens, opaque and client-based, through HAProxy with the settings in deploy/. Ends with
 status 1 if a request fails, a token is lost, or a revoked one is active again. Needs `haproxy`; uses loopback only.
@@ -62,8 +62,8 @@ def oauth(connection, client, path, form):
 
 
 class Cluster:
-    def __init__(self, folder):
-        self.folder, self.running = folder, {}
+    def __init__(self, folder: Path, new: Path) -> None:
+        self.folder, self.new, self.running = folder, new, {}
         self.front, *ports = free_ports(7)
         self.http, self.peer = dict(zip(NODES, ports)), dict(zip(NODES, ports[3:]))
 
@@ -76,6 +76,8 @@ class Cluster:
         command = [binary, "serve", "--dev", "--node-id", str(node), "--data-dir", self.folder / str(node), "--cluster", members]
         command += ["--http", f"127.0.0.1:{self.http[node]}", "--peer", f"127.0.0.1:{self.peer[node]}"]
         variables = {"QUORATE_ADMIN_PASSWORD": PASSWORD, "QUORATE_MASTER_KEY": MASTER_KEY}
+        if binary == self.new:
+            variables["QUORATE_DIGEST_INTERVAL_SECONDS"] = "2"
         self.spawn(node, command, {**variables, "QUORATE_BASE_URL": f"http://127.0.0.1:{self.front}"})
 
     def ready(self, node):
@@ -114,8 +116,15 @@ class Cluster:
         self.tell_balancer(node, "ready")
         time.sleep(pause)
 
-    def switch_formats(self, binary):
-        return subprocess.run([binary, "cluster", "upgrade", "--peer", f"127.0.0.1:{self.peer[1]}"], capture_output=True, text=True)
+    def raise_level(self, binary: Path, node: int = 1) -> "subprocess.CompletedProcess[str]":
+        command = [str(binary), "cluster", "upgrade", "--peer", f"127.0.0.1:{self.peer[node]}"]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    def metric(self, node: int, name: str) -> float:
+        connection = connect(self.http[node])
+        connection.request("GET", "/metrics")
+        found = re.search(rf"^{name} (\S+)$", connection.getresponse().read().decode(), re.MULTILINE)
+        return float(found[1]) if found else sys.exit(f"node {node} has no metric {name}")
 
     def write_snapshots(self, binary):
         """A backup makes its node write a snapshot."""
@@ -194,13 +203,21 @@ def run(cluster, old, new, clients, pause):
     cluster.write_snapshots(new)
     roll("back at the release", old)
     roll("two of three upgraded", new, NODES[:2])
-    if "older build" not in cluster.switch_formats(new).stderr:
-        load.faults.append("the switch of formats was not refused beside an older build")
+    if any("older build" not in cluster.raise_level(new, node).stderr for node in NODES):
+        load.faults.append("raising the format level was not rejected beside an older build")
     roll("upgraded again", new, NODES[2:])
-    if (switched := cluster.switch_formats(new)).returncode != 0:
-        load.faults.append(f"the formats are not switched: {switched.stderr}")
-    roll("formats switched, and nodes restarted", new)
+    if (raised := cluster.raise_level(new)).returncode != 0:
+        load.faults.append(f"the format level was not raised: {raised.stderr}")
+    roll("format level raised, and nodes restarted", new)
+    time.sleep(10)
     load.stop()
+    for node in NODES:
+        if cluster.metric(node, "quorate_format_level") != cluster.metric(node, "quorate_format_level_supported"):
+            load.faults.append("a node is below its format level")
+        if not cluster.metric(node, "quorate_state_digest_comparisons_total"):
+            load.faults.append("a node has not compared its state")
+        if cluster.metric(node, "quorate_state_digest_mismatches"):
+            load.faults.append("the replicas differ")
     if any((cluster.folder / str(node) / "snap").exists() for node in NODES):
         load.faults.append("a data directory has kept its old layout")
 
@@ -228,7 +245,7 @@ def main():
     if not shutil.which("haproxy"):
         sys.exit("there is no haproxy: apt-get install -y haproxy")
     with tempfile.TemporaryDirectory() as folder:
-        cluster = Cluster(Path(folder))
+        cluster = Cluster(Path(folder), given.new.resolve())
         try:
             return run(cluster, given.old.resolve(), given.new.resolve(), given.clients, given.pause)
         finally:

@@ -2,10 +2,12 @@
 
 mod backup;
 mod clocks;
+mod digests;
 mod failover;
 mod harness;
 mod images;
 mod lanes;
+mod levels;
 mod membership;
 mod security;
 mod together;

@@ -2,7 +2,7 @@
 
 use crate::harness::{Cluster, must_issue, plaintext, revoke};
 use quorate_cluster::{
-    AdminError, Health, Operation, Role, Settings,
+    Health, Role, Settings,
     turnover::{Joining, Removal, Turnover},
 };
 use quorate_raft::Outcome;
@@ -86,25 +86,4 @@ async fn a_minority_replaces_nobody() {
     tokio::time::sleep(SOON * 4).await;
     assert_eq!([1, 3].map(|id| cluster.node(id).health().ready), [false, false]);
     assert_eq!(cluster.node(3).health().last_log, 0);
-}
-
-/// Goal: formats are switched only when every member is known to read them (G10).
-#[tokio::test]
-async fn formats_wait_for_every_member() {
-    let mut cluster = Cluster::of(3).await;
-    let is_switched = |cluster: &Cluster| {
-        let state = cluster.node(1).owners().0.lock().expect("whole");
-        state.documents.iter().any(|(key, _)| key == quorate_raft::formats::key())
-    };
-    cluster.stop(3).await;
-    let refused = cluster.node(1).admin(Operation::Upgrade).await;
-    assert!(matches!(&refused, Err(AdminError::Refused(why)) if why.contains("node 3 does not answer")), "{refused:?}");
-    assert!(!is_switched(&cluster));
-
-    cluster.restart(3).await;
-    cluster.until(3, "ready", |health| health.ready).await;
-    for _ in 0..2 {
-        cluster.node(1).admin(Operation::Upgrade).await.expect("switched");
-        assert!(is_switched(&cluster));
-    }
 }

@@ -78,6 +78,7 @@ impl GrantSets {
         &mut self,
         id: ProposalId,
         refresh: Refresh,
+        revoke_for: Span,
         changed: &mut Vec<GrantChange>,
     ) -> Result<Outcome, Refusal> {
         if let Some(first) = self.issued_before(&refresh.purchase.hash()) {
@@ -90,7 +91,7 @@ impl GrantSets {
             return Err(Refusal::Full);
         }
         let is_opaque = matches!(refresh.purchase, NewToken::Opaque(_));
-        let outcome = self.refresh_once(refresh, changed).unwrap_or_else(Outcome::Refused);
+        let outcome = self.refresh_once(refresh, revoke_for, changed).unwrap_or_else(Outcome::Refused);
         if is_opaque && matches!(outcome, Outcome::Issued { .. }) {
             return Ok(outcome);
         }
@@ -100,7 +101,12 @@ impl GrantSets {
         Ok(outcome)
     }
 
-    fn refresh_once(&mut self, refresh: Refresh, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
+    fn refresh_once(
+        &mut self,
+        refresh: Refresh,
+        revoke_for: Span,
+        changed: &mut Vec<GrantChange>,
+    ) -> Result<Outcome, Refusal> {
         let stored = self.refresh.get(&refresh.handle).ok_or(Refusal::UnknownToken)?.clone();
         let authorization = &stored.authorization;
         // First, so that no client can end another's grant.
@@ -110,7 +116,7 @@ impl GrantSets {
         let is_current = refresh.token == stored.token;
         let in_grace = stored.former.is_some_and(|(token, at)| refresh.token == token && self.now < at + refresh.grace);
         if !is_current && !in_grace {
-            let until = self.now + refresh.purchase.ttl();
+            let until = self.now + refresh.purchase.ttl().max(revoke_for);
             self.revoke_replayed(authorization, until, changed);
             return Err(Refusal::Replayed);
         }

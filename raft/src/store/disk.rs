@@ -110,7 +110,7 @@ pub(super) async fn away<T: Send + 'static>(
     }
 }
 
-/// Niceness of the thread that writes snapshots. With 5, it gets about a third of a normal share when all cores are
+/// Niceness of the threads for snapshots and digests. With 5, each gets about a third of a normal share when all cores are
 /// busy.
 const NICE: i32 = 5;
 
@@ -122,16 +122,24 @@ pub(super) async fn aside<T: Send + 'static>(
     if disk.latency().is_some() {
         return away(disk, work).await;
     }
+    in_background("raft-snapshot", work).await
+}
+
+/// Runs `work` on a new thread with low priority.
+pub(super) async fn in_background<T: Send + 'static>(
+    name: &'static str,
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
     let (done, answer) = oneshot::channel();
     let politely = move || {
         // Lowers the priority of this thread only. If that is not allowed, the priority stays normal.
         if let Err(error) = rustix::process::setpriority_process(None, NICE) {
-            tracing::debug!(%error, "the snapshot thread keeps its priority");
+            tracing::debug!(%error, name, "the thread keeps its priority");
         }
         drop(done.send(work())); // the node is stopping
     };
-    thread::Builder::new().name("raft-snapshot".into()).spawn(politely)?;
-    answer.await.map_err(|_| io::Error::other("the thread that writes snapshots panicked"))?
+    thread::Builder::new().name(name.into()).spawn(politely)?;
+    answer.await.map_err(|_| io::Error::other(format!("the thread {name} panicked")))?
 }
 
 /// Waits for the simulated latency.

@@ -6,6 +6,7 @@
 
 use super::{
     Answers, Entry, LogId, Membership, Snapshot, SnapshotMeta, TypeConfig,
+    digest::{Checkpoint, Digests},
     snapshot::{Restored, SnapshotHandle, Snapshots},
 };
 use crate::{
@@ -63,6 +64,7 @@ pub struct Machine<O> {
     snapshots: Snapshots,
     position: Position,
     applied: watch::Sender<Applied>,
+    digests: Digests,
 }
 
 /// Entries that are applied together.
@@ -71,6 +73,8 @@ struct Group {
     commands: Vec<Committed<Command>>,
     /// For each entry, the number of its commands, and the caller that waits for its answer.
     waiting: Vec<(usize, Option<ApplyResponder<TypeConfig>>)>,
+    /// Whether the last entry asks for a digest. No further entry may join the group then.
+    needs_digest: bool,
 }
 
 impl<O: Owners> Machine<O> {
@@ -84,7 +88,12 @@ impl<O: Owners> Machine<O> {
         owners.install(state).await;
         let position = Position { last: meta.last_log_id, membership: meta.last_membership, clock };
         let (applied, watch) = watch::channel(position.applied());
-        (Self { owners, snapshots, position, applied }, watch)
+        (Self { owners, snapshots, position, applied, digests: Digests::default() }, watch)
+    }
+
+    /// Returns the source of this machine's digests.
+    pub fn digests(&self) -> Digests {
+        self.digests.clone()
     }
 
     /// Adds the commands of an entry to a group.
@@ -97,7 +106,10 @@ impl<O: Owners> Machine<O> {
         let before = group.commands.len();
         match entry.payload {
             EntryPayload::Blank => {}
-            EntryPayload::Normal(batch) => group.commands.extend(position.clock.commit(entry.log_id.index, batch)),
+            EntryPayload::Normal(batch) => {
+                group.needs_digest = batch.drafts.iter().any(|draft| matches!(draft.command, Command::ComputeDigest));
+                group.commands.extend(position.clock.commit(entry.log_id.index, batch));
+            }
             EntryPayload::Membership(membership) => {
                 position.membership = Membership::new(Some(entry.log_id), membership);
             }
@@ -123,6 +135,13 @@ impl<O: Owners> Machine<O> {
                 responder.send(answers);
             }
         }
+        if group.needs_digest
+            && let Some(LogId { index, .. }) = self.position.last
+            && let Some(waiting) = self.digests.waiting()
+        {
+            let checkpoint = Checkpoint { index, clock: self.position.clock, state: self.owners.freeze().await };
+            drop(waiting.send(checkpoint)); // fails only if the node is stopping
+        }
         Ok(())
     }
 }
@@ -147,7 +166,7 @@ impl<O: Owners> RaftStateMachine<TypeConfig> for Machine<O> {
                 let (entry, responder) = entry?;
                 Self::collect(&mut group, &mut position, entry, responder);
                 // Add entries that are ready, but do not wait for further ones.
-                if group.commands.len() < MAX_BATCH && group.waiting.len() < MAX_BATCH {
+                if !group.needs_digest && group.commands.len() < MAX_BATCH && group.waiting.len() < MAX_BATCH {
                     item = entries.next().now_or_never().flatten();
                 }
             }

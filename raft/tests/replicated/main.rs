@@ -4,6 +4,7 @@
 //! | what is tested                                        | where          |
 //! |-------------------------------------------------------|----------------|
 //! | bytes that were written once can be read for ever     | `pins`         |
+//! | the format level, and the commands of level 3         | `levels`       |
 //! | examples for people to read                           | `scripts`      |
 //! | what holds for any sequence of commands               | `properties`   |
 //! | streams, and the events that they get                 | `signals`      |
@@ -14,6 +15,7 @@
 
 mod crash_points;
 mod divergence;
+mod levels;
 mod pins;
 mod properties;
 mod scripts;

@@ -6,17 +6,19 @@
 
 use crate::support::replica::Replica;
 use quorate_raft::{
-    Batch, ClientId, Command, DocumentKey, Draft, GrantId, Kind, Outcome, OwnerId, ProposalId, RealmPath, Refusal, Seq,
-    Span, Stamp, TokenHash,
+    Batch, ClientId, Command, DocumentKey, Draft, FormatLevel, GrantId, Kind, Outcome, OwnerId, ProposalId, RealmPath,
+    Refusal, Seq, Span, Stamp, TokenHash,
     attempts::{ClearFailures, Count, NoteFailure},
     blacklist::{BlacklistJti, Spend},
     codec,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
     events::{Announce, Ending, Event, Fact, Revocation, StreamId, TokenName, Whose},
+    formats::Leveled,
     grant_sets::{
         Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, RedeemWithRefresh, RevokeAccess,
         RevokeGrant, StartGrant, Template,
         devices::{Device, DeviceRequest, DeviceStep},
+        redemption::{Redeem, Redemption},
         refresh::{NewRefresh, Refresh},
     },
     journeys::{Resume, Suspend},
@@ -90,6 +92,11 @@ fn nothing_that_was_ever_written_changes() {
     for (name, part) in ["feed", "stream", "events"].into_iter().zip(signals) {
         line(&mut lines, &format!("later part {name}"), &part.0);
     }
+    let Some(Command::Refresh(refresh)) = commands().into_iter().find(|command| command.label() == "refresh") else {
+        panic!("is listed");
+    };
+    pin(&mut lines, "redemption refresh", &Redemption::Refresh(refresh));
+    line(&mut lines, "later part level", &at_level_3().snapshot()[0].0);
 
     for pinned in PINS.lines() {
         let (name, _) = pinned.rsplit_once(' ').unwrap_or_default();
@@ -135,6 +142,9 @@ fn tags_are_where_they_were() {
             Command::Stream(_) => 26,
             Command::Announce(_) => 27,
             Command::IssueOnce(..) => 28,
+            Command::RaiseLevel(_) => 29,
+            Command::ComputeDigest => 30,
+            Command::Redeem(_) => 31,
         };
         tagged(&command, tag, place);
     }
@@ -244,6 +254,54 @@ fn tags_of_device_steps_are_where_they_were() {
         };
         tagged(&step, tag, place);
     }
+}
+
+/// Returns the level of the first release that knew `tag`. `counts` holds the number of variants in the releases of
+/// levels 1 and 2; a release adds its own here.
+fn level_of(tag: u8, counts: [u8; 2]) -> FormatLevel {
+    let level = 1 + counts.into_iter().filter(|count| tag >= *count).count();
+    FormatLevel::try_from(level as u16).expect("a level")
+}
+
+fn assert_levels<T: Leveled + Serialize + Debug>(values: impl IntoIterator<Item = T>, counts: [u8; 2]) {
+    for value in values {
+        let tag = codec::encode(&value).expect("encodes")[1];
+        assert_eq!(value.level(), level_of(tag, counts), "{value:?}");
+    }
+}
+
+/// G10: the compiler makes a new variant declare a level. This test keeps it from declaring one that is released.
+#[test]
+fn nothing_claims_a_level_whose_release_cannot_read_it() {
+    fn values<T>(named: Vec<(&str, T)>) -> impl Iterator<Item = T> {
+        named.into_iter().map(|(_, value)| value)
+    }
+    assert_levels(commands(), [20, 29]);
+    assert_levels(kinds(), [21, 21]);
+    assert_levels(outcomes(), [4, 4]);
+    assert_levels(refusals(), [19, 19]);
+    assert_levels(exceeded(), [4, 4]);
+    assert_levels(values(purchases()), [2, 2]);
+    assert_levels(values(steps()), [4, 4]);
+    assert_levels(values(device_steps()), [0, 3]);
+    assert_levels(values(stream_steps()), [0, 5]);
+    assert_levels(values(facts()), [0, 7]);
+    for write in values(writes()) {
+        let expected = level_of(codec::encode(&write.change).expect("encodes")[1], [3, 4]);
+        assert_eq!(Command::WriteDocuments(WriteDocuments(vec![write])).level(), expected);
+    }
+    for replica in [populated(), refreshed(), suspended(), streaming(), at_level_3()] {
+        for part in replica.snapshot() {
+            assert_eq!(part.level(), Ok(level_of(part.0[1], [15, 20])), "{part:?}");
+        }
+    }
+}
+
+fn at_level_3() -> Replica {
+    let draft = Draft { id: ProposalId(1), deadline: Stamp(60_000), command: Command::RaiseLevel(FormatLevel::L3) };
+    let mut replica = Replica::default();
+    replica.apply(Batch { at: Stamp(1000), drafts: vec![draft] });
+    replica
 }
 
 fn tagged<T: Serialize + Debug>(value: &T, tag: u8, place: u8) {
@@ -440,6 +498,12 @@ fn commands() -> Vec<Command> {
             Spend { hash: hash(25), until: Stamp(26_000) },
             IssueAccess { hint: 12, grant: GrantId([14; 20]), access: access(15) },
         ),
+        Command::RaiseLevel(FormatLevel::L3),
+        Command::ComputeDigest,
+        Command::Redeem(Box::new(Redeem {
+            redemption: Redemption::Code(redeem(NewToken::Opaque(access(70))), Some(refresh(71))),
+            revoke_for: Span(72_000),
+        })),
     ]
 }
 
@@ -642,6 +706,9 @@ fn populated() -> Replica {
                 | Stream(_)
                 | Announce(_)
                 | IssueOnce(..)
+                | Command::RaiseLevel(_)
+                | Command::ComputeDigest
+                | Command::Redeem(_)
         )
     });
     let revoked = RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Stamp(700_000) };

@@ -22,9 +22,11 @@ use crate::support::{
 };
 use proptest::{collection::vec, prelude::*, sample::select};
 use quorate_raft::{
-    Batch, Command, DocumentKey, Draft, Kind, Outcome, ProposalId, RealmPath, Refusal, Span, Stamp, State, TokenHash,
+    Batch, Command, DocumentKey, Draft, FormatLevel, Kind, Outcome, ProposalId, RealmPath, Refusal, Span, Stamp, State,
+    TokenHash,
     attempts::Counter,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
+    formats::Leveled,
     grant_sets::{NewToken, RedeemCode, RedeemWithRefresh, StartGrant, devices::DeviceStep, refresh::Refresh},
     journeys::{Resume, Suspend},
     limits::{DRAFT_WINDOW_MS, MAX_ATTEMPTS, MAX_JOURNEY_BYTES, MAX_JOURNEYS_BYTES, MAX_TRANSACTIONS_OF},
@@ -316,6 +318,24 @@ proptest! {
         prop_assert_eq!(steady.snapshot(), restarted.snapshot());
         prop_assert_eq!(&steady, &restarted.through_a_snapshot());
         prop_assert_eq!(steady, restarted);
+    }
+
+    /// G10: a cluster's snapshots can be read by every release that can read its log, so a rollback finds no new part.
+    #[test]
+    fn snapshots_need_no_higher_level_than_the_log(
+        log in log(everything(), 30_000),
+        level in select(vec![FormatLevel::L1, FormatLevel::L2]),
+    ) {
+        let mut replica = Replica::default();
+        for mut batch in log {
+            batch.drafts.retain(|draft| draft.command.level() <= level);
+            for outcome in replica.apply(batch) {
+                prop_assert!(outcome.level() <= level, "{outcome:?}");
+            }
+        }
+        for part in replica.snapshot() {
+            prop_assert!(part.level().expect("readable") <= level, "{part:?}");
+        }
     }
 
     /// log time never runs backwards. A leader whose clock is behind has the same effect as one whose clock shows

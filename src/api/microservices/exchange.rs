@@ -44,7 +44,7 @@ use crate::{
     policy::exchange::{self as policy, RequestedExchange},
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_raft::{Kind, Span};
+use quorate_raft::{FormatLevel, Kind, Span};
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -70,7 +70,7 @@ struct Shown {
 pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     let app = request.app;
     let own = authorized(request, &settings.exchange_scope).await?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
     if request.params.get("grant_type") != Some(GrantType::TokenExchange.name()) {

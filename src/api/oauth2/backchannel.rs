@@ -44,7 +44,7 @@ use super::{
 };
 use crate::{authn::journey::unattended::Reaches, identity::caller};
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_raft::Span;
+use quorate_raft::{FormatLevel, Span};
 use serde_json::json;
 use settings::DeliveryMode;
 use stored::{BackchannelRequest, Contents};
@@ -91,7 +91,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     settings::check(client, profile, app.front()).map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
     Signer::of_id_tokens(app, &request.realm, provider, client).await?;
     client.subject(provider, "")?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
     Ok(authenticated)

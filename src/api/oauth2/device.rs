@@ -29,7 +29,7 @@ use crate::{
 use actix_web::{HttpResponse, http::StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_raft::{
-    Challenge, Command, Outcome, Refusal, Span, TokenHash,
+    Challenge, Command, FormatLevel, Outcome, Refusal, Span, TokenHash,
     grant_sets::{
         Authorization,
         devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
@@ -161,7 +161,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
     let provider = Provider::of(app, realm);
     token::check_grant_type(&provider, &client.client, GrantType::Device, None)?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
     let nonce = params.get("nonce");

@@ -372,7 +372,7 @@ impl Error {
         Self { head: Head::Paused(seconds), ..Self::new(Code::TemporarilyUnavailable, says) }
     }
 
-    /// Error for a grant that needs the formats of this release.
+    /// Error for a grant that needs a higher format level than the cluster has.
     pub fn upgrading() -> Self {
         let says = "The server is being upgraded: this works after `quorate cluster upgrade`.";
         Self { head: Head::RetryAfter(60), ..Self::new(Code::TemporarilyUnavailable, says) }
@@ -457,7 +457,7 @@ impl From<Unavailable> for Error {
         tracing::debug!(%unavailable, "no decision");
         let error = match unavailable {
             Unavailable::DiskFull => Self::new(Code::TemporarilyUnavailable, "The disk of the server is nearly full"),
-            Unavailable::OldFormats => Self::upgrading(),
+            Unavailable::FormatLevel => Self::upgrading(),
             _ => Self::of(Code::TemporarilyUnavailable),
         };
         Self { head: Head::RetryAfter(unavailable.retry_after()), ..error }

@@ -30,7 +30,7 @@ use crate::{
     identity::issuers::RealmIssuers,
 };
 use quorate_raft::{
-    Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
+    Command, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
     blacklist::Spend,
     grant_sets::{IssueAccess, NewAccess, NewToken, Template},
 };
@@ -131,7 +131,7 @@ impl Grant<'_> {
     pub async fn issue_once(&self, request: &Request<'_>, assertion: Spend) -> Result<TokenResponse> {
         let (prepared, Spend { hash, until }) = (self.prepare()?, assertion);
         let (issued, expires) = match &prepared {
-            Prepared::Opaque(minted, access) if !self.app.keeps_old_formats() => {
+            Prepared::Opaque(minted, access) if self.app.format_level() >= FormatLevel::L2 => {
                 let stored =
                     commit(self.app, Command::IssueOnce(Spend { hash, until }, self.command(minted, access))).await?;
                 single_use::note(request.http, hash);

@@ -27,7 +27,7 @@ use super::{
 };
 use crate::audit::redact;
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_raft::Span;
+use quorate_raft::{FormatLevel, Span};
 use serde_json::json;
 
 /// Default lifetime of a reference, seconds.
@@ -65,7 +65,7 @@ impl Rules {
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, realm, http, params, reads, .. } = request;
     let client = authenticate(app, realm, http, params, *reads).await?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         // They would not know the reference.
         return Err(Error::upgrading());
     }

@@ -29,7 +29,7 @@ use crate::{
     identity::issuers::RealmIssuers,
 };
 use quorate_raft::{
-    Span,
+    FormatLevel, Span,
     grant_sets::refresh::{NewRefresh, StoredRefresh},
 };
 use serde::Serialize;
@@ -56,7 +56,7 @@ pub struct Rules {
 pub fn offer(asked: &TokenRequest<'_>, hint: u8) -> Option<RefreshToken> {
     let may = GrantType::RefreshToken;
     let allowed = asked.provider.grant_types.contains(may) && asked.client.client.grant_types.contains(may);
-    let offered = allowed && asked.settings.refresh.issued && !asked.http.app.keeps_old_formats();
+    let offered = allowed && asked.settings.refresh.issued && asked.http.app.format_level() >= FormatLevel::L2;
     let note = asked.binding.as_ref().map(Binding::to_note);
     offered.then(|| RefreshToken::new(hint, note.as_deref()))
 }

@@ -35,7 +35,7 @@ use quorate_raft::{
     ClientId, Command, GrantId, Outcome, OwnerId, Refusal, Span, Stamp,
     blacklist::BlacklistJti,
     events::{Event, Fact, Revocation, TokenName},
-    grant_sets::{Authorization, RevokeAccess, RevokeGrant},
+    grant_sets::{RevokeAccess, RevokeGrant},
 };
 use serde::Serialize;
 
@@ -109,23 +109,9 @@ async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, toke
     grant(request, (&client.id, &authorization.owner), (handle.hint, authorization.grant), stored.access_until).await
 }
 
-/// Completes the revocation of a grant whose code or refresh token was used again. The log has ended the grant for as
-/// long as its access tokens live, but its ID tokens may live longer, and could be exchanged then (G3).
-///
-/// # Errors
-/// Without a decision.
-pub async fn after_replay(request: &Request<'_>, authorization: &Authorization) -> Result<()> {
-    let Authorization { realm, client, owner, scope, grant: id, .. } = authorization;
-    let ended = request.app.views().revoked.pin().get(id).copied();
-    match ended.filter(|_| scope.iter().any(|scope| **scope == *"openid")) {
-        Some(until) => grant(request, (client, owner), (grant_set_hint(realm, client, owner), *id), until).await,
-        None => Ok(()),
-    }
-}
-
 /// Revokes all tokens of a client's grant. `until` is the time at which the last of its client-based access tokens
 /// expires.
-async fn grant(
+pub(super) async fn grant(
     request: &Request<'_>,
     (client, user): (&ClientId, &OwnerId),
     (hint, grant): (u8, GrantId),

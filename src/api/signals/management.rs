@@ -24,7 +24,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_raft::{
-    Command, Outcome, RealmPath, Refusal,
+    Command, FormatLevel, Outcome, RealmPath, Refusal,
     events::StreamId,
     limits::{MAX_STREAMS, MAX_STREAMS_OF, VERIFICATION_PAUSE_MS},
     signals::{Feed, Status, Stream, StreamCommand, StreamStep},
@@ -72,7 +72,7 @@ pub async fn create(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
     let Request { app, realm, .. } = request;
     let mut settings = StreamSettings::new(request.issuer());
     settings.take(app, &sent, true)?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
     let id = StreamId(host::random_id());

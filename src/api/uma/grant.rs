@@ -31,6 +31,7 @@ use crate::{
     state::principal::user_key,
 };
 use actix_web::{HttpResponse, http::StatusCode};
+use quorate_raft::FormatLevel;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -63,7 +64,7 @@ impl Assessment {
 pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
     let (request, app) = (asked.http, asked.http.app);
     let settings = &*UmaSettings::of(app, &request.realm).ok_or(Error::of(Code::UnsupportedGrantType))?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         // They would take an RPT for an access token of the party.
         return Err(Error::upgrading());
     }

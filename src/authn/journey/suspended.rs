@@ -37,7 +37,7 @@ use crate::{
 };
 use aws_lc_rs::aead::{AES_256_GCM, RandomizedNonceKey};
 use quorate_raft::{
-    Command, Outcome, RealmPath, Refusal, Span, TokenHash,
+    Command, FormatLevel, Outcome, RealmPath, Refusal, Span, TokenHash,
     journeys::{Resume, Suspend},
 };
 
@@ -120,7 +120,7 @@ pub async fn suspend(
     if journey.transaction.is_some() {
         return Err(Fault::of("a journey that confirms a transaction belongs to one session and cannot be suspended"));
     }
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Err(Fault::of("journeys can be suspended after `quorate cluster upgrade`"));
     }
     // The person who follows the link need not be in the browser with this session.

@@ -17,7 +17,7 @@ use crate::{
 use futures_util::{StreamExt, stream};
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
 use quorate_raft::{
-    Command, Outcome, RealmPath, Span, Stamp, TokenHash,
+    Command, FormatLevel, Outcome, RealmPath, Span, Stamp, TokenHash,
     journeys::{Resume, Suspend},
     limits::MAX_JOURNEY_BYTES,
 };
@@ -134,7 +134,7 @@ impl Mail {
         let packed = serde_json::to_vec(self).ok().map(|json| compress_to_vec(&json, 6));
         let sealed = packed.and_then(|packed| app.keys().seal(PREFIX, &packed).ok());
         let state = sealed.map(|sealed| format!("{PREFIX}{sealed}")).filter(|state| state.len() <= MAX_JOURNEY_BYTES);
-        if app.keeps_old_formats() {
+        if app.format_level() < FormatLevel::L2 {
             return Ok(None);
         }
         let hash = Minted::new(HandleKind::Journey, 0).hash();

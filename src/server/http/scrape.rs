@@ -7,6 +7,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, web};
 use metrics::gauge;
+use quorate_raft::FormatLevel;
 use std::{io, path::Path};
 
 /// Answers with all metrics as Prometheus text.
@@ -17,6 +18,8 @@ pub async fn page(metrics: web::Data<Metrics>, status: web::Data<Status>) -> Htt
     gauge!(telemetry::RAFT_TERM).set(health.term as f64);
     gauge!(telemetry::RAFT_LAST_INDEX).set(health.last_log as f64);
     gauge!(telemetry::RAFT_APPLIED_INDEX).set(health.applied as f64);
+    gauge!(telemetry::FORMAT_LEVEL).set(u16::from(status.app.format_level()));
+    gauge!(telemetry::FORMAT_LEVEL_SUPPORTED).set(u16::from(FormatLevel::LATEST));
     let views = status.app.views();
     for (owner, live) in [
         ("access_tokens", views.access.len()),

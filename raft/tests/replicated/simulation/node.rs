@@ -14,7 +14,7 @@ use openraft::{
     raft::linearizable_read::LinearizerOption,
 };
 use quorate_raft::{
-    Batch, Command, Committed, Draft, Frozen, Outcome, Owners, ProposalId, Span, Stamp, State,
+    Batch, Command, Committed, Draft, FormatLevel, Frozen, Outcome, Owners, ProposalId, Span, Stamp, State,
     state::PlainOwners,
     store::{Applied, Disks, Machine, Snapshot, Snapshots, TypeConfig, Vote, open_on},
     time::{Comparison, Reading, Reckoning, Sample},
@@ -62,6 +62,10 @@ impl Owners for Watched {
 
     async fn install(&self, state: State) {
         self.plain.install(state).await;
+    }
+
+    fn level(&self) -> FormatLevel {
+        self.plain.level()
     }
 }
 

@@ -64,10 +64,15 @@ fn memory(app: &AppState, realm: &RealmPath, client: &str) -> u64 {
     lifetime.unwrap_or_default().max(MIN_MEMORY)
 }
 
+/// Returns for how long a client's grant must stay revoked: as long as one of its ID tokens could be exchanged.
+pub fn retention(app: &AppState, realm: &RealmPath, client: &str) -> Span {
+    Span::from_secs(memory(app, realm, client))
+}
+
 /// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of it
 /// could be exchanged.
 pub fn remembered(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
-    until.max(now(app) + Span::from_secs(memory(app, realm, client)))
+    until.max(now(app) + retention(app, realm, client))
 }
 
 /// Returns until when an ID token that a client presents now counts, and with it all that comes of it. The end of its

@@ -18,7 +18,7 @@ use crate::{
         dpop::Proof,
         error::{Code, Error, Result, unexpected},
         issue::TokenResponse,
-        pkce, redirect, refresh, revoke,
+        pkce, redeem, redirect, refresh,
         security_profile::Profile,
         token::TokenRequest,
         user_tokens::{self, UserTokens},
@@ -27,8 +27,8 @@ use crate::{
     crypto::secrets::{HandleKind, Presented},
 };
 use quorate_raft::{
-    Command, Outcome, RealmPath, Refusal, TokenHash,
-    grant_sets::{Authorization, RedeemCode, RedeemWithRefresh},
+    Outcome, RealmPath, Refusal, TokenHash,
+    grant_sets::{Authorization, RedeemCode, redemption::Redemption},
 };
 use std::sync::Arc;
 
@@ -70,21 +70,12 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         purchase: tokens.purchase(),
     };
     let refresh_token = tokens.refresh_token(presented.hint)?;
-    let command = match &refresh_token {
-        None => Command::RedeemCode(redeem),
-        Some(token) => {
-            let refresh = refresh::stored(token, &asked.settings);
-            Command::RedeemWithRefresh(RedeemWithRefresh { redeem, refresh })
-        }
-    };
-    let issued = match app.propose(command).await? {
+    let refresh = refresh_token.as_ref().map(|token| refresh::stored(token, &asked.settings));
+    let issued = match redeem::propose(request, &authorization, Redemption::Code(redeem, refresh)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),
         Outcome::Refused(refusal) => {
             if let Some(cause) = cause(&refusal) {
                 refused(asked, cause);
-            }
-            if refusal == Refusal::Replayed {
-                revoke::after_replay(request, &authorization).await?;
             }
             // AM tells a missing verifier from a wrong one, FAPI 2.0 does not (RFC 7636 §4.6).
             if refusal == Refusal::MissingVerifier && Profile::of(&asked.provider, &client.client).is_some() {

@@ -31,7 +31,7 @@ use crate::{
     decisions::tokens::Login,
     identity::caller,
 };
-use quorate_raft::{OwnerId, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
+use quorate_raft::{FormatLevel, OwnerId, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
 use std::sync::Arc;
 
 /// Issues tokens for a user's name and password.
@@ -45,7 +45,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         |name: &str| params.get(name).ok_or_else(|| Error::invalid_request(format!("Missing parameter, '{name}'")));
     let credentials = (required("username")?, required("password")?);
     let service = service(asked)?;
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
     let profile = (client.id.as_str(), &*client.client);

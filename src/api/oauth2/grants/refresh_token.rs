@@ -19,14 +19,17 @@ use crate::{
         holder::{self, Binding},
         issue::TokenResponse,
         macaroon::{self, Unwrapped},
-        refresh, revoke, scope,
+        redeem, refresh, scope,
         scripts::scope::Purpose,
         token::TokenRequest,
         user_tokens::{self, UserTokens},
     },
     audit::authentication::FailureReason,
 };
-use quorate_raft::{Command, Outcome, Refusal, grant_sets::refresh::Refresh};
+use quorate_raft::{
+    Outcome, Refusal,
+    grant_sets::{redemption::Redemption, refresh::Refresh},
+};
 use std::sync::Arc;
 
 /// Issues an access token for a refresh token.
@@ -76,12 +79,9 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         grace: settings.refresh.grace,
         purchase: tokens.purchase(),
     };
-    let issued = match app.propose(Command::Refresh(command)).await? {
+    let issued = match redeem::propose(request, authorization, Redemption::Refresh(command)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),
-        Outcome::Refused(Refusal::Replayed) => {
-            let refusal = refused(asked, REUSED);
-            return Box::pin(revoke::after_replay(request, authorization)).await.and(Err(refusal));
-        }
+        Outcome::Refused(Refusal::Replayed) => return Err(refused(asked, REUSED)),
         Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
         Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
         Outcome::Refused(refusal) => return Err(refusal.into()),

@@ -30,7 +30,7 @@ use crate::{
     },
     crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id},
 };
-use quorate_raft::{GrantId, OwnerId, Seq, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
+use quorate_raft::{FormatLevel, GrantId, OwnerId, Seq, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
 use serde_json::Map;
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ use std::sync::Arc;
 /// See RFC 8693 §2.2.2.
 pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
     let request = asked.http;
-    if request.app.keeps_old_formats() {
+    if request.app.format_level() < FormatLevel::L2 {
         // They would not notice the end of the subject's token.
         return Err(Error::upgrading());
     }

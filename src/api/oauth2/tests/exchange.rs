@@ -5,6 +5,7 @@ use crate::{
     api::oauth2::{exchange::TokenType, grant_type::GrantType, id_token},
     state::actors::policy_sets::set_id,
 };
+use quorate_raft::{Precondition, Write, formats};
 
 const ACCESS: &str = TokenType::Access.name();
 const ID: &str = TokenType::Id.name();
@@ -372,12 +373,25 @@ async fn response_attributes_become_the_claim_may_act() {
 /// G3: ID tokens live longer than access tokens here, and than the log's own memory of a replay.
 #[actix_web::test]
 async fn an_id_token_of_an_ended_grant_never_counts_again() {
+    // One entry detects a replay and revokes the grant for long enough, so a node that fails after it leaves no gap.
+    id_tokens_end_with_their_grant(None, 1).await;
+}
+
+#[actix_web::test]
+async fn below_format_level_3_a_second_entry_extends_the_revocation() {
+    let level_2 = Write { when: Precondition::Any, ..formats::raise_to_level_2() };
+    id_tokens_end_with_their_grant(Some(level_2), 2).await;
+}
+
+async fn id_tokens_end_with_their_grant(level: Option<Write>, entries_of_a_replay: u64) {
     let portal = |id_token_secs: u64| {
         json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"], "accessTokenLifetime": 60},
             "coreOpenIDClientConfig": {"jwtTokenLifetime": id_token_secs},
             "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code", "refresh_token"], "mayActClients": ["orders"]}})
     };
     let world = services(json!({"coreOAuth2ClientConfig": {"accessTokenLifetime": 7200}})).await;
+    world.app.write(level.into_iter().collect()).await.expect("written");
+    let entries = || world.app.views().applied().0 >> 16;
     for by in ["code", "refresh token", "revocation after the lifetime was lowered"] {
         world.client("/alpha", "portal", portal(7200)).await;
         let code = world.code(&world.session("alice").await, "portal", "openid read", &[]).await;
@@ -385,13 +399,18 @@ async fn an_id_token_of_an_ended_grant_never_counts_again() {
         let (id, refresh) = (tokens.member("id_token"), tokens.member("refresh_token"));
         let exchanged = world.exchanged("orders", &id, &[("subject_token_type", ID), ("scope", "read")]).await;
         let own = [("client_id", "portal"), ("client_secret", SECRET)];
+        let before = entries();
         match by {
-            "code" => assert_eq!(world.redeem("portal", &code, &[]).await.status, 400),
+            "code" => {
+                assert_eq!(world.redeem("portal", &code, &[]).await.status, 400);
+                assert_eq!(entries() - before, entries_of_a_replay);
+            }
             "refresh token" => {
                 let again = [own[0], own[1], ("grant_type", "refresh_token"), ("refresh_token", &refresh)];
                 for status in [200, 400] {
                     assert_eq!(world.post("access_token", &again).await.status, status);
                 }
+                assert_eq!(entries() - before, 1 + entries_of_a_replay);
             }
             _ => {
                 world.client("/alpha", "portal", portal(60)).await;

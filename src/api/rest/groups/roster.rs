@@ -11,7 +11,7 @@ use crate::{
         views::Ordered,
     },
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq, Write, documents::Change};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Seq, Write, documents::Change};
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -23,7 +23,7 @@ const DOCUMENT_BYTES: usize = 128 << 10;
 
 /// Returns the size to which a document is filled now. Older releases would overlook the members of segments.
 pub fn capacity(app: &AppState) -> usize {
-    if app.keeps_old_formats() { usize::MAX } else { DOCUMENT_BYTES }
+    if app.format_level() < FormatLevel::L2 { usize::MAX } else { DOCUMENT_BYTES }
 }
 
 /// Members of a group by the id of their document; each list is sorted.

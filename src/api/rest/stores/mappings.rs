@@ -15,7 +15,7 @@ use crate::{
     },
     state::views::Entry,
 };
-use quorate_raft::{Precondition, Refusal, Span};
+use quorate_raft::{FormatLevel, Precondition, Refusal, Span};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -173,7 +173,7 @@ pub async fn advance(app: &AppState) -> Result<(), String> {
 
 /// Adds the key that decrypts, if it is missing and all nodes can use it.
 async fn complete(app: &AppState, ring: Arc<Entry>) -> Result<(), String> {
-    if app.keeps_old_formats() {
+    if app.format_level() < FormatLevel::L2 {
         return Ok(());
     }
     let (keys, entry) = (app.keys().clone(), ring.clone());

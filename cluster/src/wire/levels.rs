@@ -1,0 +1,92 @@
+//! The format level of every peer message (G10).
+//!
+//! A node closes the connection on a request that it does not know. So a request above the cluster's level never shares
+//! a connection with Raft messages: see `Link::call`. No match here has a wildcard arm, so a new message does not
+//! compile without a level.
+
+#![deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
+
+use super::{Answer, Request};
+use crate::admin::{self, Operation};
+use quorate_raft::{
+    FormatLevel::{self, L1, L2, L3},
+    formats::Leveled,
+};
+
+/// Commands and snapshot parts inside a request do not count: they never exceed the cluster's level.
+impl Leveled for Request {
+    fn level(&self) -> FormatLevel {
+        match self {
+            Self::Hello(_)
+            | Self::Append(_)
+            | Self::Vote(_)
+            | Self::PreVote(_)
+            | Self::TransferLeader(_)
+            | Self::SnapshotBegin { .. }
+            | Self::SnapshotParts(_)
+            | Self::SnapshotEnd
+            | Self::Propose(_)
+            | Self::ReadIndex
+            | Self::BackupOpen
+            | Self::BackupParts => L1,
+            Self::Admin(operation) => operation.level(),
+            Self::Clock
+            | Self::Volume
+            | Self::Invite { .. }
+            | Self::Inquiry(_)
+            | Self::ReadIndexFor(_)
+            | Self::SavedVote => L2,
+            Self::Flushed(_) | Self::SupportedLevel | Self::Digests => L3,
+        }
+    }
+}
+
+impl Leveled for Operation {
+    fn level(&self) -> FormatLevel {
+        match self {
+            Self::Status
+            | Self::Add { .. }
+            | Self::Promote { .. }
+            | Self::Remove { .. }
+            | Self::TransferLeader { .. }
+            | Self::Announce { .. } => L1,
+            Self::Replace { .. } | Self::Survey | Self::ResetTime | Self::Upgrade => L2,
+            Self::Levels => L3,
+        }
+    }
+}
+
+/// A response must not have a higher level than its request, unless the cluster has that level.
+impl Leveled for Answer {
+    fn level(&self) -> FormatLevel {
+        match self {
+            Self::Welcome(_)
+            | Self::Append(_)
+            | Self::Vote(_)
+            | Self::TransferLeader(_)
+            | Self::Continue
+            | Self::Installed(_)
+            | Self::ReadIndex(_)
+            | Self::Admin(Err(_))
+            | Self::Backup { .. }
+            | Self::BackupParts(_)
+            | Self::NotLeader(_)
+            | Self::Unknown
+            | Self::Refused(_) => L1,
+            Self::Proposed { outcomes, .. } => outcomes.iter().map(Leveled::level).max().unwrap_or(L1),
+            Self::Admin(Ok(answer)) => answer.level(),
+            Self::Clock(_) | Self::Volume(_) | Self::Inquiry(_) | Self::SavedVote(_) => L2,
+            Self::SupportedLevel(_) | Self::Digests(_) => L3,
+        }
+    }
+}
+
+impl Leveled for admin::Answer {
+    fn level(&self) -> FormatLevel {
+        match self {
+            Self::Done | Self::Status(_) => L1,
+            Self::Replacing(_) | Self::Survey(_) => L2,
+            Self::Levels(_) => L3,
+        }
+    }
+}

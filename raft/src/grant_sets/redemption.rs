@@ -1,0 +1,74 @@
+//! Redemption of a code or refresh token, with the time for which a replay revokes the grant (G3).
+//!
+//! A replay revokes the grant at least until its access tokens have expired, which the state knows. ID tokens may live
+//! longer and can be exchanged. Only the proposer knows their lifetime, so the command carries it.
+
+use super::{
+    GrantChange, GrantSets, RedeemCode, RedeemWithRefresh,
+    refresh::{NewRefresh, Refresh},
+};
+use crate::{
+    command::{Command, Outcome, Refusal},
+    ids::ProposalId,
+    time::Span,
+};
+use serde::{Deserialize, Serialize};
+
+/// Credential to redeem, and the tokens to issue for it. The order of the variants is part of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Redemption {
+    /// An authorization code, and the refresh token to issue with the access token.
+    Code(RedeemCode, Option<NewRefresh>),
+    /// A refresh token.
+    Refresh(Refresh),
+}
+
+/// Command to redeem a code or refresh token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Redeem {
+    /// What to redeem.
+    pub redemption: Redemption,
+    /// Minimum time for which the grant stays revoked if this is a replay.
+    pub revoke_for: Span,
+}
+
+impl Redemption {
+    /// Returns the shard that holds the grant.
+    pub(crate) const fn hint(&self) -> u8 {
+        match self {
+            Self::Code(redeem, _) => redeem.hint,
+            Self::Refresh(refresh) => refresh.hint,
+        }
+    }
+}
+
+/// The command without [`Redeem::revoke_for`], which clusters below format level 3 can read.
+impl From<Redemption> for Command {
+    fn from(redemption: Redemption) -> Self {
+        match redemption {
+            Redemption::Code(redeem, None) => Self::RedeemCode(redeem),
+            Redemption::Code(redeem, Some(refresh)) => Self::RedeemWithRefresh(RedeemWithRefresh { redeem, refresh }),
+            Redemption::Refresh(refresh) => Self::Refresh(refresh),
+        }
+    }
+}
+
+impl From<Redemption> for Redeem {
+    fn from(redemption: Redemption) -> Self {
+        Self { redemption, revoke_for: Span(0) }
+    }
+}
+
+impl GrantSets {
+    pub(super) fn redeem(
+        &mut self,
+        id: ProposalId,
+        Redeem { redemption, revoke_for }: Redeem,
+        changed: &mut Vec<GrantChange>,
+    ) -> Result<Outcome, Refusal> {
+        match redemption {
+            Redemption::Code(redeem, refresh) => self.redeem_code(redeem, refresh, revoke_for, changed),
+            Redemption::Refresh(refresh) => self.refresh(id, refresh, revoke_for, changed),
+        }
+    }
+}
