@@ -37,7 +37,7 @@ impl<O: Owners> Shared<O> {
                      one was restored from an old disk image, so revoked tokens may be active there. This node serves \
                      no requests. Keep its data directory, which holds the lost writes. Either rebuild the cluster \
                      from it with `quorate cluster restore`, or accept the loss: move it away, start the node with an \
-                     empty one, and run `quorate cluster replace {me}`. See \"Diverged logs\" in docs/operating.md"
+                     empty one, and run `quorate cluster replace {me}`. See \"Diverged logs\" in docs/operations/disaster-recovery.md"
                 ));
                 false
             }

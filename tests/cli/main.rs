@@ -12,7 +12,6 @@ mod import;
 mod released;
 mod roots;
 mod scripts;
-mod tour;
 
 use std::path::Path;
 use std::process::{Command, Output};

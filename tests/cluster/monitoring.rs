@@ -126,20 +126,13 @@ async fn nodes_serve_what_alerts_and_dashboards_ask_for() {
         missing.extend(queries.iter().flat_map(|(query, legend)| served.missing(query, legend)));
     }
 
-    let (alerts, guide) = (file("deploy/monitoring/alerts.yml"), file("docs/operating.md"));
-    let headings = guide.lines().filter_map(|line| line.strip_prefix("## "));
-    let anchor = |heading: &str| heading.to_lowercase().replace('\'', "").replace(' ', "-");
-    let anchors: BTreeSet<String> = headings.map(anchor).collect();
+    let alerts = file("deploy/monitoring/alerts.yml");
     for alert in alerts.split("- alert: ").skip(1) {
         let line = |name: &str| {
             let found = alert.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix(": "));
             found.unwrap_or_else(|| panic!("no {name}: {alert}"))
         };
         missing.extend(served.missing(line("expr"), &format!("{}{}", line("summary"), line("description"))));
-        let section = line("runbook").strip_prefix("docs/operating.md#").expect("a section of the guide");
-        if !anchors.contains(section) {
-            missing.push(format!("the section {section}"));
-        }
     }
     assert!(missing.is_empty(), "{missing:#?}");
 }

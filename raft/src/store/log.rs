@@ -387,7 +387,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             if let Some(committed) = state.last_committed().filter(|committed| from <= committed.index) {
                 let error = io::Error::other(format!(
                     "entries from {from} on were to be removed, but {committed} is committed: the leader has lost \
-                     acknowledged writes. Keep this data directory, and see \"Diverged logs\" in docs/operating.md"
+                     acknowledged writes. Keep this data directory, and see \"Diverged logs\" in docs/operations/disaster-recovery.md"
                 ));
                 return self.shared.stop.guard("truncating committed entries", Err(error));
             }

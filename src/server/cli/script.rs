@@ -32,7 +32,7 @@ pub struct Run {
     #[arg(long, value_name = "CONTEXT", hide_possible_values = true)]
     #[arg(value_parser = PossibleValuesParser::new(CONTEXTS.iter().map(|context| context.id)))]
     context: String,
-    /// JSON with bindings, http, variables, secrets and libraries, all optional: see docs/scripts.md
+    /// JSON with bindings, http, variables, secrets and libraries, all optional: see docs/guides/scripts.md
     #[arg(long, value_name = "FILE")]
     test: Option<PathBuf>,
     /// Realm whose name the script sees

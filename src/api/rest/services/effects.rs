@@ -1,5 +1,5 @@
 //! Effect of each attribute of each service: honoured, with the file that reads it; or only stored, with the reason.
-//! All attributes that AM's tools send are stored and returned unchanged. `docs/compatibility-services.md` is generated
+//! All attributes that AM's tools send are stored and returned unchanged. `docs/reference/am-services.md` is generated
 //! from this table. Tests compare it with the schemas (every attribute has one row) and with the sources (an honoured
 //! attribute is read in the named file, an attribute that is only stored is read nowhere).
 
@@ -79,7 +79,7 @@ const ALWAYS_SEALED: Effect =
 const OF_NODES: Effect =
     Kept("what is recorded is the configuration of each node (`audit.*`): who administers a realm cannot turn it off");
 const SAMPLE_RCS: Effect = Kept(
-    "they configure AM's own example of a consent service, which is not meant for production; `docs/consent.md` has a sample",
+    "they configure AM's own example of a consent service, which is not meant for production; `docs/guides/remote-consent.md` has a sample",
 );
 
 /// The table, in the order of [`TABLE`](super::TABLE).
@@ -641,15 +641,15 @@ pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, s
     }
 }
 
-/// Returns the text of `docs/compatibility-services.md`.
+/// Returns the text of `docs/reference/am-services.md`.
 pub fn document() -> String {
     let mut text = String::from(
-        "# Services: what is honoured, and what is only kept\n\n\
-         Every attribute of every service that Quorate serves is validated, stored, replicated and shown as AM's tools send and\n\
-         expect it. This table says which of them change what the server does, and which are kept without effect, with the\n\
-         reason. It is written from `src/api/rest/services/effects.rs`; a test fails when it is not.\n\n\
-         A realm's value wins over the cluster's `defaults`, and those over the shipped default. Of `session`, what a user's own\n\
-         service says wins over both.\n",
+        "# AM service attributes\n\n\
+         <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test effects`. Do not edit. -->\n\n\
+         Quorate validates, stores and returns every attribute of the services below, as AM's tools expect. The tables show\n\
+         which attributes take effect, and why the others do not.\n\n\
+         A realm's value overrides the cluster's `defaults`, which override the built-in default. For `session`, a user's own\n\
+         service overrides both.\n",
     );
     let mut service = "";
     for row in EFFECTS {
@@ -661,8 +661,8 @@ pub fn document() -> String {
         let place = if row.section.is_empty() { String::new() } else { format!("{}.", row.section) };
         let names: Vec<String> = row.names.iter().map(|name| format!("`{place}{name}`")).collect();
         let _ = match row.effect {
-            Honoured(file) => writeln!(text, "| {} | honoured in `src/{file}` |", names.join(", ")),
-            Kept(reason) => writeln!(text, "| {} | kept without effect: {reason} |", names.join(", ")),
+            Honoured(file) => writeln!(text, "| {} | takes effect (`src/{file}`) |", names.join(", ")),
+            Kept(reason) => writeln!(text, "| {} | stored without effect: {reason} |", names.join(", ")),
         };
     }
     text

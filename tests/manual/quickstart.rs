@@ -1,16 +1,9 @@
-//! The commands of `docs/tour.md` work as they are written.
+//! The commands of the quickstart work as they are written.
 
-use crate::harness::free_port;
+use crate::{bash, ports::free_port, root};
 use serde_json::Value;
-use std::{
-    env, fs,
-    path::Path,
-    process::{Command, Stdio},
-};
+use std::fs;
 use tempfile::TempDir;
-
-/// Stops the nodes that the tour has started, however it ends.
-const STOP_NODES: &str = "trap 'kill -KILL $(jobs -p); wait' EXIT\n";
 
 /// Notes each `curl` whose answer is an error. `head` may close the pipe early, which is none (23).
 const CURL: &str = r#"
@@ -20,19 +13,15 @@ curl() {
 "#;
 
 #[test]
-fn the_tour_works_as_it_is_written() {
-    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/tour.md")).expect("the page");
+fn the_quickstart_works_as_it_is_written() {
+    let page = fs::read_to_string(root().join("docs/start/quickstart.md")).expect("the page");
     let blocks: Vec<&str> = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
-    let mut script = format!("{STOP_NODES}{CURL}{}", blocks.join("\n"));
+    let mut script = format!("{CURL}{}", blocks.join("\n"));
     for port in [8080, 8082, 8083, 8091, 8092, 8093] {
         script = script.replace(&format!("127.0.0.1:{port}"), &format!("127.0.0.1:{}", free_port()));
     }
-    let binaries = Path::new(env!("CARGO_BIN_EXE_quorate")).parent().expect("a directory");
-    let path = format!("{}:{}", binaries.display(), env::var("PATH").expect("a search path"));
     let dir = TempDir::new().expect("a directory");
-    let mut bash = Command::new("bash");
-    bash.args(["-uc", &script]).env_clear().env("PATH", path).current_dir(dir.path()).stdin(Stdio::null());
-    let run = bash.output().expect("bash");
+    let run = bash(&script, dir.path()).output().expect("bash");
     let failed = fs::read_to_string(dir.path().join("failed")).unwrap_or_default();
     let (answers, errors) = (String::from_utf8_lossy(&run.stdout), String::from_utf8_lossy(&run.stderr));
     assert!(run.status.success() && failed.is_empty(), "{failed}\n{errors}\n{answers}");
