@@ -46,7 +46,7 @@ tests:
             exp_annotations:
               summary: Node 3 does not answer its leader. With three nodes, the next failure stops the cluster.
               description: Start the node. If it runs, look at its log and at the network between the peer ports.
-              runbook: docs/operating.md#a-node-is-not-ready
+              runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
       - alertname: QuorateNodeNotReady
         eval_time: 5m
         exp_alerts:
@@ -54,7 +54,7 @@ tests:
             exp_annotations:
               summary: "c takes no requests: clock wrong."
               description: The reason names the remedy, or the section to read. `quorate cluster status` shows the other nodes.
-              runbook: docs/operating.md#a-node-is-not-ready
+              runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
   - name: all nodes are gone, and so are their metrics
     interval: 1m

@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: No node is ready. Nobody can sign in, and no token is issued or checked.
           description: Run `quorate cluster status` on any node, and start the nodes that are down.
-          runbook: docs/operating.md#a-node-is-not-ready
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
       - alert: QuorateReplicasDiverge
         expr: quorate_state_digest_mismatches > 0
@@ -22,7 +22,7 @@ groups:
         annotations:
           summary: 'The state of {{ $labels.instance }} differs from that of {{ $value }} other nodes. Responses may be wrong.'
           description: Stop the node with the highest number, keep its data directory, and replace it.
-          runbook: docs/operating.md#replicas-that-diverge
+          runbook: docs/operations/troubleshooting.md#replicas-that-diverge
 
       - alert: QuorateRequestsFail
         expr: sum by (job) (rate(quorate_http_requests_total{status="5xx",route!="health"}[5m])) / sum by (job) (rate(quorate_http_requests_total{route!="health"}[5m])) > 0.01
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the requests fail because of the server.'
           description: Run `quorate cluster status`, then look for the cause in the panel "Changes without an outcome".
-          runbook: docs/operating.md#requests-fail-or-are-slow
+          runbook: docs/operations/troubleshooting.md#requests-fail-or-are-slow
 
       - alert: QuorateSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(quorate_http_request_seconds_bucket{route!="health"}[5m]))) > 1
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: One request in a hundred takes longer than {{ $value | humanizeDuration }}.
           description: Compare the time of changes and of reads in the dashboard. A slow disk shows in changes first.
-          runbook: docs/operating.md#requests-fail-or-are-slow
+          runbook: docs/operations/troubleshooting.md#requests-fail-or-are-slow
 
       - alert: QuorateLoginsFail
         expr: sum by (job) (increase(quorate_authentications_total{outcome="failure"}[15m])) > 50 + sum by (job) (increase(quorate_authentications_total{outcome="success"}[15m]))
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: More logins fail than succeed. Somebody guesses passwords, or an application has a wrong one.
           description: Find the accounts and addresses in the audit topic `authentication`.
-          runbook: docs/operating.md#refused-requests
+          runbook: docs/operations/troubleshooting.md#logins-or-clients-are-rejected
 
       # One failure more, and they will.
 
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} takes no requests{{ with printf "quorate_not_ready{instance=%q}" $labels.instance | query }}: {{ . | first | label "reason" }}{{ end }}.'
           description: The reason names the remedy, or the section to read. `quorate cluster status` shows the other nodes.
-          runbook: docs/operating.md#a-node-is-not-ready
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
       - alert: QuorateMemberSilent
         expr: max by (job, member) (quorate_member_silence_seconds) > 30
@@ -69,7 +69,7 @@ groups:
         annotations:
           summary: Node {{ $labels.member }} does not answer its leader. With three nodes, the next failure stops the cluster.
           description: Start the node. If it runs, look at its log and at the network between the peer ports.
-          runbook: docs/operating.md#a-node-is-not-ready
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
       - alert: QuorateMemberBehind
         expr: max by (job, member) (quorate_member_lag_entries) > 1000 and max by (job, member) (quorate_member_silence_seconds) < 30
@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: Node {{ $labels.member }} answers, but lacks {{ $value }} changes and does not catch up.
           description: Look at the disk, the processor and the network of that node.
-          runbook: docs/operating.md#a-node-is-not-ready
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
       - alert: QuorateLeaderChanges
         expr: max by (job) (changes(quorate_raft_term[15m])) > 3
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: The leader changed {{ $value }} times in 15 minutes. Each time, changes wait for about a second.
           description: Look for nodes that lack processor time, and for lost packets between the peer ports.
-          runbook: docs/operating.md#requests-fail-or-are-slow
+          runbook: docs/operations/troubleshooting.md#requests-fail-or-are-slow
 
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes < 2 * quorate_disk_needed_bytes
@@ -95,7 +95,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. At half of that, logins and new tokens may be refused.
           description: Enlarge the volume, or delete what does not belong to the data directory.
-          runbook: docs/operating.md#a-full-disk
+          runbook: docs/operations/troubleshooting.md#disk-full
 
       - alert: QuorateMemoryNearlyFull
         expr: quorate_memory_bytes > 0.85 * quorate_memory_limit_bytes
@@ -104,7 +104,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanize1024 }}B, nearly all that it may. Beyond that the system ends it, and soon the others.'
           description: Raise the memory limit, node by node. Then see which records grow.
-          runbook: docs/operating.md#memory
+          runbook: docs/operations/troubleshooting.md#high-memory-use
 
       - alert: QuorateOpenFilesNearlyUsedUp
         expr: quorate_open_files > 0.9 * quorate_open_files_limit
@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has {{ $value }} files open, nearly all that it may. New connections will be refused.'
           description: Raise the limit (`ulimit -n`, `LimitNOFILE`) and restart the node.
-          runbook: docs/operating.md#connections
+          runbook: docs/operations/reverse-proxy.md#connection-limits-and-timeouts
 
       - alert: QuorateClockWrong
         expr: abs(quorate_clock_error_seconds) > 5
@@ -122,7 +122,7 @@ groups:
         annotations:
           summary: The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off. Beyond ten seconds the node takes no requests.
           description: Correct the clock, best with NTP. Do not restart the node.
-          runbook: docs/operating.md#a-wrong-clock
+          runbook: docs/operations/troubleshooting.md#clock-skew
 
       - alert: QuorateLogTimeWrong
         expr: max by (job) (abs(quorate_log_time_error_seconds)) > 3600
@@ -131,7 +131,7 @@ groups:
         annotations:
           summary: Times in tokens are {{ $value | humanizeDuration }} off, because the clocks of a majority were wrong.
           description: Correct all clocks first. Then read how to reset log time, which ends all sessions.
-          runbook: docs/operating.md#a-wrong-clock
+          runbook: docs/operations/troubleshooting.md#clock-skew
 
       - alert: QuorateBackupMissing
         expr: min by (job) (quorate_backup_age_seconds) > max by (job) (quorate_backup_interval_seconds) + 1800
@@ -140,7 +140,7 @@ groups:
         annotations:
           summary: There has been no good backup for {{ $value | humanizeDuration }}. If the cluster is lost, so is everything since.
           description: Read in the leader's log why none is made, and repair that. Meanwhile run `quorate cluster backup`.
-          runbook: docs/operating.md#a-missing-backup
+          runbook: docs/operations/backup.md#failed-or-missing-backups
 
       # Somebody has to act within days.
 
@@ -151,7 +151,7 @@ groups:
         annotations:
           summary: 'Scheduled backups end with `{{ $labels.outcome }}`: new ones are not made, or old ones stay.'
           description: Read in the leader's log what the place answers, and try it with `quorate backups list`.
-          runbook: docs/operating.md#a-missing-backup
+          runbook: docs/operations/backup.md#failed-or-missing-backups
 
       - alert: QuorateCertificateExpires
         expr: quorate_certificate_left_seconds < 14 * 86400
@@ -160,7 +160,7 @@ groups:
         annotations:
           summary: The certificate `{{ $labels.certificate }}` of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Then others refuse the node.
           description: Renew the file. The node takes it over within seconds, without a restart.
-          runbook: docs/operating.md#certificates
+          runbook: docs/operations/tls.md#certificate-renewal
 
       - alert: QuorateCertificateExpires
         expr: quorate_certificate_left_seconds < 2 * 86400
@@ -168,7 +168,7 @@ groups:
         annotations:
           summary: The certificate `{{ $labels.certificate }}` of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Then others refuse the node.
           description: Renew the file now. The node takes it over within seconds, without a restart.
-          runbook: docs/operating.md#certificates
+          runbook: docs/operations/tls.md#certificate-renewal
 
       - alert: QuorateAuditEventsLost
         expr: sum by (job, instance) (increase(quorate_audit_events_total{outcome=~"dropped|refused|failed"}[10m])) > 0
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} could not record {{ $value | humanize }} audit events.'
           description: Look at the disk of the audit directory. The log says why writing fails.
-          runbook: docs/operating.md#lost-audit-events
+          runbook: docs/operations/audit-log.md#lost-audit-events
 
       - alert: QuorateUnnamedProxy
         expr: increase(quorate_unnamed_proxy_requests_total[15m]) > 0
@@ -184,7 +184,7 @@ groups:
         annotations:
           summary: Requests reach {{ $labels.instance }} through a proxy that `trusted_proxies` does not name. One client's failed logins can lock out all others.
           description: The log names the address. Add it to `trusted_proxies` if the proxy is yours.
-          runbook: docs/operating.md#proxies-and-login-limits
+          runbook: docs/operations/reverse-proxy.md#trusted-proxies
 
       - alert: QuorateSigningKeyOld
         expr: max by (job, algorithm) (quorate_signing_key_age_seconds) > 400 * 86400
@@ -192,7 +192,7 @@ groups:
         annotations:
           summary: The {{ $labels.algorithm }} key that signs tokens is {{ $value | humanizeDuration }} old.
           description: Rotate it. Tokens stay valid if the old key is kept until they have expired.
-          runbook: docs/operating.md#signing-keys
+          runbook: docs/operations/key-rotation.md#signing-key-rotation
 
       - alert: QuorateSpansLost
         expr: sum by (job, instance) (rate(quorate_spans_total{outcome=~"dropped|failed"}[5m])) > 0
@@ -201,7 +201,7 @@ groups:
         annotations:
           summary: Traces of {{ $labels.instance }} do not reach the collector. Requests are not affected.
           description: Look at the collector; the node's log has its answer. If it is only slow, lower `traces.per_second`.
-          runbook: docs/operating.md#lost-spans
+          runbook: docs/operations/tracing.md#lost-spans
 
       - alert: QuorateVersionsDiffer
         expr: count by (job) (count by (job, version) (quorate_build_info)) > 1
@@ -210,4 +210,4 @@ groups:
         annotations:
           summary: Nodes have run different versions for two hours. Some features wait until all have the new one.
           description: Finish the upgrade.
-          runbook: docs/operating.md#upgrade
+          runbook: docs/operations/upgrade.md#rolling-upgrade

@@ -1,4 +1,4 @@
-// A sample remote consent service, as docs/consent.md describes it. It keeps its keys and open questions in memory.
+// A sample remote consent service, as docs/guides/remote-consent.md describes it. It keeps its keys and open questions in memory.
 import { createHash, randomUUID } from 'node:crypto';
 import http from 'node:http';
 import { text } from 'node:stream/consumers';

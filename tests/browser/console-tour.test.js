@@ -1,4 +1,4 @@
-// The steps of docs/tour-console.md, on three nodes. With PICTURES=1 it takes the pictures of that page anew.
+// The steps of docs/start/console-tour.md, on three nodes. With PICTURES=1 it takes the pictures of that page anew.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
@@ -26,7 +26,7 @@ test('one API calls another, set up by mouse', async () => {
       const bottom = Math.max(...[...main.children].map((child) => child.getBoundingClientRect().bottom));
       return { x, y, width, height: Math.min(bottom - y + 16, 640) };
     });
-    await page.screenshot({ path: file(`docs/tour-console/${name}.jpg`), quality: 55, clip });
+    await page.screenshot({ path: file(`docs/start/console-tour/${name}.jpg`), quality: 55, clip });
   }
   async function create(list, fields, more) {
     await menu(list);
