@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 /// Patterns of stored passwords, each with the name of its family unless the marker says it. The first group of a
 /// pattern is the marker of the scheme, and contains nothing of salt or hash.
-const FORMS: [(&str, Option<&str>); 14] = [
+const FORMS: [(&str, Option<&str>); 18] = [
     // RFC 2307 §5.3, as extended by directory servers, Dovecot and Spring Security.
     (
         r"(?i)^(\{(?:s?sha(?:-?[0-9]{1,3}){0,2}|s?md[45]|pbkdf2[a-z0-9_@-]{0,32}|argon2(?:i|d|id)?|[bs]?crypt|pkcs5s2|[a-z0-9]{1,8}-crypt|scram-sha-[0-9]{1,3}|apr1|bsdmd5|ntlm|sasl|clear|cleartext|plain|noop|base64|aes|3des|rc4|blowfish)(?:\.(?:hex|b64|base64))?\}).",
@@ -27,6 +27,10 @@ const FORMS: [(&str, Option<&str>); 14] = [
     (r"^(pbkdf2:sha[0-9]{1,3}|scrypt)[:0-9]*\$.+\$.", None),
     (r"^((?:unsalted_)?(?:md5|sha[0-9]{1,3}))\$.*\$[0-9a-f]{32,}$", None),
     (r"^(AQAAAA)[EI]AA[A-Za-z0-9+/]{73}==$", Some("ASP.NET Identity")),
+    (r"^(\*)[0-9A-F]{40}$", Some("MySQL")),
+    (r"^(md5|\$NT\$)[0-9a-fA-F]{32}$", None),
+    (r"^(sha[0-9]{1,3}):[0-9]+:.+:[A-Za-z0-9+/=]{16,}$", Some("PBKDF2")),
+    (r"^(\{ldap\}\{[A-Za-z0-9-]{1,16}\}).", None),
 ];
 
 static COMPILED: LazyLock<Vec<(Regex, Option<&str>)>> =
@@ -76,6 +80,11 @@ mod tests {
             ("pbkdf2:sha256:600000$salt$#", "pbkdf2:sha256"),
             ("md5$salt$0123456789abcdef0123456789abcdef", "md5"),
             ("AQAAAAIAAYagAAAAE#0123456789012345678901==", "ASP.NET Identity (AQAAAA)"),
+            ("*0123456789ABCDEF0123456789ABCDEF01234567", "MySQL (*)"),
+            ("md50123456789abcdef0123456789abcdef", "md5"),
+            ("$NT$0123456789abcdef0123456789abcdef", "$NT$"),
+            ("sha256:1000:c2FsdA:#", "PBKDF2 (sha256)"),
+            ("{ldap}{SSHA}#", "{ldap}{SSHA}"),
         ] {
             assert_eq!(of(&text.replace('#', HASH)).as_deref(), Some(scheme), "{text}");
         }

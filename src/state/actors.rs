@@ -299,9 +299,12 @@ impl Owners for Actors {
         ask(&self.transactions, Install(transactions)).await;
         ask(&self.journeys, Install(journeys)).await;
         let policy: Vec<DocumentChange> = documents.iter().filter(|(key, _)| policy_sets::concerns(key)).collect();
+        let newest_policy = policy.iter().filter_map(|(_, document)| Some(document.as_ref()?.revision)).max();
         ask(&self.documents, Install(documents)).await;
         ask(&self.policy_sets, Install(policy)).await;
         self.views.documents_changed();
+        // Otherwise the position would be older than the policies until the next entry.
+        self.views.has_applied(newest_policy.unwrap_or_default());
         ask(&self.signals, Install(signals)).await;
         if let Some(now) = now {
             self.views.reach(now);

@@ -284,6 +284,7 @@ async fn files_that_are_read_in_part_prune_nothing() {
         ("till.json", json!({"agent": {"till": {"_type": {"_id": "Mistyped"}}}}), "nothing like Mistyped"),
         ("till.json.txt", json!({"application": till}), "does not end with .json"),
         (".till.json", json!({"application": till}), "it is hidden"),
+        (".old/till.json", json!({"application": till}), "it is hidden"),
         ("realm/rot/other.json", json!({"application": {"other": {}}}), "looks like a realm"),
     ] {
         it.write(name, &content);

@@ -130,7 +130,13 @@ fn authorization(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted: &
     let key = asked.request.params.get("dpop_jkt").map(|key| Thumbprint::try_from(key.to_owned()));
     let login = Login::of(owner, origin::address(asked.request.app, asked.request.http));
     let known = Details {
-        basis: Basis::new((&asked.client, &asked.settings), Approval::Consent, login, &granted.scope),
+        basis: Basis::new(
+            asked.request.app,
+            (&asked.client, &asked.settings),
+            Approval::Consent,
+            login,
+            &granted.scope,
+        ),
         dpop_jkt: key.transpose().map_err(|_| Error::invalid_request("Invalid parameter: dpop_jkt"))?,
         exchanged: Exchanged::addressed(checked.audience.clone()).map(Box::new),
         authorized: granted.details.clone(),

@@ -2,8 +2,8 @@
 //! token requests can repeat the decision.
 
 use super::{client::Client, plugins::Plugin, provider::TokenSettings};
-use crate::decisions::tokens::Login;
-use quorate_raft::grant_sets::Authorization;
+use crate::{app::AppState, decisions::tokens::Login};
+use quorate_raft::{Kind, RealmPath, Seq, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use std::{net::IpAddr, sync::Arc};
 
@@ -44,11 +44,15 @@ pub struct Basis {
     /// Scopes that were not in the client's profile, if a script validated the scope.
     #[serde(skip_serializing_if = "Option::is_none")]
     by_script: Option<Vec<Arc<str>>>,
+    /// Policy set that decided on the scope with the user's session, and the log position at that time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decided_by: Option<(Box<str>, Seq)>,
 }
 
 impl Basis {
     /// Creates the basis of an authorization of `client` for `scope`. It has only what the client's settings need.
     pub fn new(
+        app: &AppState,
         (client, settings): (&Client, &TokenSettings),
         approval: Approval,
         login: Login<'_>,
@@ -58,7 +62,9 @@ impl Basis {
             || settings.modify_access == Plugin::Policy
             || client.exchange.may_act_policy_set.is_some();
         let unlisted = || scope.iter().filter(|scope| client.scope(scope).is_none()).cloned().collect();
+        let set = settings.scope_policy_set.as_deref().filter(|_| approval == Approval::Consent);
         Self {
+            decided_by: set.map(|set| (set.into(), app.views().applied())),
             approval,
             address: login.address.filter(|_| has_policies),
             journey: login.journey.filter(|_| has_policies).map(Into::into),
@@ -75,6 +81,14 @@ impl Basis {
     pub fn login(&self, authorization: &Authorization) -> Login<'_> {
         let (level, time) = (authorization.auth_level, authorization.auth_time);
         Login { level, time, address: self.address, journey: self.journey.as_deref() }
+    }
+
+    /// Whether the policy `name` of `set`, as it is now, was evaluated with the user's session when the user consented.
+    pub fn has_evaluated(&self, app: &AppState, realm: &RealmPath, set: &str, name: &str) -> bool {
+        let Some((_, position)) = self.decided_by.as_ref().filter(|(decided, _)| **decided == *set) else {
+            return false;
+        };
+        app.document(realm, Kind::Policy, name).is_some_and(|policy| policy.document.revision <= *position)
     }
 
     /// Whether a script may have granted `scope` although the client's profile did not have it.

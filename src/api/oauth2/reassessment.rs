@@ -73,7 +73,7 @@ pub async fn reassess(
 fn subject<'a>(authorization: &'a Authorization, basis: &'a Basis) -> PolicySubject<'a> {
     let (name, login) = (authorization.owner.as_str(), basis.login(authorization));
     match basis.approval {
-        Approval::Consent => PolicySubject::Consented(name, login),
+        Approval::Consent => PolicySubject::Consented(name, login, basis),
         Approval::Journey | Approval::Direct | Approval::Exchange { .. } => PolicySubject::User(name, login),
     }
 }

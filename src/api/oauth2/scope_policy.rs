@@ -17,6 +17,7 @@
 
 use super::{
     authorization_details::{circumstances, kind},
+    basis::Basis,
     client::Client,
     error::{Code, Error, Result},
     exchange::actor::Actor,
@@ -47,8 +48,8 @@ use std::{net::IpAddr, sync::Arc};
 pub enum PolicySubject<'a> {
     /// The resource owner, with session and client address.
     Owner(&'a Caller, Option<IpAddr>),
-    /// The resource owner who consented earlier, when policies saw the session.
-    Consented(&'a str, Login<'a>),
+    /// The resource owner who consented earlier, on this basis.
+    Consented(&'a str, Login<'a>, &'a Basis),
     /// The client itself.
     Client,
     /// A user without a session, by name.
@@ -67,7 +68,7 @@ impl PolicySubject<'_> {
                 DecisionSubject::session(app, caller, address).and_claims(Some(claims))
             }
             // Scripts get the universal id as `username`, as they did with the session.
-            Self::Consented(name, login) => {
+            Self::Consented(name, login, _) => {
                 let claims = TokenSubject::User(name, login).claims(client);
                 DecisionSubject::user(app, realm, name, login).and_claims(Some(claims))
             }
@@ -221,6 +222,10 @@ async fn decide(
     let unreported = PolicyTrail::default();
     let acting = if let PolicySubject::Acting(acting) = asker { Some(acting) } else { None };
     let trail = acting.map_or(&unreported, |acting| acting.trail);
+    let has_seen_session = |policy: &str| match asker {
+        PolicySubject::Consented(.., basis) => basis.has_evaluated(app, realm, name, policy),
+        _ => false,
+    };
     let mut verdicts = Vec::with_capacity(about.len());
     for (resource, mut environment) in about {
         environment.extend(who.environment());
@@ -233,7 +238,7 @@ async fn decide(
             Ok(Some((decision, applied))) => match acting {
                 Some(_) if decision.faults.values().any(has_failed) => return Err(not_evaluated()),
                 Some(acting) if !acting.is_permitted(&decision.attributes) => Some(false),
-                _ => outcome(&set, &decision, &applied, asker),
+                _ => outcome(&set, &decision, &applied, has_seen_session),
             },
             // Too many scripts, or too slow ones: this is no answer, and must not count as one.
             Err(NoDecision::Refused(policy::Error::TooMuchWork)) => return Err(not_evaluated()),
@@ -254,16 +259,16 @@ fn outcome(
     set: &PolicySetIndex,
     decision: &Decision,
     applied: &AttributesByPolicy,
-    asker: PolicySubject<'_>,
+    has_seen_session: impl Fn(&str) -> bool,
 ) -> Option<bool> {
-    let may_apply = |fault: &Fault| match fault {
+    let may_apply = |policy: &str, fault: &Fault| match fault {
         // Every decision of the set has this fault, whatever its resource.
         Fault::Resource(_) => false,
-        // These conditions were evaluated when the user consented.
-        Fault::NoSession(_) => !matches!(asker, PolicySubject::Consented(..)),
+        // An unchanged policy has evaluated these conditions when the user consented.
+        Fault::NoSession(_) => !has_seen_session(policy),
         _ => true,
     };
-    let faulty = decision.faults.iter().filter(|(_, fault)| may_apply(fault)).map(|(name, _)| name);
+    let faulty = decision.faults.iter().filter(|(name, fault)| may_apply(name, fault)).map(|(name, _)| name);
     let mut policies = applied.keys().chain(faulty).filter_map(|name| set.get(name));
     match policies.any(|policy| policy.action_values.get(GRANT) == Some(&false)) {
         true => Some(false),

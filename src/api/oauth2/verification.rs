@@ -115,7 +115,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let allows = decision.eq_ignore_ascii_case("allow");
     let scope = verdict.with_owner();
-    let basis = Basis::new((&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
+    let basis = Basis::new(app, (&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
     let details = Details { basis, ..Details::by(&provider, &caller, &scope) }.to_text()?;
     if allows && scope.iter().any(|scope| **scope == *"openid") {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;

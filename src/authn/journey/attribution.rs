@@ -10,9 +10,12 @@
 //! | collected attributes                                           | removed before an existing account gets them    |
 //! | position in the tree, if a verified factor has led there       | the journey fails                               |
 //!
+//! An email address can also change while the user stays the same: see `addresses`.
+//!
 //! A position cannot be removed: the nodes behind a password check run because the password was correct. So the journey
 //! records the positions that it reaches without any factor. Returning to one of them starts over, with any user.
 
+mod addresses;
 mod factors;
 
 use self::factors::{Factor, Verifier};
@@ -67,6 +70,8 @@ pub struct Attribution {
     open: BTreeSet<u32>,
     /// Names of the attributes that were collected for a previous user.
     inherited: BTreeSet<String>,
+    /// Names of the attributes with an email address that may not be the user's.
+    doubtful_addresses: BTreeSet<String>,
     /// Whether the current position depends on a factor of a previous user. The journey ends in this request.
     #[serde(skip)]
     is_mixed: bool,
@@ -139,6 +144,11 @@ impl Snapshot {
             persistent: journey.persistent.clone(),
         }
     }
+
+    /// Returns the value that one of the [`USER_KEYS`] had.
+    fn value(&self, key: &str) -> Option<&Value> {
+        self.values.get(USER_KEYS.iter().position(|known| *known == key)?)?.as_ref()
+    }
 }
 
 /// Prepares the journey for a visit of `node`.
@@ -153,6 +163,7 @@ pub fn before_visit(visit: &mut Visit<'_, '_>, node: &NodeConfig) -> Result<Snap
         NodeConfig::OneTimePasswordSmtpSender(_) | NodeConfig::EmailSuspend(_) | NodeConfig::PatchObject(_)
     ) {
         remove_inherited(visit);
+        addresses::remove_doubtful(visit);
     }
     visit.journey.attribution.check()?;
     Ok(Snapshot::of(visit.journey))
@@ -179,6 +190,7 @@ pub fn after_visit(
     follow_user(visit, before, factor, looks_up);
 
     let collected = visit.journey.state.members(COLLECTED);
+    addresses::follow_changes(visit.journey, before, &collected);
     let attribution = &mut visit.journey.attribution;
     attribution.inherited.retain(|name| collected.get(name) == before.collected.get(name));
     if attribution.user.is_some() {
@@ -209,7 +221,7 @@ fn follow_user(visit: &mut Visit<'_, '_>, before: &Snapshot, factor: Option<Fact
     let Some(previous) = journey.attribution.user.replace(user.clone()) else {
         journey.attribution.initial_level = journey.level;
         journey.attribution.initial_properties = before.properties.clone();
-        return;
+        return addresses::first_user_named(visit, before);
     };
     if previous == user {
         return;
@@ -255,9 +267,15 @@ fn remove_inherited(visit: &mut Visit<'_, '_>) {
         return;
     }
     let Some(user) = visit.user() else { return };
-    for name in std::mem::take(&mut visit.journey.attribution.inherited) {
-        if !collected(&visit.journey.state, &name).is_some_and(|value| has_value(&user, &name, &value)) {
-            visit.journey.state.remove_member(COLLECTED, &name);
+    let names = std::mem::take(&mut visit.journey.attribution.inherited);
+    keep_only_values_of(&user, names, visit.journey);
+}
+
+/// Removes the collected attributes `names`, except those whose value `user` has.
+fn keep_only_values_of(user: &ManagedUser, names: BTreeSet<String>, journey: &mut Journey) {
+    for name in names {
+        if !collected(&journey.state, &name).is_some_and(|value| has_value(user, &name, &value)) {
+            journey.state.remove_member(COLLECTED, &name);
         }
     }
 }

@@ -107,7 +107,13 @@ impl Exchange<'_> {
         let Self { asked, wanted, subject, .. } = *self;
         let TokenRequest { http: request, client, .. } = asked;
         let details = Details {
-            basis: Basis::new((&client.client, &asked.settings), self.approval.clone(), subject.login(), &scope),
+            basis: Basis::new(
+                asked.http.app,
+                (&client.client, &asked.settings),
+                self.approval.clone(),
+                subject.login(),
+                &scope,
+            ),
             ends_with: subject.session.filter(|_| exchanged.until.is_some()),
             exchanged: Some(Box::new(exchanged)),
             ..Details::default()

@@ -121,6 +121,26 @@ async fn conditions_that_held_at_the_login_do_not_cost_the_scope() {
 }
 
 #[actix_web::test]
+async fn a_denial_that_needs_the_session_holds_unless_it_was_evaluated_at_consent() {
+    let unless_gold =
+        json!({ "type": "NOT", "condition": { "type": "SessionProperty", "properties": { "tier": ["gold"] } } });
+    for policies_at_consent in [true, false] {
+        let realm = Realm::new(&if policies_at_consent { by_scope_policy() } else { json!({}) }).await;
+        let deny = async || realm.policy("unless", ("write", false), everyone(), unless_gold.clone()).await;
+        if !policies_at_consent {
+            deny().await;
+        }
+        let first = realm.tokens(AuthorizationCode, "ada", "read write").await;
+        assert_eq!(scope_of(&first), "read write");
+        match policies_at_consent {
+            true => deny().await,
+            false => realm.client("app", &by_scope_policy()).await,
+        }
+        assert_eq!(scope_of(&realm.refresh(&first, &[]).await), "read", "{policies_at_consent}");
+    }
+}
+
+#[actix_web::test]
 async fn id_tokens_and_userinfo_lose_the_claims_of_a_denied_scope() {
     let realm = Realm::new(&by_scope_policy()).await;
     let (world, by_name) =

@@ -123,6 +123,62 @@ async fn an_address_that_was_typed_for_one_user_is_not_used_for_the_next() {
     }
 }
 
+fn mail_collector() -> Value {
+    json!({"attributesToCollect": ["mail"]})
+}
+
+#[actix_web::test]
+async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
+    let (am, office, sender) = deployment().await;
+    let store = async |after_mail: &str, after_name: &str, after_sending: &str| {
+        let plan: [Plan<'_>; 5] = [
+            ("mail", "AttributeCollectorNode", mail_collector(), &[("outcome", after_mail)]),
+            ("name", NAME, json!({}), &[("outcome", after_name)]),
+            ("make", GENERATOR, json!({}), &[("outcome", "send")]),
+            ("send", SENDER, sender.clone(), &[("outcome", after_sending)]),
+            ("ask", COLLECTOR, json!({}), ENDS),
+        ];
+        am.tree("Code", &plan).await;
+    };
+    store("name", "make", "ask").await;
+    for (n, (name, recipient)) in [("erin", "erin"), ("newcomer", "typed")].into_iter().enumerate() {
+        answer(&am, am.start("Code").await, &["typed@example.com", name]).await;
+        code(&office, n + 1, recipient).await;
+    }
+    // The code is sent before the name is known.
+    store("make", "ask", "name").await;
+    for (n, (address, status)) in [("typed", 401), ("erin", 200)].into_iter().enumerate() {
+        let step = answer(&am, am.start("Code").await, &[&format!("{address}@example.com"), "erin"]).await;
+        assert_eq!(answer(&am, step, &[&code(&office, n + 3, address).await]).await.status, status, "{address}");
+    }
+}
+
+#[actix_web::test]
+async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() {
+    let (am, office, sender) = deployment().await;
+    let login = ("InnerTreeEvaluatorNode", json!({"tree": "Example"}));
+    for (n, ((node_type, config), typed, recipient)) in [
+        ((NAME, json!({})), &["newcomer"][..], "second"),
+        (login, &["mallory", PASSWORD], "second"),
+        ((NAME, json!({})), &["erin"], "erin"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let plan: [Plan<'_>; 5] = [
+            ("user", node_type, config, &[("outcome", "mail"), ("true", "mail")]),
+            ("mail", "AttributeCollectorNode", mail_collector(), &[("outcome", "make")]),
+            ("make", GENERATOR, json!({}), &[("outcome", "send")]),
+            ("send", SENDER, sender.clone(), &[("outcome", "ask")]),
+            ("ask", COLLECTOR, json!({}), &[("true", "SUCCESS"), ("false", "mail")]),
+        ];
+        am.tree("Code", &plan).await;
+        let step = answer(&am, am.start("Code").await, typed).await;
+        answer(&am, step, &["first@example.com", "wrong", "second@example.com"]).await;
+        code(&office, 2 * n + 2, recipient).await;
+    }
+}
+
 #[actix_web::test]
 async fn a_registration_keeps_its_attributes_while_names_are_taken() {
     let (am, ..) = deployment().await;

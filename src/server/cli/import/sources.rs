@@ -123,7 +123,7 @@ impl Sources {
                 self.unread.push(path);
             } else if path.is_dir() {
                 self.directory(&path, depth + 1)?;
-            } else if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {
+            } else if is_json(&path) {
                 match read(&path) {
                     Ok(object) => self.files.push(Source { path, named: false, object }),
                     Err(why) => self.left.push(left(&path, true, why)),
@@ -195,16 +195,36 @@ fn is_hidden(path: &Path) -> bool {
     path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b"."))
 }
 
+/// Whether `path` is an export, or a directory with one. Git's data and the directories behind a mounted Kubernetes volume
+/// (`..data`) do not count: they hold copies of the visible files.
+fn has_export(path: &Path, depth: usize) -> bool {
+    if path.is_file() {
+        let object = file::read(path, MAX_FILE).ok().and_then(|text| parsed(&text).ok());
+        return object.is_some_and(|object| transfer::read(&object, &Place::Realm("/".into()), &[]).is_ok());
+    }
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    if depth > MAX_DEPTH || name == ".git" || name.starts_with("..") {
+        return false;
+    }
+    let inside = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let is_candidate = |path: &PathBuf| (path.is_dir() && !path.is_symlink()) || is_json(path);
+    inside.filter(is_candidate).any(|path| has_export(&path, depth + 1))
+}
+
+fn is_json(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+}
+
 /// Returns why a directory entry was not read, if it may contain objects. `None` for documentation, scripts and the like.
 fn why_unread(path: &Path) -> Option<&'static str> {
-    let text = path.is_file().then(|| file::read(path, MAX_FILE).ok()).flatten().unwrap_or_default();
-    let is_export = parsed(&text).is_ok_and(|object| transfer::read(&object, &Place::Realm("/".into()), &[]).is_ok());
+    let is_export = has_export(path, 0);
     if is_hidden(path) {
         return is_export.then_some("it is not read, because it is hidden");
     }
     if !path.exists() {
         return Some("it is a symbolic link whose target does not exist");
     }
+    let text = path.is_file().then(|| file::read(path, MAX_FILE).ok()).flatten().unwrap_or_default();
     let name = path.file_name()?.to_string_lossy().to_lowercase();
     let is_kind = |line: &str| line.trim_end().strip_suffix(':').and_then(Kind::of_member).is_some();
     let has_objects = match name.rsplit('.').next()? {
