@@ -25,7 +25,11 @@ use super::{
     persistent::PendingCookie,
     state::{Frame, Journey},
 };
-use crate::{crypto::secrets::sha256, identity::caller::BOUND_TO, state::principal::user_id};
+use crate::{
+    crypto::secrets::sha256,
+    identity::caller::BOUND_TO,
+    state::principal::{resolve_user, user_id},
+};
 use quorate_raft::Kind;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -165,8 +169,25 @@ pub fn before_visit(visit: &mut Visit<'_, '_>, node: &NodeConfig) -> Result<Snap
         remove_inherited(visit);
         addresses::remove_doubtful(visit);
     }
+    if matches!(node, NodeConfig::ScriptedDecision(_) | NodeConfig::Configured(_) | NodeConfig::Designed(_)) {
+        restore_username(visit);
+    }
     visit.journey.attribution.check()?;
     Ok(Snapshot::of(visit.journey))
+}
+
+/// Resets `username` to the verified user if it names another one. A name that is typed after a user was found does not
+/// change the journey's user, but scripts take `username` for that user.
+fn restore_username(visit: &mut Visit<'_, '_>) {
+    let (views, realm) = (visit.scene.app.views(), visit.scene.realm);
+    if !visit.journey.attribution.factors.is_empty()
+        && let Some(named) = visit.journey.username().and_then(|name| resolve_user(views, realm, name))
+        && let Some(user) = visit.user().filter(|user| user.key != named && views.entry(&named).is_some())
+        && let Some(name) = user.text(USER_NAME)
+    {
+        visit.journey.state.remove("username");
+        visit.journey.state.put_shared("username", name);
+    }
 }
 
 /// Attributes the result of a visit of `node`; `step` is `None` if the node has failed.

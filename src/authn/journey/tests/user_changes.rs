@@ -215,6 +215,22 @@ async fn a_verified_password_does_not_count_for_another_user() {
 }
 
 #[actix_web::test]
+async fn a_script_after_a_login_does_not_get_a_name_that_was_only_typed() {
+    let (am, ..) = deployment().await;
+    let source = r#"action.goTo("true").putSessionProperty("seen", nodeState.get("username"));"#;
+    let plan: [Plan<'_>; 3] = [
+        ("login", "InnerTreeEvaluatorNode", json!({"tree": "Example"}), &[("true", "name"), ("false", "FAILURE")]),
+        ("name", NAME, json!({}), &[("outcome", "note")]),
+        ("note", "ScriptedDecisionNode", scripted(&am, "Note", source).await, &[("true", "SUCCESS")]),
+    ];
+    am.tree("Typed", &plan).await;
+    for typed in ["erin", "uid=erin,ou=people,x"] {
+        let caller = session(&am, &answer(&am, am.start("Typed").await, &["mallory", PASSWORD, typed]).await);
+        assert_eq!((caller.name(), &*caller.session.data.properties["seen"]), ("mallory", "mallory"), "{typed}");
+    }
+}
+
+#[actix_web::test]
 async fn the_result_of_a_second_factor_does_not_count_for_another_user() {
     let (am, ..) = deployment().await;
     let plan: [Plan<'_>; 3] = [
