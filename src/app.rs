@@ -11,6 +11,7 @@ pub mod published;
 pub mod retries;
 pub mod rules;
 pub mod staged;
+pub mod tls;
 pub mod trial;
 pub mod web_client;
 

@@ -161,11 +161,18 @@ impl Audit {
         Ok(Self(Arc::new(Inner { decisions, decided, sampler: Sampler::default(), topics })))
     }
 
-    /// Sends the events of topics to a channel.
-    #[cfg(test)]
+    /// Sends the events of topics to a channel, for tests.
     pub(crate) fn recording(settings: TopicSettings) -> (Self, std::sync::mpsc::Receiver<serde_json::Value>) {
         let (told, heard) = std::sync::mpsc::channel();
-        let topics = Topics::start(settings, |ids, redactor| tests::lines(ids, redactor, told)).expect("a thread");
+        let topics = Topics::start(settings, |ids, redactor| {
+            move |events: &mut Vec<Vec<Event>>| {
+                for event in events.iter().flatten() {
+                    let line = files::line(event, &ids, &redactor);
+                    drop(told.send(serde_json::from_slice(&line).expect("JSON")));
+                }
+            }
+        });
+        let topics = topics.expect("a thread");
         let Self(inner) = Self::start(AuditSettings::default(), LogFormat::Text).expect("a thread");
         let inner = Arc::into_inner(inner).expect("nobody else has it");
         (Self(Arc::new(Inner { topics: Some(topics), ..inner })), heard)

@@ -111,6 +111,7 @@ mod pretty;
 pub mod query;
 pub mod request;
 pub mod response;
+pub mod revision;
 pub mod scan;
 pub mod serve;
 mod served;

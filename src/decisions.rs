@@ -10,7 +10,6 @@
 //! | transactions that users have to confirm               | `services`, `effects`                                      |
 //! | scripts of conditions                                 | `scripts`                                                  |
 //! | strict mode, in which such a policy is an error       | [`rules::Rules::strict`](crate::app::rules::Rules::strict) |
-//! | decisions based on at least a given revision          | [`at_least`]                                               |
 //! | limit for dry runs                                    | [`DryRuns`](crate::app::rules::DryRuns)                    |
 //!
 //! Callers pass the read barrier first (G2). A decision then reflects every policy that was acknowledged before.
@@ -28,7 +27,7 @@ use self::services::{RequestServices, Transactions};
 use crate::{
     app::AppState,
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
-    crest, host,
+    host,
     identity::caller::{self, Caller},
     policy::{
         self, PolicySetIndex,
@@ -178,30 +177,6 @@ fn profile(user: &Value) -> Profile {
 /// Returns the current time in epoch milliseconds.
 fn now() -> i64 {
     i64::try_from(host::now().0).unwrap_or(i64::MAX)
-}
-
-/// Request header: decide with at least this revision, which was returned by a write. An extension of this server.
-pub const AT_LEAST_HEADER: &str = "X-Quorate-At-Least";
-/// The same name, parsed once for lookups.
-static AT_LEAST: HeaderName = HeaderName::from_static("x-quorate-at-least");
-
-/// Checks that the state is at least as new as `request` demands. The read barrier has passed, so the views show
-/// everything acknowledged before. If they do not show the revision, the cluster may not have reached it; one more log
-/// entry makes this certain.
-///
-/// # Errors
-/// Status 400 for an invalid revision, 412 for one that the cluster has not reached, 503 without quorum.
-pub async fn at_least(app: &AppState, request: &HttpRequest) -> Result<(), crest::Error> {
-    let Some(header) = request.headers().get(&AT_LEAST) else {
-        return Ok(());
-    };
-    let revision = header.to_str().ok().and_then(|text| text.parse().ok()).map(Seq);
-    let invalid = || crest::Error::bad_request(format!("Invalid value for header {AT_LEAST_HEADER}"));
-    let revision = revision.ok_or_else(invalid)?;
-    match app.has_reached(revision).await? {
-        true => Ok(()),
-        false => Err(crest::Error::new(412, format!("Revision {} has not been reached", revision.0))),
-    }
 }
 
 /// Reason why there is no decision.

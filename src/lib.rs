@@ -6,8 +6,7 @@
 #[cfg(test)]
 mod order;
 
-#[cfg(test)]
-pub(crate) mod testing;
+pub mod testing;
 
 // The process: command line, configuration, HTTP port.
 pub mod server;

@@ -1,5 +1,6 @@
 //! `quorate`: parses the command line and runs one command.
 
+use quorate::server::cli::exit::Exit;
 use std::{
     panic::{self, AssertUnwindSafe, PanicHookInfo},
     process::ExitCode,
@@ -10,7 +11,7 @@ use quorate::{
     audit::context,
     javascript::{self, worker},
     server::{
-        cli::{self, Cli, Command, Exit},
+        cli::{self, Cli, Command},
         config::Config,
         operate, serve,
     },

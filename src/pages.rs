@@ -241,3 +241,6 @@ pub fn moment(at: Stamp) -> String {
         i64::try_from(at.unix_millis()).ok().and_then(|at| Timestamp::from_millisecond(at).ok()).unwrap_or_default();
     at.strftime("%Y-%m-%d %H:%M UTC").to_string()
 }
+
+/// Styles that all pages share with the console.
+pub const BASE_CSS: &str = include_str!("pages/templates/base.css");

@@ -6,7 +6,6 @@
 
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
-use quorate_cluster::{Agreement, Space};
 
 mod cause;
 pub mod log;
@@ -174,16 +173,16 @@ pub fn record_clocks(clock: Option<i64>, log_time: Option<i64>) {
 }
 
 /// Records room on the disk of the data directory.
-pub fn record_space(space: Space) {
-    for (name, bytes) in [(DISK_FREE_BYTES, space.free), (DISK_NEEDED_BYTES, space.needed)] {
+pub fn record_space(free: u64, needed: u64) {
+    for (name, bytes) in [(DISK_FREE_BYTES, free), (DISK_NEEDED_BYTES, needed)] {
         metrics::gauge!(name).set(bytes as f64);
     }
 }
 
 /// Records whether the replicas agree.
-pub fn record_agreement(agreement: &Agreement) {
-    metrics::counter!(DIGEST_COMPARISONS).absolute(agreement.comparisons);
-    metrics::gauge!(DIGEST_MISMATCHES).set(agreement.differing.len() as f64);
+pub fn record_agreement(comparisons: u64, differing_members: usize) {
+    metrics::counter!(DIGEST_COMPARISONS).absolute(comparisons);
+    metrics::gauge!(DIGEST_MISMATCHES).set(differing_members as f64);
 }
 
 const fn metric(name: &'static str, kind: Kind, unit: Unit, help: &'static str) -> Metric {
@@ -375,7 +374,7 @@ pub struct Metrics(PrometheusHandle);
 
 impl Metrics {
     /// Installs the recorder of this process and describes every metric.
-    pub fn install() -> Result<Self, Error> {
+    pub fn install(version: &'static str) -> Result<Self, Error> {
         let handle = builder()?.install_recorder()?;
         describe();
         counter!(UNNAMED_PROXY_REQUESTS).absolute(0);
@@ -385,7 +384,7 @@ impl Metrics {
             }
         }
         let data_format = quorate_raft::store::FORMAT.to_string();
-        gauge!(BUILD, "version" => env!("VERSION_AND_COMMIT"), "data_format" => data_format).set(1.0);
+        gauge!(BUILD, "version" => version, "data_format" => data_format).set(1.0);
         Ok(Self(handle))
     }
 

@@ -30,13 +30,24 @@ use crate::{
     telemetry::log::LogFormat,
     text::reach::Reach,
 };
+use crate::{
+    crypto::secrets::{HandleKind, Minted},
+    state::principal::universal_id,
+};
+use crate::{policy::model::built_in, state::actors::policy_sets::set_id};
 use actix::Arbiter;
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_cluster::Health;
+use quorate_raft::Write;
 use quorate_raft::{Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Seq, Stamp, owners::Clock};
+use quorate_raft::{
+    Span,
+    sessions::{CreateSession, SessionData},
+};
 use rcgen::{CertificateParams, KeyPair};
 use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::PrivatePkcs8KeyDer;
+use serde_json::json;
 use std::sync::{
     Arc, OnceLock,
     atomic::{AtomicBool, AtomicU64, Ordering},
@@ -44,18 +55,18 @@ use std::sync::{
 use tokio_rustls::TlsAcceptor;
 
 /// Password of the administrator in tests.
-pub(crate) const PASSWORD: &str = "changeit-please";
+pub const PASSWORD: &str = "changeit-please";
 
 /// Log of a cluster of one.
-pub(crate) struct Alone {
-    pub(crate) actors: Arc<Actors>,
+pub struct Alone {
+    pub actors: Arc<Actors>,
     log: Solo,
     /// Milliseconds added to the clock, so that tests can advance time.
-    pub(crate) later: AtomicU64,
+    pub later: AtomicU64,
     /// While set, nothing is decided, as without quorum.
-    pub(crate) cut_off: AtomicBool,
+    pub cut_off: AtomicBool,
     /// Command that another node has acknowledged. The views show it only after the next entry or barrier.
-    pub(crate) missed: tokio::sync::Mutex<Option<Command>>,
+    pub missed: tokio::sync::Mutex<Option<Command>>,
 }
 
 impl Alone {
@@ -89,7 +100,7 @@ impl Consensus for Alone {
 }
 
 /// External appearance in tests.
-pub(crate) fn front() -> SiteSettings {
+pub fn front() -> SiteSettings {
     SiteSettings {
         context_path: "/am".into(),
         cookie_name: "iPlanetDirectoryPro".into(),
@@ -104,40 +115,27 @@ pub(crate) fn front() -> SiteSettings {
 }
 
 /// Creates an app on a cluster of one that is set up, with its log.
-pub(crate) async fn app() -> (AppState, Arc<Alone>) {
-    app_with(Audit::start(Default::default(), LogFormat::Text).expect("a thread"), &Default::default()).await
-}
-
-/// Like [`app`], with another audit recorder and other rules for decisions.
-pub(crate) async fn app_with(audit: Audit, decisions: &rules::RuleSettings) -> (AppState, Arc<Alone>) {
-    app_of(audit, decisions, Guard::default(), front()).await
+pub async fn app() -> (AppState, Arc<Alone>) {
+    app_guarded(Guard::default()).await
 }
 
 /// Like [`app`], with other limits for failed attempts.
-pub(crate) async fn app_guarded(guard: Guard) -> (AppState, Arc<Alone>) {
+pub async fn app_guarded(guard: Guard) -> (AppState, Arc<Alone>) {
     app_guarded_front(guard, front()).await
 }
 
 /// Like [`app_guarded`], with another external appearance.
-pub(crate) async fn app_guarded_front(guard: Guard, front: SiteSettings) -> (AppState, Arc<Alone>) {
-    let audit = Audit::start(Default::default(), LogFormat::Text).expect("a thread");
-    app_of(audit, &Default::default(), guard, front).await
+pub async fn app_guarded_front(guard: Guard, front: SiteSettings) -> (AppState, Arc<Alone>) {
+    app_of(audit(), &Default::default(), guard, front, |_| Vec::new()).await
 }
 
-/// Like [`app_with`], with another external appearance.
-pub(crate) async fn app_that(
-    audit: Audit,
-    decisions: &rules::RuleSettings,
-    front: SiteSettings,
-) -> (AppState, Arc<Alone>) {
-    app_of(audit, decisions, Guard::default(), front).await
-}
-
-async fn app_of(
+/// Creates an app whose top-level realm starts with the `built_in` objects.
+pub async fn app_of(
     audit: Audit,
     decisions: &rules::RuleSettings,
     guard: Guard,
     front: SiteSettings,
+    built_in: fn(&RealmPath) -> Vec<Write>,
 ) -> (AppState, Arc<Alone>) {
     let views = Arc::new(Views::default());
     let actors = Arc::new(Actors::start(&[Arbiter::current()], views.clone()).expect("one arbiter"));
@@ -173,24 +171,24 @@ async fn app_of(
     let ring = DocumentKey::new(&RealmPath::root(), Kind::Keys, RING);
     app.write(vec![put(ring, Precondition::Absent, keys, Vec::new(), false)]).await.expect("is written");
     let settings = ClusterSettings { base_url: "https://am.example.com:8443".into(), context_path: "/am".into() };
-    bootstrap::run(&app, &settings, PASSWORD).await.expect("sets up");
+    bootstrap::run(&app, &settings, PASSWORD, built_in).await.expect("sets up");
     (app, alone)
 }
 
 /// Settings for mail in tests: to servers on loopback, and nowhere else.
-pub(crate) fn post() -> mail::MailerSettings {
+pub fn post() -> mail::MailerSettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
     mail::MailerSettings { allowed_hosts, public_hosts: false, ..Default::default() }
 }
 
 /// Settings for directories in tests: servers on loopback, and no others.
-pub(crate) fn directories() -> directory::DirectorySettings {
+pub fn directories() -> directory::DirectorySettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
     directory::DirectorySettings { allowed_hosts, public_hosts: false, ..Default::default() }
 }
 
 /// Certificate for 127.0.0.1, and a store that trusts it.
-pub(crate) fn certificate() -> (TlsAcceptor, RootCertStore) {
+pub fn certificate() -> (TlsAcceptor, RootCertStore) {
     let key = KeyPair::generate().expect("a key");
     let certificate = CertificateParams::new(vec!["127.0.0.1".to_owned()]).expect("a name");
     let certificate = certificate.self_signed(&key).expect("a certificate");
@@ -206,7 +204,7 @@ pub(crate) fn certificate() -> (TlsAcceptor, RootCertStore) {
 }
 
 /// Health of a node that works.
-pub(crate) fn health() -> Health {
+pub fn health() -> Health {
     Health {
         live: true,
         ready: true,
@@ -222,4 +220,46 @@ pub(crate) fn health() -> Health {
         purged: 0,
         members: Vec::new(),
     }
+}
+
+/// Audit recorder with default settings.
+pub fn audit() -> Audit {
+    Audit::start(Default::default(), LogFormat::Text).expect("a thread")
+}
+
+/// Creates a session of the subject with this document.
+pub async fn session(app: &AppState, realm: &RealmPath, kind: Kind, id: &str) -> String {
+    let entry = app.document(realm, kind, id).expect("a subject");
+    let minted = Minted::new(HandleKind::Session, 0);
+    let data = SessionData {
+        realm: realm.clone(),
+        subject: DocumentKey::new(realm, kind, id),
+        fence: entry.document.fence,
+        name: entry.json()["username"].as_str().unwrap_or(id).into(),
+        universal_id: universal_id(realm, &DocumentKey::new(realm, kind, id)).as_str().into(),
+        auth_level: 0,
+        max_life: Span::from_secs(7200),
+        max_idle: Span::from_secs(1800),
+        properties: Default::default(),
+    };
+    let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };
+    let outcome = app.propose(Command::CreateSession(create)).await.expect("decided");
+    assert!(matches!(outcome, Outcome::Issued { .. }));
+    minted.reveal()
+}
+
+/// Creates a policy of set `provider` in `realm` that grants `resource` to subjects with `claim` = `value`.
+pub async fn grant(app: &AppState, realm: &str, provider: &str, resource: &str, claim: &str, value: &str) {
+    let set = json!({ "name": provider, "applicationType": "iPlanetAMWebAgentService",
+            "resourceTypeUuids": [built_in::URL] });
+    let name = format!("{claim} {value} {}", resource.replace('/', " "));
+    let policy = json!({ "name": name, "active": true, "applicationName": provider, "resources": [resource],
+            "resourceTypeUuid": built_in::URL, "actionValues": { "GRANT": true },
+            "subject": { "type": "JwtClaim", "claimName": claim, "claimValue": value } });
+    let write = |kind, id: &str, body| {
+        put(DocumentKey::new(&realm.into(), kind, id), Precondition::Any, body, Vec::new(), false)
+    };
+    let writes = vec![write(Kind::PolicySet, &set_id(provider), &set), write(Kind::Policy, &name, &policy)];
+    app.write(writes).await.expect("writes");
+    assert!(app.policy_set(&realm.into(), provider).is_some_and(|index| index.get(&name).is_some()), "compiles");
 }

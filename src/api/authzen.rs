@@ -26,6 +26,7 @@
 //! The API is open to agents and administrators with their session token, in the cookie's header or as bearer token.
 //! Clients need an access token of the realm with the scope [`EVALUATE`].
 
+use crate::crest::revision;
 use crate::{
     api::oauth2::{bearer, client::EVALUATE, holder},
     app::AppState,
@@ -334,7 +335,7 @@ async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload) ->
     app.barrier().await?;
     let realm = realm(app, request.match_info().get("levels"))?;
     authorize(app, &realm, request).await?;
-    decisions::at_least(app, request).await?;
+    revision::at_least(app, request).await?;
     let Some(Value::Object(body)) = parse(&body)? else {
         return Err(Failure::bad("the body must be a JSON object"));
     };

@@ -16,11 +16,9 @@
 //! as usual: the browser hides the response from pages that may not read it. Preflights that are not granted go to the
 //! endpoint, which does not support `OPTIONS`.
 
+use crate::state::layers::{Layers, cluster_instances};
 use crate::{
-    api::{
-        oauth2::{self, client::Client},
-        rest::services::{effective, instances::InstanceType},
-    },
+    api::oauth2::{self, client::Client},
     app::AppState,
     identity::{
         base_url::usual_port,
@@ -51,6 +49,9 @@ use std::{
 
 /// Id of the global service.
 pub const SERVICE: &str = "CorsService";
+
+/// Default of the attribute `enabled` of the service.
+pub const ENABLED_BY_DEFAULT: bool = true;
 /// Instance type of its configurations.
 pub const CONFIGURATION: &str = "configuration";
 
@@ -204,8 +205,9 @@ fn configurations(app: &AppState) -> Option<Configurations> {
         static KNOWN: Remembered<Option<Configurations>> = const { Remembered::new() };
     }
     let made = || {
-        effective(app, &RealmPath::root(), SERVICE).flag("", "enabled").then(|| {
-            let all = InstanceType::all(app, SERVICE, CONFIGURATION);
+        let service = Layers::of(app.views(), &RealmPath::root(), SERVICE);
+        service.value("", "enabled").map_or(ENABLED_BY_DEFAULT, |enabled| enabled == true).then(|| {
+            let all = cluster_instances(app.views(), SERVICE, CONFIGURATION);
             let all = all.iter().map(|(_, entry)| Configuration::of(entry));
             all.filter(|configuration| configuration.enabled).collect()
         })

@@ -95,6 +95,7 @@ use crate::{
     identity::sessions::cookies,
 };
 use actix_web::{HttpRequest, HttpResponse, web};
+use quorate_raft::{RealmPath, Write};
 use routes::{Found, Target};
 
 /// Returns the resources of this module. Callers of [`mount`] may add others.
@@ -260,4 +261,9 @@ async fn answer(
             Ok(response)
         }
     }
+}
+
+/// Returns the writes that create the built-in policy objects, journeys and chains of a new realm.
+pub fn built_in(realm: &RealmPath) -> Vec<Write> {
+    [authorization::built_in::writes(realm), authentication::built_in::writes(realm)].concat()
 }

@@ -367,7 +367,6 @@ impl Directories {
     }
 }
 
-#[cfg(test)]
-pub(crate) mod stand_in;
+pub mod stand_in;
 #[cfg(test)]
 mod tests;

@@ -249,7 +249,6 @@ impl Shared {
     }
 }
 
-#[cfg(test)]
-pub(crate) mod post_office;
+pub mod post_office;
 #[cfg(test)]
 mod tests;

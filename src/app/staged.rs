@@ -104,7 +104,7 @@ impl AppState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{api::rest::testing::Rig, app::put};
+    use crate::{app::put, testing};
     use quorate_raft::Refusal;
     use serde_json::json;
 
@@ -114,7 +114,7 @@ mod tests {
 
     #[actix_web::test]
     async fn large_writes_happen_all_or_none_and_leave_no_parts() {
-        let app = Rig::new().await.app;
+        let (app, _) = testing::app().await;
         let large = |id: &str, when| put(key(id), when, &json!("x".repeat(PART_BYTES * 2 / 3)), Vec::new(), false);
         let found = || {
             let rows = app.rows(&RealmPath::root(), Kind::Settings);

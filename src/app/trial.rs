@@ -223,3 +223,9 @@ impl Drop for Log {
         self.arbiter.stop();
     }
 }
+
+/// Path of trials, below `/json`.
+pub const PATH: &str = "/global-config/trials";
+
+/// Error message for an unknown trial.
+pub const ENDED: &str = "This node has no such trial.";

@@ -168,7 +168,7 @@ mod tests {
     fn reports_are_checked() {
         let with = |more: Value| {
             let mut event = json!({"eventName": "AM-ACCESS-OUTCOME", "transactionId": "t-1"});
-            crate::audit::tests::merge(&mut event, more);
+            event.as_object_mut().expect("an object").extend(more.as_object().cloned().expect("an object"));
             check(Topic::Access, event)
         };
         assert_eq!(with(json!({})), Ok(Object::new()));

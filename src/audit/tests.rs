@@ -6,6 +6,7 @@ use super::{
     files,
     redact::{self, Redactor},
 };
+use crate::api::oauth2::register;
 use crate::api::{
     oauth2,
     rest::{
@@ -31,27 +32,6 @@ use std::{
     },
     time::Duration,
 };
-
-/// Sends the formatted lines to a channel.
-pub(super) fn lines(
-    ids: Arc<Ids>,
-    redactor: Arc<Redactor>,
-    told: Sender<Value>,
-) -> impl FnMut(&mut Vec<Vec<Event>>) + Send + 'static {
-    move |events| {
-        for event in events.iter().flatten() {
-            let line = files::line(event, &ids, &redactor);
-            drop(told.send(serde_json::from_slice(&line).expect("JSON")));
-        }
-    }
-}
-
-/// Merges `more` into `base`.
-pub(super) fn merge(base: &mut Value, more: Value) {
-    if let (Some(base), Value::Object(more)) = (base.as_object_mut(), more) {
-        base.extend(more);
-    }
-}
 
 fn everything() -> TopicSettings {
     TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() }
@@ -97,7 +77,7 @@ impl Stage {
         let service = App::new()
             .app_data(app)
             .wrap(from_fn(observed))
-            .service(web::scope("/am/oauth2").configure(oauth2::configure))
+            .service(web::scope("/am/oauth2").configure(oauth2::configure(register::handle)))
             .service(json);
         let service = init_service(service).await;
         let response = service.call(request.to_request()).await.expect("an answer");

@@ -26,6 +26,7 @@
 //! All other attempts are rejected without verification. Wrong secrets get the same response after the same time, so a
 //! pause does not reveal which accounts exist.
 
+use crate::crest;
 use crate::{
     app::{AppState, WriteError, guard::AttemptLimits},
     authn::{lockout, settings::AuthenticationSettings},
@@ -39,6 +40,7 @@ use quorate_raft::{
     attempts::{ClearFailures, Count, NoteFailure},
     limits::MAX_ATTEMPTS,
 };
+use serde_json::json;
 use serde_json::json;
 use std::{
     cell::RefCell,
@@ -420,6 +422,19 @@ async fn lock_out(app: &AppState, account: &DocumentKey) -> Result<(), Unavailab
         Ok(_) => Ok(()),
         Err(WriteError::Unavailable(unavailable)) => Err(unavailable),
         Err(WriteError::Refused(_)) => Err(Unavailable::Overloaded),
+    }
+}
+
+impl From<Stopped> for crest::Error {
+    /// Returns 429 with AM's error code 121 and the time to wait. During a lockout, the response does not depend on the
+    /// password.
+    fn from(stopped: Stopped) -> Self {
+        match stopped {
+            Stopped::Paused(pause) => Self::new(429, "Too Many Authentication Attempts!!")
+                .with_detail(json!({ "errorCode": "121" }))
+                .with_retry_after(pause),
+            Stopped::Unavailable(unavailable) => unavailable.into(),
+        }
     }
 }
 

@@ -48,7 +48,7 @@ pub async fn stored(passwords: &Passwords, question: &Value) -> Result<Option<Va
     let (name, question) = of;
     match passwords.hash(&answer).await {
         Ok(hash) => Ok(Some(json!({name: question, "answer": hash}))),
-        Err(NotAccepted::Unavailable(unavailable)) => Err(unavailable),
+        Err(NotAccepted::Overloaded(overloaded)) => Err(overloaded.into()),
         Err(NotAccepted::Hash(_) | NotAccepted::Argon2id) => Ok(None),
     }
 }
@@ -63,5 +63,5 @@ pub async fn verify(passwords: &Passwords, question: &Value, answer: &str) -> Re
         return Ok(true);
     }
     // Older versions only ignored letter case.
-    passwords.verify(verifier, &answer.to_lowercase()).await
+    Ok(passwords.verify(verifier, &answer.to_lowercase()).await?)
 }

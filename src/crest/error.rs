@@ -1,6 +1,13 @@
 //! Error responses: `{code, reason, message, detail?}`. The HTTP status is `code`.
 
+use crate::crypto::passwords::Overloaded;
 use crate::{app::WriteError, crypto::passwords::NotAccepted, state::consensus::Unavailable};
+use crate::{
+    decisions::NoDecision,
+    identity::realms::NoRealm,
+    policy,
+    scripts::variables::{Invalid, secret::Rejected},
+};
 use quorate_raft::{Kind, Refusal, Span};
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use serde_json::Value;
@@ -189,9 +196,15 @@ impl Serialize for Error {
 impl From<NotAccepted> for Error {
     fn from(error: NotAccepted) -> Self {
         match error {
-            NotAccepted::Unavailable(unavailable) => unavailable.into(),
+            NotAccepted::Overloaded(overloaded) => overloaded.into(),
             hash => Self::bad_request(hash.to_string()),
         }
+    }
+}
+
+impl From<Overloaded> for Error {
+    fn from(overloaded: Overloaded) -> Self {
+        Unavailable::from(overloaded).into()
     }
 }
 
@@ -250,6 +263,51 @@ impl From<Refusal> for Error {
             | Refusal::UnknownSession
             | Refusal::Quota
             | Refusal::Paused => Self::plain(500),
+        }
+    }
+}
+
+impl From<NoRealm> for Error {
+    fn from(none: NoRealm) -> Self {
+        match none {
+            NoRealm::Absent(realm) => Self::no_realm(realm.as_str()),
+            NoRealm::Parameter(value) => Self::bad_request(format!("Invalid realm, {value}")),
+            NoRealm::Host(host) => Self::bad_request(format!("FQDN \"{host}\" is not valid.")),
+            NoRealm::Unavailable(unavailable) => unavailable.into(),
+        }
+    }
+}
+
+impl From<policy::Error> for Error {
+    fn from(error: policy::Error) -> Self {
+        Self::new(error.status(), error.message())
+    }
+}
+
+impl From<NoDecision> for Error {
+    fn from(error: NoDecision) -> Self {
+        match error {
+            NoDecision::Refused(refused) => refused.into(),
+            NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
+            NoDecision::Unavailable(unavailable) => unavailable.into(),
+        }
+    }
+}
+
+impl From<Invalid> for Error {
+    fn from(invalid: Invalid) -> Self {
+        Self::bad_request(invalid.to_string())
+    }
+}
+
+impl From<Rejected> for Error {
+    fn from(rejected: Rejected) -> Self {
+        match rejected {
+            Rejected::Invalid(invalid) => invalid.into(),
+            Rejected::Keys(error) => {
+                tracing::error!(%error, "a secret cannot be encrypted");
+                Self::plain(500)
+            }
         }
     }
 }

@@ -560,5 +560,7 @@ pub fn for_openapi(schema: &Value) -> Value {
     Value::Object(made)
 }
 
+pub mod testing;
+
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;

@@ -6,40 +6,36 @@ use crate::{
     state::privileges::{Endpoint, Right},
 };
 
-impl Right {
-    /// Returns the right that `verb` needs at `endpoint`; `None` for an action without a known right.
-    pub fn of(endpoint: Endpoint, verb: &Verb) -> Option<Self> {
-        Some(match verb {
-            Verb::Read(_) | Verb::Query(_) => Self::Read,
-            Verb::Action(name, _) => return Self::of_action(endpoint, name),
-            _ => Self::Modify,
-        })
-    }
+/// Returns the right that `verb` needs at `endpoint`; `None` for an action without a known right.
+pub fn required_right(endpoint: Endpoint, verb: &Verb) -> Option<Right> {
+    Some(match verb {
+        Verb::Read(_) | Verb::Query(_) => Right::Read,
+        Verb::Action(name, _) => return right_for_action(endpoint, name),
+        _ => Right::Modify,
+    })
+}
 
-    fn of_action(endpoint: Endpoint, name: &str) -> Option<Self> {
-        Some(match (endpoint, name) {
-            (Endpoint::Policies, "evaluate" | "evaluateTree") => Self::Evaluate,
-            (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Self::Explain,
-            (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
-                Self::Modify
-            }
-            (
-                Endpoint::Users,
-                "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset" | "unlock",
-            ) => Self::Modify,
-            (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "rotate" | "test") => {
-                Self::Modify
-            }
-            (Endpoint::Configuration, "rotations" | "check") | (Endpoint::Users, "lockout") => Self::Read,
-            (_, "copy" | "move" | "clone") => Self::Modify,
-            (
-                _,
-                "schema" | "validate" | "template" | "getAllTypes" | "getCreatableTypes" | "getType"
-                | "nextdescendents" | "listOutputs",
-            ) => Self::Read,
-            _ => return None,
-        })
-    }
+fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
+    Some(match (endpoint, name) {
+        (Endpoint::Policies, "evaluate" | "evaluateTree") => Right::Evaluate,
+        (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Right::Explain,
+        (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
+            Right::Modify
+        }
+        (
+            Endpoint::Users,
+            "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset" | "unlock",
+        ) => Right::Modify,
+        (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "rotate" | "test") => Right::Modify,
+        (Endpoint::Configuration, "rotations" | "check") | (Endpoint::Users, "lockout") => Right::Read,
+        (_, "copy" | "move" | "clone") => Right::Modify,
+        (
+            _,
+            "schema" | "validate" | "template" | "getAllTypes" | "getCreatableTypes" | "getType" | "nextdescendents"
+            | "listOutputs",
+        ) => Right::Read,
+        _ => return None,
+    })
 }
 
 impl Call<'_> {
@@ -49,7 +45,7 @@ impl Call<'_> {
     /// 401 without a session; 403 without the privilege, or for an action that no privilege covers.
     pub fn permits(&self, endpoint: Endpoint, verb: &Verb) -> Result<(), Error> {
         let caller = self.signed_in()?;
-        match Right::of(endpoint, verb) {
+        match required_right(endpoint, verb) {
             Some(right) if caller.may(endpoint, right, self.realm) => Ok(()),
             Some(_) => Err(Error::insufficient_privileges()),
             // The resource itself decides whether it supports the action.

@@ -8,7 +8,6 @@
 use crate::{
     crypto::{password_schemes, secrets},
     host,
-    state::consensus::Unavailable,
     telemetry::trace,
     text::spelling,
 };
@@ -63,9 +62,14 @@ type Check = (DocumentKey, Seq, [u8; 32]);
 /// Digests of the secrets that were verified for a revision of a document.
 type Verified = (Seq, [Option<[u8; 32]>; 2]);
 
+/// The queue of the threads that hash passwords is full. A retry can succeed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("too many requests in flight")]
+pub struct Overloaded;
+
 /// Check in progress, shared by all requests with the same secret.
-type Checking = Shared<BoxFuture<'static, Result<bool, Unavailable>>>;
-type WeakChecking = WeakShared<BoxFuture<'static, Result<bool, Unavailable>>>;
+type Checking = Shared<BoxFuture<'static, Result<bool, Overloaded>>>;
+type WeakChecking = WeakShared<BoxFuture<'static, Result<bool, Overloaded>>>;
 
 /// Handling of an argon2id hash that is sent instead of a password (`compat.pre_encoded_passwords`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,7 +95,7 @@ pub enum NotAccepted {
     Argon2id,
     /// The value cannot be hashed now.
     #[error(transparent)]
-    Unavailable(#[from] Unavailable),
+    Overloaded(#[from] Overloaded),
 }
 
 /// Rejects a hash that is sent in place of a new password or secret.
@@ -242,8 +246,8 @@ impl Passwords {
     /// ends no session or token. Always false elsewhere.
     ///
     /// # Errors
-    /// [`Unavailable::Overloaded`] if the queue is full.
-    pub async fn is_set_already(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Unavailable> {
+    /// [`Overloaded`] if the queue is full.
+    pub async fn is_set_already(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Overloaded> {
         let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
         let is_brought = self.encoded == Encoded::Kept && secrets::equal(verifier.as_bytes(), secret.as_bytes());
         if is_brought || password_schemes::of(secret).is_some() {
@@ -255,7 +259,7 @@ impl Passwords {
         let (answer, verified) = oneshot::channel();
         let password = Zeroizing::new(secret.to_owned());
         submit(threads, Job::Verify { verifier: verifier.to_owned(), password, answer })?;
-        let fits = verified.await.map_err(|_| Unavailable::Overloaded)?;
+        let fits = verified.await.map_err(|_| Overloaded)?;
         if fits {
             self.remember(verifier, secret);
         }
@@ -282,12 +286,12 @@ impl Passwords {
     /// Hashes a password from the node's own settings, whatever it looks like.
     ///
     /// # Errors
-    /// [`Unavailable::Overloaded`] if the queue is full.
-    pub async fn hash_verbatim(&self, password: &str) -> Result<String, Unavailable> {
+    /// [`Overloaded`] if the queue is full.
+    pub async fn hash_verbatim(&self, password: &str) -> Result<String, Overloaded> {
         let (answer, hashed) = oneshot::channel();
         let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
         submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), answer))?;
-        let verifier = hashed.await.ok().flatten().ok_or(Unavailable::Overloaded)?;
+        let verifier = hashed.await.ok().flatten().ok_or(Overloaded)?;
         if of_node.is_some() {
             self.remember(&verifier, password);
         }
@@ -310,8 +314,8 @@ impl Passwords {
     /// returns `false`.
     ///
     /// # Errors
-    /// [`Unavailable::Overloaded`] if the queue is full.
-    pub async fn verify(&self, verifier: Option<&str>, password: &str) -> Result<bool, Unavailable> {
+    /// [`Overloaded`] if the queue is full.
+    pub async fn verify(&self, verifier: Option<&str>, password: &str) -> Result<bool, Overloaded> {
         let _span = trace::Span::begin("check password", trace::Role::Internal);
         let fits = self.start_verify(verifier, password)?.await?;
         Ok(fits && verifier.is_some())
@@ -321,7 +325,7 @@ impl Passwords {
         &self,
         verifier: Option<&str>,
         password: &str,
-    ) -> Result<impl Future<Output = Result<bool, Unavailable>> + Send + use<>, Unavailable> {
+    ) -> Result<impl Future<Output = Result<bool, Overloaded>> + Send + use<>, Overloaded> {
         let (answer, verified) = oneshot::channel();
         if password.len() > MAX_PASSWORD_BYTES {
             let _ = answer.send(false); // read below
@@ -329,21 +333,21 @@ impl Passwords {
             let password = Zeroizing::new(password.to_owned());
             submit(&self.jobs, Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, answer })?;
         }
-        Ok(verified.map(|fits| fits.map_err(|_| Unavailable::Overloaded)))
+        Ok(verified.map(|fits| fits.map_err(|_| Overloaded)))
     }
 
     /// Like [`verify`](Self::verify), for a client secret in document `key` at `revision`. Caches success: a client can
     /// have two secrets.
     ///
     /// # Errors
-    /// [`Unavailable::Overloaded`] if the queue is full.
+    /// [`Overloaded`] if the queue is full.
     pub async fn verify_client(
         &self,
         key: &DocumentKey,
         revision: Seq,
         verifier: Option<&str>,
         secret: &str,
-    ) -> Result<bool, Unavailable> {
+    ) -> Result<bool, Overloaded> {
         let digest = self.digest(verifier, secret);
         let known = self.verified.pin().get(key).filter(|(at, _)| *at == revision).map(|(_, known)| *known);
         if known.into_iter().flatten().flatten().any(|known| secrets::equal(&known, &digest)) {
@@ -368,7 +372,7 @@ impl Passwords {
 
     /// Starts the slow check, or joins one in progress. After a restart, all connections of a busy client need it at
     /// once.
-    fn check(&self, check: &Check, verifier: Option<&str>, secret: &str) -> Result<Checking, Unavailable> {
+    fn check(&self, check: &Check, verifier: Option<&str>, secret: &str) -> Result<Checking, Overloaded> {
         let mut checking = lock(&self.checking);
         if let Some(under_way) = checking.get(check).and_then(WeakShared::upgrade) {
             return Ok(under_way);
@@ -394,9 +398,9 @@ impl Passwords {
     }
 }
 
-fn submit(threads: &SyncSender<Job>, job: Job) -> Result<(), Unavailable> {
+fn submit(threads: &SyncSender<Job>, job: Job) -> Result<(), Overloaded> {
     threads.try_send(job).map_err(|error| match error {
-        TrySendError::Full(_) | TrySendError::Disconnected(_) => Unavailable::Overloaded,
+        TrySendError::Full(_) | TrySendError::Disconnected(_) => Overloaded,
     })
 }
 

@@ -105,11 +105,12 @@ impl RefreshToken {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::crypto::keys::KeyRing;
 
-    #[actix_web::test]
-    async fn every_node_makes_the_same_next_token() {
-        let (app, _) = crate::testing::app().await;
-        let ring = app.ring().expect("keys");
+    #[test]
+    fn every_node_makes_the_same_next_token() {
+        let master = KeyRing::new(&[7; 32]).expect("a key");
+        let ring = master.load_watched(&master.generate().expect("keys")).expect("a ring");
         let first = RefreshToken::new(7, None);
         let second = first.next(&ring).expect("a key");
         assert_eq!(first.next(&ring).expect("a key").hash(), second.hash());

@@ -1,11 +1,9 @@
 //! Encrypted secrets in configuration documents: `x-encrypted` contains the secret attribute `x`, encrypted with the
 //! cluster's master key. It is bound to document and attribute, so it cannot be decrypted anywhere else.
 
-use crate::{
-    crypto::keys::{KeyError, KeyRing},
-    state::views::Object,
-};
+use crate::crypto::keys::{KeyError, KeyRing};
 use quorate_raft::DocumentKey;
+use serde_json::Map;
 use serde_json::Value;
 use zeroize::Zeroizing;
 
@@ -58,7 +56,7 @@ impl Place<'_> {
 pub fn reveal(
     keys: &KeyRing,
     key: &DocumentKey,
-    stored: &Object,
+    stored: &Map<String, Value>,
     attribute: &str,
 ) -> Result<Option<Zeroizing<String>>, KeyError> {
     let sealed = match attribute.split_once('/') {

@@ -17,8 +17,7 @@
 pub mod attestation;
 pub mod authenticator;
 pub mod cose;
-#[cfg(test)]
-pub(crate) mod testing;
+pub mod testing;
 #[cfg(test)]
 mod tests;
 

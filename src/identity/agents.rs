@@ -11,8 +11,11 @@ use std::sync::Arc;
 /// Member of a [`Kind::Agent`] document that contains the agent's type.
 pub const TYPE: &str = "_type";
 
+/// Type of the agents that describe an issuer of JWT bearer grants.
+pub const TRUSTED_JWT_ISSUER: &str = "TrustedJwtIssuer";
+
 /// Agent types that only hold settings and never authenticate.
-const SETTINGS_ONLY: [&str; 3] = ["RemoteConsentAgent", "SoftwarePublisher", "TrustedJwtIssuer"];
+const SETTINGS_ONLY: [&str; 3] = ["RemoteConsentAgent", "SoftwarePublisher", TRUSTED_JWT_ISSUER];
 
 /// Returns the key and entry of agent `name` in a realm, if this agent may get a session.
 pub fn signing_in(views: &Views, realm: &RealmPath, name: &str) -> Option<(DocumentKey, Arc<Entry>)> {

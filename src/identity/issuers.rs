@@ -106,16 +106,16 @@ pub fn has_custom_issuer(app: &AppState, realm: &RealmPath, issuer: &str) -> boo
 mod tests {
     use super::*;
     use crate::{
-        api::rest::testing::Rig,
         app::{front::SiteSettings, put},
-        testing::front,
+        testing::{app_guarded_front, front},
     };
     use quorate_raft::{DocumentKey, Precondition};
     use serde_json::json;
 
     #[actix_web::test]
     async fn every_spelling_of_an_issuer_belongs_to_its_realm() {
-        let rig = Rig::looking(SiteSettings { base_url_from_request: true, ..front() }).await;
+        let (app, _) =
+            app_guarded_front(Default::default(), SiteSettings { base_url_from_request: true, ..front() }).await;
         let fixed =
             json!({"source": "FIXED_VALUE", "fixedValue": "https://login.example.org/sso", "contextPath": "/x"});
         for (realm, kind, id, body) in [
@@ -127,7 +127,7 @@ mod tests {
             ("/alpha", Kind::Service, MICROSERVICES, json!({"exchangeIssuer": "urn:alpha"})),
         ] {
             let write = put(DocumentKey::new(&realm.into(), kind, id), Precondition::Any, &body, Vec::new(), false);
-            rig.app.write(vec![write]).await.expect("writes");
+            app.write(vec![write]).await.expect("writes");
         }
         let beta = RealmPath::from("/beta");
         let provider = |realm: &str| Some(IssuerOwner::Provider(realm.to_owned().into()));
@@ -152,7 +152,7 @@ mod tests {
             ("https://former.example.com/am/oauth2", None),
             ("orders", None),
         ] {
-            assert_eq!(RealmIssuers::new(&rig.app, &beta).other_owner(issuer), owner, "{issuer}");
+            assert_eq!(RealmIssuers::new(&app, &beta).other_owner(issuer), owner, "{issuer}");
         }
     }
 }

@@ -86,7 +86,7 @@ const FILES: &[(&str, &[u8])] = files![
 ];
 
 /// Styles that the pages for people use, too.
-const BASE: (&str, &[u8]) = ("base.css", include_bytes!("templates/base.css"));
+const BASE: (&str, &[u8]) = ("base.css", crate::pages::BASE_CSS.as_bytes());
 
 /// Hash over names and contents.
 static HASH: LazyLock<String> = LazyLock::new(|| {

@@ -3,7 +3,6 @@
 //! not exist. A cluster restored from a backup lacks only the keys, and gets new ones.
 
 use crate::{
-    api::rest::{authentication, authorization},
     app::{AppState, WriteError, put},
     crypto::keys::{KeyError, RING},
     identity::base_url::{ClusterSettings, SETTINGS},
@@ -12,6 +11,7 @@ use crate::{
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
     },
 };
+use quorate_raft::Write;
 use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Refusal, formats};
 use serde_json::json;
 
@@ -39,11 +39,16 @@ pub fn is_done(app: &AppState) -> bool {
     is_founded(app) && has_keys(app)
 }
 
-/// Sets up the cluster if necessary. Returns whether this call created the administrator.
+/// Sets up the cluster if necessary, with the `built_in` objects of the top-level realm. Returns whether this call created the administrator.
 ///
 /// # Errors
 /// See [`BootstrapError`]. The call can be repeated.
-pub async fn run(app: &AppState, settings: &ClusterSettings, password: &str) -> Result<bool, BootstrapError> {
+pub async fn run(
+    app: &AppState,
+    settings: &ClusterSettings,
+    password: &str,
+    built_in: impl FnOnce(&RealmPath) -> Vec<Write>,
+) -> Result<bool, BootstrapError> {
     app.barrier().await?;
     if is_done(app) {
         return Ok(false);
@@ -60,12 +65,11 @@ pub async fn run(app: &AppState, settings: &ClusterSettings, password: &str) -> 
             "universalid": [format!("id={ADMINISTRATOR_ID},ou=user,ou=am-config")],
             "inetUserStatus": ["Active"],
             "roles": ["ui-global-admin", "ui-realm-admin"],
-            "userpassword": app.passwords().hash_verbatim(password).await?,
+            "userpassword": app.passwords().hash_verbatim(password).await.map_err(Unavailable::from)?,
         });
         writes.push(first(Kind::Settings, SETTINGS, &json!(settings)));
         writes.push(first(Kind::User, ADMINISTRATOR_ID, &administrator));
-        writes.extend(authorization::built_in::writes(&root));
-        writes.extend(authentication::built_in::writes(&root));
+        writes.extend(built_in(&root));
     }
     if !has_keys(app) {
         writes.push(first(Kind::Keys, RING, &app.keys().generate()?));

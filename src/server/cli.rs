@@ -27,6 +27,7 @@ pub mod certs;
 pub mod config;
 pub mod demo;
 pub mod esv;
+pub mod exit;
 pub mod export;
 pub mod import;
 pub mod manual;
@@ -43,6 +44,7 @@ pub use manual::{Completions, Manual};
 pub use plan::{Directory, Plan};
 pub use script::Script;
 
+use exit::Exit;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
@@ -50,30 +52,6 @@ use clap::{Args, Parser, Subcommand};
 
 use crate::server::config::settings::{SETTINGS, Shape};
 use crate::server::config::{PeerAddress, Sources};
-
-/// Exit status of a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
-    /// Success.
-    Done,
-    /// Failure.
-    Failed,
-    /// Wrong usage or configuration.
-    Misused,
-    /// The server differs from the files.
-    Differs,
-}
-
-impl From<Exit> for std::process::ExitCode {
-    fn from(exit: Exit) -> Self {
-        Self::from(match exit {
-            Exit::Done => 0,
-            Exit::Failed => 1,
-            Exit::Misused => 2,
-            Exit::Differs => 3,
-        })
-    }
-}
 
 /// `quorate`
 #[derive(Debug, Parser)]

@@ -193,7 +193,7 @@ impl Config {
         let decisions = decisions(reader);
         let raft = RaftTiming::read(reader);
         let limits = Limits::read(reader);
-        let attempts = AttemptLimits::read(reader);
+        let attempts = bounds::attempt_limits(reader);
         let shutdown = reader.number("shutdown_seconds", 1..=600);
         Some(Self {
             node_id: node_id?,

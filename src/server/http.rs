@@ -1,5 +1,6 @@
 //! HTTP port: routing of requests to services, health, metrics, and common handling of all responses.
 
+use crate::api::oauth2::register;
 use crate::{
     api::{
         authzen, browser, cors, microservices, oauth2,
@@ -299,11 +300,15 @@ pub fn service(
                 .route("/json/health/ready", reading().to(ready))
                 // These two come first, because each pattern that a request is held against costs it time.
                 .service(web::scope("/json").configure(json))
-                .service(web::scope("/oauth2").guard(guard::fn_guard(is_only_for_oauth2)).configure(oauth2::configure))
+                .service(
+                    web::scope("/oauth2")
+                        .guard(guard::fn_guard(is_only_for_oauth2))
+                        .configure(oauth2::configure(register::handle)),
+                )
                 .configure(browser::configure_posts)
                 .configure(uma::configure)
                 .configure(signals::configure)
-                .service(web::scope("/oauth2").configure(oauth2::configure))
+                .service(web::scope("/oauth2").configure(oauth2::configure(register::handle)))
                 .configure(rest::tokens::configure)
                 .configure(oauth2::configure_webfinger)
                 .configure(authzen::configure)

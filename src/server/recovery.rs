@@ -153,47 +153,51 @@ async fn blocking<T: Send + 'static>(dir: &Path, work: fn(&Path) -> io::Result<T
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{api::rest::testing::Rig, identity::caller, testing::PASSWORD};
+    use crate::{
+        identity::caller,
+        testing::{self, PASSWORD},
+    };
     use tempfile::tempdir;
 
-    fn verifier(rig: &Rig) -> String {
-        let stored = rig.app.document(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).expect("stored");
+    fn verifier(app: &AppState) -> String {
+        let stored = app.document(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).expect("stored");
         stored.json()["userpassword"].as_str().expect("a verifier").to_owned()
     }
 
     #[actix_web::test]
     async fn who_has_the_data_directory_sets_a_new_password() {
-        let (rig, dir) = (Rig::new().await, tempdir().expect("a directory"));
-        look(&rig.app, dir.path()).await;
-        assert_eq!(rig.app.passwords().verify(Some(&verifier(&rig)), PASSWORD).await, Ok(true), "nothing was asked");
+        let ((app, _), dir) = (testing::app().await, tempdir().expect("a directory"));
+        let session = testing::session(&app, &RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
+        look(&app, dir.path()).await;
+        assert_eq!(app.passwords().verify(Some(&verifier(&app)), PASSWORD).await, Ok(true), "nothing was asked");
         Request::new("another horse").expect("hashes").leave(dir.path()).expect("left");
         let mode = fs::metadata(path(dir.path())).expect("there").mode();
         assert_eq!(mode & 0o777, 0o600);
-        look(&rig.app, dir.path()).await;
+        look(&app, dir.path()).await;
         assert!(!path(dir.path()).exists());
-        assert_eq!(rig.app.passwords().verify(Some(&verifier(&rig)), "another horse").await, Ok(true));
-        assert!(caller::session(&rig.app, &rig.admin).is_none(), "sessions under the former password end");
+        assert_eq!(app.passwords().verify(Some(&verifier(&app)), "another horse").await, Ok(true));
+        assert!(caller::session(&app, &session).is_none(), "sessions under the former password end");
     }
 
     #[actix_web::test]
     async fn a_request_waits_for_a_majority_and_not_for_ever() {
-        let (rig, dir) = (Rig::new().await, tempdir().expect("a directory"));
-        let before = verifier(&rig);
+        let ((app, alone), dir) = (testing::app().await, tempdir().expect("a directory"));
+        let before = verifier(&app);
         let request = Request::new("another horse").expect("hashes");
         request.leave(dir.path()).expect("left");
-        rig.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
-        look(&rig.app, dir.path()).await;
+        alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+        look(&app, dir.path()).await;
         assert!(path(dir.path()).exists(), "it is tried again");
-        rig.alone.cut_off.store(false, std::sync::atomic::Ordering::Relaxed);
+        alone.cut_off.store(false, std::sync::atomic::Ordering::Relaxed);
         for text in [
             json!({"verifier": request.verifier, "until": 1}).to_string(),
             json!({"verifier": "another horse", "until": u64::MAX}).to_string(),
             "another horse".to_owned(),
         ] {
             fs::write(path(dir.path()), &text).expect("written");
-            look(&rig.app, dir.path()).await;
+            look(&app, dir.path()).await;
             assert!(!path(dir.path()).exists(), "{text}");
-            assert_eq!(verifier(&rig), before, "{text}");
+            assert_eq!(verifier(&app), before, "{text}");
         }
     }
 }

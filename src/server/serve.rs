@@ -3,6 +3,7 @@
 //! Threads (see `docs/adr/0004-threads.md`): HTTP workers, one or two arbiters for the owners, a runtime for Raft and
 //! the peers, the store's writers, and a few threads for passwords.
 
+use crate::api::rest;
 use crate::{
     api::{oauth2::backchannel, rest::stores, signals},
     app::{
@@ -129,7 +130,7 @@ fn has_own_processors() -> bool {
 /// # Errors
 /// [`ServeError`]; the process should exit with status 1.
 pub fn run(config: &Config) -> Result<(), ServeError> {
-    let metrics = Metrics::install()?;
+    let metrics = Metrics::install(env!("VERSION_AND_COMMIT"))?;
     let connections = connections(config, files::raise_limit());
     // One provider for the whole process; installing it again has no effect.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
@@ -255,8 +256,10 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         let node = node.clone();
         move || {
             telemetry::record_clocks(node.clock_error(), node.log_time_error());
-            telemetry::record_space(node.space());
-            telemetry::record_agreement(&node.agreement());
+            let space = node.space();
+            telemetry::record_space(space.free, space.needed);
+            let agreement = node.agreement();
+            telemetry::record_agreement(agreement.comparisons, agreement.differing.len());
             node.health()
         }
     })
@@ -441,7 +444,7 @@ async fn set_up(app: AppState, node: Node<Actors>, config: Config) {
                 Some(password) => password.expose(),
                 None => generated.get_or_insert_with(|| URL_SAFE_NO_PAD.encode(host::random::<18>())),
             };
-            match bootstrap::run(&app, &settings, password).await {
+            match bootstrap::run(&app, &settings, password, rest::built_in).await {
                 Ok(true) => announce(generated.as_deref()),
                 Ok(false) => {}
                 Err(error) => tracing::warn!(%error, "the cluster could not be set up yet"),

@@ -131,3 +131,6 @@ pub fn extended(views: &Views, key: &DocumentKey, document: String, edit: Edit) 
     edited.edits.drain(..edited.edits.len().saturating_sub(MAX_EDITS));
     Some(edited)
 }
+
+/// Path of the REST resource, below a realm.
+pub const PATH: &str = "realm-config/applied";

@@ -1,6 +1,7 @@
 //! Interface of the HTTP layers to the cluster. Implemented by the node in production, and by an in-memory cluster of
 //! one in tests and trials.
 
+use crate::crypto::passwords::Overloaded;
 use crate::{host, state::actors::Actors};
 use futures_util::{FutureExt, future::BoxFuture};
 use quorate_raft::{
@@ -36,6 +37,12 @@ pub enum Unavailable {
     /// The command needs a higher format level than the cluster has. It was not proposed.
     #[error("this works after `quorate cluster upgrade`")]
     FormatLevel,
+}
+
+impl From<Overloaded> for Unavailable {
+    fn from(_: Overloaded) -> Self {
+        Self::Overloaded
+    }
 }
 
 impl Unavailable {

@@ -102,6 +102,18 @@ pub fn over(cluster: &Object, own: &Object) -> Object {
     all
 }
 
+/// Returns all instances of the cluster's `service` and `kind` by name, from this node's views.
+pub fn cluster_instances(views: &Views, service: &str, kind: &str) -> Vec<(String, Arc<Entry>)> {
+    instances(views, &RealmPath::root(), Kind::GlobalService, &format!("{service}/{kind}/"))
+}
+
+/// Returns the instances whose documents have ids that begin with `prefix`, by name.
+pub fn instances(views: &Views, realm: &RealmPath, kind: Kind, prefix: &str) -> Vec<(String, Arc<Entry>)> {
+    let rows = views.rows(realm, kind);
+    let own = rows.iter().filter_map(|row| Some((row.id.strip_prefix(prefix)?.to_owned(), row.entry.clone())));
+    own.collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

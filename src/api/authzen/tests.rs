@@ -1,6 +1,7 @@
 //! Tests of the specification's rules, over HTTP.
 
 use super::*;
+use crate::api::oauth2::register;
 use crate::api::{
     oauth2,
     rest::{
@@ -51,7 +52,9 @@ async fn rig() -> Rig {
 }
 
 pub(crate) async fn call(rig: &Rig, method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
-    let context = web::scope("/am").service(web::scope("/oauth2").configure(oauth2::configure)).configure(configure);
+    let context = web::scope("/am")
+        .service(web::scope("/oauth2").configure(oauth2::configure(register::handle)))
+        .configure(configure);
     let service = App::new().app_data(web::Data::new(rig.app.clone())).service(context).configure(configure_root);
     let service = test::init_service(service).await;
     let mut request = test::TestRequest::default().method(method.parse().expect("a method")).uri(path);
@@ -324,9 +327,9 @@ async fn transport() {
         // The top-level realm has no such policy set.
         ("POST", "/access/v1/evaluation", vec![admin, json], body.as_str(), 200),
         ("POST", "/am/access/v1/evaluation", vec![admin, json], body.as_str(), 200),
-        ("POST", path, vec![admin, json, (decisions::AT_LEAST_HEADER, "1")], body.as_str(), 200),
-        ("POST", path, vec![admin, json, (decisions::AT_LEAST_HEADER, "x")], body.as_str(), 400),
-        ("POST", path, vec![admin, json, (decisions::AT_LEAST_HEADER, "99999999999999")], body.as_str(), 412),
+        ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "1")], body.as_str(), 200),
+        ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "x")], body.as_str(), 400),
+        ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "99999999999999")], body.as_str(), 412),
     ] {
         let answer = call(&rig, method, path, &headers, body).await;
         assert_eq!(answer.status, status, "{method} {path} {headers:?} {body}: {}", answer.text);

@@ -1,5 +1,6 @@
 //! People at a browser without script: they open pages, fill in forms and follow where these lead.
 
+use crate::api::oauth2::register;
 use crate::{
     api::{browser, oauth2},
     app::mail::post_office::Arrived,
@@ -121,7 +122,7 @@ impl<'a> Browser<'a> {
             .service(
                 web::scope("/am")
                     .configure(browser::configure_posts)
-                    .service(web::scope("/oauth2").configure(oauth2::configure))
+                    .service(web::scope("/oauth2").configure(oauth2::configure(register::handle)))
                     .configure(browser::configure),
             );
         let service = init_service(app).await;

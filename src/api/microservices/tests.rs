@@ -1,6 +1,7 @@
 //! The services over HTTP, as their clients call them.
 
 use super::*;
+use crate::api::oauth2::register;
 use crate::{
     api::oauth2::session_reference::SessionReference,
     app::put,
@@ -415,7 +416,7 @@ async fn id_token(world: &World, name: &str) -> String {
         ("decision", "allow"),
         ("csrf", &session),
     ]);
-    let service = web::scope("/am/oauth2").configure(crate::api::oauth2::configure);
+    let service = web::scope("/am/oauth2").configure(crate::api::oauth2::configure(register::handle));
     let service = init_service(App::new().app_data(web::Data::new(world.app.clone())).service(service)).await;
     let request = TestRequest::post()
         .uri("/am/oauth2/authorize")

@@ -4,10 +4,10 @@
 //! A list with AM's default entries restricts nothing. Every stored provider has these lists, and they lack algorithms
 //! that clients use: EdDSA for ID tokens, PS256 for userinfo.
 
+use super::error::invalid_metadata;
 use super::{
     attributes::Attributes,
     error::{Code, Error, Result},
-    register::metadata::invalid,
 };
 use crate::{
     api::rest::services::provider::SCHEMA,
@@ -147,7 +147,7 @@ impl AllowedAlgorithms {
             let (_, member) = list.members();
             let changed = given.get(&member).filter(|value| former.get(&member) != Some(value));
             if list.forbids(changed.and_then(Value::as_str)) {
-                return Err(invalid(&member));
+                return Err(invalid_metadata(&member));
             }
         }
         Ok(())

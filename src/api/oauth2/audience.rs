@@ -103,35 +103,16 @@ async fn granted(
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
     use super::*;
-    use crate::{app::put, policy::model::built_in, testing::app};
+    use crate::{
+        app::put,
+        policy::model::built_in,
+        testing::{app, grant},
+    };
     use actix_web::test::TestRequest;
     use quorate_raft::{DocumentKey, Precondition};
     use serde_json::json;
-
-    /// Creates a policy of set `provider` in `realm` that grants `resource` to subjects with `claim` = `value`.
-    pub(in super::super) async fn grant(
-        app: &AppState,
-        realm: &str,
-        provider: &str,
-        resource: &str,
-        claim: &str,
-        value: &str,
-    ) {
-        let set = json!({ "name": provider, "applicationType": "iPlanetAMWebAgentService",
-            "resourceTypeUuids": [built_in::URL] });
-        let name = format!("{claim} {value} {}", resource.replace('/', " "));
-        let policy = json!({ "name": name, "active": true, "applicationName": provider, "resources": [resource],
-            "resourceTypeUuid": built_in::URL, "actionValues": { "GRANT": true },
-            "subject": { "type": "JwtClaim", "claimName": claim, "claimValue": value } });
-        let write = |kind, id: &str, body| {
-            put(DocumentKey::new(&realm.into(), kind, id), Precondition::Any, body, Vec::new(), false)
-        };
-        let writes = vec![write(Kind::PolicySet, &set_id(provider), &set), write(Kind::Policy, &name, &policy)];
-        app.write(writes).await.expect("writes");
-        assert!(app.policy_set(&realm.into(), provider).is_some_and(|index| index.get(&name).is_some()), "compiles");
-    }
 
     #[actix_web::test]
     async fn the_first_audience_is_decided_and_the_rest_is_dropped() {

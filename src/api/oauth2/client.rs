@@ -7,6 +7,7 @@
 //! | 7591 §2       | grant types and response types  | [`Client::grant_types`], [`Client::response_types`] |
 //! | 7591 §2       | authentication method, keys     | [`Client::auth_method`], [`Client::keys`]           |
 
+use super::registration;
 use super::{
     attributes::Attributes,
     authenticate::{assertion, certificate::Registered},
@@ -20,7 +21,7 @@ use super::{
     plugins::Plugins,
     protected::Protection,
     provider::{self, Provider, scope_policy_set},
-    register, remote_consent,
+    remote_consent,
     security_profile::Profile,
     texts::Texts,
 };
@@ -376,7 +377,7 @@ impl Client {
                 .then(|| openid.number("defaultMaxAge").unwrap_or(600)),
             may_act: exchange::may_act::named_by(advanced),
             exchange: exchange::Rules::compile(advanced),
-            is_unknown: register::is_unknown(advanced),
+            is_unknown: registration::is_unknown(advanced),
             openid: OpenIdClient::compile(document),
             overrides: Overrides::compile(document),
         }

@@ -11,6 +11,8 @@
 //! Messages to the client are fixed texts. Internal causes go to the log only.
 
 use super::answer;
+use crate::crypto::passwords::Overloaded;
+use crate::identity::realms::NoRealm;
 use crate::{
     authn::attempts::Stopped,
     crypto::keys::{KeyError, SignError},
@@ -449,6 +451,12 @@ fn quotable(realm: &str) -> String {
 
 /// G7: without a decision, the answer is an error and never stale data. A request that is too large can never be
 /// decided, so it gets 413.
+impl From<Overloaded> for Error {
+    fn from(overloaded: Overloaded) -> Self {
+        Unavailable::from(overloaded).into()
+    }
+}
+
 impl From<Unavailable> for Error {
     fn from(unavailable: Unavailable) -> Self {
         if !unavailable.is_temporary() {
@@ -523,6 +531,25 @@ impl From<Refusal> for Error {
 pub fn unexpected() -> Error {
     tracing::error!("a command had an outcome that it cannot have");
     Error::of(Code::ServerError)
+}
+
+/// Returns the error for an invalid member (RFC 7591 §3.2.2).
+pub fn invalid_metadata(name: &str) -> Error {
+    match name {
+        "redirect_uris" => Error::new(Code::InvalidRedirectUri, "One or more redirect_uri values are invalid."),
+        _ => Error::new(Code::InvalidClientMetadata, format!("Invalid {name} requested.")),
+    }
+}
+
+impl From<NoRealm> for Error {
+    fn from(none: NoRealm) -> Self {
+        match none {
+            NoRealm::Absent(realm) => Self::realm(realm.as_str()),
+            NoRealm::Parameter(value) => Self::realm(&value),
+            NoRealm::Host(host) => Self::invalid_request(format!("FQDN \"{host}\" is not valid.")),
+            NoRealm::Unavailable(unavailable) => unavailable.into(),
+        }
+    }
 }
 
 #[cfg(test)]

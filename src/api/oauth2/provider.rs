@@ -11,6 +11,7 @@
 //! Defaults differ from AM's where RFC 9700 recommends safer ones: no implicit and no password grant, PKCE for public
 //! clients, asymmetric signatures.
 
+use super::registration::RegistrationSettings;
 use super::{
     Request,
     algorithms::AllowedAlgorithms,
@@ -26,7 +27,7 @@ use super::{
     par,
     persistent_claims::PersistentClaims,
     plugins::{self, MayAct, Plugin, Plugins},
-    refresh, register,
+    refresh,
     remote_consent::{self, service::ConsentAlgorithms},
     request_object,
     scripts::claims::OverridableClaims,
@@ -200,7 +201,7 @@ pub struct Provider {
     /// Whether ID tokens also contain user claims.
     pub always_add_claims: bool,
     /// Rules for clients that register themselves.
-    pub registration: register::rules::Rules,
+    pub registration: RegistrationSettings,
     /// Settings for OpenID Connect only.
     pub openid: OpenIdProvider,
     /// Smallest accepted `max_age`, seconds.
@@ -302,7 +303,7 @@ impl Provider {
             supported_scopes: scope_names(advanced.list("supportedScopes")),
             scope_texts: Texts::of_scopes(&advanced.list("supportedScopes").unwrap_or_default()),
             always_add_claims: more_openid.flag("alwaysAddClaimsToToken", false),
-            registration: register::rules::Rules::compile(document),
+            registration: RegistrationSettings::compile(document),
             openid: OpenIdProvider::compile(document),
             min_max_age: more_openid.number("minMaxAge").unwrap_or(1).max(1),
             scope_policy_set: scope_policy_set(core),

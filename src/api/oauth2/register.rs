@@ -32,6 +32,7 @@ use super::{
     provider::Provider,
     scripts::registration::{self, Registration},
 };
+use crate::api::oauth2::registration::Registrant;
 use crate::{
     api::rest::agents::{Agents, OAUTH2_CLIENT, REGISTRATION, ServerAdditions},
     audit::context,
@@ -45,6 +46,7 @@ use actix_web::{
     http::{Method, StatusCode},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use futures_util::future::LocalBoxFuture;
 use metadata::{ORIGIN, Profile, invalid};
 use quorate_raft::Kind;
 use serde_json::{Value, json};
@@ -62,35 +64,15 @@ const OF_SERVER: [&str; 4] =
 /// Resource that stores the clients.
 const CLIENTS: Agents = Agents(&OAUTH2_CLIENT);
 
-/// Proof with which a client was registered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Registrant {
-    /// None: the realm lets anybody register.
-    Anyone,
-    /// An access token with the scope for registration.
-    Authorized,
-}
-
-impl Registrant {
-    /// Value of the client's attribute `dynamicRegistration`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Anyone => "open",
-            Self::Authorized => "authorized",
-        }
-    }
-}
-
-/// Whether a client has registered without a token, and no administrator has vouched for it since.
-pub fn is_unknown(advanced: Attributes<'_>) -> bool {
-    advanced.text(ORIGIN.1) == Some(Registrant::Anyone.name())
-}
-
 /// Handles a request to create a client, or of a client about itself.
 ///
 /// # Errors
 /// See RFC 7591 §3.2.2 and RFC 7592 §2.
-pub async fn answer(request: &Request<'_>, body: &[u8]) -> Result<HttpResponse> {
+pub fn handle<'r>(request: &'r Request<'r>, body: &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>> {
+    Box::pin(dispatch(request, body))
+}
+
+async fn dispatch(request: &Request<'_>, body: &[u8]) -> Result<HttpResponse> {
     if body.len() > MAX_BYTES {
         return Err(Error::too_large());
     }
@@ -161,8 +143,8 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let given = statement.over(body);
     provider.algorithms.check_registration(&given, &Object::new())?;
     let mut profile = Profile::read(&given, &statement.claims, by, request.app.front().compat)?;
-    provider.registration.complete(&mut profile);
-    provider.registration.check(&provider, &profile, &Profile::default(), by)?;
+    rules::complete(&provider, &mut profile);
+    rules::check(&provider, &profile, &Profile::default(), by)?;
     sector::check(request.app, &profile, &Profile::default()).await?;
     profile.set(ORIGIN, statement.origin(by).into());
     let id = Uuid::new_v4().to_string();
@@ -270,8 +252,8 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
         provider.algorithms.check_registration(&statement.over(given), &members)?;
         let former = Profile::read(&members, &members, Registrant::Authorized, compat).unwrap_or_default();
         let mut profile = Profile::read(&statement.over(given), &statement.over(&members), by, compat)?;
-        provider.registration.complete(&mut profile);
-        provider.registration.check(&provider, &profile, &former, by)?;
+        rules::complete(&provider, &mut profile);
+        rules::check(&provider, &profile, &former, by)?;
         sector::check(request.app, &profile, &former).await?;
         // An administrator may have vouched for the former configuration, but not for another one.
         if profile != former {

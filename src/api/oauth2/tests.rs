@@ -183,7 +183,8 @@ impl World {
     }
 
     async fn with(guard: Guard, front: SiteSettings) -> Self {
-        let (app, alone) = testing::app_guarded_front(guard, front).await;
+        let (app, alone) =
+            testing::app_of(testing::audit(), &Default::default(), guard, front, crate::api::rest::built_in).await;
         let world = Self { app, alone };
         for realm in ["/alpha", "/beta"] {
             world.write("/", Kind::Realm, realm, json!({ "name": &realm[1..] })).await;
@@ -260,7 +261,7 @@ impl World {
         let service = web::scope("/am")
             .configure(more)
             .configure(crate::api::rest::tokens::configure)
-            .service(web::scope("/oauth2").configure(configure))
+            .service(web::scope("/oauth2").configure(configure(crate::api::oauth2::register::handle)))
             .configure(crate::api::browser::configure);
         let service = init_service(App::new().app_data(app).configure(configure_root).service(service)).await;
         let response = call_service(&service, request.to_request()).await;
@@ -341,7 +342,7 @@ impl World {
     }
 
     async fn grant_by_policy(&self, provider: &str, resource: &str, claim: &str, value: &str) {
-        super::audience::tests::grant(&self.app, "/alpha", provider, resource, claim, value).await;
+        testing::grant(&self.app, "/alpha", provider, resource, claim, value).await;
     }
 }
 

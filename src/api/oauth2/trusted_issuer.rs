@@ -16,8 +16,8 @@ use super::{
     scripts::{jwt_issuer, scope::Purpose},
     token::TokenRequest,
 };
+use crate::identity::agents::TRUSTED_JWT_ISSUER;
 use crate::{
-    api::rest::agents::flat::TRUSTED_JWT_ISSUER,
     app::AppState,
     identity::{agents::by_unique, caller},
     state::{inheritance, principal::resolve_user, views::Entry},
@@ -47,7 +47,7 @@ impl TrustedIssuer {
     /// Returns the issuer with this name.
     pub fn find(app: &AppState, realm: &RealmPath, name: &str) -> Option<Self> {
         let views = app.views();
-        let entry: Arc<Entry> = by_unique(views, realm, TRUSTED_JWT_ISSUER.id, name).filter(|_| !name.is_empty())?;
+        let entry: Arc<Entry> = by_unique(views, realm, TRUSTED_JWT_ISSUER, name).filter(|_| !name.is_empty())?;
         let group = inheritance::group(views, &entry);
         let settings = inheritance::merged(entry.json(), group.as_deref().map(Entry::json)).into_owned();
         Some(Self { keys: PartyKeys::of_agent(views, &entry), settings })

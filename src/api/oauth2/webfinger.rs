@@ -7,12 +7,12 @@
 //! | AM                | off until the provider turns it on                         | `link`         |
 //! | RFC 7033 §9.1     | nobody learns which accounts exist: all that look right do | `is_account`   |
 
+use super::request::{check_provider, realm_of};
 use super::{
-    Endpoint, answer, check_provider,
+    Endpoint, answer,
     error::{Code, Error, Result},
     params::Params,
     provider::Provider,
-    realm_of,
 };
 use crate::{
     app::AppState,

@@ -1,6 +1,7 @@
 //! `{realm}/realm-config/applied`: the last `quorate apply`, and who has changed what since ([`crate::state::applied`]).
 //! AM has no such API.
 
+use crate::state::applied::PATH;
 use crate::{
     app::{delete, put},
     crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape},
@@ -9,9 +10,6 @@ use crate::{
 use quorate_raft::Precondition;
 use serde::Deserialize;
 use serde_json::json;
-
-/// Path below a realm.
-pub const PATH: &str = "realm-config/applied";
 
 /// Maximum number of objects that files describe in a realm.
 const MAX_OBJECTS: usize = 20_000;

@@ -88,19 +88,6 @@ pub fn count(reply: &Result<Reply, Failure>) {
     counter!(telemetry::AUTHENTICATIONS, label::OUTCOME => outcome).increment(1);
 }
 
-impl From<Stopped> for Error {
-    /// Returns 429 with AM's error code 121 and the time to wait. During a lockout, the response does not depend on the
-    /// password.
-    fn from(stopped: Stopped) -> Self {
-        match stopped {
-            Stopped::Paused(pause) => Self::new(429, "Too Many Authentication Attempts!!")
-                .with_detail(json!({ "errorCode": "121" }))
-                .with_retry_after(pause),
-            Stopped::Unavailable(unavailable) => unavailable.into(),
-        }
-    }
-}
-
 async fn attempt(call: &PlainCall) -> Result<Reply, Failure> {
     let PlainCall { app, realm, request, body, rest } = call;
     if let Some(below) = rest.first() {

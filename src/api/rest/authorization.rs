@@ -61,12 +61,6 @@ pub fn routes(routes: Routes) -> Routes {
         .described(descriptors::subject_attributes())
 }
 
-impl From<policy::Error> for Error {
-    fn from(error: policy::Error) -> Self {
-        Self::new(error.status(), error.message())
-    }
-}
-
 /// Returns the current time in milliseconds, the unit of dates in policy objects.
 fn now() -> i64 {
     i64::try_from(host::now().0).unwrap_or(i64::MAX)

@@ -7,10 +7,8 @@
 //! | `available`  | those that the realm's service `dashboard` names                               |
 //! | `assigned`   | those that the caller's own service names (see [`super::users::services`])     |
 
-use super::{
-    serverinfo,
-    services::{self, instances::InstanceType},
-};
+use super::{serverinfo, services};
+use crate::state::layers::cluster_instances;
 use crate::{
     crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape, Verb},
     state::views::Entry,
@@ -74,7 +72,7 @@ impl Resource for Dashboard {
             "defined" => None,
             _ => return Err(Error::not_found()),
         };
-        let all = InstanceType::all(call.app, SERVICE, "instances").into_iter();
+        let all = cluster_instances(call.app.views(), SERVICE, "instances").into_iter();
         let shown = all.filter(|(name, _)| named.as_ref().is_none_or(|named| named.contains(name)));
         let shown: Object = shown.map(|(name, entry)| (name, application(&entry))).collect();
         Ok(serverinfo::item(id, &json!(shown)))

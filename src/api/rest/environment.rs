@@ -38,12 +38,6 @@ pub(super) fn routes(routes: Routes, scope: Scope, path: &str) -> Routes {
         .below(scope, &format!("{path}/secrets/{{secret}}/versions"), |ids| Versions { secret: ids.concat() })
 }
 
-impl From<Invalid> for Error {
-    fn from(invalid: Invalid) -> Self {
-        Self::bad_request(invalid.to_string())
-    }
-}
-
 /// Formats a time in milliseconds since 1970.
 fn date(at: u64) -> Value {
     Timestamp::from_millisecond(i64::try_from(at).unwrap_or(i64::MAX)).unwrap_or_default().to_string().into()

@@ -406,8 +406,7 @@ impl Resource for Realms {
         let body = fields.body();
         let write = put(key(&path), Precondition::Absent, &Value::Object(body.clone()), fields.references(), false);
         // The realm and its built-in objects are created in one log entry.
-        let writes = std::iter::once(write).chain(authorization::built_in::writes(&path));
-        let writes = writes.chain(authentication::built_in::writes(&path)).collect();
+        let writes = std::iter::once(write).chain(super::built_in(&path)).collect();
         let writes = [writes, alias_writes(call, &path, &[], &fields.aliases)].concat();
         match call.write_all(writes).await {
             Ok(revision) => Ok(Item::new(id_of(path.as_str()), Some(revision), body)),

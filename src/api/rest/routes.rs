@@ -154,13 +154,11 @@ impl Routes {
     }
 
     /// Returns the first path elements of all endpoints. No realm may have such a name.
-    #[cfg(test)]
     pub(super) fn first_elements(&self) -> impl Iterator<Item = &str> {
         self.table.iter().filter_map(|route| route.template.first().map(String::as_str))
     }
 
     /// Returns the paths of all endpoints in the order of their registration, to test that each has a test.
-    #[cfg(test)]
     pub(super) fn paths(&self) -> impl Iterator<Item = String> {
         self.table.iter().map(|route| route.template.join("/"))
     }
@@ -414,17 +412,6 @@ impl Named {
                     (_, none) => none.into(),
                 })
             }
-        }
-    }
-}
-
-impl From<NoRealm> for Error {
-    fn from(none: NoRealm) -> Self {
-        match none {
-            NoRealm::Absent(realm) => Self::no_realm(realm.as_str()),
-            NoRealm::Parameter(value) => Self::bad_request(format!("Invalid realm, {value}")),
-            NoRealm::Host(host) => Self::bad_request(format!("FQDN \"{host}\" is not valid.")),
-            NoRealm::Unavailable(unavailable) => unavailable.into(),
         }
     }
 }

@@ -13,6 +13,7 @@
 //! A document holds the script as it is shown, without `_id`. A shipped script gets a document in a realm when it is
 //! first changed there; until then [`built_in`] provides it.
 
+mod content;
 pub mod contexts;
 pub mod query;
 pub mod syntax;
@@ -188,8 +189,8 @@ fn test_schema(is_new: bool) -> Value {
 
 /// Checks that a source compiles.
 async fn validate(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
-    let source = model::source(content)?;
-    model::language(content)?;
+    let source = content::source(content)?;
+    content::language(content)?;
     Ok(match syntax::check(call.app.scripts(), http::depth(call.request), &source).await? {
         None => json!({"success": true}),
         Some(mistake) => json!({"success": false, "errors": [mistake.to_json()]}),
@@ -208,7 +209,7 @@ async fn test(call: &Call<'_>, id: Option<&str>, content: &Object) -> Result<Val
     };
     let source = match &stored {
         Some(stored) if source.is_none() => stored.source.clone(),
-        _ => model::source(content)?,
+        _ => content::source(content)?,
     };
     let context = match &stored {
         Some(stored) => scripts::contexts::find(&stored.context)
@@ -266,7 +267,7 @@ impl Resource for Scripts {
         if find(call.app, call.realm, id).is_some() {
             return Err(create.taken(call, exists));
         }
-        let script = Script::created(create.content, author(call)?)?;
+        let script = content::created(create.content, author(call)?)?;
         name_is_free(call, id, &script.name)?;
         compiled(call, id, &script).await;
         match call.write_all(Self::creating(call, id, &script)).await {
@@ -288,7 +289,7 @@ impl Resource for Scripts {
         let former = find(call.app, call.realm, id).ok_or_else(|| unknown(call, id))?;
         let revision = call.app.document(call.realm, Kind::Script, id).map(|entry| entry.document.revision);
         let when = unchanged(when, id, revision.unwrap_or(Seq(0)))?;
-        let script = former.updated(content, author(call)?)?;
+        let script = content::updated(&former, content, author(call)?)?;
         name_is_free(call, id, &script.name)?;
         compiled(call, id, &script).await;
         let writes = match revision {

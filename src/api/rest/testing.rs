@@ -1,6 +1,7 @@
 //! Test support: requests to all resources on a single-node cluster.
 
 use super::{Csrf, Routes, Scope, authenticate, mount, routes};
+pub(crate) use crate::testing::session;
 use crate::{
     app::{AppState, front::SiteSettings, rules},
     audit::Audit,
@@ -8,7 +9,7 @@ use crate::{
     identity::origin,
     state::principal::{ADMINISTRATOR_ID, universal_id},
     telemetry::log::LogFormat,
-    testing::{Alone, app_that, front},
+    testing::{Alone, app_of, front},
 };
 use actix_web::{
     App, Error,
@@ -40,27 +41,6 @@ pub(crate) async fn observed(
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
     origin::observe(&app, "/am", request, next).await
-}
-
-/// Creates a session of the subject with this document.
-pub(crate) async fn session(app: &AppState, realm: &RealmPath, kind: Kind, id: &str) -> String {
-    let entry = app.document(realm, kind, id).expect("a subject");
-    let minted = Minted::new(HandleKind::Session, 0);
-    let data = SessionData {
-        realm: realm.clone(),
-        subject: DocumentKey::new(realm, kind, id),
-        fence: entry.document.fence,
-        name: entry.json()["username"].as_str().unwrap_or(id).into(),
-        universal_id: universal_id(realm, &DocumentKey::new(realm, kind, id)).as_str().into(),
-        auth_level: 0,
-        max_life: Span::from_secs(7200),
-        max_idle: Span::from_secs(1800),
-        properties: Default::default(),
-    };
-    let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };
-    let outcome = app.propose(Command::CreateSession(create)).await.expect("decided");
-    assert!(matches!(outcome, Outcome::Issued { .. }));
-    minted.reveal()
 }
 
 /// Response.
@@ -108,7 +88,7 @@ impl Rig {
     }
 
     async fn with(audit: Audit, decisions: &rules::RuleSettings, front: SiteSettings) -> Self {
-        let (app, alone) = app_that(audit, decisions, front).await;
+        let (app, alone) = app_of(audit, decisions, Default::default(), front, super::built_in).await;
         let mut rig = Self { app, alone, admin: String::new() };
         rig.admin = rig.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
         rig

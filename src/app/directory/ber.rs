@@ -89,7 +89,6 @@ pub fn message(from: &[u8]) -> io::Result<Option<usize>> {
 }
 
 /// Encodes an element, for tests.
-#[cfg(test)]
 pub(crate) fn element(tag: u8, content: &[u8]) -> Vec<u8> {
     let size = content.len().to_be_bytes();
     let digits = &size[size.iter().position(|byte| *byte != 0).unwrap_or(size.len())..];

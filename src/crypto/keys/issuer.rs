@@ -24,10 +24,8 @@ impl IssuerPolicy for NoIssuer {
 }
 
 /// Policy for tests that sign in the name of other parties.
-#[cfg(test)]
 pub(crate) struct AnyIssuer;
 
-#[cfg(test)]
 impl IssuerPolicy for AnyIssuer {
     fn allows(&self, _: &str) -> bool {
         true

@@ -1,4 +1,5 @@
 use super::*;
+use crate::api::oauth2::register;
 use crate::{
     api::{oauth2, rest::testing::Rig},
     app::guard::Guard,
@@ -171,7 +172,10 @@ async fn a_fixed_value_is_the_realms_own_name() {
     assert!(!BaseUrl::has_issued(&rig.app, &root, &now.issuer(&root, RealmForm::Long)));
 
     let service = App::new().app_data(web::Data::new(rig.app.clone()));
-    let service = web_test::init_service(service.service(web::scope("/am/oauth2").configure(oauth2::configure))).await;
+    let service = web_test::init_service(
+        service.service(web::scope("/am/oauth2").configure(oauth2::configure(register::handle))),
+    )
+    .await;
     let path = "/am/oauth2/realms/root/realms/alpha/.well-known/openid-configuration";
     let metadata: Value = web_test::call_and_read_body_json(&service, TestRequest::get().uri(path).to_request()).await;
     let issuer = "https://login.example.org/sso/oauth2/realms/root/realms/alpha";

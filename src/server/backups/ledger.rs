@@ -84,7 +84,7 @@ impl Ledger {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::rest::testing::Rig;
+    use crate::testing;
 
     fn latest(taken: u64) -> Latest {
         Latest { name: Name { taken, series: 1, node: 1 }, bytes: 1, place: "here".into() }
@@ -106,13 +106,13 @@ mod tests {
 
     #[actix_web::test]
     async fn the_first_of_two_leaders_wins_and_a_restored_cluster_begins_anew() {
-        let (rig, cluster, restored) = (Rig::new().await, ClusterId(1), ClusterId(2));
-        let ledger = Ledger::begin(&rig.app, cluster, 5).await.expect("begins");
-        ledger.clone().record(&rig.app, latest(10)).await.expect("the first");
-        ledger.clone().record(&rig.app, latest(11)).await.expect_err("the second");
-        let read = Ledger::read(&rig.app, cluster).and_then(|ledger| ledger.latest);
+        let ((app, _), cluster, restored) = (testing::app().await, ClusterId(1), ClusterId(2));
+        let ledger = Ledger::begin(&app, cluster, 5).await.expect("begins");
+        ledger.clone().record(&app, latest(10)).await.expect("the first");
+        ledger.clone().record(&app, latest(11)).await.expect_err("the second");
+        let read = Ledger::read(&app, cluster).and_then(|ledger| ledger.latest);
         assert_eq!(read.map(|latest| latest.name.taken), Some(10));
-        assert!(Ledger::read(&rig.app, restored).is_none());
-        assert_ne!(Ledger::begin(&rig.app, restored, 20).await.expect("begins").series, ledger.series);
+        assert!(Ledger::read(&app, restored).is_none());
+        assert_ne!(Ledger::begin(&app, restored, 20).await.expect("begins").series, ledger.series);
     }
 }

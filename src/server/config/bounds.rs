@@ -81,25 +81,24 @@ impl Limits {
     }
 }
 
-impl AttemptLimits {
-    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
-        let mut count = |key| Some(u32::try_from(reader.number(key, 0..=1_000_000)?).unwrap_or(u32::MAX));
-        let pair = count("attempts.per_account_and_address");
-        let address = count("attempts.per_address");
-        let account = count("attempts.per_account");
-        let mut seconds = |key| reader.number(key, 1..=86_400).map(Span::from_secs);
-        let window = seconds("attempts.window_seconds");
-        let account_window = seconds("attempts.account_window_seconds");
-        let pause = seconds("attempts.pause_seconds");
-        Some(Self {
-            per_account_and_address: pair?,
-            per_address: address?,
-            per_account: account?,
-            window: window?,
-            account_window: account_window?,
-            pause: pause?,
-        })
-    }
+/// Reads the limits on failed attempts.
+pub(super) fn attempt_limits(reader: &mut Reader<'_>) -> Option<AttemptLimits> {
+    let mut count = |key| Some(u32::try_from(reader.number(key, 0..=1_000_000)?).unwrap_or(u32::MAX));
+    let pair = count("attempts.per_account_and_address");
+    let address = count("attempts.per_address");
+    let account = count("attempts.per_account");
+    let mut seconds = |key| reader.number(key, 1..=86_400).map(Span::from_secs);
+    let window = seconds("attempts.window_seconds");
+    let account_window = seconds("attempts.account_window_seconds");
+    let pause = seconds("attempts.pause_seconds");
+    Some(AttemptLimits {
+        per_account_and_address: pair?,
+        per_address: address?,
+        per_account: account?,
+        window: window?,
+        account_window: account_window?,
+        pause: pause?,
+    })
 }
 
 #[cfg(test)]

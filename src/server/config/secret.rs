@@ -196,6 +196,25 @@ fn about(path: &Path, error: io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{}: {error}", path.display()))
 }
 
+/// Name endings of secrets, for configuration without a known schema.
+const SECRETIVE: &[&str] = &[
+    "password",
+    "passphrase",
+    "secret",
+    "secretkey",
+    "privatekey",
+    "signingkey",
+    "apikey",
+    "accesskey",
+    "credentials",
+];
+
+/// Whether an attribute outside every schema is treated as a secret, because of the end of its path.
+pub fn sounds_secret(path: &str) -> bool {
+    let path = path.to_ascii_lowercase();
+    SECRETIVE.iter().any(|end| path.ends_with(end))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,6 +5,7 @@ mod any;
 pub mod in_use;
 pub mod roots;
 
+use crate::app::tls::{certificates, private_key, unreadable};
 use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -143,24 +144,6 @@ impl ClientTls {
 
 /// Stands for all host names.
 pub const ANY_HOST: &str = "*";
-
-/// Returns all certificates of a PEM file; at least one.
-pub fn certificates(path: &Path) -> io::Result<Vec<CertificateDer<'static>>> {
-    pem::certificates(path).map_err(|error| unreadable(path, &error))
-}
-
-/// Returns the private key of a PEM file.
-pub fn private_key(path: &Path) -> io::Result<PrivateKeyDer<'static>> {
-    pem::private_key(path).map_err(|error| unreadable(path, &error))
-}
-
-fn unreadable(path: &Path, error: &PemError) -> io::Error {
-    let kind = match error {
-        PemError::Io(error) => error.kind(),
-        _ => io::ErrorKind::InvalidData,
-    };
-    io::Error::new(kind, format!("{} cannot be used: {error}", FileName(path)))
-}
 
 /// Returns the certificates that are not valid now, for `config validate`.
 ///

@@ -1,6 +1,7 @@
 //! Tests of the privilege tables, directly and over HTTP, and of the limits for delegated administrators.
 
 use super::*;
+use crate::crest::permissions::required_right;
 use crate::{api::rest::testing::Rig, crest::Verb};
 use serde_json::{Value, json};
 
@@ -85,7 +86,7 @@ fn each_privilege_grants_its_row_and_nothing_else() {
 /// Rights needed by actions.
 #[test]
 fn an_action_needs_what_the_table_says() {
-    let of = |endpoint, name: &str| Right::of(endpoint, &Verb::Action(name.to_owned(), Default::default()));
+    let of = |endpoint, name: &str| required_right(endpoint, &Verb::Action(name.to_owned(), Default::default()));
     for name in ["evaluate", "evaluateTree"] {
         assert_eq!(of(Endpoint::Policies, name), Some(Right::Evaluate));
         assert_eq!(of(Endpoint::Applications, name), None);
@@ -100,9 +101,9 @@ fn an_action_needs_what_the_table_says() {
     for name in ["", "nosuch", "Evaluate", "delete"] {
         assert_eq!(of(Endpoint::Policies, name), None, "{name}");
     }
-    assert_eq!(Right::of(Endpoint::Realms, &Verb::Read(None)), Some(Right::Read));
-    assert_eq!(Right::of(Endpoint::Realms, &Verb::Create(Default::default())), Some(Right::Modify));
-    assert_eq!(Right::of(Endpoint::Realms, &Verb::Put(Default::default())), Some(Right::Modify));
+    assert_eq!(required_right(Endpoint::Realms, &Verb::Read(None)), Some(Right::Read));
+    assert_eq!(required_right(Endpoint::Realms, &Verb::Create(Default::default())), Some(Right::Modify));
+    assert_eq!(required_right(Endpoint::Realms, &Verb::Put(Default::default())), Some(Right::Modify));
 }
 
 /// Cluster with the realms `/alpha`, `/alpha/beta` and `/gamma`, and the user `ann` in `/alpha`.

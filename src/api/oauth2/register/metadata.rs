@@ -11,6 +11,8 @@
 //! | OIDC DCR §2           | `native` clients use any port of the device             | `Form::Native`    |
 
 use super::Registrant;
+use crate::api::oauth2::error::invalid_metadata as invalid;
+use crate::api::oauth2::registration;
 use crate::{
     api::{
         oauth2::error::{Code, Error, Result},
@@ -42,7 +44,7 @@ pub const GRANT_TYPES: Place = (ADVANCED, "grantTypes");
 /// Attribute with the secret, in requests only.
 const SECRET: Place = (CORE, "userpassword");
 /// Attribute that says how a client was registered.
-pub const ORIGIN: Place = (ADVANCED, "dynamicRegistration");
+pub const ORIGIN: Place = (ADVANCED, registration::ORIGIN);
 
 /// Attribute with the document that lists the redirection URIs of clients with the same subjects.
 pub const SECTOR: Place = (ADVANCED, "sectorIdentifierUri");
@@ -201,14 +203,6 @@ const DEPENDENT: &[(&str, &str)] = &[
     ("request_object_encryption_enc", "request_object_encryption_alg"),
     ("authorization_encrypted_response_enc", "authorization_encrypted_response_alg"),
 ];
-
-/// Returns the error for an invalid member (RFC 7591 §3.2.2).
-pub fn invalid(name: &str) -> Error {
-    match name {
-        "redirect_uris" => Error::new(Code::InvalidRedirectUri, "One or more redirect_uri values are invalid."),
-        _ => Error::new(Code::InvalidClientMetadata, format!("Invalid {name} requested.")),
-    }
-}
 
 /// Whether `tag` can be a language tag. It becomes a part of an entry that is separated by `|`.
 fn is_language(tag: &str) -> bool {

@@ -3,7 +3,7 @@
 //! One document of the realm records when each address has used up its quota. It is written in the same log entry as the
 //! client, and only if nobody has changed it since it was read, so the quota holds for all nodes together.
 
-use super::rules::Rules;
+use crate::api::oauth2::registration::RegistrationSettings;
 use crate::{
     api::oauth2::{
         client::Client,
@@ -37,7 +37,12 @@ const DOCUMENT: &str = "open-registrations";
 ///
 /// # Errors
 /// 429 if the quota of the address or of the realm is used up.
-pub fn admit(app: &AppState, realm: &RealmPath, address: Option<IpAddr>, rules: &Rules) -> Result<Write> {
+pub fn admit(
+    app: &AppState,
+    realm: &RealmPath,
+    address: Option<IpAddr>,
+    rules: &RegistrationSettings,
+) -> Result<Write> {
     let full = |seconds: u64, says: &str| {
         let says = format!("{says}, or ask the administrator for an access token with the scope {}.", rules.scope);
         Err(Error::too_many(u32::try_from(seconds).unwrap_or(u32::MAX).max(1), says))

@@ -2,17 +2,13 @@
 //!
 //! | source      | requirement                                                             | implemented in      |
 //! |-------------|-------------------------------------------------------------------------|---------------------|
-//! | AM          | `clientDynamicRegistrationConfig` of the provider                       | [`Rules::compile`]  |
-//! | AM          | a client without scope gets the provider's default scopes, or `openid`  | [`Rules::complete`] |
-//! | AM          | clients can only register scopes that metadata lists                    | [`Rules::check`]    |
-//! | RFC 7591 §5 | no scope with a privilege; without a token, only grants that users give | [`Rules::check`]    |
+//! | AM          | a client without scope gets the provider's default scopes, or `openid`  | [`complete`]        |
+//! | AM          | clients can only register scopes that metadata lists                    | [`check`]           |
+//! | RFC 7591 §5 | no scope with a privilege; without a token, only grants that users give | [`check`]           |
 
-use super::{
-    Registrant,
-    metadata::{DEFAULT_SCOPES, GRANT_TYPES, Profile, SCOPES, invalid},
-};
+use super::metadata::{DEFAULT_SCOPES, GRANT_TYPES, Profile, SCOPES, invalid};
+use crate::api::oauth2::registration::Registrant;
 use crate::api::oauth2::{
-    attributes::Attributes,
     backchannel,
     client::{AuthMethod, Client, RESERVED},
     discovery,
@@ -23,83 +19,41 @@ use crate::api::oauth2::{
 };
 use crate::app::front::SiteSettings;
 use serde_json::{Value, json};
-use std::sync::Arc;
 
 /// Grants that need the consent of a user each time, or come from one that had it. With other grants, a client that
 /// nobody knows would get tokens on its own, or have users type passwords and codes.
 const OF_USERS: [&str; 3] = ["authorization_code", "implicit", "refresh_token"];
 
-/// Rules of a realm for registered clients.
-#[derive(Clone, Debug)]
-pub struct Rules {
-    /// Whether clients can register without a token.
-    pub open: bool,
-    /// Whether clients that register without a token get one with which they can change their registration.
-    pub issues_tokens: bool,
-    /// Scope that allows to register clients.
-    pub scope: Arc<str>,
-    /// Whether clients need a software statement.
-    pub needs_statement: bool,
-    /// Members that a software statement must contain.
-    pub attested: Vec<Box<str>>,
-    /// Id of the script that sees each registration.
-    pub script: Option<Box<str>>,
-    /// Scopes of clients that name none.
-    default_scopes: Vec<Box<str>>,
+/// Sets the scopes of a client that names none.
+pub fn complete(provider: &Provider, profile: &mut Profile) {
+    if profile.get(DEFAULT_SCOPES).is_none() {
+        profile.set_default(SCOPES, json!(provider.registration.default_scopes));
+    }
 }
 
-impl Rules {
-    /// Compiles the provider's document.
-    pub fn compile(document: &Value) -> Self {
-        let registration = Attributes::group(document, "clientDynamicRegistrationConfig");
-        let advanced = Attributes::group(document, "advancedOAuth2Config");
-        let scopes = advanced.list("defaultScopes").unwrap_or_default().into_iter();
-        let scopes: Vec<Box<str>> = scopes.filter_map(|entry| entry.split('|').next()).map(Into::into).collect();
-        Self {
-            open: registration.flag("allowDynamicRegistration", false),
-            issues_tokens: registration.flag("generateRegistrationAccessTokens", true),
-            scope: registration.text("dynamicClientRegistrationScope").unwrap_or("dynamic_client_registration").into(),
-            needs_statement: registration.flag("dynamicClientRegistrationSoftwareStatementRequired", false),
-            attested: match registration.list("requiredSoftwareStatementAttestedAttributes") {
-                Some(names) => names.into_iter().map(Into::into).collect(),
-                None => vec!["redirect_uris".into()],
-            },
-            script: registration.text("dynamicClientRegistrationScript").map(Into::into),
-            default_scopes: if scopes.is_empty() { vec!["openid".into()] } else { scopes },
+/// Checks scopes and grant types. A client may keep what it has in `former`: an administrator may have granted more.
+///
+/// # Errors
+/// `invalid_client_metadata`.
+pub fn check(provider: &Provider, profile: &Profile, former: &Profile, by: Registrant) -> Result<()> {
+    let listed = discovery::scopes(provider);
+    let is_privilege = |scope: &str| RESERVED.contains(&scope) || scope == &*provider.registration.scope;
+    for (place, member) in [(SCOPES, "scopes"), (DEFAULT_SCOPES, "default_scopes")] {
+        let known = [former.list(SCOPES), former.list(DEFAULT_SCOPES)].concat();
+        let may_have =
+            |scope: &String| known.contains(scope) || listed.contains(scope.as_str()) && !is_privilege(scope);
+        if !profile.list(place).iter().all(may_have) {
+            return Err(invalid(member));
         }
     }
-
-    /// Sets the scopes of a client that names none.
-    pub fn complete(&self, profile: &mut Profile) {
-        if profile.get(DEFAULT_SCOPES).is_none() {
-            profile.set_default(SCOPES, json!(self.default_scopes));
-        }
-    }
-
-    /// Checks scopes and grant types. A client may keep what it has in `former`: an administrator may have granted more.
-    ///
-    /// # Errors
-    /// `invalid_client_metadata`.
-    pub fn check(&self, provider: &Provider, profile: &Profile, former: &Profile, by: Registrant) -> Result<()> {
-        let listed = discovery::scopes(provider);
-        let is_privilege = |scope: &str| RESERVED.contains(&scope) || scope == &*self.scope;
-        for (place, member) in [(SCOPES, "scopes"), (DEFAULT_SCOPES, "default_scopes")] {
-            let known = [former.list(SCOPES), former.list(DEFAULT_SCOPES)].concat();
-            let may_have =
-                |scope: &String| known.contains(scope) || listed.contains(scope.as_str()) && !is_privilege(scope);
-            if !profile.list(place).iter().all(may_have) {
-                return Err(invalid(member));
-            }
-        }
-        let known = former.list(GRANT_TYPES);
-        let asked = profile.list(GRANT_TYPES);
-        let is_allowed = |grant: &&String| known.contains(grant) || OF_USERS.contains(&grant.as_str());
-        match asked.iter().find(|grant| by == Registrant::Anyone && !is_allowed(grant)) {
-            None => Ok(()),
-            Some(grant) => {
-                let says = format!("Only clients that register with an access token can have the grant type {grant}.");
-                Err(Error::new(Code::InvalidClientMetadata, says))
-            }
+    let known = former.list(GRANT_TYPES);
+    let asked = profile.list(GRANT_TYPES);
+    let is_allowed = |grant: &&String| known.contains(grant) || OF_USERS.contains(&grant.as_str());
+    match asked.iter().find(|grant| by == Registrant::Anyone && !is_allowed(grant)) {
+        None => Ok(()),
+        Some(grant) => {
+            let says = format!("Only clients that register with an access token can have the grant type {grant}.");
+            Err(Error::new(Code::InvalidClientMetadata, says))
         }
     }
 }

@@ -7,7 +7,8 @@
 //! | RFC 7591 §3.2.1 | the response contains it unchanged                               | [`Statement::show`] |
 //! | AM              | the realm may demand a statement, and what it attests            | [`Statement::of`]   |
 
-use super::{Registrant, rules::Rules};
+use super::Registrant;
+use crate::api::oauth2::registration::RegistrationSettings;
 use crate::{
     api::oauth2::{
         Request,
@@ -35,7 +36,7 @@ impl Statement {
     /// # Errors
     /// `invalid_software_statement`, also if the realm demands one and there is none; `unapproved_software_statement` for
     /// an issuer that the realm does not know.
-    pub async fn of(request: &Request<'_>, given: &Object, rules: &Rules) -> Result<Self> {
+    pub async fn of(request: &Request<'_>, given: &Object, rules: &RegistrationSettings) -> Result<Self> {
         let invalid = || Error::of(Code::InvalidSoftwareStatement);
         let whole = match given.get(MEMBER) {
             None | Some(Value::Null) if !rules.needs_statement => return Ok(Self::default()),

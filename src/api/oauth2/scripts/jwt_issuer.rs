@@ -2,16 +2,14 @@
 //! that it gets is from a JWT that is not verified yet.
 
 use super::{refused, runner};
-use crate::api::{
-    oauth2::{
-        Request,
-        attributes::Attributes,
-        client_keys::PartyKeys,
-        error::{Code, Error, Result},
-        provider::PROVIDER,
-    },
-    rest::services::instances::InstanceType,
+use crate::api::oauth2::{
+    Request,
+    attributes::Attributes,
+    client_keys::PartyKeys,
+    error::{Code, Error, Result},
+    provider::PROVIDER,
 };
+use crate::state::layers::instances;
 use quorate_raft::Kind;
 use serde::{Deserialize, Deserializer, de::Error as _};
 use serde_json::{Map, Value, json};
@@ -83,7 +81,7 @@ impl KeySets {
 pub async fn find(request: &Request<'_>, name: &str) -> Result<Option<(Arc<PartyKeys>, Value)>> {
     let failed = || Error::new(Code::ServerError, "Error running JWT issuer script");
     let prefix = format!("{PROVIDER}/{INSTANCES}/");
-    for (_, instance) in InstanceType::named(request.app, &request.realm, Kind::Service, &prefix) {
+    for (_, instance) in instances(request.app.views(), &request.realm, Kind::Service, &prefix) {
         let Some(id) = Attributes::of(instance.json()).text("script") else { continue };
         let input = Map::from_iter([("issuer".to_owned(), name.into())]);
         let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;

@@ -40,7 +40,7 @@ pub static AGENT_2_2: AgentType = AgentType {
 
 pub static TRUSTED_JWT_ISSUER: AgentType = AgentType {
     kind: Kind::Agent,
-    id: "TrustedJwtIssuer",
+    id: crate::identity::agents::TRUSTED_JWT_ISSUER,
     listed: "OAuth2 Trusted JWT Issuer Agents",
     name: "OAuth2 Trusted JWT Issuer",
     schema: flat(&[top(ISSUER)]),

@@ -2,6 +2,7 @@
 //!
 //! [`crate::crypto::sealed`] encrypts and decrypts them.
 
+use crate::server::config::secret::sounds_secret;
 use crate::{
     api::rest::identity::is_secret,
     app::AppState,
@@ -11,25 +12,6 @@ use crate::{
 use quorate_raft::DocumentKey;
 use serde_json::Value;
 use zeroize::Zeroizing;
-
-/// Name endings of secrets, for configuration without a known schema.
-const SECRETIVE: &[&str] = &[
-    "password",
-    "passphrase",
-    "secret",
-    "secretkey",
-    "privatekey",
-    "signingkey",
-    "apikey",
-    "accesskey",
-    "credentials",
-];
-
-/// Whether an attribute outside every schema is treated as a secret, because of the end of its path.
-pub fn sounds_secret(path: &str) -> bool {
-    let path = path.to_ascii_lowercase();
-    SECRETIVE.iter().any(|end| path.ends_with(end))
-}
 
 /// Removes the secret `name` from a request, or from its group `section`. Returns `None` if it is missing or `null`;
 /// then the stored secret is kept.

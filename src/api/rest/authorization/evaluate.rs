@@ -12,12 +12,13 @@
 //! | decide on a state not older than a given revision       | [`at_least`] |
 
 use super::{now, policies, policy_sets, questions, resource_types};
+use crate::crest::revision::at_least;
 use crate::{
     api::uma::{policies as shares, store::UmaStore},
     app::rules::TooMany,
     audit::Purpose,
     crest::{Call, Error, Fields, Item, Object, Returned},
-    decisions::{DecisionSubject, NoDecision, Question, at_least},
+    decisions::{DecisionSubject, NoDecision, Question},
     identity::origin,
     policy::{
         self, PolicySetIndex,
@@ -33,16 +34,6 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// Maximum number of policies in a `whatif` request.
 const MAX_POLICIES: usize = 1000;
-
-impl From<NoDecision> for Error {
-    fn from(error: NoDecision) -> Self {
-        match error {
-            NoDecision::Refused(refused) => refused.into(),
-            NoDecision::Unrecorded(_) => crate::state::consensus::Unavailable::Overloaded.into(),
-            NoDecision::Unavailable(unavailable) => unavailable.into(),
-        }
-    }
-}
 
 pub(super) fn invalid(what: &str) -> Error {
     Error::bad_request(format!("Invalid value {what}"))

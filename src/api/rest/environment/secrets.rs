@@ -42,18 +42,6 @@ fn absent() -> Error {
     Error::new(404, "The secret does not exist or does not have a version")
 }
 
-impl From<Rejected> for Error {
-    fn from(rejected: Rejected) -> Self {
-        match rejected {
-            Rejected::Invalid(invalid) => invalid.into(),
-            Rejected::Keys(error) => {
-                tracing::error!(%error, "a secret cannot be encrypted");
-                Self::plain(500)
-            }
-        }
-    }
-}
-
 fn item(name: &str, revision: Seq, secret: &Secret) -> Item {
     let active = secret.active().map_or_else(String::new, |version| version.number.to_string());
     let mut content = described(&secret.about);

@@ -1,10 +1,8 @@
 //! Reading of client input according to a schema.
 
 use super::{Attribute, Form, Schema, Section};
-use crate::{
-    api::rest::identity,
-    crest::{Error, Object},
-};
+use crate::crest::{Error, Object};
+use crate::crypto::passwords::is_secret;
 use serde_json::Value;
 
 /// Maximum length of an unlisted attribute's name, in bytes.
@@ -209,7 +207,7 @@ fn without_secrets(value: &Value) -> Value {
 fn secret(attribute: &Attribute, value: &Value) -> Result<Option<String>, Error> {
     match value {
         Value::Null => Ok(None),
-        Value::String(secret) if identity::is_secret(secret) => Ok(Some(secret.clone())),
+        Value::String(secret) if is_secret(secret) => Ok(Some(secret.clone())),
         _ => Err(Error::invalid_value(attribute.label)),
     }
 }

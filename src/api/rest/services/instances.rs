@@ -11,6 +11,7 @@
 //! | realm   | `SocialIdentityProviders` | its types | provider at which people sign in | [`crate::authn::providers`] |
 
 use super::{identity_providers, secret::with_secret, table::mail_server};
+use crate::state::layers::{cluster_instances, instances};
 use crate::{
     api::{
         cors,
@@ -198,24 +199,12 @@ impl InstanceType {
         Item::new(id, Some(revision), content)
     }
 
-    /// Returns all instances of the cluster's `service` and `kind` by name, from this node's views.
-    pub fn all(app: &AppState, service: &str, kind: &str) -> Vec<(String, Arc<Entry>)> {
-        Self::named(app, &RealmPath::root(), Kind::GlobalService, &format!("{service}/{kind}/"))
-    }
-
     /// Returns all instances that `realm` sees.
     fn of(&self, app: &AppState, realm: &RealmPath) -> Vec<(String, Arc<Entry>)> {
         match self.scope {
-            Scope::Global => Self::all(app, self.service, self.id),
-            Scope::Realm => Self::named(app, realm, Kind::Service, &self.prefix()),
+            Scope::Global => cluster_instances(app.views(), self.service, self.id),
+            Scope::Realm => instances(app.views(), realm, Kind::Service, &self.prefix()),
         }
-    }
-
-    /// Returns the instances whose documents have ids that begin with `prefix`, by name.
-    pub fn named(app: &AppState, realm: &RealmPath, kind: Kind, prefix: &str) -> Vec<(String, Arc<Entry>)> {
-        let rows = app.rows(realm, kind);
-        let own = rows.iter().filter_map(|row| Some((row.id.strip_prefix(prefix)?.to_owned(), row.entry.clone())));
-        own.collect()
     }
 }
 

@@ -141,7 +141,11 @@ pub static TABLE: &[Service] = &[
     },
     realm_only("baseurl", "Base URL Source", schema(&[flat(BASE_URL)])),
     realm_only("RemoteConsentService", "Remote Consent Service", schema(&[flat(REMOTE_CONSENT)])),
-    cluster_only(cors::SERVICE, "CORS Service", schema(&[flat(&[A::flag("enabled", "Enable the CORS filter", true)])])),
+    cluster_only(
+        cors::SERVICE,
+        "CORS Service",
+        schema(&[flat(&[A::flag("enabled", "Enable the CORS filter", cors::ENABLED_BY_DEFAULT)])]),
+    ),
     cluster_only(crest::settings::ID, "REST APIs", schema(&[flat(REST_APIS)])),
     realm_only(look::SERVICE, "Pages", schema(&[flat(PAGES)])),
     realm_only(look::DRAFT_SERVICE, "Pages: Draft for the Preview", schema(&[flat(PAGES)])),

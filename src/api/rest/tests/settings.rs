@@ -120,7 +120,7 @@ async fn descriptors_are_about_what_is_registered() {
     }
     let whole = rig.get("?_api").await;
     assert_eq!(whole.status, 200, "{}", whole.text);
-    crate::crest::openapi::tests::check(&whole.json);
+    crate::crest::openapi::testing::check(&whole.json);
     let paths = |document: &Value| document["paths"].as_object().expect("paths").keys().cloned().collect::<Vec<_>>();
     for path in crate::api::rest::routes().paths() {
         let ends = |known: &String| known.strip_suffix("/{id}").unwrap_or(known).ends_with(&format!("/{path}"));

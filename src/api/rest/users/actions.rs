@@ -24,6 +24,7 @@ use crate::{
     crest::{Call, Error, Object, Version},
     identity::{base_url::BaseUrl, origin},
 };
+use futures_util::TryFutureExt;
 use quorate_raft::Precondition;
 use serde_json::{Value, json};
 
@@ -65,7 +66,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     outranked(call, &key)?;
     let verifier = body.get(PASSWORD).and_then(Value::as_str);
     let attempt = Attempt::new(key.clone(), origin::address(call.app, call.request));
-    if !attempts::guarded(call.app, &attempt, call.app.passwords().verify(verifier, old)).await? {
+    if !attempts::guarded(call.app, &attempt, call.app.passwords().verify(verifier, old).err_into()).await? {
         return Err(Error::bad_request("Old password is incorrect."));
     }
     if !is_secret(new) {

@@ -16,6 +16,7 @@
 //! [`OwnLimits`]: crate::identity::sessions::settings::OwnLimits
 
 use super::{Stored, change, find, not_found, owner_or_administrator, user_id};
+use crate::crest::permissions::required_right;
 use crate::{
     api::rest::{
         schema::{LeftOut, Schema},
@@ -102,7 +103,7 @@ fn shown(service: &Service, schema: &Schema, revision: Option<Seq>, said: &Objec
 
 /// Allows reading for the owner and administrators, and writing for callers who may write users.
 fn permit(call: &Call<'_>, user: &str, verb: &Verb) -> Result<(), Error> {
-    match Right::of(Endpoint::Users, verb) {
+    match required_right(Endpoint::Users, verb) {
         Some(Right::Read) => owner_or_administrator(call, user),
         _ => call.permits(Endpoint::Users, verb),
     }

@@ -1,6 +1,7 @@
 //! Tests of client addresses and pauses over HTTP, with headers from proxies and attackers.
 
 use super::*;
+use crate::api::oauth2::register;
 use crate::app::guard::Guard;
 use crate::{
     api::{
@@ -22,7 +23,14 @@ struct Server(Rig);
 impl Server {
     async fn trusting(proxies: &[&str]) -> Self {
         let trusted_proxies = proxies.iter().map(|network| network.parse().expect("a network")).collect();
-        let (app, alone) = testing::app_guarded(Guard { trusted_proxies, ..Guard::default() }).await;
+        let (app, alone) = testing::app_of(
+            testing::audit(),
+            &Default::default(),
+            Guard { trusted_proxies, ..Guard::default() },
+            testing::front(),
+            crate::api::rest::built_in,
+        )
+        .await;
         let mut rig = Rig { app, alone, admin: String::new() };
         rig.admin = rig.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
         Self(rig)
@@ -39,7 +47,7 @@ impl Server {
         let service = App::new()
             .app_data(web::Data::new(self.0.app.clone()))
             .wrap(from_fn(observed))
-            .service(web::scope("/am/oauth2").configure(oauth2::configure))
+            .service(web::scope("/am/oauth2").configure(oauth2::configure(register::handle)))
             .service(json);
         let response = init_service(service).await.call(request.to_request()).await.expect("an answer");
         let status = response.status().as_u16();

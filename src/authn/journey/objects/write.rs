@@ -17,6 +17,7 @@
 //! | anything else, such as `preferences`            | kept under its name | kept under its name           |
 
 use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, VERIFIER, merged, settings::UserSettings};
+use crate::state::consensus::Unavailable;
 use crate::{
     app::{WriteError, put},
     authn::{
@@ -269,7 +270,7 @@ async fn verifier(
     let password = password.as_str().unwrap_or_default();
     let passwords = scene.app.passwords();
     // A journey that has asked for the password writes it back with everything else.
-    if current.is_some() && passwords.verify(current, password).await? {
+    if current.is_some() && passwords.verify(current, password).await.map_err(Unavailable::from)? {
         return Ok(Ok(None));
     }
     if !is_secret(password) || !is_long_enough(password) {
@@ -277,7 +278,7 @@ async fn verifier(
     }
     match passwords.hash(password).await {
         Ok(hash) => Ok(Ok(Some(hash))),
-        Err(NotAccepted::Unavailable(unavailable)) => Err(unavailable.into()),
+        Err(NotAccepted::Overloaded(overloaded)) => Err(Unavailable::from(overloaded).into()),
         Err(hash) => Ok(Err(hash.to_string())),
     }
 }

@@ -7,8 +7,8 @@
 //! | retrying while the server is unavailable                     | [`Work::persist`] |
 
 use super::journeys::Journeys;
+use crate::server::config::secret::sounds_secret;
 use crate::{
-    api::rest::authentication::secrets::sounds_secret,
     crest::Object,
     crypto::password_schemes,
     server::cli::{

@@ -3,7 +3,8 @@
 //! The author of a file must not get at other data of the machine that reads it. So a value comes only from the directory
 //! or the variables that are meant for this, and goes only into an attribute for secrets.
 
-use crate::{api::rest::authentication::secrets::sounds_secret, crest::Object, server::config::Secret};
+use crate::server::config::secret::sounds_secret;
+use crate::{crest::Object, server::config::Secret};
 use serde_json::Value;
 use std::{env, path::Path};
 

@@ -1,11 +1,11 @@
 //! Policy evaluation over HTTP: AM's behaviour, typical API-to-API scenarios, and extensions.
 
 use super::{ALPHA, Service, policy, set, with};
+use crate::crest::revision::AT_LEAST_HEADER;
 use crate::{
     api::rest::{Csrf, Scope, authorization::routes, testing::Reply},
     app::rules::RuleSettings,
     audit::{self, Audit},
-    decisions::AT_LEAST_HEADER,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
