@@ -1,21 +1,17 @@
 //! `quorate`: parses the command line and runs one command.
 
-use quorate::server::cli::exit::Exit;
+use clap::Parser;
+use quorate::server::{
+    cli::{self, Cli, Command},
+    config::Config,
+    operate, serve,
+};
+use quorate_app::audit::context;
+use quorate_base::{exit::Exit, telemetry};
+use quorate_js::{self as javascript, worker};
 use std::{
     panic::{self, AssertUnwindSafe, PanicHookInfo},
     process::ExitCode,
-};
-
-use clap::Parser;
-use quorate::{
-    audit::context,
-    javascript::{self, worker},
-    server::{
-        cli::{self, Cli, Command},
-        config::Config,
-        operate, serve,
-    },
-    telemetry,
 };
 
 /// A million small records that come and go at different times: glibc's allocator keeps a third more for them.
@@ -71,12 +67,12 @@ fn run(command: Command) -> Exit {
         Command::Config(command) => cli::config::run(&command),
         Command::Certs(command) => cli::certs::run(&command),
         Command::ResetPassword(reset) => cli::reset_password::run(&reset),
-        Command::Import(import) => cli::import::run(&import),
-        Command::Export(export) => cli::export::run(&export),
-        Command::Plan(plan) => cli::plan::plan(&plan),
-        Command::Apply(plan) => cli::plan::apply(&plan),
-        Command::Drift(directory) => cli::plan::drift(&directory),
-        Command::Esv(esv) => cli::esv::run(&esv),
+        Command::Import(import) => quorate_migrate::import::run(&import),
+        Command::Export(export) => quorate_migrate::export::run(&export),
+        Command::Plan(plan) => quorate_migrate::plan::plan(&plan),
+        Command::Apply(plan) => quorate_migrate::plan::apply(&plan),
+        Command::Drift(directory) => quorate_migrate::plan::drift(&directory),
+        Command::Esv(esv) => quorate_migrate::esv::run(&esv),
         Command::Script(script) => cli::script::run(&script),
         Command::Completions(completions) => completions.run(),
         Command::Manual(manual) => manual.run(),

@@ -1,13 +1,12 @@
 //! The server process: command line, configuration, HTTP port, startup and shutdown of a node, cluster setup.
 
+pub mod backchannel_logout;
 pub mod backups;
-pub mod bootstrap;
 pub mod cli;
 pub mod config;
 pub mod http;
 mod inquiries;
 pub mod node;
-pub mod notices;
 pub mod operate;
 pub mod recovery;
 pub mod serve;

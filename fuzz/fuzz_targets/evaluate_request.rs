@@ -2,15 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::policy::{
-    PolicySetIndex,
-    circumstances::Circumstances,
-    decide::{self, Request},
-    evaluate::{Evaluate, EvaluateTree, Presented},
-    model::{Audit, PolicyContext, PolicyDraft, PolicyName, PolicySet},
-    subject::Subject,
-    tree,
-};
+use quorate_policy::{PolicySetIndex, circumstances::Circumstances, decide::{self, Request}, evaluate::{Evaluate, EvaluateTree, Presented}, model::{Audit, PolicyContext, PolicyDraft, PolicyName, PolicySet}, subject::Subject, tree};
 use serde_json::{Value, json};
 use std::sync::{Arc, LazyLock};
 

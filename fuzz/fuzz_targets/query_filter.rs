@@ -3,7 +3,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::{api::rest::authorization::regex::Regex, crest::filter::Filter};
+use quorate_crest::filter::Filter;
+use quorate_rest::authorization::regex::Regex;
 
 fuzz_target!(|input: &str| {
     let mut budget = 100_000;

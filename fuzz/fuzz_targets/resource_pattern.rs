@@ -3,14 +3,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::policy::{
-    PolicySetIndex,
-    circumstances::{Circumstances, Environment},
-    decide::{self, Request},
-    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet},
-    resource::{Comparator, Pattern, Resource},
-    subject::Subject,
-};
+use quorate_policy::{PolicySetIndex, circumstances::{Circumstances, Environment}, decide::{self, Request}, model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet}, resource::{Comparator, Pattern, Resource}, subject::Subject};
 use serde_json::json;
 use std::sync::Arc;
 

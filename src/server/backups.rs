@@ -20,14 +20,13 @@ use self::{
     name::Name,
     place::Place,
 };
-use super::{bootstrap, config::Backups};
-use crate::{
-    app::AppState,
+use super::config::Backups;
+use metrics::{counter, gauge};
+use quorate_app::{app::AppState, bootstrap, state::actors::Actors};
+use quorate_base::{
     host,
-    state::actors::Actors,
     telemetry::{BACKUP_AGE, BACKUP_BYTES, BACKUP_INTERVAL, BACKUPS, label},
 };
-use metrics::{counter, gauge};
 use quorate_cluster::Node;
 use std::{io, time::Duration};
 use tokio::time::sleep;

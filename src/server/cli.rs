@@ -21,37 +21,29 @@
 //!
 //! Exit status: 0 success, 1 failure, 2 wrong usage or configuration, 3 differences.
 
-pub mod admin;
 pub mod backups;
 pub mod certs;
 pub mod config;
 pub mod demo;
-pub mod esv;
-pub mod exit;
-pub mod export;
-pub mod import;
 pub mod manual;
-pub mod plan;
 pub mod reset_password;
 pub mod script;
-pub mod transfer;
 
 pub use backups::Backups;
-pub use esv::Esv;
-pub use export::Export;
-pub use import::Import;
 pub use manual::{Completions, Manual};
-pub use plan::{Directory, Plan};
+pub use quorate_migrate::esv::Esv;
+pub use quorate_migrate::export::Export;
+pub use quorate_migrate::import::Import;
+pub use quorate_migrate::plan::{Directory, Plan};
 pub use script::Script;
 
-use exit::Exit;
-use std::fmt::Write as _;
-use std::path::PathBuf;
-
+use crate::server::config::{
+    PeerAddress, Sources,
+    settings::{SETTINGS, Shape},
+};
 use clap::{Args, Parser, Subcommand};
-
-use crate::server::config::settings::{SETTINGS, Shape};
-use crate::server::config::{PeerAddress, Sources};
+use quorate_base::exit::Exit;
+use std::{fmt::Write as _, path::PathBuf};
 
 /// `quorate`
 #[derive(Debug, Parser)]

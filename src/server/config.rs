@@ -30,26 +30,25 @@ pub mod peers;
 mod print;
 mod reader;
 pub mod scripts;
-pub mod secret;
 pub mod settings;
 pub mod site;
 pub mod source;
 pub mod tls;
 pub mod traces;
 
-use std::net::SocketAddr;
-use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
+use quorate_app::{
+    app::{login_limits::AttemptLimits, rules, site::Compat},
+    audit,
+};
+use quorate_base::telemetry::log::{Log, LogFormat};
+use quorate_crypto::passwords::Encoded;
+use std::{
+    net::SocketAddr,
+    num::NonZeroUsize,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 use tracing_subscriber::EnvFilter;
-
-use crate::app::front::Compat;
-use crate::app::guard::AttemptLimits;
-use crate::app::rules;
-use crate::audit;
-use crate::crypto::passwords::Encoded;
-use crate::telemetry::log::{Log, LogFormat};
 
 pub use self::backups::Backups;
 pub use self::bounds::{Limits, RaftTiming};
@@ -58,12 +57,12 @@ pub use self::mail::Mail;
 pub use self::peers::{Bootstrap, Member, PeerAddress, PeerSecurity, Peers};
 use self::reader::Reader;
 pub use self::scripts::Scripts;
-pub use self::secret::{MasterKey, MasterKeySource, Secret};
 pub use self::site::Site;
 use self::source::MergedSettings;
 pub use self::source::{Invalid, Sources};
 pub use self::tls::{ClientTls, HttpTls, PeerTls};
 pub use self::traces::Traces;
+pub use quorate_base::secret::{MasterKey, MasterKeySource, Secret};
 
 /// Validated configuration.
 #[derive(Clone, Debug)]

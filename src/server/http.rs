@@ -1,19 +1,6 @@
 //! HTTP port: routing of requests to services, health, metrics, and common handling of all responses.
 
-use crate::api::oauth2::register;
-use crate::{
-    api::{
-        authzen, browser, cors, microservices, oauth2,
-        rest::{self, Csrf, Scope, authenticate, authorization, descriptors, environment, sessions, things},
-        signals, uma,
-    },
-    app::AppState,
-    crypto::keys::KeyError,
-    identity::origin,
-    server::{bootstrap, traces::Tracer},
-    telemetry::{self, Cause, Metrics, label, trace::Span},
-    text::web::reading,
-};
+use crate::{server::traces::Tracer, web as browser};
 use actix_web::{
     App, Error, HttpRequest, HttpResponse,
     body::MessageBody,
@@ -24,7 +11,17 @@ use actix_web::{
 };
 use checks::Checks;
 use metrics::{Counter, Histogram, counter, histogram};
+use quorate_app::{app::AppState, bootstrap, identity::origin};
+use quorate_base::{
+    telemetry::{self, Cause, Metrics, label, trace::Span},
+    text::web::reading,
+};
 use quorate_cluster::{Follower, Health};
+use quorate_crypto::keys::KeyError;
+use quorate_oauth2::{self as oauth2, authzen, cors, microservices, signals, uma};
+use quorate_rest::{
+    self as rest, Csrf, Scope, authenticate, authorization, descriptors, environment, registration, sessions, things,
+};
 use serde_json::json;
 use std::{
     cell::RefCell,
@@ -303,21 +300,21 @@ pub fn service(
                 .service(
                     web::scope("/oauth2")
                         .guard(guard::fn_guard(is_only_for_oauth2))
-                        .configure(oauth2::configure(register::handle)),
+                        .configure(oauth2::routes::configure(registration::handle)),
                 )
                 .configure(browser::configure_posts)
                 .configure(uma::configure)
                 .configure(signals::configure)
-                .service(web::scope("/oauth2").configure(oauth2::configure(register::handle)))
+                .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::handle)))
                 .configure(rest::tokens::configure)
-                .configure(oauth2::configure_webfinger)
+                .configure(oauth2::routes::configure_webfinger)
                 .configure(authzen::configure)
                 .configure(microservices::configure)
                 .configure(browser::configure),
         )
         .route("/livez", reading().to(live))
         .route("/readyz", reading().to(ready))
-        .configure(oauth2::configure_root)
+        .configure(oauth2::routes::configure_root)
         .configure(signals::configure_root)
         .configure(authzen::configure_root)
         .configure(microservices::configure_root)

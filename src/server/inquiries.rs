@@ -1,11 +1,11 @@
 //! Data that only one node has, and that administrators read through any node: audit files, version, disk space.
 
 use super::operate;
-use crate::{
+use futures_util::future::join;
+use quorate_app::{
     audit::{Audit, trail::TrailSearch},
     state::actors::Actors,
 };
-use futures_util::future::join;
 use quorate_cluster::{Node, Operation, Role, Space, admin::Answer, survey::Outlook};
 use serde_json::{Value, json};
 

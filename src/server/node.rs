@@ -1,18 +1,16 @@
 //! Implementation of [`Consensus`] in production, by this process's node of the cluster.
 
 use super::inquiries;
-use crate::{
-    state::{
-        actors::Actors,
-        consensus::{Consensus, Unavailable},
-    },
-    telemetry::{
-        self, label,
-        trace::{Role, Span},
-    },
-};
 use futures_util::{FutureExt, future::BoxFuture};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
+use quorate_app::state::{
+    actors::Actors,
+    consensus::{Consensus, Unavailable},
+};
+use quorate_base::telemetry::{
+    self, label,
+    trace::{Role, Span},
+};
 use quorate_cluster::{Node, Operation, ProposeError, ReadError};
 use quorate_raft::{Command, Outcome};
 use serde_json::Value;

@@ -2,9 +2,10 @@
 //! certificate of the cluster's CA. Also commands for backup files, which need no certificate.
 
 use crate::server::{
-    cli::{Cluster, Exit, Target},
-    config::{Bootstrap, MasterKeySource, PeerAddress},
+    cli::{Cluster, Target},
+    config::{Bootstrap, PeerAddress},
 };
+use quorate_base::{exit::Exit, secret::MasterKeySource};
 use quorate_cluster::{
     ClusterId, Levels, Member, Role, Security,
     admin::{AdminError, Client},
@@ -240,7 +241,7 @@ async fn restore(file: &std::path::Path, node: &crate::server::cli::Serve) -> Ou
     };
     let addr = listed.map_or_else(|| config.peers.listen.to_string(), |member| member.address.to_string());
     let peer = Peer { addr, http: config.base_url() };
-    let new = NewCluster { cluster: ClusterId(crate::host::random_id()), node_id: config.node_id, peer };
+    let new = NewCluster { cluster: ClusterId(quorate_base::host::random_id()), node_id: config.node_id, peer };
     let restored = backup::restore(file, &config.data_dir, new).await?;
     let mut report = summary("restored; tokens and sessions of the old cluster are dead", &restored);
     let id = config.node_id;

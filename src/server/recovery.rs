@@ -8,14 +8,15 @@
 //!
 //! Any node of the cluster can be used. Like every write, this needs a majority.
 
-use crate::{
-    api::rest::users::profile::stamped,
+use quorate_app::{
     app::{AppState, WriteError, put},
-    crypto::passwords,
-    host,
-    server::config::secret::write_private,
-    state::principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
+    state::{
+        attributes::stamped,
+        principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
+    },
 };
+use quorate_base::{host, secret::write_private};
+use quorate_crypto::passwords;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -153,7 +154,7 @@ async fn blocking<T: Send + 'static>(dir: &Path, work: fn(&Path) -> io::Result<T
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
+    use quorate_app::{
         identity::caller,
         testing::{self, PASSWORD},
     };

@@ -3,57 +3,57 @@
 //! Threads (see `docs/adr/0004-threads.md`): HTTP workers, one or two arbiters for the owners, a runtime for Raft and
 //! the peers, the store's writers, and a few threads for passwords.
 
-use crate::api::rest;
-use crate::{
-    api::{oauth2::backchannel, rest::stores, signals},
-    app::{
-        AppState, Parts,
-        directory::Directories,
-        front::{CookieSecure, SiteSettings},
-        guard::{ClientCertificates, Guard},
-        mail::Mailer,
-        retries::Lines,
-        rules::Rules,
-        web_client::WebClient,
+use crate::server::{
+    backchannel_logout::Notices,
+    backups::{self, place::Place},
+    config::{
+        Bootstrap, Config, PeerSecurity,
+        tls::in_use::{HttpCertificates, Renewal},
     },
-    audit::Audit,
-    authn::mail::outbox,
-    crypto::{keys::KeyRing, passwords::Passwords},
-    host,
-    identity::base_url::{BaseUrl, ClusterSettings},
-    javascript::{self, Launch},
-    scripts::http::{HttpClient, outgoing::Outgoing},
-    server::{
-        backups::{self, place::Place},
-        bootstrap,
-        config::{
-            Bootstrap, Config, PeerSecurity,
-            tls::{
-                in_use::{HttpCertificates, Renewal},
-                roots,
-            },
-        },
-        http::{
-            self,
-            connections::{Bounds, Connections},
-            files,
-            home::home,
-            listener::{self, Port},
-        },
-        node::Clustered,
-        notices::Notices,
-        recovery, traces, upgrade,
+    http::{
+        self,
+        connections::{Bounds, Connections},
+        files,
+        home::home,
+        listener::{self, Port},
     },
-    state::{actors::Actors, views::Views},
-    telemetry::{self, Metrics},
-    text::reach::Reach,
+    node::Clustered,
+    recovery, traces, upgrade,
 };
 use actix::Arbiter;
 use actix_server::ServerHandle;
 use actix_web::{App, web};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::{
+    app::{
+        AppState, Parts,
+        directory::Directories,
+        login_limits::{ClientCertificates, Guard},
+        mail::Mailer,
+        retries::Lines,
+        rules::Rules,
+        site::{CookieSecure, SiteSettings},
+        tls::roots,
+        web_client::WebClient,
+    },
+    audit::Audit,
+    bootstrap,
+    identity::base_url::{BaseUrl, ClusterSettings},
+    scripts::http::{HttpClient, outgoing::Outgoing},
+    state::{actors::Actors, views::Views},
+};
+use quorate_authn::mail::outbox;
+use quorate_base::{
+    host,
+    telemetry::{self, Metrics},
+    text::reach::Reach,
+};
 use quorate_cluster::{Node, Security};
+use quorate_crypto::{keys::KeyRing, passwords::Passwords};
+use quorate_js::{self as javascript, Launch};
+use quorate_oauth2::{endpoints::backchannel, signals};
 use quorate_raft::{RealmPath, store::Peer};
+use quorate_rest::{self as rest, stores};
 use std::{
     io::{self, Write},
     process,
@@ -83,10 +83,10 @@ pub enum ServeError {
     Cluster(#[from] quorate_cluster::StartError),
     /// Keys are unusable.
     #[error(transparent)]
-    Keys(#[from] crate::crypto::keys::KeyError),
+    Keys(#[from] quorate_crypto::keys::KeyError),
     /// Telemetry did not start.
     #[error(transparent)]
-    Telemetry(#[from] crate::telemetry::Error),
+    Telemetry(#[from] quorate_base::telemetry::Error),
     /// TLS files are unusable.
     #[error("TLS: {0}")]
     Tls(String),

@@ -1,4 +1,4 @@
-//! Traces: which requests get one. Their spans are in [`crate::telemetry::trace`]; `export` sends them to the collector.
+//! Traces: which requests get one. Their spans are in [`quorate_base::telemetry::trace`]; `export` sends them to the collector.
 //!
 //! | request                                   | trace                                | recorded           |
 //! |-------------------------------------------|--------------------------------------|--------------------|
@@ -14,16 +14,18 @@ mod otlp;
 pub use export::Exporter;
 
 use super::config::Traces;
-use crate::{
+use actix_web::{HttpRequest, http::header::HeaderMap};
+use quorate_app::{
     app::AppState,
     audit::{Sampler, Share},
-    host,
     identity::origin::{self, TransactionId},
     scripts,
+};
+use quorate_base::{
+    host,
     telemetry::trace::{Parent, Record, Role, Span, TRACEPARENT, TRACESTATE, Trace},
     text::network::Network,
 };
-use actix_web::{HttpRequest, http::header::HeaderMap};
 use std::{
     io,
     sync::{Mutex, PoisonError},

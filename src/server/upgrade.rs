@@ -1,7 +1,7 @@
 //! A node's part in an upgrade (ADR 35): it reports that the cluster is below this build's format level, raises the level
 //! after the configured time, and lets its data directory change to the layout that the level allows.
 
-use crate::{app::AppState, server::bootstrap, state::actors::Actors};
+use quorate_app::{app::AppState, bootstrap, state::actors::Actors};
 use quorate_cluster::{Node, Operation};
 use quorate_raft::{FormatLevel, store};
 use std::{path::PathBuf, time::Duration};

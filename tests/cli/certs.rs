@@ -1,25 +1,21 @@
 //! `quorate certs`: rustls accepts the certificate chain on both sides, `init` and `node` overwrite nothing, and nodes
 //! can communicate during a renewal.
 
-use std::fs;
-use std::io;
-use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
-
-use quorate::server::cli::certs::{
-    Error,
-    renewal::{RenewalSelection, new_ca, renew, retire_ca},
-};
-use quorate::server::config::tls::{certificates, outdated, private_key};
-use quorate::server::config::{Config, Sources};
-use rcgen::{CertificateParams, KeyPair, date_time_ymd};
-use rustls::server::WebPkiClientVerifier;
-use rustls::{ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection};
-use rustls_pki_types::ServerName;
-
 use crate::{quorate, stderr};
+use quorate::server::{
+    cli::certs::{
+        Error,
+        renewal::{RenewalSelection, new_ca, renew, retire_ca},
+    },
+    config::{Config, Sources, tls::outdated},
+};
+use quorate_app::app::tls::{certificates, private_key};
+use rcgen::{CertificateParams, KeyPair, date_time_ymd};
+use rustls::{
+    ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection, server::WebPkiClientVerifier,
+};
+use rustls_pki_types::ServerName;
+use std::{fs, io, os::unix::fs::PermissionsExt, path::Path, sync::Arc, time::Duration};
 
 fn certs(dir: &Path, args: &[&str]) -> std::process::Output {
     quorate(&[&["certs"], args].concat(), &[], dir)

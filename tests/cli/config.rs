@@ -1,16 +1,14 @@
 //! Precedence of configuration sources, error reports, and secrets that are never shown.
 
-use std::ffi::OsString;
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-use quorate::{
-    server::config::{Bootstrap, Config, Invalid, MasterKeySource, PeerSecurity, Sources, backups::Destination},
-    telemetry::log::LogFormat,
-};
-
 use crate::{quorate, stderr, stdout};
+use quorate::server::config::{Bootstrap, Config, Invalid, PeerSecurity, Sources, backups::Destination};
+use quorate_base::{secret::MasterKeySource, telemetry::log::LogFormat};
+use std::{
+    ffi::OsString,
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 const KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 const THREE: &str = "1=127.0.0.1:8091,2=127.0.0.1:8092,3=[::1]:8093";
@@ -86,13 +84,13 @@ fn nothing_said_is_one_node_on_loopback() {
     assert_eq!(config.raft.election_max, Duration::from_millis(600));
     assert_eq!(config.shutdown, Duration::from_secs(5));
     assert_eq!(config.log.format, LogFormat::Text);
-    assert_eq!(config.audit.decisions, quorate::audit::decisions::DecisionLogSettings::default());
+    assert_eq!(config.audit.decisions, quorate_app::audit::decisions::DecisionLogSettings::default());
     let topics = config.audit.topics.as_ref().expect("recorded");
     let directory = topics.directory.clone().expect("files");
     assert_eq!((directory.path.as_path(), directory.fsync), (Path::new("./quorate-data.audit"), false));
-    let expected = quorate::audit::TopicSettings { directory: Some(directory), ..Default::default() };
+    let expected = quorate_app::audit::TopicSettings { directory: Some(directory), ..Default::default() };
     assert_eq!(*topics, expected);
-    assert_eq!(config.decisions, quorate::app::rules::RuleSettings::default());
+    assert_eq!(config.decisions, quorate_app::app::rules::RuleSettings::default());
     assert_eq!(config.http_workers, None);
 }
 

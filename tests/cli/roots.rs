@@ -1,8 +1,10 @@
 //! Which CAs a node and the command line trust for outgoing TLS connections.
 
-use crate::harness::{Cluster, free_port};
-use crate::{quorate, stderr};
-use quorate::server::config::tls::{certificates, private_key};
+use crate::{
+    harness::{Cluster, free_port},
+    quorate, stderr,
+};
+use quorate_app::app::tls::{certificates, private_key};
 use std::{
     fs,
     path::Path,

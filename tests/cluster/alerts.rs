@@ -336,7 +336,7 @@ async fn one_node_comes_back_with_few_files_and_another_version() {
 /// Runs a stopped node in this process, adds a revocation to its state that is in no log, and has it write a snapshot.
 fn corrupt(node: &Node) {
     let me = Peer { addr: node.peer(), http: String::new() };
-    let (clock, random) = (Arc::new(quorate::host::now), Arc::new(quorate::host::random_id));
+    let (clock, random) = (Arc::new(quorate_base::host::now), Arc::new(quorate_base::host::random_id));
     let listen = node.peer().parse().expect("an address");
     let settings =
         Settings::new(node.id, node.data_dir.clone(), listen, me, Security::PlaintextLoopback, clock, random);

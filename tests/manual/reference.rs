@@ -3,13 +3,11 @@
 //! To rewrite them: `QUORATE_WRITE_DOCS=1 cargo test --test manual reference::`.
 
 use clap::{Arg, Command, CommandFactory};
-use quorate::{
-    server::{
-        cli::Cli,
-        config::settings::{SETTINGS, Shape},
-    },
-    telemetry::{Kind, METRICS},
+use quorate::server::{
+    cli::Cli,
+    config::settings::{SETTINGS, Shape},
 };
+use quorate_base::telemetry::{Kind, METRICS};
 use std::{env, fs, path::Path};
 
 const UPDATE: &str = "QUORATE_WRITE_DOCS=1 cargo test --test manual reference::";

@@ -9,16 +9,10 @@
 //! before it is asked, it prepares before it is measured; Quorate canonicalises the resource while it is
 //! measured, since that is part of its answer.
 
-use std::{collections::BTreeMap, fmt::Write, sync::Arc};
-
 use cedar_policy::{Authorizer, Context, Entities, RestrictedExpression};
-use quorate::policy::{
-    PolicySetIndex,
-    decide::{self, Circumstances, Environment},
-    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet},
-    subject::Subject,
-};
+use quorate_policy::{PolicySetIndex, decide::{self, Circumstances, Environment}, model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet}, subject::Subject};
 use serde_json::{Value, json};
+use std::{collections::BTreeMap, fmt::Write, sync::Arc};
 
 /// One policy per consumer and scope.
 pub const CONSUMERS: Scenario = Scenario { name: "consumers", wildcards: false };

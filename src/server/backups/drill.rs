@@ -1,17 +1,15 @@
 //! A restore for practice. The restored node has no HTTP port and none of a server's tasks, so it sends no mail, tells
 //! no client, and makes no backups. It cannot meet the cluster either: it has another id, and no peer port.
 
-use crate::{
-    crypto::keys::{KeyRing, RING},
-    host,
-    server::{config::MasterKey, operate::summary},
-    state::{actors::Actors, views::Views},
-};
+use crate::server::operate::summary;
 use actix::Arbiter;
+use quorate_app::state::{actors::Actors, views::Views};
+use quorate_base::{host, secret::MasterKey};
 use quorate_cluster::{
     ClusterId, Node, Peer, Security, Settings,
     backup::{self, NewCluster},
 };
+use quorate_crypto::keys::{KeyRing, RING};
 use quorate_raft::{Command, DocumentKey, Kind, RealmPath, documents::Documents};
 use std::{
     error::Error,

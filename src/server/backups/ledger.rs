@@ -1,11 +1,9 @@
 //! The cluster's record of its last backup. It is an ordinary document, so nodes of every release can keep it.
 
 use super::name::Name;
-use crate::{
-    app::{AppState, WriteError, put},
-    host,
-    server::config::backups::Schedule,
-};
+use crate::server::config::backups::Schedule;
+use quorate_app::app::{AppState, WriteError, put};
+use quorate_base::host;
 use quorate_cluster::ClusterId;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
 use serde::{Deserialize, Serialize};
@@ -84,7 +82,7 @@ impl Ledger {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing;
+    use quorate_app::testing;
 
     fn latest(taken: u64) -> Latest {
         Latest { name: Name { taken, series: 1, node: 1 }, bytes: 1, place: "here".into() }

@@ -6,18 +6,21 @@ use super::{
     name::{Name, PREFIX},
     s3::Bucket,
 };
-use crate::{
-    server::config::{Backups, backups::Destination},
-    text::hex,
-};
+use crate::server::config::{Backups, backups::Destination};
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::Bytes;
 use futures_util::{
     StreamExt, TryStreamExt,
     stream::{self, LocalBoxStream},
 };
+use quorate_base::text::hex;
 use quorate_cluster::backup::BackupStream;
-use std::{collections::BTreeSet, fmt, fs::File, io, io::Write as _};
+use std::{
+    collections::BTreeSet,
+    fmt,
+    fs::File,
+    io::{self, Write as _},
+};
 
 /// Size of the pieces in which a backup is written and read, in bytes.
 pub(super) const PIECE: usize = 8 << 20;

@@ -7,23 +7,23 @@ use super::{
     name::compact_time,
     place::{PIECE, Pieces},
 };
-use crate::{
-    app::web_client::WebClient,
-    crypto::secrets::sha256,
-    host,
-    server::config::{backups::BucketSettings, tls::roots},
-    text::{
-        hex,
-        reach::Reach,
-        xml::{Xml, XmlElement},
-    },
-};
+use crate::server::config::backups::BucketSettings;
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hyper::{
     Request, Response, StatusCode,
     header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_RANGE, ETAG},
 };
+use quorate_app::app::{tls::roots, web_client::WebClient};
+use quorate_base::{
+    host,
+    text::{
+        hex,
+        reach::Reach,
+        xml::{Xml, XmlElement},
+    },
+};
+use quorate_crypto::secrets::sha256;
 use signature::Signed;
 use std::{fmt, io, time::Duration};
 use tokio::time::{sleep, timeout};

@@ -1,19 +1,17 @@
 //! `quorate backups list | fetch | drill`.
 
 use super::{Exit, Serve, config::report};
-use crate::{
-    host,
-    server::{
-        backups::{
-            drill,
-            name::Name,
-            place::{Found, Place},
-        },
-        config::{Config, MasterKeySource},
-        operate::failed,
+use crate::server::{
+    backups::{
+        drill,
+        name::Name,
+        place::{Found, Place},
     },
+    config::Config,
+    operate::failed,
 };
 use clap::Subcommand;
+use quorate_base::{host, secret::MasterKeySource};
 use std::{
     error::Error,
     path::{Path, PathBuf},

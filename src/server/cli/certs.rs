@@ -4,22 +4,21 @@
 mod names;
 pub mod renewal;
 
-use std::fs;
-use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::path::{Path, PathBuf};
-
+use super::{Certs, Exit};
+use crate::server::config::peers::is_host_name;
 use jiff::{Span, Zoned};
+use quorate_app::app::tls::{certificates, private_key};
+use quorate_base::secret::write_private;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, SanType, date_time_ymd,
 };
 use rustls::sign::CertifiedKey;
-
-use super::{Certs, Exit};
-use crate::server::config::peers::is_host_name;
-use crate::server::config::secret::write_private;
-use crate::server::config::tls::{certificates, private_key};
+use std::{
+    fs, io,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
+    path::{Path, PathBuf},
+};
 
 /// Validity of a cluster CA, in years.
 const CA_YEARS: i64 = 10;

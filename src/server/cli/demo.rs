@@ -126,8 +126,7 @@ async fn show(args: &Demo, walked: &Cell<bool>) -> Result<bool, Broken> {
     }
 
     let file = nodes.dir().join("demo.env");
-    crate::server::config::secret::write_private(&file, &talk.exports())
-        .map_err(Broken::system(file.display().to_string()))?;
+    quorate_base::secret::write_private(&file, &talk.exports()).map_err(Broken::system(file.display().to_string()))?;
     talk.heading("Still up");
     for node in nodes.all() {
         talk.note(&format!("node {}  http://{}/am  log {}", node.id, node.http, node.log.display()));

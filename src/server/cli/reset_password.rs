@@ -2,16 +2,14 @@
 //! node performs the change, see [`crate::server::recovery`].
 
 use super::{Exit, ResetPassword, config};
-use crate::{
-    crypto::passwords::MIN_PASSWORD,
-    host,
-    server::{
-        config::{Config, Sources, secret::Secret},
-        recovery::{self, Request},
-    },
-    state::principal::ADMINISTRATOR,
+use crate::server::{
+    config::{Config, Sources},
+    recovery::{self, Request},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::state::principal::ADMINISTRATOR;
+use quorate_base::{host, secret::Secret};
+use quorate_crypto::passwords::MIN_PASSWORD;
 use std::{
     fs, io,
     path::Path,

@@ -1,14 +1,13 @@
 //! `quorate script`: runs a script on this machine, without a node, as a realm would.
 
-use super::{Exit, transfer::report::printable};
-use crate::{
-    javascript::{Engine, Failure, Launch},
-    scripts::{
-        contexts::{self, CONTEXTS, FORBIDDEN},
-        test_run::{Report, TestInput, TestRun},
-    },
-};
+use super::Exit;
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
+use quorate_app::scripts::{
+    contexts::{self, CONTEXTS, FORBIDDEN},
+    test_run::{Report, TestInput, TestRun},
+};
+use quorate_js::{Engine, Failure, Launch};
+use quorate_migrate::transfer::report::printable;
 use quorate_raft::RealmPath;
 use serde_json::json;
 use std::{fs, io, path::PathBuf};

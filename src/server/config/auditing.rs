@@ -1,7 +1,7 @@
 //! Audit settings.
 
 use super::reader::Reader;
-use crate::audit::{
+use quorate_app::audit::{
     AuditSettings, Share, Topic, TopicSettings, WhenFull, decisions, files::Directory, named_set, redact,
 };
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Settings for scheduled backups.
 
-use super::{Secret, reader::Reader, tls::check_certificates};
-use crate::text::reach;
+use super::{reader::Reader, tls::check_certificates};
+use quorate_base::{secret::Secret, text::reach};
 use reqwest::Url;
 use std::{
     net::IpAddr,

@@ -1,10 +1,9 @@
 //! Settings for timeouts and limits.
 
-use std::{num::NonZeroUsize, time::Duration};
-
 use super::reader::Reader;
-use crate::app::guard::AttemptLimits;
+use quorate_app::app::login_limits::AttemptLimits;
 use quorate_raft::Span;
+use std::{num::NonZeroUsize, time::Duration};
 
 /// Timing of Raft. Validated: `election_min` is at least three times `heartbeat`, and `election_max` is greater than
 /// `election_min`.

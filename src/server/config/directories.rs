@@ -1,7 +1,8 @@
 //! Settings for LDAP directories.
 
 use super::{reader::Reader, tls::check_certificates};
-use crate::{app::directory, text::reach::AllowedHost};
+use quorate_app::app::directory;
+use quorate_base::text::reach::AllowedHost;
 use std::path::PathBuf;
 
 /// Settings for LDAP directories.

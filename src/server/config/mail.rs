@@ -1,7 +1,8 @@
 //! Settings for outgoing mail.
 
 use super::{reader::Reader, tls::check_certificates};
-use crate::{app::mail, text::reach::AllowedHost};
+use quorate_app::app::mail;
+use quorate_base::text::reach::AllowedHost;
 use std::path::PathBuf;
 
 /// Settings for outgoing mail.

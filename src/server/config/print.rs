@@ -1,12 +1,13 @@
 //! Prints the effective configuration as TOML, with the origin of each value. When loaded again, it gives the same
 //! configuration, except for secrets, which appear only in comments.
 
+use super::{
+    reader::{items, scalar},
+    settings::{SETTINGS, Setting, Shape},
+    source::MergedSettings,
+};
 use figment::value::Value;
-
-use super::reader::{items, scalar};
-use super::secret::REDACTED;
-use super::settings::{SETTINGS, Setting, Shape};
-use super::source::MergedSettings;
+use quorate_base::secret::REDACTED;
 
 pub(super) fn print(said: &MergedSettings) -> String {
     let mut out = String::new();

@@ -1,16 +1,10 @@
 //! Parser for individual settings, which collects all mistakes.
 
-use std::fmt::Display;
-use std::net::SocketAddr;
-use std::ops::RangeInclusive;
-use std::path::PathBuf;
-use std::time::Duration;
-
-use figment::value::Value;
-use reqwest::Url;
-
-use super::secret::Secret;
 use super::source::{Invalid, MergedSettings};
+use figment::value::Value;
+use quorate_base::secret::Secret;
+use reqwest::Url;
+use std::{fmt::Display, net::SocketAddr, ops::RangeInclusive, path::PathBuf, time::Duration};
 
 /// Parses settings. A mistake is recorded and returns `None`, so that parsing can continue.
 pub(super) struct Reader<'a> {

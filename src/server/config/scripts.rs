@@ -1,7 +1,8 @@
 //! Settings for server-side scripts.
 
 use super::{reader::Reader, tls::check_certificates};
-use crate::{scripts::http::outgoing, text::reach::AllowedHost};
+use quorate_app::scripts::http::outgoing;
+use quorate_base::text::reach::AllowedHost;
 use reqwest::Url;
 use std::path::PathBuf;
 

@@ -1,14 +1,11 @@
 //! Settings about the external appearance: paths, base URL, proxies and cookies.
 
-use actix_web::cookie::SameSite;
-
 use super::reader::Reader;
-use crate::{
-    app::front::CookieSecure,
-    text::{
-        network::Network,
-        web::{self, Origin, is_token},
-    },
+use actix_web::cookie::SameSite;
+use quorate_app::app::site::CookieSecure;
+use quorate_base::text::{
+    network::Network,
+    web::{self, Origin, is_token},
 };
 
 /// Parses one or more networks, separated by spaces.

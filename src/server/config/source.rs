@@ -3,18 +3,19 @@
 //!
 //! Only the names of settings are checked here; `reader` parses their values.
 
-use crate::text::file;
-use std::collections::BTreeMap;
-use std::ffi::OsString;
-use std::fmt;
-use std::path::{Path, PathBuf};
-
-use figment::providers::{Format, Toml};
-use figment::value::{Dict, Map, Value};
-use figment::{Figment, Metadata, Profile, Provider};
-
-use super::secret::Secret;
 use super::settings::{self, FILE_SUFFIX, PREFIX, SETTINGS, Shape};
+use figment::{
+    Figment, Metadata, Profile, Provider,
+    providers::{Format, Toml},
+    value::{Dict, Map, Value},
+};
+use quorate_base::{secret::Secret, text::file};
+use std::{
+    collections::BTreeMap,
+    ffi::OsString,
+    fmt,
+    path::{Path, PathBuf},
+};
 
 /// Mistake in the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

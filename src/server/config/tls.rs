@@ -3,23 +3,21 @@
 
 mod any;
 pub mod in_use;
-pub mod roots;
 
-use crate::app::tls::{certificates, private_key, unreadable};
-use std::io;
-use std::net::IpAddr;
-use std::path::{Path, PathBuf};
-
+use super::{Config, Invalid, PeerSecurity, peers::is_host_name, reader::Reader};
 use jiff::Timestamp;
-use quorate_cluster::Security;
-use quorate_cluster::tls::pem::{self, FileName, PemError, Validity};
+use quorate_app::app::tls::{certificates, private_key};
+use quorate_cluster::{
+    Security,
+    tls::pem::{FileName, Validity},
+};
+use quorate_crypto::revocation::RevocationLists;
 use rustls::sign::CertifiedKey;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
-
-use super::peers::is_host_name;
-use super::reader::Reader;
-use super::{Config, Invalid, PeerSecurity};
-use crate::crypto::revocation::RevocationLists;
+use rustls_pki_types::UnixTime;
+use std::{
+    net::IpAddr,
+    path::{Path, PathBuf},
+};
 
 /// TLS files for the peer port, used on both sides of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,9 @@
 //! Settings for traces of requests.
 
-use super::{Secret, reader::Reader, site::networks, tls::check_certificates};
-use crate::{audit::Share, text::network::Network};
+use super::{reader::Reader, site::networks, tls::check_certificates};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
+use quorate_app::audit::Share;
+use quorate_base::{secret::Secret, text::network::Network};
 use reqwest::Url;
 use std::path::PathBuf;
 

@@ -12,8 +12,8 @@
 //! A connection is closed by dropping its future, and with it the socket. No other code accesses the socket, so its
 //! file descriptor can never refer to a connection that was opened later.
 
-use crate::telemetry::{self, label};
 use metrics::{counter, gauge};
+use quorate_base::telemetry::{self, label};
 use std::{
     cmp::Reverse,
     collections::{BinaryHeap, HashMap},

@@ -1,12 +1,12 @@
 //! Answers `/metrics`. What nothing else counts is measured here, once per scrape.
 
 use super::{Status, files, memory};
-use crate::{
+use actix_web::{HttpResponse, web};
+use metrics::gauge;
+use quorate_base::{
     host,
     telemetry::{self, GaugeSeries, Metrics, label},
 };
-use actix_web::{HttpResponse, web};
-use metrics::gauge;
 use quorate_raft::FormatLevel;
 use std::{io, path::Path};
 

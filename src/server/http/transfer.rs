@@ -3,30 +3,30 @@
 //! The code of the commands runs on a thread of its own, and sends its requests to this worker's application with the
 //! caller's session. So each of them is permitted, checked and recorded as if the caller had sent it.
 
-use crate::{
-    crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb},
-    identity::{base_url::BaseUrl, caller, origin::transaction::TransactionId},
-    scripts::http::{HttpClient, home::Application},
-    server::cli::{
-        admin::{
-            Session, Unreachable,
-            http::Answer,
-            transport::{LocalRequest, Transport},
-        },
-        export,
-        import::{self, sources::Sources, work::Work},
-        transfer::{
-            Item,
-            report::{Entry, Verdict},
-        },
-    },
-};
 use actix_http::{
     Payload,
     header::{CONTENT_LENGTH, HeaderName, HeaderValue},
 };
 use actix_service::Service;
 use actix_web::{HttpMessage, HttpRequest, body::to_bytes, rt, web};
+use quorate_app::{
+    identity::{base_url::BaseUrl, caller, origin::transaction::TransactionId},
+    scripts::http::{HttpClient, home::Application},
+};
+use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
+use quorate_migrate::{
+    admin::{
+        Session, Unreachable,
+        http::Answer,
+        transport::{LocalRequest, Transport},
+    },
+    export,
+    import::{self, sources::Sources, work::Work},
+    transfer::{
+        Item,
+        report::{Entry, Verdict},
+    },
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,8 +1,8 @@
 //! Byte stream of a connection, with or without TLS, that records how much the client reads.
 
 use super::connections::{Connection, Ticket};
-use crate::identity::origin::certificate::Certificate;
 use actix_web::rt::net::TcpStream;
+use quorate_app::identity::origin::certificate::Certificate;
 use std::{
     io::{self, IoSlice},
     pin::Pin,

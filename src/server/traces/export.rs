@@ -2,15 +2,15 @@
 //! no request waits for it.
 
 use super::otlp;
-use crate::{
-    app::web_client::WebClient,
-    server::config::{Traces, tls::roots},
-    telemetry::{SPANS, label, log::LogLimiter, trace::Record},
-    text::reach::Reach,
-};
+use crate::server::config::Traces;
 use actix_web::rt::{self, task::JoinHandle};
 use hyper::{Request, body::Bytes, header::CONTENT_TYPE};
 use metrics::counter;
+use quorate_app::app::{tls::roots, web_client::WebClient};
+use quorate_base::{
+    telemetry::{SPANS, label, log::LogLimiter, trace::Record},
+    text::reach::Reach,
+};
 use serde_json::Value;
 use std::{io, time::Duration};
 use tokio::{

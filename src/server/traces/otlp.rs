@@ -1,7 +1,7 @@
 //! Spans in the JSON encoding of the OpenTelemetry protocol (OTLP): ids are hexadecimal, numbers of 64 bits are strings,
 //! and enumerations are numbers.
 
-use crate::telemetry::trace::{Attribute, Record, Role};
+use quorate_base::telemetry::trace::{Attribute, Record, Role};
 use serde_json::{Value, json};
 
 /// `STATUS_CODE_ERROR`.

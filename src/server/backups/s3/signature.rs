@@ -1,10 +1,8 @@
 //! AWS Signature Version 4 for S3, in the header `Authorization`.
 
-use crate::{
-    crypto::secrets::sha256,
-    text::{hex, percent},
-};
 use aws_lc_rs::hmac::{self, HMAC_SHA256, Key};
+use quorate_base::text::{hex, percent};
+use quorate_crypto::secrets::sha256;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 

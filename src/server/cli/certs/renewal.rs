@@ -8,22 +8,19 @@
 //! | `certs renew --all` | both CAs    | either                      |
 //! | `certs retire-ca`   | the new CA  | the new CA                  |
 
-use std::fs;
-use std::io::Write;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-use clap::Subcommand;
-use quorate_cluster::tls::pem::Validity;
-use rustls::RootCertStore;
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::server::ParsedCertificate;
-use rustls_pki_types::{CertificateDer, UnixTime};
-
 use super::{CertificateFiles, Error, authority, issuer, member, names, report};
-use crate::server::cli::Exit;
-use crate::server::config::peers::is_host_name;
-use crate::server::config::tls::certificates;
+use crate::server::{cli::Exit, config::peers::is_host_name};
+use clap::Subcommand;
+use quorate_app::app::tls::certificates;
+use quorate_cluster::tls::pem::Validity;
+use rustls::{RootCertStore, client::verify_server_cert_signed_by_trust_anchor, server::ParsedCertificate};
+use rustls_pki_types::{CertificateDer, UnixTime};
+use std::{
+    fs,
+    io::Write,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 /// Commands of `quorate certs` that replace what is there.
 #[derive(Clone, Debug, Subcommand)]

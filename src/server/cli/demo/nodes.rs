@@ -1,20 +1,19 @@
 //! Processes of the demo. [`Nodes`] stops all three when it is dropped, for whatever reason the demo ends.
 
-use std::fs::{File, OpenOptions};
-use std::io::{Read, Seek, SeekFrom};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::ops::Range;
-use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
-
-use tempfile::TempDir;
-
-use super::Broken;
-use super::talk::Talk;
+use super::{Broken, talk::Talk};
 use crate::server::config::settings::PREFIX;
-use crate::server::config::{MasterKey, Secret};
+use quorate_base::secret::{MasterKey, Secret};
+use std::{
+    fs::{File, OpenOptions},
+    io::{Read, Seek, SeekFrom},
+    net::{Ipv4Addr, SocketAddr, TcpListener},
+    ops::Range,
+    os::unix::process::CommandExt,
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    time::{Duration, Instant},
+};
+use tempfile::TempDir;
 
 /// Range in which free ports are searched if none are given: first 8081 to 8083, with peer ports 8091 to 8093. All are
 /// below the ports that systems use for outgoing connections, which could otherwise take one while its node is down.

@@ -7,10 +7,7 @@
 //! | `/back`    | node 2 exchanges the code                                           |
 //! | `/refresh` | node 3 refreshes the access token                                   |
 
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
-
+use super::{Broken, nodes::random};
 use actix_web::{
     App, HttpResponse, HttpServer,
     http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION},
@@ -18,12 +15,14 @@ use actix_web::{
 };
 use askama::Template;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_crypto::secrets::sha256;
 use serde::Deserialize;
 use serde_json::Value;
-
-use super::Broken;
-use super::nodes::random;
-use crate::crypto::secrets::sha256;
+use std::{
+    net::{Ipv4Addr, SocketAddr, TcpListener},
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
 
 /// Scopes that the application asks for.
 pub(super) const SCOPE: &str = "openid profile orders";

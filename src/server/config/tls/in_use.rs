@@ -8,34 +8,37 @@
 //! | the metrics page is requested | [`CERTIFICATE_SECONDS_LEFT`], by setting                                  |
 //! | the node's terminal is closed | the node stops, because SIGHUP also signals this                          |
 
-use std::collections::HashMap;
-use std::fs;
-use std::future;
-use std::io::{self, IsTerminal};
-use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
-
+use super::{ANY_HOST, ClientTls, HttpTls, PeerTls, any::AnyCertificate, certificates, date, private_key};
+use crate::server::config::{Config, PeerSecurity};
 use arc_swap::{ArcSwap, ArcSwapOption};
 use metrics::gauge;
+use quorate_base::telemetry::CERTIFICATE_SECONDS_LEFT;
 use quorate_cluster::{Node, SecurityError, tls::Expiration};
+use quorate_crypto::revocation::RevocationLists;
 use quorate_raft::Owners;
-use rustls::client::danger::HandshakeSignatureValid;
-use rustls::crypto::CryptoProvider;
-use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{ClientHello, NoServerSessionStorage, ResolvesServerCert, WebPkiClientVerifier};
-use rustls::sign::CertifiedKey;
-use rustls::{DigitallySignedStruct, DistinguishedName, RootCertStore, ServerConfig, SignatureScheme};
+use rustls::{
+    DigitallySignedStruct, DistinguishedName, RootCertStore, ServerConfig, SignatureScheme,
+    client::danger::HandshakeSignatureValid,
+    crypto::CryptoProvider,
+    server::{
+        ClientHello, NoServerSessionStorage, ResolvesServerCert, WebPkiClientVerifier,
+        danger::{ClientCertVerified, ClientCertVerifier},
+    },
+    sign::CertifiedKey,
+};
 use rustls_pki_types::{CertificateDer, UnixTime};
-use tokio::signal::unix::{Signal, SignalKind, signal};
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
-
-use super::{ANY_HOST, ClientTls, HttpTls, PeerTls, any::AnyCertificate, certificates, date, private_key};
-use crate::{
-    crypto::revocation::RevocationLists,
-    server::config::{Config, PeerSecurity},
-    telemetry::CERTIFICATE_SECONDS_LEFT,
+use std::{
+    collections::HashMap,
+    fs, future,
+    io::{self, IsTerminal},
+    os::unix::fs::MetadataExt,
+    path::{Path, PathBuf},
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+use tokio::{
+    signal::unix::{Signal, SignalKind, signal},
+    time::{Instant, MissedTickBehavior, interval, sleep},
 };
 
 /// Interval between checks for changed files. Changed files are read after they have been unchanged for one interval,

@@ -1,0 +1,423 @@
+//! Application state shared by request handlers: consensus, read views, passwords and keys.
+//!
+//! Rule (G2): a handler that makes a security decision calls [`AppState::barrier`] once, before it reads views.
+
+pub mod difference;
+pub mod directory;
+pub mod login_limits;
+pub mod mail;
+pub mod published;
+pub mod retries;
+pub mod rules;
+pub mod site;
+pub mod staged;
+pub mod tls;
+pub mod trial;
+pub mod web_client;
+
+use crate::{
+    audit::Audit,
+    state::{
+        actors::{
+            Actors,
+            sessions::{ListSessions, Listed, PIECE, SessionSelection},
+        },
+        consensus::{Consensus, Unavailable},
+        views::{Entry, Ordered, Views},
+    },
+};
+use actix::MailboxError;
+use directory::Directories;
+use login_limits::Guard;
+use mail::Mailer;
+use quorate_base::telemetry::log::LogFormat;
+use quorate_crypto::{
+    keys::{KeyError, KeyRing, RING, Ring},
+    passwords::Passwords,
+};
+use quorate_js::Engine;
+use quorate_policy::PolicySetIndex;
+use quorate_raft::{
+    Command, DocumentKey, FormatLevel, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Session, Stamp, TokenHash,
+    Write,
+    blacklist::Spend,
+    documents::{Change, WriteDocuments},
+    events::{Announce, Event, Revocation},
+};
+use retries::{Lines, Retries};
+use rules::Rules;
+use site::SiteSettings;
+use std::{
+    hash::Hash,
+    io,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+};
+use trial::Trials;
+use web_client::WebClient;
+
+/// Application state, shared by all workers; cheap to clone.
+#[derive(Clone)]
+pub struct AppState(Arc<Parts>);
+
+/// Parts of [`AppState`].
+pub struct Parts {
+    /// Commits commands to the log.
+    pub consensus: Arc<dyn Consensus>,
+    /// Owners of the replicated state.
+    pub actors: Arc<Actors>,
+    /// Read views of the replicated state.
+    pub views: Arc<Views>,
+    /// Hashes and verifies passwords and secrets.
+    pub passwords: Passwords,
+    /// Encrypts and decrypts private keys.
+    pub keys: KeyRing,
+    /// Audit recorder.
+    pub audit: Audit,
+    /// Rules for policy evaluation.
+    pub rules: Rules,
+    /// Limits for failed attempts.
+    pub guard: Guard,
+    /// External appearance: base paths, hosts, cookies.
+    pub front: SiteSettings,
+    /// First half of `auditTrackingId`.
+    pub audit_process: u128,
+    /// Second half of `auditTrackingId`.
+    pub audit_counter: AtomicU64,
+    /// Queues for changes that lost a conflict.
+    pub lines: Lines,
+    /// Trials of configuration changes.
+    pub trials: Trials,
+    /// Engine for scripts.
+    pub scripts: Engine,
+    /// Fetches what clients publish.
+    pub web_client: WebClient,
+    /// Sends mail.
+    pub mailer: Mailer,
+    /// Asks LDAP directories.
+    pub directories: Directories,
+}
+
+/// Reason why documents were not written.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum WriteError {
+    /// Rejected by the log.
+    #[error("refused: {}", .0.label())]
+    Refused(Refusal),
+    /// No decision.
+    #[error(transparent)]
+    Unavailable(#[from] Unavailable),
+}
+
+impl AppState {
+    /// Creates the state from its parts.
+    pub fn new(parts: Parts) -> Self {
+        Self(Arc::new(parts))
+    }
+
+    /// Creates a state with the same settings on other replicated data. Nothing that happens there is recorded.
+    ///
+    /// # Errors
+    /// If the system cannot start a thread.
+    pub fn over(
+        &self,
+        consensus: Arc<dyn Consensus>,
+        actors: Arc<Actors>,
+        views: Arc<Views>,
+        passwords: Passwords,
+    ) -> io::Result<Self> {
+        let Parts { keys, rules, guard, front, audit_process, scripts, web_client, directories, .. } = &*self.0;
+        Ok(Self::new(Parts {
+            consensus,
+            actors,
+            views,
+            passwords,
+            keys: keys.clone(),
+            audit: Audit::start(Default::default(), LogFormat::Text)?,
+            rules: Rules::new(&rules::RuleSettings { strict: rules.strict, ..Default::default() }),
+            guard: guard.clone(),
+            front: front.clone(),
+            audit_process: *audit_process,
+            audit_counter: AtomicU64::new(1),
+            lines: Lines::default(),
+            trials: Trials::default(),
+            scripts: scripts.clone(),
+            web_client: web_client.clone(),
+            mailer: Mailer::mute(),
+            directories: directories.clone(),
+        }))
+    }
+
+    /// Returns the owners of the replicated state.
+    pub fn actors(&self) -> &Actors {
+        &self.0.actors
+    }
+
+    /// Returns the engine for scripts.
+    pub fn scripts(&self) -> &Engine {
+        &self.0.scripts
+    }
+
+    /// Returns the client that fetches what clients publish.
+    pub fn web_client(&self) -> &WebClient {
+        &self.0.web_client
+    }
+
+    /// Returns what sends mail.
+    pub fn mailer(&self) -> &Mailer {
+        &self.0.mailer
+    }
+
+    /// Returns what asks LDAP directories.
+    pub fn directories(&self) -> &Directories {
+        &self.0.directories
+    }
+
+    /// Returns the trials.
+    pub fn trials(&self) -> &Trials {
+        &self.0.trials
+    }
+
+    /// Returns the read views. See the rule in the module.
+    pub fn views(&self) -> &Arc<Views> {
+        &self.0.views
+    }
+
+    /// Returns the service for passwords and client secrets.
+    pub fn passwords(&self) -> &Passwords {
+        &self.0.passwords
+    }
+
+    /// Removes cached secrets of clients that were deleted or changed (G8).
+    pub fn forget_secrets(&self) {
+        let views = self.views();
+        self.passwords().forget(|key| views.entry(key).map(|entry| entry.document.revision));
+    }
+
+    /// Returns the service that encrypts signing keys.
+    pub fn keys(&self) -> &KeyRing {
+        &self.0.keys
+    }
+
+    /// Returns the cluster's decrypted keys, parsed once per revision.
+    ///
+    /// # Errors
+    /// [`KeyError`] if this node cannot decrypt them.
+    pub fn ring(&self) -> Result<Arc<Ring>, KeyError> {
+        let entry = self.document(&RealmPath::root(), Kind::Keys, RING).ok_or(KeyError::Missing)?;
+        let loaded = entry.typed(|json| self.keys().load_watched(json).map(Arc::new));
+        Result::clone(&loaded)
+    }
+
+    /// Returns the audit recorder.
+    pub fn audit(&self) -> &Audit {
+        &self.0.audit
+    }
+
+    /// Returns the rules for policy evaluation.
+    pub fn rules(&self) -> &Rules {
+        &self.0.rules
+    }
+
+    /// Returns the limits for failed attempts.
+    pub fn guard(&self) -> &Guard {
+        &self.0.guard
+    }
+
+    /// Whether this node has applied the entry at `revision`. Before it returns false, it appends one more entry,
+    /// because after a snapshot the views do not know their position.
+    ///
+    /// # Errors
+    /// Without quorum.
+    pub async fn has_reached(&self, revision: Seq) -> Result<bool, Unavailable> {
+        if self.0.views.applied() >= revision {
+            return Ok(true);
+        }
+        self.propose(Command::Tick).await?;
+        Ok(self.0.views.applied() >= revision)
+    }
+
+    /// Returns the external appearance.
+    pub fn front(&self) -> &SiteSettings {
+        &self.0.front
+    }
+
+    /// Waits until the views show everything that was acknowledged before this call (read barrier).
+    ///
+    /// # Errors
+    /// Without quorum: respond with 503 (G7), and do not use the views.
+    pub async fn barrier(&self) -> Result<(), Unavailable> {
+        self.0.consensus.barrier().await
+    }
+
+    /// Proposes a command to the log. Its changes are recorded in the audit once the log has accepted them.
+    ///
+    /// # Errors
+    /// If there is no answer. A rejection is not an error but an [`Outcome::Refused`]. [`Unavailable::Overloaded`] also
+    /// if the change cannot be recorded and the settings require that.
+    pub async fn propose(&self, command: Command) -> Result<Outcome, Unavailable> {
+        let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
+        let outcome = self.0.consensus.propose(command).await?;
+        if let Some(pending) = pending {
+            pending.record(&outcome);
+        }
+        Ok(outcome)
+    }
+
+    /// Proposes a revocation, and tells the streams of its realm in the same entry. While the realm has none, the entry
+    /// is one that every release can read (G10). If the first stream was opened meanwhile, a second entry tells it.
+    ///
+    /// # Errors
+    /// As [`Self::propose`].
+    pub async fn revoke(&self, revocation: Revocation, event: Event) -> Result<Outcome, Unavailable> {
+        let has_streams = || self.0.views.feed(&event.realm).is_some();
+        if !has_streams() {
+            let outcome = self.propose(revocation.clone().into()).await?;
+            if outcome != Outcome::Done || !has_streams() {
+                return Ok(outcome);
+            }
+        }
+        self.propose(Command::Announce(Box::new(Announce { revocation, event }))).await
+    }
+
+    /// Records in the log that something was used that counts once, such as a signed statement. Returns false if it was
+    /// used before, on whatever node, or if `until` has passed. Then the record disappears.
+    ///
+    /// # Errors
+    /// Without a decision.
+    pub async fn use_up(&self, hash: TokenHash, until: Stamp) -> Result<bool, Unavailable> {
+        match self.propose(Command::Spend(Spend { hash, until })).await? {
+            Outcome::Done => Ok(true),
+            Outcome::Refused(Refusal::Replayed | Refusal::Expired) => Ok(false),
+            Outcome::Refused(_) => Err(Unavailable::Overloaded),
+            Outcome::Issued { .. } | Outcome::Written(_) => Err(Unavailable::Unknown),
+        }
+    }
+
+    /// See [`Consensus::survey`].
+    pub async fn survey(&self) -> serde_json::Value {
+        self.0.consensus.survey().await
+    }
+
+    /// See [`Consensus::ask_others`].
+    pub async fn ask_others(&self, question: serde_json::Value) -> Vec<(u64, serde_json::Value)> {
+        self.0.consensus.ask_others(question).await
+    }
+
+    /// Returns the format level of the cluster. A feature whose data older nodes would misread must check it (ADR 35).
+    pub fn format_level(&self) -> FormatLevel {
+        self.0.views.format_level()
+    }
+
+    /// See [`Consensus::raise_format_level`].
+    ///
+    /// # Errors
+    /// The reason why the level cannot be raised now.
+    pub async fn raise_format_level(&self) -> Result<(), String> {
+        self.0.consensus.raise_format_level().await
+    }
+
+    /// Writes all documents or none.
+    ///
+    /// # Errors
+    /// If a precondition or reference does not hold, or without a decision.
+    pub async fn write(&self, writes: Vec<Write>) -> Result<Vec<Seq>, WriteError> {
+        match self.propose(Command::WriteDocuments(WriteDocuments(writes))).await? {
+            Outcome::Written(revisions) => Ok(revisions),
+            Outcome::Refused(refusal) => Err(WriteError::Refused(refusal)),
+            Outcome::Done | Outcome::Issued { .. } => unreachable!("documents are written or refused"),
+        }
+    }
+
+    /// Returns the attempts for a change of `what` that reads before it writes.
+    pub fn retries(&self, what: &(impl Hash + ?Sized)) -> Retries<'_> {
+        self.0.lines.retries(self, what)
+    }
+
+    /// Returns a document.
+    pub fn document(&self, realm: &RealmPath, kind: Kind, id: &str) -> Option<Arc<Entry>> {
+        self.0.views.document(realm, kind, id)
+    }
+
+    /// Returns all documents of a kind in a realm, sorted by id.
+    pub fn rows(&self, realm: &RealmPath, kind: Kind) -> Ordered {
+        self.0.views.rows(realm, kind)
+    }
+
+    /// Returns at most `most` valid sessions, without a scan over others.
+    ///
+    /// # Errors
+    /// [`Unavailable::Overloaded`] if the owner's mailbox is full.
+    pub async fn sessions_of(&self, whose: SessionSelection, most: usize) -> Result<Listed, Unavailable> {
+        self.search_sessions(whose, most, |_| true).await
+    }
+
+    /// Returns at most `most` valid sessions that fit. Reads them in pieces, between which other work goes on.
+    ///
+    /// # Errors
+    /// As [`Self::sessions_of`].
+    pub async fn search_sessions(
+        &self,
+        whose: SessionSelection,
+        most: usize,
+        fits: impl Fn(&Session) -> bool,
+    ) -> Result<Listed, Unavailable> {
+        let (mut found, mut after) = (Vec::new(), None);
+        loop {
+            let piece = self.list_sessions(ListSessions { whose: whose.clone(), after }).await?;
+            after = piece.get(PIECE - 1).map(|(hash, session)| (session.data.subject.clone(), *hash));
+            found.extend(piece.into_iter().filter(|(_, session)| fits(session)).take(most - found.len()));
+            if after.is_none() || found.len() == most {
+                return Ok(found);
+            }
+            // The owner may have answered before this task began to wait.
+            tokio::task::yield_now().await;
+        }
+    }
+
+    async fn list_sessions(&self, question: ListSessions) -> Result<Listed, Unavailable> {
+        let owner = self.0.actors.sessions();
+        if !owner.connected() {
+            return Err(Unavailable::NoQuorum);
+        }
+        match tokio::time::timeout(std::time::Duration::from_secs(2), owner.send(question)).await {
+            Ok(Ok(listed)) => Ok(listed),
+            Ok(Err(MailboxError::Closed)) => Err(Unavailable::NoQuorum),
+            Ok(Err(MailboxError::Timeout)) | Err(_) => Err(Unavailable::Overloaded),
+        }
+    }
+
+    /// Returns a compiled policy set.
+    pub fn policy_set(&self, realm: &RealmPath, name: &str) -> Option<Arc<PolicySetIndex>> {
+        self.0.views.policy_set(realm, name)
+    }
+
+    /// Whether a realm exists.
+    pub fn realm_exists(&self, realm: &RealmPath) -> bool {
+        *realm == RealmPath::root() || self.document(&RealmPath::root(), Kind::Realm, realm.as_str()).is_some()
+    }
+
+    /// Returns the two halves of a new `auditTrackingId`.
+    pub fn next_audit(&self) -> (u128, u64) {
+        (self.0.audit_process, self.0.audit_counter.fetch_add(1, Ordering::Relaxed))
+    }
+}
+
+/// Creates a write that creates or replaces a document.
+pub fn put(
+    key: DocumentKey,
+    when: Precondition,
+    body: &serde_json::Value,
+    references: Vec<DocumentKey>,
+    fence: bool,
+) -> Write {
+    let body = Arc::from(body.to_string().into_bytes());
+    Write { key, when, change: Change::Put { body, references, fence } }
+}
+
+/// Creates a write that deletes a document.
+pub fn delete(key: DocumentKey, when: Precondition) -> Write {
+    Write { key, when, change: Change::Delete }
+}

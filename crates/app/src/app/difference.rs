@@ -1,0 +1,89 @@
+//! Difference between two versions of a stored document. Times and authors of writes do not count, and neither does a
+//! secret that was only encrypted anew.
+
+use crate::{audit::change::changed, state::views::Object};
+use quorate_crypto::{
+    keys::KeyRing,
+    sealed::{Place, SUFFIX},
+    secrets::sha256,
+};
+use quorate_raft::DocumentKey;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Members that a write sets by itself.
+const STAMPS: [&str; 5] = ["lastModified", "lastModifiedBy", "lastModifiedDate", "modifyTimestamp", "_former"];
+
+/// Members with the hash of a password, which the REST API calls by the last of these names.
+const VERIFIERS: [&str; 2] = ["_verifier", "userpassword"];
+
+/// Names of the members that differ.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct DocumentDifference {
+    /// Members that are no secrets.
+    pub members: Vec<String>,
+    /// Secrets and passwords.
+    pub secrets: Vec<String>,
+}
+
+impl DocumentDifference {
+    /// Compares two bodies of the document `key`; `None` stands for a document that does not exist.
+    pub fn between(keys: &KeyRing, key: &DocumentKey, before: Option<&[u8]>, after: Option<&[u8]>) -> Self {
+        let [(before, former), (after, current)] = [before, after].map(|body| {
+            let mut members: Object = body.and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
+            members.retain(|name, _| !STAMPS.contains(&name.as_str()));
+            let mut secrets = Secrets { keys, key, digests: BTreeMap::new() };
+            let mut members = Value::Object(members);
+            secrets.take(&mut members, "");
+            (members, secrets.digests)
+        });
+        let names: BTreeSet<&String> = former.keys().chain(current.keys()).collect();
+        let secrets = names.into_iter().filter(|name| former.get(*name) != current.get(*name));
+        Self { members: changed(Some(&before), Some(&after)), secrets: secrets.cloned().collect() }
+    }
+
+    /// Whether both versions mean the same.
+    pub fn is_none(&self) -> bool {
+        self.members.is_empty() && self.secrets.is_empty()
+    }
+}
+
+/// Digests of the secrets of a document, by path.
+struct Secrets<'s> {
+    keys: &'s KeyRing,
+    key: &'s DocumentKey,
+    digests: BTreeMap<String, [u8; 32]>,
+}
+
+impl Secrets<'_> {
+    /// Moves the secrets out of `value`, which lies at `path`.
+    fn take(&mut self, value: &mut Value, path: &str) {
+        match value {
+            Value::Object(members) => {
+                members.retain(|name, member| match (name.strip_suffix(SUFFIX), member.as_str()) {
+                    (Some(name), Some(sealed)) => {
+                        let whole = format!("{path}{name}");
+                        // Secrets of services are bound to their name, those of nodes to their path.
+                        let open = |attribute: &str| Place { key: self.key, attribute }.open(self.keys, sealed).ok();
+                        let opened = open(&whole).or_else(|| open(name));
+                        let digest = sha256(opened.as_ref().map_or(sealed, |secret| secret.as_str()).as_bytes());
+                        self.digests.insert(whole, digest);
+                        false
+                    }
+                    (None, Some(verifier)) if path.is_empty() && VERIFIERS.contains(&name.as_str()) => {
+                        self.digests.insert(VERIFIERS[1].to_owned(), sha256(verifier.as_bytes()));
+                        false
+                    }
+                    _ => {
+                        self.take(member, &format!("{path}{name}/"));
+                        true
+                    }
+                })
+            }
+            Value::Array(items) => {
+                items.iter_mut().enumerate().for_each(|(n, item)| self.take(item, &format!("{path}{n}/")));
+            }
+            _ => {}
+        }
+    }
+}

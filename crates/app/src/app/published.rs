@@ -1,0 +1,118 @@
+//! Documents that others publish, such as their public keys: fetched when they are needed, and kept for a while.
+//!
+//! | requirement                                                  | implemented in      |
+//! |--------------------------------------------------------------|---------------------|
+//! | a document is kept for its time, and for a day if its server is down | `STALE`     |
+//! | one that does not serve is fetched again, but not too often  | [`Published::find`] |
+//! | only https, to other machines; size and time are limited     | `Published::fetch`  |
+
+use super::AppState;
+use quorate_base::telemetry::log::LogLimiter;
+use quorate_crypto::jose::KeySet;
+use reqwest::Url;
+use std::{
+    fmt,
+    sync::{Arc, LazyLock, PoisonError, RwLock},
+    time::{Duration, Instant},
+};
+use tokio::sync::Mutex;
+
+/// Largest document that is fetched, bytes.
+const MAX_BYTES: usize = 256 << 10;
+
+/// Time for which a document is used although it cannot be fetched again.
+const STALE: Duration = Duration::from_secs(24 * 3600);
+
+/// Shortest time between two fetches, whatever the configuration says.
+const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Properties of a type of document.
+#[derive(Debug)]
+pub struct Format<T> {
+    /// Media types.
+    pub accept: &'static str,
+    /// Reads a document; `None` if it is of another type.
+    pub parse: fn(&[u8]) -> Option<T>,
+    /// Message for a document that cannot be read.
+    pub unreadable: &'static str,
+    /// Message if there is none, with the place to look at.
+    pub advice: &'static str,
+}
+
+/// Format of public keys (RFC 7517 §5).
+pub const KEY_SETS: Format<KeySet> = Format {
+    accept: "application/jwk-set+json, application/json",
+    parse: KeySet::parse,
+    unreadable: "the response is no JWK set, or has over 100 keys",
+    advice: "public keys cannot be fetched",
+};
+
+/// Document at a URL, as far as it was fetched.
+pub struct Published<T: 'static> {
+    url: Url,
+    format: &'static Format<T>,
+    max_age: Duration,
+    /// Shortest time between two fetches.
+    pause: Duration,
+    fetched: RwLock<Option<(Instant, Arc<T>)>>,
+    /// Time of the last fetch. The request that fetches holds the lock, and the others wait for the result.
+    last_try: Mutex<Option<Instant>>,
+}
+
+impl<T> fmt::Debug for Published<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Published").field("url", &self.url.as_str()).finish_non_exhaustive()
+    }
+}
+
+impl<T> Published<T> {
+    /// Names a document. It is fetched when somebody needs it.
+    pub fn new(url: Url, format: &'static Format<T>, max_age: Duration, pause: Duration) -> Self {
+        let pause = pause.max(SHORTEST_PAUSE);
+        Self { url, format, max_age, pause, fetched: RwLock::default(), last_try: Mutex::default() }
+    }
+
+    /// Returns the document if it serves the purpose.
+    pub async fn find(&self, app: &AppState, serves: impl Fn(&T) -> bool) -> Option<Arc<T>> {
+        let known = |max_age: Duration| {
+            // The value is only ever replaced as a whole, so it is valid even if the lock is poisoned.
+            let fetched = self.fetched.read().unwrap_or_else(PoisonError::into_inner).clone();
+            let fresh = fetched.filter(|(at, _)| at.elapsed() <= max_age);
+            fresh.map(|(_, document)| document).filter(|document| serves(document))
+        };
+        if let Some(document) = known(self.max_age) {
+            return Some(document);
+        }
+        let mut last_try = self.last_try.lock().await;
+        if let Some(document) = known(self.max_age) {
+            return Some(document);
+        }
+        if last_try.is_none_or(|at| at.elapsed() >= self.pause) {
+            *last_try = Some(Instant::now());
+            match Box::pin(self.fetch(app)).await {
+                Ok(document) => {
+                    let fetched = Some((Instant::now(), Arc::new(document)));
+                    *self.fetched.write().unwrap_or_else(PoisonError::into_inner) = fetched;
+                }
+                Err(cause) => self.report(&cause),
+            }
+        }
+        known(STALE)
+    }
+
+    async fn fetch(&self, app: &AppState) -> Result<T, String> {
+        if !app.front().may_call(self.url.as_str()) {
+            return Err("only https is allowed".into());
+        }
+        let text = app.web_client().fetch(self.url.as_str(), self.format.accept, MAX_BYTES).await?;
+        (self.format.parse)(&text).ok_or_else(|| self.format.unreadable.into())
+    }
+
+    fn report(&self, cause: &str) {
+        static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
+        let (host, advice) = (self.url.host_str().unwrap_or_default(), self.format.advice);
+        if TOLD.is_due((host, cause, advice)).is_some() {
+            tracing::warn!(host, cause, "{advice}");
+        }
+    }
+}

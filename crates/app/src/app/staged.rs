@@ -1,0 +1,136 @@
+//! Writes that are too large for one log entry, and still happen all or none (ADR 36).
+//!
+//! They are stored in parts, as documents that mean nothing to anybody. One last entry unpacks all parts.
+
+use super::{AppState, WriteError, delete};
+use crate::state::consensus::Unavailable;
+use quorate_base::host;
+use quorate_raft::{
+    Command, DocumentKey, FormatLevel, Kind, Outcome, Precondition, RealmPath, Write, codec,
+    documents::{Change, WriteDocuments},
+};
+
+const FOLDER: &str = "staged/";
+
+/// Size to which a part is filled, in bytes. Heartbeats wait while a node stores a large entry.
+const PART_BYTES: usize = 128 << 10;
+
+/// Maximum size of all parts, in bytes. Every node unpacks them within one log entry.
+pub const MAX_STAGED_BYTES: usize = 64 << 20;
+
+/// Age at which parts are taken as left behind by a node that died, in seconds.
+const ABANDONED_SECS: u64 = 600;
+
+/// Divides writes into parts, keeping their order.
+fn parts(writes: &[Write]) -> Result<Vec<&[Write]>, Unavailable> {
+    let (mut parts, mut start, mut filled, mut total) = (Vec::new(), 0, 0, 0);
+    for (n, write) in writes.iter().enumerate() {
+        let bytes = codec::encode(write).map_err(|_| Unavailable::TooLarge)?.len();
+        if filled > 0 && filled + bytes > PART_BYTES {
+            parts.extend(writes.get(start..n));
+            (start, filled) = (n, 0);
+        }
+        filled += bytes;
+        total += bytes;
+    }
+    parts.extend(writes.get(start..));
+    if total > MAX_STAGED_BYTES { Err(Unavailable::TooLarge) } else { Ok(parts) }
+}
+
+impl AppState {
+    /// Writes all documents or none, like [`write`](Self::write), up to [`MAX_STAGED_BYTES`].
+    ///
+    /// # Errors
+    /// As [`write`](Self::write). Below format level 2, the writes must fit one log entry.
+    pub async fn write_large(&self, writes: Vec<Write>) -> Result<(), WriteError> {
+        self.remove_abandoned().await;
+        let parts = parts(&writes)?;
+        if parts.len() == 1 || self.format_level() < FormatLevel::L2 {
+            return self.write(writes).await.map(drop);
+        }
+        let name = format!("{FOLDER}{}/{:032x}", self.views().now().unix_secs(), host::random_id());
+        let key = |n: usize| DocumentKey::new(&RealmPath::root(), Kind::Settings, &format!("{name}/{n}"));
+        let keys: Vec<DocumentKey> = (0..parts.len()).map(key).collect();
+        let written = async {
+            for (key, part) in keys.iter().zip(&parts) {
+                let body = codec::encode(*part).map_err(|_| Unavailable::TooLarge)?.into();
+                let change = Change::Put { body, references: Vec::new(), fence: false };
+                self.unrecorded(vec![Write { key: key.clone(), when: Precondition::Absent, change }]).await?;
+            }
+            let meant = Command::WriteDocuments(WriteDocuments(writes.clone()));
+            let pending = self.audit().observe(self.views(), &meant).map_err(|_| Unavailable::Overloaded)?;
+            let unpack =
+                |key: &DocumentKey| Write { key: key.clone(), when: Precondition::Any, change: Change::Unpack };
+            let outcome = self.unrecorded(keys.iter().map(unpack).collect()).await?;
+            if let Some(pending) = pending {
+                pending.record(&outcome);
+            }
+            Ok::<(), WriteError>(())
+        };
+        let written = written.await;
+        if written.is_err() {
+            // Safe even if the last entry is still on its way: it is refused once a part is missing.
+            self.remove_parts(|id| id.starts_with(&name)).await;
+        }
+        written
+    }
+
+    /// Writes documents without an audit event.
+    async fn unrecorded(&self, writes: Vec<Write>) -> Result<Outcome, WriteError> {
+        match self.0.consensus.propose(Command::WriteDocuments(WriteDocuments(writes))).await? {
+            Outcome::Refused(refusal) => Err(WriteError::Refused(refusal)),
+            outcome => Ok(outcome),
+        }
+    }
+
+    async fn remove_abandoned(&self) {
+        let now = self.views().now().unix_secs();
+        let since = |id: &str| id.split('/').nth(1)?.parse::<u64>().ok();
+        self.remove_parts(|id| since(id).is_some_and(|since| since + ABANDONED_SECS < now)).await;
+    }
+
+    /// Deletes the parts with such ids. Those that cannot be deleted now are removed by a later write.
+    async fn remove_parts(&self, is_meant: impl Fn(&str) -> bool) {
+        let root = RealmPath::root();
+        let rows = self.rows(&root, Kind::Settings);
+        let own = rows.since(FOLDER).take_while(|row| row.id.starts_with(FOLDER)).filter(|row| is_meant(&row.id));
+        let writes: Vec<Write> =
+            own.map(|row| delete(DocumentKey::new(&root, Kind::Settings, &row.id), Precondition::Any)).collect();
+        if !writes.is_empty() {
+            drop(self.unrecorded(writes).await);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{app::put, testing};
+    use quorate_raft::Refusal;
+    use serde_json::json;
+
+    fn key(id: &str) -> DocumentKey {
+        DocumentKey::new(&RealmPath::root(), Kind::Settings, id)
+    }
+
+    #[actix_web::test]
+    async fn large_writes_happen_all_or_none_and_leave_no_parts() {
+        let (app, _) = testing::app().await;
+        let large = |id: &str, when| put(key(id), when, &json!("x".repeat(PART_BYTES * 2 / 3)), Vec::new(), false);
+        let found = || {
+            let rows = app.rows(&RealmPath::root(), Kind::Settings);
+            let own = rows.iter().filter(|row| row.id.len() == 1 || row.id.starts_with(FOLDER));
+            own.map(|row| (row.id.to_string(), row.entry.document.revision)).collect::<Vec<_>>()
+        };
+        app.write(vec![large("staged/1/of-a-dead-node/0", Precondition::Absent)]).await.expect("written");
+
+        let writes = |last| vec![large("a", Precondition::Absent), large("b", Precondition::Absent), large("c", last)];
+        let refused = app.write_large(writes(Precondition::Present)).await;
+        assert_eq!(refused, Err(WriteError::Refused(Refusal::Missing(key("c")))));
+        assert_eq!(found(), []);
+
+        app.write_large(writes(Precondition::Absent)).await.expect("written");
+        let revision = found()[0].1;
+        assert_eq!(found(), ["a", "b", "c"].map(|id| (id.to_owned(), revision)), "one entry wrote them");
+    }
+}

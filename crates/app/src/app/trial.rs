@@ -1,0 +1,231 @@
+//! Trials: changes are tested on a temporary copy of the documents that only the caller can see.
+//!
+//! A copy is an in-memory cluster of one node, with the same handlers, owners and views as other requests. A change
+//! that is rejected or adapted in a trial would be rejected or adapted in production for the same reason. A copy
+//! contains no tokens and only the caller's session, accepts no password
+//! ([`Passwords::blind`](quorate_crypto::passwords::Passwords::blind)), and records nothing.
+//!
+//! A trial of files ([`Purpose`]) also keeps its [`writes`]. So it can tell what they change, and they can be made in the
+//! cluster, all or none (ADR 36).
+
+pub mod writes;
+
+use crate::{
+    app::AppState,
+    state::{
+        actors::Actors,
+        consensus::{Consensus, Solo, Unavailable},
+        views::Views,
+    },
+};
+use actix::Arbiter;
+use actix_web::rt;
+use futures_util::{FutureExt, future::BoxFuture};
+use quorate_base::host;
+use quorate_crypto::passwords::NewSecrets;
+use quorate_raft::{
+    Command, Outcome, Owned, Owners, Seq, SessionData, State, TokenHash, codec, limits::MAX_DRAFT_BYTES, owners::Clock,
+    sessions::CreateSession,
+};
+use std::{
+    collections::HashMap,
+    io,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use writes::TrialWrites;
+
+/// Maximum number of concurrent trials on a node. Each copies the node's index of documents, but not their content.
+pub const MOST: usize = 2;
+
+/// Time after the last request at which a trial ends.
+const IDLE: Duration = Duration::from_secs(120);
+
+/// Trials of a node.
+#[derive(Clone)]
+pub struct Trials(Arc<Shared>);
+
+struct Shared {
+    running: Mutex<HashMap<String, Trial>>,
+    room: Arc<Semaphore>,
+}
+
+/// Use of a trial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Shows how requests would be answered.
+    DryRun,
+    /// Also deletes, compares secrets, and tells which documents change.
+    Plan,
+    /// Like a plan, and can be committed.
+    Apply,
+}
+
+impl Purpose {
+    /// Returns the name in requests.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::DryRun => "dryRun",
+            Self::Plan => "plan",
+            Self::Apply => "apply",
+        }
+    }
+}
+
+/// State of a trial.
+#[derive(Clone)]
+pub struct TrialState {
+    /// Application state on the copy.
+    pub app: AppState,
+    /// Use of the trial.
+    pub purpose: Purpose,
+    /// Writes so far; a dry run keeps none.
+    pub writes: Option<Arc<TrialWrites>>,
+}
+
+struct Trial {
+    state: TrialState,
+    /// Session that began the trial.
+    owner: TokenHash,
+    used: Instant,
+    _room: OwnedSemaphorePermit,
+}
+
+/// Reason why no trial was started.
+#[derive(Debug, thiserror::Error)]
+pub enum NotBegun {
+    /// The maximum number of trials is running.
+    #[error("{MOST} trials are running on this node: wait for one to end")]
+    Full,
+    /// Without quorum, the documents are not known to be current.
+    #[error(transparent)]
+    Unavailable(#[from] Unavailable),
+    /// The system cannot start a thread.
+    #[error(transparent)]
+    System(#[from] io::Error),
+}
+
+impl Default for Trials {
+    fn default() -> Self {
+        Self(Arc::new(Shared { running: Mutex::default(), room: Arc::new(Semaphore::new(MOST)) }))
+    }
+}
+
+impl Trials {
+    fn running(&self) -> MutexGuard<'_, HashMap<String, Trial>> {
+        self.0.running.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Begins a trial on the current state of `app`, for `owner`. Returns its id. `session` is the owner's session,
+    /// unless it is client-based. Pass the read barrier first.
+    ///
+    /// # Errors
+    /// See [`NotBegun`].
+    pub async fn begin(
+        &self,
+        app: &AppState,
+        owner: TokenHash,
+        session: Option<Arc<SessionData>>,
+        purpose: Purpose,
+    ) -> Result<String, NotBegun> {
+        let room = self.0.room.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;
+        let state = copy(app, purpose).await?;
+        if let Some(data) = session {
+            state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
+        }
+        let id = format!("{:032x}", host::random_id());
+        self.running().insert(id.clone(), Trial { state, owner, used: Instant::now(), _room: room });
+        let trials = self.clone();
+        rt::spawn(async move {
+            while trials.has_some() {
+                rt::time::sleep(IDLE / 4).await;
+            }
+        });
+        Ok(id)
+    }
+
+    /// Returns the state of a trial that `owner` began.
+    pub fn find(&self, id: &str, owner: &TokenHash) -> Option<TrialState> {
+        let mut running = self.running();
+        let trial = running.get_mut(id).filter(|trial| trial.owner == *owner)?;
+        trial.used = Instant::now();
+        Some(trial.state.clone())
+    }
+
+    /// Ends a trial that `owner` began; returns whether it existed.
+    pub fn end(&self, id: &str, owner: &TokenHash) -> bool {
+        let mut running = self.running();
+        let is_there = running.get(id).is_some_and(|trial| trial.owner == *owner);
+        is_there && running.remove(id).is_some()
+    }
+
+    /// Removes idle trials; returns whether any is left.
+    fn has_some(&self) -> bool {
+        let mut running = self.running();
+        running.retain(|_, trial| trial.used.elapsed() < IDLE);
+        !running.is_empty()
+    }
+}
+
+/// Creates a state on a copy of the documents.
+async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> {
+    let documents = app.actors().copy_of_documents().await;
+    let writes = (purpose != Purpose::DryRun).then(|| Arc::new(TrialWrites::on(documents.frozen())));
+    let passwords = match purpose {
+        Purpose::DryRun => app.passwords().blind()?,
+        Purpose::Plan => app.passwords().for_files(NewSecrets::Dropped)?,
+        Purpose::Apply => app.passwords().for_files(NewSecrets::Hashed)?,
+    };
+    let last = documents.iter().filter_map(|(_, document)| Some(document?.revision)).max().unwrap_or(Seq(0));
+    let clock = Clock::at(documents.now());
+    // Uses its own thread: publishing all documents takes a while, and must not delay the node's owners.
+    let arbiter = Arbiter::new();
+    let views = Arc::new(Views::default());
+    let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or_else(|| io::Error::other("no thread"))?;
+    let actors = Arc::new(actors);
+    actors.install(State { documents, ..State::default() }).await;
+    let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone() };
+    Ok(TrialState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
+}
+
+/// Log of a trial. When it is dropped, the thread of the owners ends.
+struct Log {
+    solo: Solo,
+    arbiter: Arbiter,
+    writes: Option<Arc<TrialWrites>>,
+}
+
+impl Consensus for Log {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
+        let decided = async move {
+            if !codec::encode(&command).is_ok_and(|bytes| bytes.len() <= MAX_DRAFT_BYTES) {
+                return Err(Unavailable::TooLarge);
+            }
+            let outcome = self.solo.decide(command.clone(), host::now()).await?;
+            if let (Some(kept), Command::WriteDocuments(writes), Outcome::Written(_)) =
+                (&self.writes, command, &outcome)
+            {
+                kept.add(writes.0);
+            }
+            Ok(outcome)
+        };
+        decided.boxed()
+    }
+
+    fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+        async { Ok(()) }.boxed()
+    }
+}
+
+impl Drop for Log {
+    fn drop(&mut self) {
+        self.arbiter.stop();
+    }
+}
+
+/// Path of trials, below `/json`.
+pub const PATH: &str = "/global-config/trials";
+
+/// Error message for an unknown trial.
+pub const ENDED: &str = "This node has no such trial.";

@@ -1,0 +1,93 @@
+//! Initial content of a cluster: settings, administrator, built-in policy objects, journeys and chains, signing keys.
+//! It is written once, in one log entry, by the first node that succeeds: every write requires that the document does
+//! not exist. A cluster restored from a backup lacks only the keys, and gets new ones.
+
+use crate::{
+    app::{AppState, WriteError, put},
+    identity::base_url::{ClusterSettings, SETTINGS},
+    state::{
+        consensus::Unavailable,
+        principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
+    },
+};
+use quorate_crypto::keys::{KeyError, RING};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Refusal, Write, formats};
+use serde_json::json;
+
+/// Reason why a cluster could not be set up.
+#[derive(Debug, thiserror::Error)]
+pub enum BootstrapError {
+    /// No decision; a retry is possible.
+    #[error(transparent)]
+    Unavailable(#[from] Unavailable),
+    /// Keys cannot be created.
+    #[error(transparent)]
+    Keys(#[from] KeyError),
+}
+
+fn is_founded(app: &AppState) -> bool {
+    app.document(&RealmPath::root(), Kind::Settings, SETTINGS).is_some()
+}
+
+fn has_keys(app: &AppState) -> bool {
+    app.document(&RealmPath::root(), Kind::Keys, RING).is_some()
+}
+
+/// Whether the cluster is set up, according to this node's views.
+pub fn is_done(app: &AppState) -> bool {
+    is_founded(app) && has_keys(app)
+}
+
+/// Sets up the cluster if necessary, with the `built_in` objects of the top-level realm. Returns whether this call created the administrator.
+///
+/// # Errors
+/// See [`BootstrapError`]. The call can be repeated.
+pub async fn run(
+    app: &AppState,
+    settings: &ClusterSettings,
+    password: &str,
+    built_in: impl FnOnce(&RealmPath) -> Vec<Write>,
+) -> Result<bool, BootstrapError> {
+    app.barrier().await?;
+    if is_done(app) {
+        return Ok(false);
+    }
+    let root = RealmPath::root();
+    let first = |kind, id, body: &serde_json::Value| {
+        put(DocumentKey::new(&root, kind, id), Precondition::Absent, body, Vec::new(), false)
+    };
+    let mut writes = Vec::new();
+    let founding = !is_founded(app);
+    if founding {
+        let administrator = json!({
+            "username": ADMINISTRATOR,
+            "universalid": [format!("id={ADMINISTRATOR_ID},ou=user,ou=am-config")],
+            "inetUserStatus": ["Active"],
+            "roles": ["ui-global-admin", "ui-realm-admin"],
+            "userpassword": app.passwords().hash_verbatim(password).await.map_err(Unavailable::from)?,
+        });
+        writes.push(first(Kind::Settings, SETTINGS, &json!(settings)));
+        writes.push(first(Kind::User, ADMINISTRATOR_ID, &administrator));
+        writes.extend(built_in(&root));
+    }
+    if !has_keys(app) {
+        writes.push(first(Kind::Keys, RING, &app.keys().generate()?));
+    }
+    // A new or restored cluster has no earlier release to roll back to.
+    if let Err(reason) = app.raise_format_level().await {
+        tracing::warn!(
+            reason,
+            "the cluster starts below this release's format level; run `quorate cluster upgrade` later"
+        );
+    }
+    // Every node that can take part in founding a cluster supports level 2.
+    if app.format_level() < FormatLevel::L2 {
+        writes.push(formats::raise_to_level_2());
+    }
+    match app.write(writes).await {
+        Ok(_) => Ok(founding),
+        Err(WriteError::Refused(Refusal::Exists(_))) => Ok(false),
+        Err(WriteError::Refused(_)) => Err(Unavailable::Unknown.into()),
+        Err(WriteError::Unavailable(error)) => Err(error.into()),
+    }
+}

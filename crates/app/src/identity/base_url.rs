@@ -1,0 +1,369 @@
+//! Base URLs for issuers and self-links. The cluster has one base URL, set at bootstrap, so that every node uses the
+//! same issuer. A realm may have its own, through its service *Base URL Source* (`baseurl`).
+//!
+//! | source                | origin                                       | applies                                       |
+//! |-----------------------|----------------------------------------------|-----------------------------------------------|
+//! | `FIXED_VALUE`         | `fixedValue`, which may have a path          | always; if unset, the cluster's base URL      |
+//! | `REQUEST_VALUES`      | scheme of the connection, `Host`             | if enabled and the host is known              |
+//! | `X_FORWARDED_HEADERS` | `X-Forwarded-Proto`, `X-Forwarded-Host`      | the same, if a trusted proxy sent the headers |
+//! | `FORWARDED_HEADER`    | `proto` and `host` of `Forwarded` (RFC 7239) | the same                                      |
+//! | `EXTENSION_CLASS`     | a Java class                                 | never                                         |
+//! | `contextPath`         | the path after the origin                    | always; default: see below                    |
+//!
+//! `REQUEST_VALUES` and the headers are enabled by `base_url_from_request`. Without `contextPath`, the cluster's
+//! context path applies, or none if `fixedValue` has a path.
+//!
+//! Otherwise the cluster's base URL applies. A host is known if requests to it by name are accepted (see
+//! [`realms::knows`]) and its port is that of the base URL or the default port of its scheme. A header therefore cannot
+//! make an issuer or a link point to another site.
+
+use crate::{
+    app::AppState,
+    identity::{
+        origin::outside::{self, ForwardedOrigin},
+        realms::{self, InPath},
+    },
+    state::layers::Layers,
+};
+use actix_web::{HttpRequest, http::header::HeaderMap};
+use quorate_base::text::web::{Origin, is_context_path};
+use quorate_raft::{DocumentKey, Kind, RealmPath};
+use reqwest::Url;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::sync::{Arc, LazyLock};
+
+/// Id of the document that holds [`ClusterSettings`].
+pub const SETTINGS: &str = "cluster";
+
+/// Id of the realm's service.
+pub const SERVICE: &str = "baseurl";
+
+/// Key of the settings document. Kept, because almost every request needs it.
+static KEY: LazyLock<DocumentKey> = LazyLock::new(|| DocumentKey::new(&RealmPath::root(), Kind::Settings, SETTINGS));
+
+/// Cluster-wide settings, written once at bootstrap.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ClusterSettings {
+    /// Scheme, host and port, without a trailing slash and without the context path.
+    pub base_url: String,
+    /// Path of the API: `/am`.
+    pub context_path: String,
+}
+
+/// Deployment URL: `base_url` with the context path.
+#[derive(Clone, Debug)]
+pub struct BaseUrl(Arc<ClusterSettings>);
+
+/// Source of a realm's base URL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Source {
+    /// Configuration of the realm.
+    Fixed,
+    /// Scheme and host of the request.
+    Request,
+    /// `X-Forwarded-…` headers of a proxy.
+    XForwarded,
+    /// `Forwarded` header of a proxy.
+    Forwarded,
+}
+
+impl Source {
+    /// Returns `None` for an extension class.
+    fn parse(name: &str) -> Option<Self> {
+        match name {
+            "FIXED_VALUE" => Some(Self::Fixed),
+            "REQUEST_VALUES" => Some(Self::Request),
+            "X_FORWARDED_HEADERS" => Some(Self::XForwarded),
+            "FORWARDED_HEADER" => Some(Self::Forwarded),
+            _ => None,
+        }
+    }
+
+    /// Returns the source that a realm configures; the default is the request.
+    fn of(said: &BaseUrlSource) -> Option<Self> {
+        match said.0.value("", "source") {
+            Some(source) => source.as_str().and_then(Self::parse),
+            None => Some(Self::Request),
+        }
+    }
+}
+
+/// Configuration of a realm's *Base URL Source*.
+struct BaseUrlSource(Layers);
+
+impl BaseUrlSource {
+    fn of(app: &AppState, realm: &RealmPath) -> Self {
+        Self(Layers::of(app.views(), realm, SERVICE))
+    }
+
+    fn text(&self, name: &str) -> Option<&str> {
+        self.0.value("", name).and_then(Value::as_str)
+    }
+}
+
+/// Form in which a URL names a realm below the top level. Clients compare the issuer with the URL that they requested,
+/// as text (RFC 8414 §3.3), so a response uses the form of its request.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RealmForm {
+    /// `/realms/root/realms/alpha`
+    #[default]
+    Long,
+    /// `/alpha`
+    Short,
+}
+
+impl RealmForm {
+    /// Returns the form used in a request's path.
+    pub const fn of(path: &InPath) -> Self {
+        match path {
+            InPath::Legacy(_) => Self::Short,
+            InPath::Absolute(_) | InPath::Relative(_) | InPath::Nothing => Self::Long,
+        }
+    }
+}
+
+/// Whether `text` is a valid `fixedValue`: a base URL as in the configuration, with an optional path and trailing
+/// slash.
+pub fn is_fixed_value(text: &str) -> bool {
+    split(text).is_some()
+}
+
+/// Splits a `fixedValue` into origin and path.
+fn split(fixed: &str) -> Option<(&str, &str)> {
+    let bare = fixed.strip_suffix('/').unwrap_or(fixed);
+    let authority = bare.find("://")?.saturating_add(3);
+    let path = bare.get(authority..)?.find('/').map_or(bare.len(), |at| at.saturating_add(authority));
+    let (origin, path) = bare.split_at_checked(path)?;
+    let is_fine = origin.parse::<Origin>().is_ok() && (path.is_empty() || is_context_path(path));
+    is_fine.then_some((origin, path))
+}
+
+impl BaseUrl {
+    /// Returns the cluster's base URL.
+    pub fn of(app: &AppState) -> Self {
+        let settings = app.views().entry(&KEY);
+        Self(settings.map_or_else(Arc::default, |entry| {
+            entry.typed(|json| ClusterSettings::deserialize(json).unwrap_or_default())
+        }))
+    }
+
+    /// Returns the fixed base URL of `realm`, if it has one.
+    pub fn fixed(app: &AppState, realm: &RealmPath) -> Option<Self> {
+        let said = BaseUrlSource::of(app, realm);
+        if Source::of(&said) != Some(Source::Fixed) {
+            return None;
+        }
+        let (origin, path) = said.text("fixedValue").and_then(split)?;
+        let context_path = match (path, said.text("contextPath")) {
+            ("", own) => own.map(str::to_owned),
+            (path, own) => Some(format!("{path}{}", own.unwrap_or_default())),
+        };
+        Some(Self::of(app).with(Some(origin.to_owned()), context_path.as_deref()))
+    }
+
+    /// Returns the base URL of `realm` for `request`.
+    pub fn in_realm(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> Self {
+        let cluster = Self::of(app);
+        let said = BaseUrlSource::of(app, realm);
+        let origin = match Source::of(&said) {
+            Some(Source::Fixed) => {
+                return Self::fixed(app, realm).unwrap_or_else(|| cluster.with(None, said.text("contextPath")));
+            }
+            Some(source) if app.front().base_url_from_request => {
+                let named = source.read(app, request);
+                named.filter(|named| named.is_ours(app, &cluster)).map(|named| named.origin())
+            }
+            Some(_) | None => None,
+        };
+        cluster.with(origin, said.text("contextPath"))
+    }
+
+    /// Returns the path and query that a request to `url` has on this server. `None` if another server may answer it:
+    /// if neither the base URL of `realm` nor a known name of this server (see [`realms::knows`]) leads there, or if
+    /// its path is not below the context path. The scheme does not matter, because a proxy may change it.
+    pub fn path_here(app: &AppState, realm: &RealmPath, url: &Url) -> Option<String> {
+        let named = Named::new(url.scheme(), url.authority())?;
+        let below = |context_path: &str| {
+            let rest = url.path().strip_prefix(context_path)?;
+            (rest.is_empty() || rest.starts_with('/')).then_some(rest)
+        };
+        let fixed =
+            Self::fixed(app, realm).filter(|base| Named::parse(base.origin()).is_some_and(|own| own.is_at(&named)));
+        let rest = fixed.and_then(|base| below(&base.0.context_path)).or_else(|| {
+            let is_ours = named.is_ours(app, &Self::of(app));
+            is_ours.then(|| below(&app.front().context_path)).flatten()
+        })?;
+        let query = url.query().map(|query| format!("?{query}")).unwrap_or_default();
+        Some(format!("{}{rest}{query}", app.front().context_path))
+    }
+
+    /// Whether pages of `origin` are those of `realm` on this server: the realm's or the cluster's base URL leads there,
+    /// or a known name of this server (see [`realms::knows`]) that is not the alias of an unrelated realm.
+    pub fn has_origin(app: &AppState, realm: &RealmPath, origin: &str) -> bool {
+        let Some(named) = Named::parse(origin) else { return false };
+        let cluster = Self::of(app);
+        let leads_there = |base: &Self| Named::parse(base.origin()).is_some_and(|own| own.is_at(&named));
+        let owner = || app.views().realms.alias(realms::bare_host(&named.authority));
+        leads_there(&cluster)
+            || Self::fixed(app, realm).is_some_and(|base| leads_there(&base))
+            || named.is_ours(app, &cluster) && owner().is_none_or(|owner| realm.is_within(&owner))
+    }
+
+    /// Whether `realm` may have issued tokens as `issuer`: the cluster's issuer, or any that the realm's service
+    /// allows. The current request does not matter.
+    pub fn has_issued(app: &AppState, realm: &RealmPath, issuer: &str) -> bool {
+        [RealmForm::Long, RealmForm::Short].into_iter().any(|form| Self::has_issued_as(app, realm, form, issuer))
+    }
+
+    fn has_issued_as(app: &AppState, realm: &RealmPath, form: RealmForm, issuer: &str) -> bool {
+        let cluster = Self::of(app);
+        if cluster.issuer(realm, form) == issuer {
+            return true;
+        }
+        let said = BaseUrlSource::of(app, realm);
+        if let Some(fixed) = Self::fixed(app, realm) {
+            return fixed.issuer(realm, form) == issuer;
+        }
+        let below = cluster.clone().with(Some(String::new()), said.text("contextPath")).issuer(realm, form);
+        let Some(origin) = issuer.strip_suffix(below.as_str()) else { return false };
+        match Source::of(&said) {
+            Some(source) if source != Source::Fixed && app.front().base_url_from_request => {
+                let named = Named::parse(origin);
+                origin == cluster.origin() || named.is_some_and(|named| named.is_ours(app, &cluster))
+            }
+            Some(_) | None => origin == cluster.origin(),
+        }
+    }
+
+    /// Whether `url` is a base URL that `realm` has for some request, ignoring scheme, letter case of the host and
+    /// default ports. A DNS alias of the realm `asking` counts only if requests can choose the base URL.
+    pub(super) fn may_be_of(app: &AppState, realm: &RealmPath, url: &str, asking: &RealmPath) -> bool {
+        let cluster = Self::of(app);
+        let at = |base: &Self| Named::parse(url.strip_suffix(&base.0.context_path)?);
+        let is_same = |base: &Self| at(base).zip(Named::parse(base.origin())).is_some_and(|(one, own)| one.is_at(&own));
+        let is_known = |named: Named| {
+            let is_own_alias =
+                || app.views().realms.alias(realms::bare_host(&named.authority)).as_ref() == Some(asking);
+            named.is_ours(app, &cluster) && (app.front().base_url_from_request || !is_own_alias())
+        };
+        let own_path = cluster.clone().with(None, BaseUrlSource::of(app, realm).text("contextPath"));
+        Self::fixed(app, realm).is_some_and(|fixed| is_same(&fixed))
+            || [&cluster, &own_path].into_iter().any(|base| is_same(base) || at(base).is_some_and(is_known))
+    }
+
+    fn with(self, origin: Option<String>, context_path: Option<&str>) -> Self {
+        if origin.is_none() && context_path.is_none() {
+            return self;
+        }
+        Self(Arc::new(ClusterSettings {
+            base_url: origin.unwrap_or_else(|| self.0.base_url.clone()),
+            context_path: context_path.map_or_else(|| self.0.context_path.clone(), str::to_owned),
+        }))
+    }
+
+    /// Returns `https://host:443`, without the context path.
+    pub fn origin(&self) -> &str {
+        &self.0.base_url
+    }
+
+    /// Returns `https://host:443/am`.
+    pub fn deployment(&self) -> String {
+        format!("{}{}", self.0.base_url, self.0.context_path)
+    }
+
+    /// Returns the issuer of a realm: `{deployment}/oauth2` for the top level, else
+    /// `{deployment}/oauth2/realms/root/realms/a/realms/b` or `{deployment}/oauth2/a/b`.
+    pub fn issuer(&self, realm: &RealmPath, form: RealmForm) -> String {
+        let mut issuer = format!("{}/oauth2", self.deployment());
+        if *realm == RealmPath::root() {
+            return issuer;
+        }
+        if form == RealmForm::Short {
+            issuer.push_str(realm.as_str());
+        } else {
+            issuer.push_str("/realms/root");
+            for level in realm.as_str().split('/').filter(|level| !level.is_empty()) {
+                issuer.push_str("/realms/");
+                issuer.push_str(level);
+            }
+        }
+        issuer
+    }
+}
+
+/// Scheme and host of this server according to a request. Not trusted until [`Named::is_ours`] confirms them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Named {
+    scheme: &'static str,
+    /// Host in lower case, with the port unless it is the default of the scheme.
+    authority: String,
+}
+
+/// Returns a web scheme in lower case with its default port, written as at the end of an authority.
+pub fn usual_port(scheme: &str) -> Option<(&'static str, &'static str)> {
+    [("https", ":443"), ("http", ":80")].into_iter().find(|(known, _)| scheme.eq_ignore_ascii_case(known))
+}
+
+impl Named {
+    fn new(scheme: &str, authority: &str) -> Option<Self> {
+        let (scheme, usual) = usual_port(scheme.trim())?;
+        let authority = authority.trim().to_ascii_lowercase();
+        let authority = authority.strip_suffix(usual).unwrap_or(&authority).to_owned();
+        let named = Self { scheme, authority };
+        named.origin().parse::<Origin>().is_ok().then_some(named)
+    }
+
+    /// Parses `scheme://host[:port]`.
+    fn parse(origin: &str) -> Option<Self> {
+        let (scheme, authority) = origin.split_once("://")?;
+        Self::new(scheme, authority)
+    }
+
+    fn origin(&self) -> String {
+        format!("{}://{}", self.scheme, self.authority)
+    }
+
+    /// Whether both name the same host and port, or the same host and the default ports of their schemes.
+    fn is_at(&self, other: &Self) -> bool {
+        self.authority == other.authority
+    }
+
+    fn is_ours(&self, app: &AppState, cluster: &BaseUrl) -> bool {
+        let own = Self::parse(cluster.origin());
+        let port = |authority: &str| {
+            let behind = authority.rsplit_once(']').map_or(authority, |(_, behind)| behind);
+            behind.split_once(':').map(|(_, port)| port.to_owned())
+        };
+        let named = port(&self.authority);
+        let fits = named.is_none() || own.is_some_and(|own| port(&own.authority) == named);
+        fits && realms::knows(app, realms::bare_host(&self.authority))
+    }
+}
+
+impl Source {
+    /// Returns scheme and host from the source in `request`, if the sender of the headers is trusted.
+    fn read(self, app: &AppState, request: &HttpRequest) -> Option<Named> {
+        let named = |ForwardedOrigin { scheme, host }: ForwardedOrigin<'_>| Named::new(scheme?, host?);
+        match self {
+            Self::Fixed => None,
+            Self::Request => {
+                let scheme = if request.app_config().secure() { "https" } else { "http" };
+                let in_line = request.uri().authority().map(|authority| authority.as_str());
+                Named::new(scheme, in_line.or_else(|| only(request.headers(), "Host"))?)
+            }
+            Self::XForwarded => named(outside::x_forwarded(app, request)),
+            Self::Forwarded => named(outside::forwarded(app, request)),
+        }
+    }
+}
+
+/// Returns the value of a header that occurs exactly once.
+fn only<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+    let mut values = headers.get_all(name);
+    match (values.next(), values.next()) {
+        (Some(value), None) => value.to_str().ok(),
+        _ => None,
+    }
+}

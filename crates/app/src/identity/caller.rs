@@ -1,0 +1,266 @@
+//! The authenticated caller of a request, proved by an SSO token in the session cookie or in the header of the same
+//! name.
+//!
+//! A session is valid while it has not expired in log time, its subject's document exists with the same fence as at
+//! login, and that subject is active (G3).
+
+use crate::{
+    app::AppState,
+    audit::context,
+    identity::{
+        realms,
+        sessions::{self, client_based, settings::touch_after, token},
+    },
+    state::{
+        consensus::Unavailable,
+        inheritance::{self, Standing},
+        principal::{ADMINISTRATOR_ID, is_administrator},
+        privileges::{self, Endpoint, Privileges, Right, of_user},
+        views::{Entry, Views},
+    },
+};
+use actix_web::HttpRequest;
+use quorate_crypto::secrets::{HandleKind, Presented};
+use quorate_raft::{Command, DocumentKey, Kind, RealmPath, Session, Span, TokenHash, sessions::TouchSession};
+use serde_json::Value;
+use std::{ops::Deref, sync::Arc};
+
+/// Minimum time between two recorded uses of a session, whatever the realm configures.
+const TOUCH_AT_MOST: Span = Span::from_secs(1);
+
+/// Maximum number of tokens checked per request.
+const MAX_TOKENS: usize = 8;
+
+/// Session property with the thumbprint of a key. The session can only be used by requests that are signed with it.
+pub const BOUND_TO: &str = "am.protected.thing.key";
+
+/// Role of a caller, by the kind of its subject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// `amAdmin` of the top-level realm: has all privileges in all realms.
+    Administrator,
+    /// An agent: may evaluate policies in its realm.
+    Agent,
+    /// Any other user.
+    User,
+}
+
+/// Storage of a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SessionStorage {
+    /// Stored in the cluster: the token is a handle.
+    ByCluster,
+    /// Stored by the client: the token contains the session. It has no idle timeout and cannot be changed.
+    ByClient,
+}
+
+/// Proof that a valid session's token was presented. Only [`bound_session`] creates one, and nothing can change it.
+#[derive(Clone, Debug)]
+pub struct Caller(CallerData);
+
+impl Deref for Caller {
+    type Target = CallerData;
+
+    fn deref(&self) -> &CallerData {
+        &self.0
+    }
+}
+
+/// Session and rights of a [`Caller`].
+#[derive(Clone, Debug)]
+pub struct CallerData {
+    /// Key of the session in the replicated state. For a client-based session, the key under which it is revoked.
+    pub hash: TokenHash,
+    /// Session of the caller.
+    pub session: Arc<Session>,
+    /// Storage of the session.
+    pub kept: SessionStorage,
+    /// Role of the caller.
+    pub role: Role,
+    /// Privileges from the caller's groups, for the realm of the login and realms below it; see [`Caller::may`].
+    pub privileges: Privileges,
+}
+
+impl Caller {
+    /// Returns the caller's name in its canonical spelling.
+    pub fn name(&self) -> &str {
+        &self.session.data.name
+    }
+
+    /// Returns the realm that authenticated the caller.
+    pub fn realm(&self) -> &RealmPath {
+        &self.session.data.realm
+    }
+
+    /// Whether the caller may administer `realm`.
+    pub fn administers(&self, realm: &RealmPath) -> bool {
+        self.may(Endpoint::Configuration, Right::Modify, realm)
+    }
+
+    /// Returns the caller's privileges in `realm`. Groups give privileges only in the realm of the login and below it.
+    pub fn privileges_in(&self, realm: &RealmPath) -> Privileges {
+        match self.role {
+            Role::Administrator => Privileges::ALL,
+            Role::User | Role::Agent if realm.is_within(self.realm()) => self.privileges.implied(),
+            Role::User | Role::Agent => Privileges::NONE,
+        }
+    }
+
+    /// Whether the caller has this right in `realm`.
+    pub fn may(&self, endpoint: Endpoint, right: Right, realm: &RealmPath) -> bool {
+        match self.role {
+            Role::Administrator => true,
+            Role::Agent if endpoint == Endpoint::Policies && right == Right::Evaluate => true,
+            Role::Agent | Role::User => self.privileges_in(realm).grant(endpoint, right),
+        }
+    }
+
+    /// Whether the caller may modify a user who has privileges: the caller needs at least the same ones. Only `amAdmin`
+    /// may modify `amAdmin`.
+    pub fn outranks(&self, views: &Views, user: &DocumentKey) -> bool {
+        if self.role == Role::Administrator {
+            return true;
+        }
+        if user.realm == RealmPath::root() && &*user.id == ADMINISTRATOR_ID {
+            return false;
+        }
+        let theirs = of_user(views, &user.realm, &user.id).implied();
+        theirs.without(self.privileges_in(&user.realm)).is_empty()
+    }
+}
+
+/// Whether a stored user or agent is active according to its own document: `inetUserStatus` of users, `status` of
+/// agents; absent means active. An agent that inherits its status from a group counts as inactive here; use
+/// [`standing`] for it.
+pub fn is_active(kind: Kind, entry: &Entry) -> bool {
+    if kind != Kind::User {
+        return inheritance::standing(entry, None).active;
+    }
+    user_status(entry.json().get("inetUserStatus")).eq_ignore_ascii_case("active")
+}
+
+/// Returns the status in a user's attribute `inetUserStatus`, a text or a list of one; absent means active.
+pub fn user_status(attribute: Option<&Value>) -> &str {
+    let status = attribute.map(|status| status.get(0).unwrap_or(status));
+    status.and_then(Value::as_str).unwrap_or("Active")
+}
+
+/// Returns whether the user or agent at `key` is active, and its fence. Both combine its own document, its group and
+/// its realm.
+pub fn standing(views: &Views, key: &DocumentKey, entry: &Entry) -> Standing {
+    let own = match key.kind {
+        Kind::User => Standing { active: is_active(key.kind, entry), fence: entry.document.fence },
+        _ => inheritance::standing(entry, inheritance::group(views, entry).as_deref()),
+    };
+    own.with(realms::standing(views, &key.realm))
+}
+
+/// Returns the tokens of a request: from headers with the name of the session cookie, or else from cookies.
+fn presented(app: &AppState, request: &HttpRequest) -> Vec<String> {
+    let name = app.front().cookie_name.as_str();
+    let tokens: Vec<String> = match request.headers().contains_key(name) {
+        true => request.headers().get_all(name).filter_map(|value| value.to_str().ok().map(str::to_owned)).collect(),
+        false => match request.cookies() {
+            Ok(cookies) => cookies.iter().filter(|it| it.name() == name).map(|it| it.value().to_owned()).collect(),
+            Err(_) => Vec::new(),
+        },
+    };
+    tokens.into_iter().filter(|token| !token.is_empty()).take(MAX_TOKENS).collect()
+}
+
+/// Returns the token of a request, according to the local views: call [`AppState::barrier`] first.
+///
+/// Browsers send a cookie for the host alone together with one for its domain, the older one first, and servers should
+/// not rely on the order (RFC 6265 §4.2.2). With several tokens, the one with the newest valid session is used.
+pub fn presented_token(app: &AppState, request: &HttpRequest) -> Option<String> {
+    let mut tokens = presented(app, request);
+    if tokens.len() > 1 {
+        let created = |token: &String| session(app, token).map(|caller| caller.session.created);
+        let ages: Vec<_> = tokens.iter().map(created).collect();
+        let youngest =
+            (0..tokens.len()).filter(|at| ages.get(*at).is_some_and(Option::is_some)).max_by_key(|at| ages.get(*at));
+        tokens.swap(0, youngest.unwrap_or_default());
+    }
+    tokens.into_iter().next()
+}
+
+/// Returns the valid session of `token`, according to the local views: call [`AppState::barrier`] first. The token of a
+/// session that is bound to a key is not enough, so there is none for it: see [`bound_session`].
+pub fn session(app: &AppState, presented: &str) -> Option<Caller> {
+    bound_session(app, presented).filter(|caller| !caller.session.data.properties.contains_key(BOUND_TO))
+}
+
+/// Returns the valid session of `token`, even if it is bound to a key ([`BOUND_TO`]). In that case, the caller of this
+/// function checks that the request is signed with the key.
+pub fn bound_session(app: &AppState, presented: &str) -> Option<Caller> {
+    let token = token::normal(presented)?;
+    let (hash, session, kept) = match client_based::looks_like(&token) {
+        true => {
+            let (hash, session) = client_based::open(app, &token)?;
+            let alive = !client_based::SessionLife::of(&session).has_ended(app, &hash);
+            // Sessions of the administrator are always stored in the cluster; any other token is rejected.
+            (alive && !is_administrator(&session.data.subject)).then_some((hash, session, SessionStorage::ByClient))?
+        }
+        false => {
+            let Presented { hash, .. } = Presented::parse(HandleKind::Session, &token)?;
+            (hash, app.views().session(&hash)?, SessionStorage::ByCluster)
+        }
+    };
+    let data = &session.data;
+    let entry = app.views().entry(&data.subject)?;
+    if standing(app.views(), &data.subject, &entry) != (Standing { active: true, fence: data.fence }) {
+        return None;
+    }
+    let role = match data.subject.kind {
+        _ if is_administrator(&data.subject) => Role::Administrator,
+        Kind::User => Role::User,
+        _ => Role::Agent,
+    };
+    let privileges = match role {
+        Role::User => privileges::held(app.views(), data),
+        // Their rights do not come from groups: see [`Caller::may`].
+        Role::Administrator | Role::Agent => Privileges::NONE,
+    };
+    Some(Caller(CallerData { hash, session, kept, role, privileges }))
+}
+
+/// Returns the caller of `request`, if it has a valid session. Includes the read barrier, and records the use of the
+/// session.
+///
+/// # Errors
+/// Without quorum, no caller can be authenticated (G7).
+pub async fn authenticated(app: &AppState, request: &HttpRequest) -> Result<Option<Caller>, Unavailable> {
+    if presented(app, request).is_empty() {
+        return Ok(None);
+    }
+    app.barrier().await?;
+    Ok(of_request(app, request))
+}
+
+/// Like [`authenticated`], for handlers that have called [`AppState::barrier`] already.
+pub fn of_request(app: &AppState, request: &HttpRequest) -> Option<Caller> {
+    of_token(app, &presented_token(app, request)?)
+}
+
+/// Authenticates the caller that presents `token`: checks the session, names it in the audit record, and records its use.
+/// Call [`AppState::barrier`] first.
+pub fn of_token(app: &AppState, token: &str) -> Option<Caller> {
+    let caller = session(app, token)?;
+    context::called_by(&caller.hash, &caller.session.data);
+    touch(app, &caller);
+    Some(caller)
+}
+
+/// Records the use of a session, without delaying the request. Not every read causes a write: the realm configures how
+/// often the use is recorded (`latestAccessTimeUpdateFrequency`).
+pub fn touch(app: &AppState, caller: &Caller) {
+    let (now, used) = (sessions::now(app), caller.session.used);
+    if caller.kept == SessionStorage::ByClient || now < used + TOUCH_AT_MOST {
+        return;
+    }
+    if now >= used + touch_after(app, caller.realm()) {
+        let (app, hash) = (app.clone(), caller.hash);
+        // If this write is lost, the session may idle out earlier; the next use is recorded again.
+        actix_web::rt::spawn(async move { drop(app.propose(Command::TouchSession(TouchSession(hash))).await) });
+    }
+}

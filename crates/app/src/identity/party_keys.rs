@@ -1,0 +1,128 @@
+//! Public keys that a client, or another party with the same attributes, has registered or publishes.
+//!
+//! | requirement                                                               | implemented in         |
+//! |---------------------------------------------------------------------------|------------------------|
+//! | `publicKeyLocation` names one source, and there is no other               | [`PartyKeys::compile`] |
+//! | a set from a URL is kept for `jwksCacheTimeout`                           | [`Published`]          |
+//! | an unknown key id fetches it again, once per `jwkStoreCacheMissCacheTime` | [`PartyKeys::keys_for`] |
+//!
+//! A fetched set belongs to the compiled profile of one client, so no client is ever verified by another's keys, and a
+//! change of the profile forgets them.
+
+use crate::{
+    app::{
+        AppState,
+        published::{Format, KEY_SETS, Published},
+    },
+    state::{
+        inheritance,
+        settings::Attributes,
+        views::{Entry, Views},
+    },
+};
+use quorate_crypto::{
+    jose::{
+        self, KeySet, PublicKey, Signed,
+        encryption::{Encryption, Recipient},
+    },
+    thumbprint::Thumbprint,
+};
+use reqwest::Url;
+use std::{sync::Arc, time::Duration};
+use x509_parser::{certificate::X509Certificate, prelude::FromDer};
+
+/// Keys that a client publishes.
+static KEYS: Format<KeySet> =
+    Format { advice: "the public keys of a client cannot be fetched: look at its `jwksUri`", ..KEY_SETS };
+
+/// Source of a party's public keys.
+#[derive(Clone, Debug)]
+pub enum PartyKeys {
+    /// Keys in the profile; there may be none.
+    Registered(Arc<KeySet>),
+    /// Keys at a URL.
+    Published(Arc<Published<KeySet>>),
+}
+
+impl PartyKeys {
+    /// Reads the attributes `publicKeyLocation`, `jwkSet`, `jwksUri`, `clientJwtPublicKey` and their neighbours.
+    pub fn compile(group: Attributes<'_>) -> Self {
+        let millis = |name, usual| Duration::from_millis(group.number(name).unwrap_or(usual));
+        let registered = |keys: Option<KeySet>| Self::Registered(Arc::new(keys.unwrap_or_default()));
+        let location = group.text("publicKeyLocation").unwrap_or("jwks_uri");
+        match location.to_ascii_lowercase().as_str() {
+            "x509" => registered(Some(KeySet::of(
+                [("clientJwtPublicKey", false), ("idTokenPublicEncryptionKey", true)]
+                    .into_iter()
+                    .filter_map(|(name, for_encryption)| certified(group.text(name)?, for_encryption)),
+            ))),
+            "jwks" => registered(group.text("jwkSet").and_then(parsed)),
+            _ => match group.text("jwksUri").and_then(|url| Url::parse(url).ok()) {
+                Some(url) => {
+                    let (max_age, pause) =
+                        (millis("jwksCacheTimeout", 3_600_000), millis("jwkStoreCacheMissCacheTime", 60_000));
+                    Self::Published(Arc::new(Published::new(url, &KEYS, max_age, pause)))
+                }
+                // Trusted issuers have no attribute that names the location.
+                None if group.text("publicKeyLocation").is_none() => registered(group.text("jwkSet").and_then(parsed)),
+                None => registered(None),
+            },
+        }
+    }
+
+    /// Returns the keys of an agent that stands for another party: a trusted issuer, a software publisher. All readers
+    /// of such agents use this function.
+    pub fn of_agent(views: &Views, entry: &Entry) -> Arc<Self> {
+        let group = inheritance::group(views, entry);
+        inheritance::compiled(entry, group.as_deref(), |whole, _| Self::compile(Attributes::of(whole)))
+    }
+
+    /// Returns the keys that may have signed `signed`. Fetches them if they are published elsewhere.
+    pub async fn keys_for(&self, app: &AppState, signed: &Signed<'_>) -> Arc<KeySet> {
+        match (self, signed.algorithm.of_key()) {
+            (Self::Registered(keys), _) => keys.clone(),
+            (Self::Published(published), Some(algorithm)) => {
+                let kid = signed.kid();
+                published.find(app, |keys| keys.candidates(kid, algorithm).next().is_some()).await.unwrap_or_default()
+            }
+            (Self::Published(_), None) => Arc::default(),
+        }
+    }
+
+    /// Returns the party as recipient of what is encrypted in this way; `None` if it has no key for it.
+    pub async fn recipient(&self, app: &AppState, how: Encryption) -> Option<Recipient> {
+        let keys = match self {
+            Self::Registered(keys) => keys.clone(),
+            Self::Published(published) => {
+                published.find(app, |keys| how.recipient(keys).is_some()).await.unwrap_or_default()
+            }
+        };
+        how.recipient(&keys)
+    }
+
+    /// Whether it is certain that nothing can be encrypted for the party in this way. Published keys may still come.
+    pub fn lacks(&self, how: Encryption) -> bool {
+        matches!(self, Self::Registered(keys) if how.recipient(keys).is_none())
+    }
+
+    /// Whether one of the keys comes with this certificate. Fetches them if they are published elsewhere.
+    pub async fn certify(&self, app: &AppState, certificate: &Thumbprint) -> bool {
+        match self {
+            Self::Registered(keys) => keys.certify(certificate),
+            Self::Published(published) => published.find(app, |keys| keys.certify(certificate)).await.is_some(),
+        }
+    }
+}
+
+fn parsed(set: &str) -> Option<KeySet> {
+    KeySet::parse(set.as_bytes())
+}
+
+/// Returns the key of a certificate in PEM, or a public key that has none.
+fn certified(pem: &str, for_encryption: bool) -> Option<PublicKey> {
+    let der = jose::pem(pem)?;
+    match X509Certificate::from_der(&der) {
+        Ok((_, certificate)) => PublicKey::of_info(certificate.public_key().raw, for_encryption),
+        Err(_) => PublicKey::of_info(&der, for_encryption),
+    }
+}

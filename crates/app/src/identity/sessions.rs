@@ -1,0 +1,355 @@
+//! Sessions (SSO tokens): starting, upgrading and ending them.
+//!
+//! | source | requirement                                                               | here                             |
+//! |--------|---------------------------------------------------------------------------|----------------------------------|
+//! | AM     | clients return tokens in several forms                                    | [`token`]                        |
+//! | AM     | server-side and client-based sessions                                     | [`start`], [`client_based`]      |
+//! | AM     | cookies                                                                   | [`cookies`]                      |
+//! | AM     | limits and quotas: explicit, else of the realm, else global, else default | [`settings`], [`start`]          |
+//! | AM     | default properties, protected ones; universal ids                         | [`properties`], [`universal_id`] |
+//! | AM     | an upgrade replaces the session of the same user                          | [`start`]                        |
+//! | G3     | a session that has ended is invalid on all nodes                          | [`end`], [`end_all`]             |
+//!
+//! Code that has authenticated a subject calls [`start`]. This is the only way to create a session.
+
+pub mod browser_state;
+pub mod client_based;
+pub mod cookies;
+pub mod properties;
+pub mod settings;
+pub mod token;
+
+use self::{
+    properties::{AUTH_TYPE, joined_auth_types},
+    settings::{OwnLimits, SessionSettings},
+};
+use crate::{
+    app::AppState,
+    identity::caller::{self, Caller, SessionStorage},
+    state::{
+        actors::sessions::SessionSelection,
+        consensus::Unavailable,
+        principal::{is_administrator, realm_dn, universal_id},
+        views::Entry,
+    },
+};
+use jiff::Timestamp;
+use quorate_base::host;
+use quorate_crypto::secrets::{HandleKind, Minted};
+use quorate_raft::{
+    Command, DocumentKey, Kind, Outcome, RealmPath, Refusal, SessionData, Span, Stamp, TokenHash,
+    blacklist::BlacklistJti,
+    events::{Ending, Event, Fact, Revocation, Whose},
+    limits::MAX_PROPERTY_BYTES,
+    sessions::{DestroySession, DestroySessionsOf, StartSession},
+};
+use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
+
+/// Parameters of a new session. The caller must have authenticated the subject.
+#[derive(Clone, Debug)]
+pub struct New {
+    /// Realm that authenticated the subject.
+    pub realm: RealmPath,
+    /// Document of the user or agent.
+    pub subject: DocumentKey,
+    /// That document as it was during authentication. Its fence is stored in the session.
+    pub entry: Arc<Entry>,
+    /// Journey, tree or chain (session property `Service`).
+    pub service: String,
+    /// Authentication level reached.
+    pub auth_level: i32,
+    /// Session properties set by nodes and scripts.
+    pub properties: BTreeMap<String, String>,
+    /// Client address.
+    pub from: Option<IpAddr>,
+    /// Maximum lifetime; `None`: as the realm configures.
+    pub max_life: Option<Span>,
+    /// Idle timeout; `None`: as the realm configures.
+    pub max_idle: Option<Span>,
+    /// Session that this one replaces. It ends when the new one starts.
+    pub upgraded: Option<Caller>,
+}
+
+/// New session. Its token is available once.
+pub struct Started {
+    token: String,
+}
+
+impl Started {
+    /// Returns the token. Use it only for the response and the cookie.
+    pub fn reveal(self) -> String {
+        self.token
+    }
+}
+
+/// Reason why no session was started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotStarted {
+    /// The subject has reached its session quota (code 115, `You have reached your session limit.`).
+    #[error("session limit reached")]
+    Quota,
+    /// The session to upgrade belongs to another subject (code 124).
+    #[error("the session belongs to another subject")]
+    OtherSubject,
+    /// The session to upgrade has ended.
+    #[error("the session to be upgraded has ended")]
+    Ended,
+    /// The session properties set by journeys are too large.
+    #[error("the session's properties are too large")]
+    TooLarge,
+    /// The cluster made no decision.
+    #[error(transparent)]
+    Unavailable(#[from] Unavailable),
+}
+
+/// Starts a session and ends the one that it upgrades.
+///
+/// # Errors
+/// See [`NotStarted`]. Nothing has changed then, except possibly after [`NotStarted::Unavailable`].
+pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
+    if new.upgraded.as_ref().is_some_and(|former| former.session.data.subject != new.subject) {
+        return Err(NotStarted::OtherSubject);
+    }
+    let mut settings = SessionSettings::of(app, &new.realm);
+    if let (Some(quota), Some(limit)) = (&mut settings.quota, OwnLimits::of(&new.entry).quota) {
+        quota.limit = limit;
+    }
+    let mut data = describe(app, &new, &settings);
+    let kept = |kept: SessionStorage| new.upgraded.as_ref().filter(|former| former.kept == kept);
+    // Clients wait for the end of a stored copy. So its successor is stored, too, and takes them over.
+    let copy = kept(SessionStorage::ByClient).and_then(|former| app.views().session(&former.hash));
+    for (name, value) in copy.iter().flat_map(|copy| &copy.data.properties) {
+        data.properties.entry(name.clone()).or_insert_with(|| value.clone());
+    }
+    data.properties.remove(client_based::COPY);
+    let replaces = new.upgraded.as_ref().filter(|former| former.kept == SessionStorage::ByCluster || copy.is_some());
+    let size: usize = data.properties.iter().map(|(name, value)| name.len() + value.len()).sum();
+    if size > MAX_PROPERTY_BYTES {
+        return Err(NotStarted::TooLarge);
+    }
+    if settings.client_based
+        && replaces.is_none()
+        && !is_administrator(&new.subject)
+        && let Some(token) = kept_by_client(app, &data).await?
+    {
+        // The former session ends first: the new token has not been sent yet, so it is not in use.
+        if let Some(former) = &new.upgraded
+            && !end(app, former).await?
+        {
+            return Err(NotStarted::Ended);
+        }
+        app.audit().client_session_started(&data);
+        return Ok(Started { token });
+    }
+    // `RequestFilter` finds tokens in requests by this hint.
+    let minted = Minted::new(HandleKind::Session, 0);
+    let command = StartSession {
+        hash: minted.hash(),
+        quota: settings.quota.filter(|_| new.subject.kind == Kind::User),
+        replaces: replaces.map(|former| former.hash),
+        data: Arc::new(data),
+    };
+    match app.propose(Command::StartSession(command)).await? {
+        Outcome::Issued { .. } => {}
+        Outcome::Refused(Refusal::Quota) => return Err(NotStarted::Quota),
+        Outcome::Refused(Refusal::UnknownSession) => return Err(NotStarted::Ended),
+        Outcome::Refused(Refusal::Full) => return Err(Unavailable::Overloaded.into()),
+        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+    }
+    if let Some(former) = kept(SessionStorage::ByClient) {
+        end(app, former).await?;
+    }
+    Ok(Started { token: minted.reveal() })
+}
+
+/// Creates a token that contains the session. The session starts in log time (G6) like any other. Log time stands still
+/// while the log is idle, so it is advanced first.
+async fn kept_by_client(app: &AppState, data: &SessionData) -> Result<Option<String>, Unavailable> {
+    app.propose(Command::Tick).await?;
+    client_based::seal(app, data, app.views().log_time()).map_err(|error| no_keys(&error))
+}
+
+/// Ends a session. Returns whether this call ended it. Afterwards no node accepts it any more (G3).
+///
+/// # Errors
+/// Without a decision, the session may still be valid.
+pub async fn end(app: &AppState, owner: &Caller) -> Result<bool, Unavailable> {
+    let data = &owner.session.data;
+    let ended = match owner.kept {
+        SessionStorage::ByCluster => end_by_key(app, owner.hash).await?,
+        SessionStorage::ByClient => {
+            let until = client_based::SessionLife::of(&owner.session).remembered_until();
+            let whose = Whose::of(&data.subject, data.name.clone());
+            end_kept_by_client(app, owner.hash, until, (&data.subject.realm, whose)).await?
+        }
+    };
+    if ended && owner.kept == SessionStorage::ByClient {
+        app.audit().client_session_ended(&owner.hash, &owner.session.data);
+    }
+    Ok(ended)
+}
+
+/// Ends the stored session with this key. If it is the copy of a client-based session, that one ends, too.
+///
+/// # Errors
+/// As [`end`].
+pub async fn end_by_key(app: &AppState, hash: TokenHash) -> Result<bool, Unavailable> {
+    match app.views().session(&hash).zip(client_based::original_until(app, &hash)) {
+        Some((copy, until)) => {
+            let SessionData { subject, name, .. } = &*copy.data;
+            end_kept_by_client(app, hash, until, (&subject.realm, Whose::of(subject, name.clone()))).await
+        }
+        None => commit(app, Command::DestroySession(DestroySession(hash))).await,
+    }
+}
+
+/// Ends the client-based session with this key, and its stored copy. The end is remembered until `until`.
+///
+/// # Errors
+/// As [`end`].
+pub async fn end_kept_by_client(
+    app: &AppState,
+    hash: TokenHash,
+    until: Stamp,
+    (realm, whose): (&RealmPath, Whose),
+) -> Result<bool, Unavailable> {
+    let fact = Fact::SessionEnded { whose, session: hash, cause: Ending::Destroyed };
+    let event = Event { realm: realm.clone(), fact };
+    is_done(app.revoke(Revocation::Jti(BlacklistJti { jti: hash, until }), event).await?)?;
+    if app.views().session(&hash).is_some() {
+        commit(app, Command::DestroySession(DestroySession(hash))).await?;
+    }
+    Ok(true)
+}
+
+/// Writes a command to the log. Returns false if it names a session that does not exist.
+async fn commit(app: &AppState, command: Command) -> Result<bool, Unavailable> {
+    is_done(app.propose(command).await?)
+}
+
+fn is_done(outcome: Outcome) -> Result<bool, Unavailable> {
+    match outcome {
+        Outcome::Refused(Refusal::UnknownSession) => Ok(false),
+        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded),
+        Outcome::Refused(_) => Err(Unavailable::Unknown),
+        Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(true),
+    }
+}
+
+/// Ends all sessions of a subject, server-side and client-based. Sessions that start later are not affected.
+///
+/// # Errors
+/// Without a decision, some sessions may still be valid.
+pub async fn end_all(app: &AppState, subject: &DocumentKey) -> Result<(), Unavailable> {
+    commit(app, Command::DestroySessionsOf(DestroySessionsOf(subject.clone()))).await?;
+    end_client_based(app, subject, None).await
+}
+
+/// Ends the client-based sessions of a subject. Call this after an entry that has advanced log time: then every earlier
+/// session started at or before that time.
+async fn end_client_based(app: &AppState, subject: &DocumentKey, except: Option<TokenHash>) -> Result<(), Unavailable> {
+    set_mark(app, client_based::ending_all(subject, app.views().log_time()), subject, except).await
+}
+
+/// Writes a mark that ends client-based sessions of a subject. Nobody knows which, so streams learn that all have ended,
+/// `except` one.
+async fn set_mark(
+    app: &AppState,
+    mark: BlacklistJti,
+    subject: &DocumentKey,
+    except: Option<TokenHash>,
+) -> Result<(), Unavailable> {
+    let name =
+        app.views().entry(subject).map_or_else(|| subject.id.clone(), |entry| entry.user_name(&subject.id).into());
+    let fact = Fact::SessionsEnded { whose: Whose::of(subject, name), except };
+    is_done(app.revoke(Revocation::Jti(mark), Event { realm: subject.realm.clone(), fact }).await?).map(drop)
+}
+
+/// Ends all sessions of a subject but that of `owner`, server-side and client-based.
+///
+/// # Errors
+/// Without a decision, or with too many sessions for one call, some may still be valid.
+pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailable> {
+    const AT_ONCE: usize = 1000;
+    let subject = &owner.session.data.subject;
+    if owner.kept == SessionStorage::ByClient {
+        client_based::end_others(app, owner).await?;
+    } else {
+        app.propose(Command::Tick).await?;
+        end_client_based(app, subject, Some(owner.hash)).await?;
+    }
+    let stored = app.sessions_of(SessionSelection::Subject(subject.clone()), AT_ONCE).await?;
+    for (hash, _) in stored.iter().filter(|(hash, _)| *hash != owner.hash) {
+        end_by_key(app, *hash).await?;
+    }
+    if stored.len() < AT_ONCE { Ok(()) } else { Err(Unavailable::Overloaded) }
+}
+
+/// Returns the current time for checks outside of the log: the later of log time, which stands still while the log is
+/// idle, and this node's clock. A clock that is ahead ends a client-based session early, never late.
+pub fn now(app: &AppState) -> Stamp {
+    app.views().now()
+}
+
+fn no_keys(error: &quorate_crypto::keys::KeyError) -> Unavailable {
+    tracing::error!(%error, "cannot make client-based sessions");
+    Unavailable::Unknown
+}
+
+/// Builds the data of a session. Limits configured for the subject itself have precedence. An upgraded session passes
+/// on its properties and keeps its authentication level if that is higher.
+fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionData {
+    let (key, limits) = (&new.subject, OwnLimits::of(&new.entry));
+    let name = new.entry.user_name(&key.id);
+    let (process, counter) = app.next_audit();
+    let former = new.upgraded.as_ref().map(|former| &former.session.data);
+    let text = |(name, value): (&str, &str)| (Arc::from(name), Arc::from(value));
+    let mut properties: BTreeMap<Arc<str>, Arc<str>> = BTreeMap::new();
+    for (name, value) in former.into_iter().flat_map(|data| &data.properties) {
+        properties.insert(name.clone(), value.clone());
+    }
+    properties.extend(new.properties.iter().map(|(name, value)| text((name, value))));
+    if let (Some(before), Some(now)) =
+        (former.and_then(|data| data.properties.get(AUTH_TYPE)), new.properties.get(AUTH_TYPE))
+    {
+        properties.insert(AUTH_TYPE.into(), joined_auth_types(before, now).into());
+    }
+    // Later entries win, so that nothing can overwrite the server's own properties.
+    let own = [
+        ("AMCtxId", audit_text(process, counter)),
+        ("Service", new.service.clone()),
+        ("Organization", realm_dn(&new.realm)),
+        ("authInstant", instant(host::now())),
+    ];
+    properties.extend(own.iter().map(|(name, value)| text((name, value))));
+    match new.from {
+        Some(address) => drop(properties.insert("Host".into(), address.to_canonical().to_string().into())),
+        None => drop(properties.remove("Host")),
+    }
+    SessionData {
+        realm: new.realm.clone(),
+        fence: caller::standing(app.views(), key, &new.entry).fence,
+        name: name.into(),
+        universal_id: universal_id(&new.realm, key).into(),
+        subject: key.clone(),
+        auth_level: former.map_or(new.auth_level, |former| former.auth_level.max(new.auth_level)),
+        max_life: limits.max_life.or(new.max_life).unwrap_or(settings.max_life),
+        max_idle: limits.max_idle.or(new.max_idle).unwrap_or(settings.max_idle),
+        properties,
+    }
+}
+
+/// Formats a time in UTC with whole seconds, like AM's session times.
+pub fn instant(stamp: Stamp) -> String {
+    let instant =
+        Timestamp::from_millisecond(i64::try_from(stamp.unix_millis()).unwrap_or(i64::MAX)).unwrap_or_default();
+    instant.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+}
+
+/// Formats an audit id as `<uuid>-<counter>`. It is correlation data, never a credential.
+pub fn audit_text(process: u128, counter: u64) -> String {
+    format!("{}-{counter}", uuid::Uuid::from_u128(process))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,57 @@
+//! Server-side scripts of a realm: where they are stored, what they may use, and how they are run.
+//!
+//! | topic                                      | file           |
+//! |--------------------------------------------|----------------|
+//! | members of a script, checks                | [`model`]      |
+//! | shipped scripts                            | [`built_in`]   |
+//! | contexts: the purposes of scripts          | [`contexts`]   |
+//! | how they are run, and what they may ask    | [`run`]        |
+//! | `httpClient`: requests to all servers      | [`http`]       |
+//! | users, groups and clients as they see them | [`identities`] |
+//! | sessions as they see them                  | [`sessions`]   |
+//! | test runs, without effects                 | [`test_run`]   |
+//! | variables and secrets for scripts          | [`variables`]  |
+//!
+//! The engine is [`javascript`](quorate_js). Each place that runs scripts makes their input and decides what their
+//! result may change.
+
+pub mod built_in;
+pub mod contexts;
+pub mod http;
+pub mod identities;
+pub mod model;
+pub mod run;
+pub mod sessions;
+pub mod test_run;
+pub mod variables;
+
+pub use run::{NoResult, Runner};
+
+use crate::app::AppState;
+use model::Script;
+use quorate_raft::{DocumentKey, Kind, RealmPath};
+use std::sync::Arc;
+
+/// Returns a script of a realm, its own or a shipped one. Call the read barrier first.
+pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<Arc<Script>> {
+    match app.document(realm, Kind::Script, id) {
+        Some(entry) => Option::clone(&entry.typed(|json| json.as_object().and_then(Script::of_stored).map(Arc::new))),
+        None => built_in::find(id).map(|script| Arc::new(script.script())),
+    }
+}
+
+/// Returns the key of the document that reserves a script's name, ignoring letter case. The log entries that create and
+/// delete the script also create and delete it, so that only one of two concurrent writers gets a name. It refers to
+/// the script, so the script cannot be deleted without it. Shipped scripts that a realm never changed have no
+/// documents; their names are checked separately.
+pub fn reservation(realm: &RealmPath, name: &str) -> DocumentKey {
+    DocumentKey::new(realm, Kind::Settings, &format!("script-name/{}", name.to_lowercase()))
+}
+
+/// Returns the library with this name, for scripts that require it.
+pub fn library(app: &AppState, realm: &RealmPath, name: &str) -> Option<Arc<Script>> {
+    let own = app.views().entry(&reservation(realm, name));
+    let id = own.and_then(|entry| entry.json()["id"].as_str().map(str::to_owned));
+    let shipped = || built_in::SCRIPTS.iter().find(|script| script.name == name).map(|script| script.id.to_owned());
+    find(app, realm, &id.or_else(shipped)?).filter(|script| script.context == contexts::LIBRARY && script.name == name)
+}

@@ -1,0 +1,168 @@
+//! Owner of the compiled policy sets: one index per set, used for decisions. A change replaces the whole index, so that
+//! no decision sees a partial change. Indexes share the policies that did not change.
+
+use super::Install;
+use crate::state::views::Views;
+use actix::{Actor, Context, Handler, Message};
+use quorate_policy::{
+    PolicySetIndex,
+    model::{Policy, PolicySet},
+};
+use quorate_raft::{Document, DocumentKey, Kind, RealmPath, documents::DocumentChange};
+use serde_json::Value;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Changed documents, in order. Sent by the owner of the documents.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Changed(pub Vec<DocumentChange>);
+
+/// Whether policy sets are compiled from this kind of document.
+pub fn concerns(key: &DocumentKey) -> bool {
+    matches!(key.kind, Kind::PolicySet | Kind::Policy)
+}
+
+/// Compiled policy sets, with the views that publish them.
+pub struct PolicySetsOwner {
+    realms: BTreeMap<RealmPath, Realm>,
+    views: Arc<Views>,
+}
+
+/// Policy sets and policies of one realm, by document id.
+#[derive(Default)]
+struct Realm {
+    sets: BTreeMap<Arc<str>, Arc<PolicySetIndex>>,
+    policies: BTreeMap<Arc<str>, Arc<Policy>>,
+}
+
+/// Parses a stored document. All stored documents were written from the model; if one cannot be parsed nevertheless, it
+/// grants nothing.
+fn read<T>(
+    key: &DocumentKey,
+    document: &Document,
+    from_stored: impl Fn(&Value) -> Result<T, quorate_policy::Error>,
+) -> Option<T> {
+    let json = serde_json::from_slice(&document.body).unwrap_or(Value::Null);
+    from_stored(&json)
+        .inspect_err(
+            |error| tracing::error!(realm = %key.realm, id = %key.id, %error, "a stored policy document is left out"),
+        )
+        .ok()
+}
+
+impl PolicySetsOwner {
+    pub(super) fn new(views: Arc<Views>) -> Self {
+        Self { realms: BTreeMap::new(), views }
+    }
+
+    /// Applies changes, and then publishes each set that they touched: no decision sees a part of a log entry.
+    fn change_all(&mut self, changes: Vec<DocumentChange>) {
+        let mut touched = BTreeSet::new();
+        for change in changes {
+            let realm = change.0.realm.clone();
+            touched.extend(self.change(change).into_iter().map(|set| (realm.clone(), set)));
+        }
+        touched.iter().for_each(|(realm, set)| self.publish(realm, set));
+    }
+
+    /// Applies a change; returns the ids of the sets that it touched.
+    fn change(&mut self, (key, document): DocumentChange) -> Vec<Arc<str>> {
+        let realm = self.realms.entry(key.realm.clone()).or_default();
+        match key.kind {
+            Kind::PolicySet => {
+                let set = document.and_then(|document| read(&key, &document, PolicySet::from_stored));
+                realm.set(&key.id, set.as_ref());
+                vec![key.id]
+            }
+            Kind::Policy => {
+                let policy = document.and_then(|document| read(&key, &document, Policy::from_stored));
+                realm.policy(&key.id, policy.map(Arc::new))
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn publish(&self, realm: &RealmPath, set: &Arc<str>) {
+        let view = self.views.policy_sets.pin();
+        let place = (realm.clone(), set.clone());
+        match self.realms.get(realm).and_then(|realm| realm.sets.get(set)) {
+            Some(index) => drop(view.insert(place, index.clone())),
+            None => drop(view.remove(&place)),
+        }
+    }
+}
+
+impl Realm {
+    /// Applies a change of a policy set: rebuilds its index from the policies of the realm.
+    fn set(&mut self, id: &Arc<str>, set: Option<&PolicySet>) {
+        match set {
+            None => drop(self.sets.remove(id)),
+            Some(set) => {
+                let mut index = PolicySetIndex::new(set);
+                for policy in self.policies.values() {
+                    index.upsert(policy.clone());
+                }
+                self.sets.insert(id.clone(), Arc::new(index));
+            }
+        }
+    }
+
+    /// Applies a change of a policy: updates only the indexes of its former and current set. Returns their ids.
+    fn policy(&mut self, id: &Arc<str>, policy: Option<Arc<Policy>>) -> Vec<Arc<str>> {
+        let former = match &policy {
+            Some(policy) => self.policies.insert(id.clone(), policy.clone()),
+            None => self.policies.remove(id),
+        };
+        let set_of = |policy: &Arc<Policy>| set_id(&policy.application_name);
+        let mut touched: Vec<Arc<str>> = former.iter().chain(&policy).map(set_of).collect();
+        touched.dedup();
+        for set in &touched {
+            if let Some(index) = self.sets.get_mut(set) {
+                let index = Arc::make_mut(index);
+                if let Some(former) = &former {
+                    index.remove(&former.name);
+                }
+                if let Some(policy) = &policy {
+                    index.upsert(policy.clone());
+                }
+            }
+        }
+        touched
+    }
+}
+
+/// Returns the document id of a policy set. Names are case-insensitive.
+pub fn set_id(name: &str) -> Arc<str> {
+    name.to_lowercase().into()
+}
+
+impl Actor for PolicySetsOwner {
+    type Context = Context<Self>;
+}
+
+impl Handler<Changed> for PolicySetsOwner {
+    type Result = ();
+
+    fn handle(&mut self, Changed(changes): Changed, _: &mut Self::Context) {
+        self.change_all(changes);
+    }
+}
+
+impl Handler<Install<Vec<DocumentChange>>> for PolicySetsOwner {
+    type Result = ();
+
+    /// Applies policies before sets, so that each index is built once.
+    fn handle(&mut self, Install(mut documents): Install<Vec<DocumentChange>>, _: &mut Self::Context) {
+        let gone = std::mem::take(&mut self.realms);
+        documents.sort_by_key(|(key, _)| key.kind != Kind::Policy);
+        self.change_all(documents);
+        for (path, realm) in gone {
+            for set in realm.sets.keys() {
+                self.publish(&path, set);
+            }
+        }
+    }
+}

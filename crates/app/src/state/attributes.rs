@@ -1,0 +1,185 @@
+//! Attributes of users: which exist, how their values are stored, and how large a profile may be.
+
+use super::principal::NewName;
+use serde_json::{Map, Value, json};
+use std::borrow::Cow;
+
+/// Maximum number of values of one attribute.
+pub const MAX_VALUES: usize = 256;
+
+/// Maximum size of one value, in bytes.
+pub const MAX_VALUE_BYTES: usize = 4096;
+
+/// Maximum total size of a user's attributes, in bytes. It keeps a page of a thousand users at a reasonable size.
+pub const MAX_PROFILE_BYTES: usize = 256 << 10;
+
+/// Whether an account can be used: `Active` or `Inactive`.
+pub const STATUS: &str = "inetUserStatus";
+
+/// Accounts of a user at other providers and in directories. Users cannot change their own.
+pub const ALIASES: &str = "iplanet-am-user-alias-list";
+
+/// Time of the first write; set by the server.
+pub const CREATED: &str = "createTimestamp";
+
+/// Time of the last write; set by the server.
+pub const MODIFIED: &str = "modifyTimestamp";
+
+/// Attributes that a user can have. Names that start with a prefix in `OPEN` are also allowed.
+pub const ATTRIBUTES: &[&str] = &[
+    "assignedDashboard",
+    "c",
+    "cn",
+    "co",
+    "departmentNumber",
+    "description",
+    "displayName",
+    "employeeNumber",
+    "employeeType",
+    "facsimileTelephoneNumber",
+    "givenName",
+    "homePhone",
+    "inetUserHttpURL",
+    STATUS,
+    "initials",
+    ALIASES,
+    "iplanet-am-user-failure-url",
+    "iplanet-am-user-success-url",
+    "l",
+    "mail",
+    "manager",
+    "mobile",
+    "o",
+    "organizationName",
+    "ou",
+    "pager",
+    "postalAddress",
+    "postalCode",
+    "preferredLanguage",
+    "preferredlocale",
+    "preferredtimezone",
+    "roomNumber",
+    "sn",
+    "st",
+    "street",
+    "sunIdentityMSISDNNumber",
+    "telephoneNumber",
+    "thingConfig",
+    "thingKeys",
+    "thingOAuth2ClientName",
+    "thingProperties",
+    "thingType",
+    "title",
+    "uid",
+];
+
+/// Prefixes of custom attributes.
+const OPEN: &[&str] = &["custom-", "custom_", "fr-attr-", "frIndexed", "frUnindexed", OF_THINGS];
+
+/// Prefix of the attributes that only devices, services and gateways have. Their values may be JSON objects.
+const OF_THINGS: &str = "thing";
+
+/// Attributes that users may change in their own profile. All others identify the user to others, so only
+/// administrators change them.
+const OWN: &[&str] = &[
+    "cn",
+    "description",
+    "displayName",
+    "facsimileTelephoneNumber",
+    "givenName",
+    "homePhone",
+    "initials",
+    "mail",
+    "mobile",
+    "pager",
+    "postalAddress",
+    "postalCode",
+    "preferredLanguage",
+    "preferredlocale",
+    "preferredtimezone",
+    "sn",
+    "street",
+    "telephoneNumber",
+];
+
+/// Whether users may change the attribute in their own profile. `name` is its stored spelling.
+pub fn is_own(name: &str) -> bool {
+    OWN.contains(&name)
+}
+
+/// Returns the stored spelling of an attribute's name; `None` if users do not have this attribute.
+pub fn canonical(name: &str) -> Option<Cow<'_, str>> {
+    if let Some(known) = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(name)) {
+        return Some(Cow::Borrowed(known));
+    }
+    let open = OPEN.iter().any(|prefix| name.get(..prefix.len()).is_some_and(|head| head.eq_ignore_ascii_case(prefix)));
+    let legal = name.len() <= 64 && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_');
+    (open && legal).then_some(Cow::Borrowed(name))
+}
+
+/// Returns the document of a new user, with the attributes that every user has.
+pub fn of_new_user(name: NewName<'_>) -> Map<String, Value> {
+    let name = name.as_str();
+    let attributes = [("uid", name), ("cn", name), ("sn", name), (STATUS, "Active")];
+    let mut body: Map<String, Value> =
+        attributes.into_iter().map(|(attribute, value)| (attribute.to_owned(), json!([value]))).collect();
+    body.insert("username".into(), name.into());
+    body
+}
+
+/// Returns a string, boolean or number as text.
+pub fn text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+        Value::Null | Value::Array(_) | Value::Object(_) => None,
+    }
+}
+
+/// Converts a value to its stored form, an array of strings; `None` if the attribute cannot have it.
+pub fn stored(name: &str, value: &Value) -> Option<Value> {
+    let object = |value: &Value| (value.is_object() && name.starts_with(OF_THINGS)).then(|| value.to_string());
+    let one = |value: &Value| text(value).or_else(|| object(value)).filter(|text| text.len() <= MAX_VALUE_BYTES);
+    let values: Vec<String> = match value {
+        Value::Null => Some(Vec::new()),
+        Value::Array(values) if values.len() <= MAX_VALUES => values.iter().map(one).collect(),
+        single => one(single).map(|text| vec![text]),
+    }?;
+    if name == STATUS {
+        let known = |text: &str| ["Active", "Inactive"].into_iter().find(|status| status.eq_ignore_ascii_case(text));
+        return match values.as_slice() {
+            [status] => known(status).map(|status| json!([status])),
+            _ => None,
+        };
+    }
+    Some(values.into())
+}
+
+/// Writes attributes in their stored form into a user's document, and removes empty ones. Returns whether the profile
+/// is small enough.
+#[must_use]
+pub fn apply(body: &mut Map<String, Value>, attributes: Vec<(String, Value)>) -> bool {
+    for (name, value) in attributes {
+        let stored = body.keys().find(|key| key.eq_ignore_ascii_case(&name)).cloned().unwrap_or(name);
+        if value.as_array().is_some_and(Vec::is_empty) {
+            body.remove(&stored);
+        } else {
+            body.insert(stored, value);
+        }
+    }
+    let texts = body.values().flat_map(|value| value.as_array().into_iter().flatten()).filter_map(Value::as_str);
+    texts.map(str::len).sum::<usize>() <= MAX_PROFILE_BYTES
+}
+
+/// Returns the current time in the form `20240108232723Z`.
+fn stamp() -> String {
+    let now = jiff::Timestamp::from_millisecond(i64::try_from(quorate_base::host::now().0).unwrap_or(i64::MAX));
+    now.unwrap_or_default().strftime("%Y%m%d%H%M%SZ").to_string()
+}
+
+/// Sets the time of the last write and, if missing, of the first.
+pub fn stamped(body: &mut Map<String, Value>) {
+    let now = json!([stamp()]);
+    body.entry(CREATED).or_insert_with(|| now.clone());
+    body.insert(MODIFIED.into(), now);
+}

@@ -1,0 +1,125 @@
+//! Interface of the HTTP layers to the cluster. Implemented by the node in production, and by an in-memory cluster of
+//! one in tests and trials.
+
+use crate::state::actors::Actors;
+use futures_util::{FutureExt, future::BoxFuture};
+use quorate_base::host;
+use quorate_crypto::passwords::Overloaded;
+use quorate_raft::{
+    Batch, Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Seq, Span, Stamp, limits::DRAFT_WINDOW_MS,
+    owners::Clock,
+};
+use serde_json::Value;
+use std::sync::Arc;
+use tokio::sync::Mutex;
+
+/// Reason why there is no answer. Refusals by the business logic are outcomes, not errors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Unavailable {
+    /// Rejected before anything left this process. It can never commit.
+    #[error("too many requests in flight")]
+    Overloaded,
+    /// The disk is nearly full, so a request that adds data was not proposed. Requests that end or remove something are
+    /// still accepted.
+    #[error("disk nearly full")]
+    DiskFull,
+    /// Larger than a log entry may be. It was not proposed and never will be.
+    #[error("request too large")]
+    TooLarge,
+    /// No majority is reachable. Nothing was decided or sent.
+    #[error("no quorum")]
+    NoQuorum,
+    /// Sent, but the response timed out. It may still commit.
+    #[error("outcome unknown")]
+    Unknown,
+    /// The decision needs a directory, and none of its servers answers.
+    #[error("no directory server answers")]
+    NoDirectory,
+    /// The command needs a higher format level than the cluster has. It was not proposed.
+    #[error("this works after `quorate cluster upgrade`")]
+    FormatLevel,
+}
+
+impl From<Overloaded> for Unavailable {
+    fn from(_: Overloaded) -> Self {
+        Self::Overloaded
+    }
+}
+
+impl Unavailable {
+    /// Whether a retry can succeed. If not, the request itself is at fault: 413 instead of 503.
+    pub const fn is_temporary(self) -> bool {
+        match self {
+            Self::Overloaded
+            | Self::DiskFull
+            | Self::NoQuorum
+            | Self::Unknown
+            | Self::NoDirectory
+            | Self::FormatLevel => true,
+            Self::TooLarge => false,
+        }
+    }
+
+    /// Returns the seconds to wait before a retry: `Retry-After`. Meaningful only if
+    /// [`is_temporary`](Self::is_temporary).
+    pub const fn retry_after(self) -> u32 {
+        match self {
+            Self::DiskFull | Self::FormatLevel => 60,
+            Self::NoDirectory => 5,
+            Self::Overloaded | Self::TooLarge | Self::NoQuorum | Self::Unknown => 1,
+        }
+    }
+}
+
+/// Decides on commands, in the same order for all nodes.
+pub trait Consensus: Send + Sync + 'static {
+    /// Proposes a command and waits until it is applied here and committed by a majority.
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>>;
+
+    /// Waits until this node's views show everything that was acknowledged before the call (G2).
+    fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>>;
+
+    /// Raises the cluster to this build's format level, or returns why that is not possible now (ADR 35). The default is
+    /// for a log without other members.
+    fn raise_format_level(&self) -> BoxFuture<'_, Result<(), String>> {
+        let raised = self.propose(Command::RaiseLevel(FormatLevel::LATEST));
+        async { raised.await.map(drop).map_err(|error| error.to_string()) }.boxed()
+    }
+
+    /// Returns the state of all nodes; null if this is no node of a cluster.
+    fn survey(&self) -> BoxFuture<'_, Value> {
+        async { Value::Null }.boxed()
+    }
+
+    /// Asks the other nodes for data that is not replicated. Returns their ids and answers; null for a silent one.
+    fn ask_others(&self, _question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {
+        async { Vec::new() }.boxed()
+    }
+}
+
+/// In-memory log of a cluster of one, protected by a lock.
+pub struct Solo {
+    actors: Arc<Actors>,
+    log: Mutex<(u64, Clock)>,
+}
+
+impl Solo {
+    /// Creates a log that continues after `last`, at `clock`.
+    pub fn new(actors: Arc<Actors>, last: Seq, clock: Clock) -> Self {
+        Self { actors, log: Mutex::new((last.0 >> 16, clock)) }
+    }
+
+    /// Applies a command at the time `at`.
+    ///
+    /// # Errors
+    /// [`Unavailable::Unknown`] if the owners return no outcome.
+    pub async fn decide(&self, command: Command, at: Stamp) -> Result<Outcome, Unavailable> {
+        let mut log = self.log.lock().await;
+        let (index, clock) = &mut *log;
+        *index += 1;
+        let deadline = at.max(clock.now()) + Span(DRAFT_WINDOW_MS / 2);
+        let batch = Batch { at, drafts: vec![Draft { id: ProposalId(host::random_id()), deadline, command }] };
+        let committed = clock.commit(*index, batch).collect();
+        self.actors.apply(committed).await.pop().ok_or(Unavailable::Unknown)
+    }
+}

@@ -1,0 +1,301 @@
+//! Access rights for the REST API. Denied by default: what no row below grants is allowed only for `amAdmin`.
+//!
+//! | topic                                                | here                                 |
+//! |------------------------------------------------------|--------------------------------------|
+//! | `amAdmin` has all rights in all realms               | [`crate::identity::caller`]          |
+//! | 22 privileges, held by groups of a realm             | [`Privilege`], [`Privileges`]        |
+//! | privileges of all authenticated users                | [`held`]                             |
+//! | effective in the realm of the login and below it     | [`crate::identity::caller`]          |
+//! | rights granted by each privilege                     | `GRANTS`                             |
+//! | right that a request needs                           | `quorate_crest::permissions`        |
+//! | an unknown action is rejected                        | `quorate_crest::permissions`        |
+//! | agents may evaluate, in any realm                    | [`crate::identity::caller`]          |
+//! | every policy privilege allows reading the catalogues | `GRANTS`, [`Endpoint::is_catalogue`] |
+//! | nobody can modify a user who has more privileges     | [`crate::identity::caller`]          |
+//!
+//! A caller's privileges are looked up for every request, after the read barrier, from the user's groups. The
+//! privileges of a group are compiled once per revision. Removing a privilege takes effect on every node with that
+//! write; the session stays valid.
+
+use crate::state::{
+    groups::{self, Group},
+    views::Views,
+};
+use quorate_raft::{Kind, RealmPath, sessions::SessionData};
+
+macro_rules! privileges {
+    ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {
+        /// Privilege that a group can have. The names are those used in REST.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum Privilege {
+            $($(#[$doc])* $name,)+
+        }
+
+        impl Privilege {
+            /// All privileges, in AM's order.
+            pub const ALL: [Self; 22] = [$(Self::$name),+];
+
+            /// Returns the name used in REST.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$name => stringify!($name),)+
+                }
+            }
+        }
+    };
+}
+
+privileges! {
+    /// Everything in the realm.
+    RealmAdmin,
+    /// Managing policies, policy sets and resource types, but not evaluating policies.
+    PolicyAdmin,
+    /// Reading realms.
+    RealmReadAccess,
+    /// Managing agents and clients.
+    AgentAdmin,
+    /// SAML 2.0 and WS-Federation metadata. Not supported here, so it grants nothing.
+    FederationAdmin,
+    /// AM's logging service. Not supported here, so it grants nothing.
+    LogAdmin,
+    /// Like `LogAdmin`.
+    LogRead,
+    /// Like `LogAdmin`.
+    LogWrite,
+    /// Evaluating policies.
+    EntitlementRestAccess,
+    /// Reading policies.
+    PrivilegeRestReadAccess,
+    /// Reading and writing policies.
+    PrivilegeRestAccess,
+    /// Reading policy sets.
+    ApplicationReadAccess,
+    /// Reading and writing policy sets.
+    ApplicationModifyAccess,
+    /// Reading resource types.
+    ResourceTypeReadAccess,
+    /// Reading and writing resource types.
+    ResourceTypeModifyAccess,
+    /// Reading the catalogue of application types.
+    ApplicationTypesReadAccess,
+    /// Reading the catalogue of condition types.
+    ConditionTypesReadAccess,
+    /// Reading the catalogue of subject types.
+    SubjectTypesReadAccess,
+    /// Reading the catalogue of decision combiners.
+    DecisionCombinersReadAccess,
+    /// Reading the names of profile attributes.
+    SubjectAttributesReadAccess,
+    /// Reading and changing properties of other users' sessions.
+    SessionPropertyModifyAccess,
+    /// Managing caches. There are none here, so it grants nothing.
+    CacheAdmin,
+}
+
+impl Privilege {
+    /// Parses the name of a privilege; case-sensitive.
+    pub fn parse(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|privilege| privilege.name() == name)
+    }
+}
+
+/// A set of privileges.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Privileges(u32);
+
+impl Privileges {
+    /// No privilege.
+    pub const NONE: Self = Self(0);
+
+    /// All privileges.
+    pub const ALL: Self = Self((1 << Privilege::ALL.len()) - 1);
+
+    /// Whether the set contains `privilege`.
+    pub const fn has(self, privilege: Privilege) -> bool {
+        self.0 & (1 << privilege as u32) != 0
+    }
+
+    /// Returns the union with `other`.
+    #[must_use]
+    pub const fn and(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
+    /// Returns the set without `other`.
+    #[must_use]
+    pub const fn without(self, other: Self) -> Self {
+        Self(self.0 & !other.0)
+    }
+
+    /// Whether the set is empty.
+    pub const fn is_empty(self) -> bool {
+        self.0 == 0
+    }
+
+    /// Returns the set with implied privileges: an administrator of the realm has all of them.
+    #[must_use]
+    pub const fn implied(self) -> Self {
+        if self.has(Privilege::RealmAdmin) { Self::ALL } else { self }
+    }
+}
+
+impl FromIterator<Privilege> for Privileges {
+    fn from_iter<I: IntoIterator<Item = Privilege>>(privileges: I) -> Self {
+        Self(privileges.into_iter().fold(0, |bits, privilege| bits | 1 << privilege as u32))
+    }
+}
+
+/// Group of REST resources that share the same privileges. Each resource declares its endpoint once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Endpoint {
+    /// Resources for administrators of the realm only: `realm-config`, `groups`, `scripts` and, in the top-level realm,
+    /// `global-config`. The default for resources that declare nothing else.
+    Configuration,
+    /// `users`
+    Users,
+    /// `realm-config/agents`
+    Agents,
+    /// `realms`, `global-config/realms`
+    Realms,
+    /// Properties of sessions.
+    SessionProperties,
+    /// `policies`
+    Policies,
+    /// `applications`
+    Applications,
+    /// `resourcetypes`
+    ResourceTypes,
+    /// `applicationtypes`
+    ApplicationTypes,
+    /// `conditiontypes`
+    ConditionTypes,
+    /// `subjecttypes`
+    SubjectTypes,
+    /// `decisioncombiners`
+    DecisionCombiners,
+    /// `subjectattributes`
+    SubjectAttributes,
+}
+
+impl Endpoint {
+    /// All endpoints.
+    pub const ALL: [Self; 13] = [
+        Self::Configuration,
+        Self::Users,
+        Self::Agents,
+        Self::Realms,
+        Self::SessionProperties,
+        Self::Policies,
+        Self::Applications,
+        Self::ResourceTypes,
+        Self::ApplicationTypes,
+        Self::ConditionTypes,
+        Self::SubjectTypes,
+        Self::DecisionCombiners,
+        Self::SubjectAttributes,
+    ];
+
+    /// Whether this is a catalogue of the policy engine. Catalogues contain no secrets and are needed to use the other
+    /// endpoints.
+    pub const fn is_catalogue(self) -> bool {
+        matches!(
+            self,
+            Self::ApplicationTypes
+                | Self::ConditionTypes
+                | Self::SubjectTypes
+                | Self::DecisionCombiners
+                | Self::SubjectAttributes
+        )
+    }
+
+    /// Whether the privilege layer knows all actions of the resource, so that it rejects unknown ones for every caller.
+    pub const fn knows_every_action(self) -> bool {
+        matches!(self, Self::Policies)
+    }
+}
+
+/// Right that a request needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Right {
+    /// Reading.
+    Read,
+    /// Writing.
+    Modify,
+    /// Evaluating policies.
+    Evaluate,
+    /// Explaining decisions, or evaluating for other subjects. An extension of this server. It reveals the content of
+    /// policies, so the right to evaluate does not include it.
+    Explain,
+}
+
+const READ: &[Right] = &[Right::Read];
+const WRITE: &[Right] = &[Right::Read, Right::Modify];
+
+/// Rights granted by each privilege. `RealmAdmin` is missing, because it grants everything.
+const GRANTS: &[(Privilege, Endpoint, &[Right])] = &[
+    (Privilege::PolicyAdmin, Endpoint::Policies, &[Right::Read, Right::Modify, Right::Explain]),
+    (Privilege::PolicyAdmin, Endpoint::Applications, WRITE),
+    (Privilege::PolicyAdmin, Endpoint::ResourceTypes, WRITE),
+    (Privilege::PolicyAdmin, Endpoint::SessionProperties, WRITE),
+    (Privilege::PolicyAdmin, Endpoint::Realms, READ),
+    (Privilege::RealmReadAccess, Endpoint::Realms, READ),
+    (Privilege::AgentAdmin, Endpoint::Agents, WRITE),
+    (Privilege::EntitlementRestAccess, Endpoint::Policies, &[Right::Evaluate]),
+    (Privilege::PrivilegeRestReadAccess, Endpoint::Policies, READ),
+    (Privilege::PrivilegeRestAccess, Endpoint::Policies, WRITE),
+    (Privilege::ApplicationReadAccess, Endpoint::Applications, READ),
+    (Privilege::ApplicationModifyAccess, Endpoint::Applications, WRITE),
+    (Privilege::ResourceTypeReadAccess, Endpoint::ResourceTypes, READ),
+    (Privilege::ResourceTypeModifyAccess, Endpoint::ResourceTypes, WRITE),
+    (Privilege::SessionPropertyModifyAccess, Endpoint::SessionProperties, WRITE),
+];
+
+/// Privileges of the policy service. Each of them allows reading the catalogues.
+const POLICY_PRIVILEGES: [Privilege; 13] = [
+    Privilege::PolicyAdmin,
+    Privilege::EntitlementRestAccess,
+    Privilege::PrivilegeRestReadAccess,
+    Privilege::PrivilegeRestAccess,
+    Privilege::ApplicationReadAccess,
+    Privilege::ApplicationModifyAccess,
+    Privilege::ResourceTypeReadAccess,
+    Privilege::ResourceTypeModifyAccess,
+    Privilege::ApplicationTypesReadAccess,
+    Privilege::ConditionTypesReadAccess,
+    Privilege::SubjectTypesReadAccess,
+    Privilege::DecisionCombinersReadAccess,
+    Privilege::SubjectAttributesReadAccess,
+];
+
+impl Privileges {
+    /// Whether the privileges grant `right` at `endpoint`.
+    pub fn grant(self, endpoint: Endpoint, right: Right) -> bool {
+        if self.has(Privilege::RealmAdmin) {
+            return true;
+        }
+        if endpoint.is_catalogue() && right == Right::Read {
+            return POLICY_PRIVILEGES.into_iter().any(|privilege| self.has(privilege));
+        }
+        GRANTS.iter().any(|&(privilege, at, rights)| at == endpoint && self.has(privilege) && rights.contains(&right))
+    }
+}
+
+/// Returns the privileges of a session's subject in the realm of the login: those of its groups and those of all
+/// authenticated users of the realm.
+pub fn held(views: &Views, data: &SessionData) -> Privileges {
+    let subject = &data.subject;
+    if subject.kind != Kind::User || subject.realm != data.realm {
+        return Privileges::NONE;
+    }
+    of_user(views, &subject.realm, &subject.id)
+}
+
+/// Returns the privileges of a user in its own realm.
+pub fn of_user(views: &Views, realm: &RealmPath, id: &str) -> Privileges {
+    let of = |group: &str| {
+        let entry = views.document(realm, Kind::Group, group);
+        entry.map_or(Privileges::NONE, |entry| Group::of(&entry).privileges)
+    };
+    let groups = views.groups_of(realm, id);
+    groups.iter().map(|group| of(group)).fold(of(groups::EVERYBODY), Privileges::and)
+}

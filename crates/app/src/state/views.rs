@@ -1,0 +1,381 @@
+//! Read views of the replicated state. Owners update them before they answer; any thread can read them without asking
+//! an owner.
+
+mod access_tokens;
+mod devices;
+mod login_names;
+mod members;
+mod ordered;
+mod realm_names;
+mod remembered;
+
+pub use access_tokens::AccessTokens;
+pub use devices::Devices;
+pub use login_names::LoginNames;
+pub use members::{Members, Scalar, Values};
+pub use ordered::{Ordered, Row};
+pub use realm_names::Names;
+pub use remembered::Remembered;
+
+use crate::state::{actors::policy_sets::set_id, groups::Memberships};
+use papaya::HashMap;
+use quorate_base::host;
+use quorate_policy::PolicySetIndex;
+use quorate_raft::{
+    AccessToken, Document, DocumentKey, FormatLevel, GrantId, Kind, RealmPath, Seq, Session, Span, Stamp, TokenHash,
+    attempts::Counter,
+    formats,
+    grant_sets::{StoredCode, refresh::StoredRefresh},
+    journeys::SuspendedJourney,
+    signals::{Feed, Feeds},
+    transactions::Transaction,
+};
+use serde_json::Value;
+use std::{
+    any::Any,
+    hash::{BuildHasherDefault, Hasher},
+    sync::{
+        Arc, LazyLock, Mutex, OnceLock, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Instant,
+};
+use tokio::sync::watch;
+
+/// Hasher for keys that are SHA-256 hashes already. Clients cannot choose keys that collide, because only hashes of
+/// secrets are looked up.
+#[derive(Default)]
+pub struct Prefix(u64);
+
+impl Hasher for Prefix {
+    fn write(&mut self, bytes: &[u8]) {
+        let mut head = [0; 8];
+        for (to, from) in head.iter_mut().zip(bytes) {
+            *to = *from;
+        }
+        self.0 = self.0.rotate_left(5) ^ u64::from_ne_bytes(head);
+    }
+
+    fn write_usize(&mut self, _: usize) {} // the length prefix of an array
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
+
+/// View with hashes of secrets as keys.
+pub type HashView<V> = HashMap<TokenHash, V, BuildHasherDefault<Prefix>>;
+
+/// A JSON object.
+pub type Object = serde_json::Map<String, Value>;
+
+/// Document for readers: its JSON and its compiled form are created once and shared.
+#[derive(Debug)]
+pub struct Entry {
+    /// Document as stored.
+    pub document: Arc<Document>,
+    json: OnceLock<Value>,
+    typed: OnceLock<Arc<dyn Any + Send + Sync>>,
+}
+
+impl Entry {
+    /// Creates the entry of a document that was just written.
+    pub fn new(document: Arc<Document>) -> Self {
+        Self { document, json: OnceLock::new(), typed: OnceLock::new() }
+    }
+
+    /// Returns the document's JSON, or `null` if the stored bytes are not JSON (never written).
+    pub fn json(&self) -> &Value {
+        self.json.get_or_init(|| self.parsed())
+    }
+
+    /// Returns the name of a user as it is spelled, or the document's `id` if it has none.
+    pub fn user_name<'e>(&'e self, id: &'e str) -> &'e str {
+        self.json().get("username").and_then(Value::as_str).unwrap_or(id)
+    }
+
+    /// Returns the same document, with a JSON cache of its own unless the shared one is already filled.
+    fn unread(self: &Arc<Self>) -> Arc<Self> {
+        if self.json.get().is_some() { self.clone() } else { Arc::new(Self::new(self.document.clone())) }
+    }
+
+    fn parsed(&self) -> Value {
+        serde_json::from_slice(&self.document.body).unwrap_or(Value::Null)
+    }
+
+    /// Runs `look` on the document's JSON without caching it.
+    pub fn glance<T>(&self, look: impl FnOnce(&Value) -> T) -> T {
+        match self.json.get() {
+            Some(json) => look(json),
+            None => look(&self.parsed()),
+        }
+    }
+
+    /// Returns the compiled form; `compile` runs once per revision. All readers of a document kind must use the same
+    /// type.
+    pub fn typed<T: Any + Send + Sync>(&self, compile: impl FnOnce(&Value) -> T) -> Arc<T> {
+        let shared = self.typed.get_or_init(|| Arc::new(compile(self.json()))).clone();
+        match shared.downcast() {
+            Ok(typed) => typed,
+            Err(_) => unreachable!("one compiled type per document kind"),
+        }
+    }
+}
+
+/// Returns the milliseconds since the process started, from a monotonic clock.
+fn uptime() -> u64 {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    u64::try_from(START.elapsed().as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Session that has ended.
+#[derive(Clone, Debug)]
+pub struct EndedSession {
+    /// Key of the session.
+    pub hash: TokenHash,
+    /// The session as it was.
+    pub session: Arc<Session>,
+    /// Log time at which it had ended.
+    pub at: Stamp,
+}
+
+impl EndedSession {
+    /// Whether the session ended because of its lifetime or idle time.
+    pub fn timed_out(&self) -> bool {
+        self.session.expires() <= self.at
+    }
+}
+
+/// Callback for ended sessions.
+type Watcher = Box<dyn Fn(&EndedSession) + Send + Sync>;
+
+/// All read views.
+#[derive(Default)]
+pub struct Views {
+    /// Valid opaque access tokens, by the hash of their handle.
+    pub access: AccessTokens,
+    /// Authorization codes, valid or used.
+    pub codes: HashView<Arc<StoredCode>>,
+    /// Revoked grants.
+    pub revoked: HashMap<GrantId, Stamp>,
+    /// Refresh tokens, by the hash of their handle.
+    pub refresh: HashView<Arc<StoredRefresh>>,
+    /// Requests of devices.
+    pub devices: Devices,
+    /// Revoked client-based tokens.
+    pub blacklist: HashView<Stamp>,
+    /// Valid sessions.
+    pub sessions: HashView<Arc<Session>>,
+    /// Counters of failed attempts.
+    pub attempts: HashView<Counter>,
+    /// Transactions that users have to confirm or have confirmed.
+    pub transactions: HashView<Arc<Transaction>>,
+    /// Suspended journeys.
+    pub journeys: HashView<Arc<SuspendedJourney>>,
+    /// Documents.
+    pub documents: HashMap<DocumentKey, Arc<Entry>>,
+    /// Realms by name and alias.
+    pub realms: Names,
+    /// All documents by realm and kind, sorted by id.
+    pub collections: HashMap<(RealmPath, Kind), Ordered>,
+    /// Groups of each user.
+    pub memberships: Memberships,
+    /// Users by the values with which they sign in.
+    pub login_names: LoginNames,
+    /// Compiled policy sets, by realm and name.
+    pub policy_sets: HashMap<(RealmPath, Arc<str>), Arc<PolicySetIndex>>,
+    /// Streams and their events, by realm. Subscribers learn of each change.
+    pub feeds: watch::Sender<Feeds>,
+    log_time: AtomicU64,
+    /// Time at which log time was reached, in milliseconds of [`uptime`].
+    reached: AtomicU64,
+    applied: AtomicU64,
+    documents_epoch: Epoch,
+    attempts_epoch: Epoch,
+    ended: Ended,
+}
+
+/// Version counter, see [`Views::documents_epoch`]. Two [`Views`] of one process never have the same value, so that
+/// data cached for one is never used for the other.
+struct Epoch(AtomicU64);
+
+impl Default for Epoch {
+    fn default() -> Self {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        Self(AtomicU64::new(NEXT.fetch_add(1 << 40, Ordering::Relaxed)))
+    }
+}
+
+/// Ended sessions, waiting for the log time of their end.
+#[derive(Default)]
+struct Ended {
+    watch: OnceLock<Watcher>,
+    gone: Mutex<Vec<(TokenHash, Arc<Session>)>>,
+}
+
+impl Views {
+    /// Returns the log time that the views have reached.
+    pub fn log_time(&self) -> Stamp {
+        Stamp(self.log_time.load(Ordering::Acquire))
+    }
+
+    /// Returns the current time for checks outside of the log: log time continued by the monotonic clock, or the host's
+    /// clock if that is later. Anything that has expired in log time has also expired here.
+    pub fn now(&self) -> Stamp {
+        let at = self.log_time();
+        let since = uptime().saturating_sub(self.reached.load(Ordering::Acquire));
+        host::now().in_era_of(at).max(at + Span(since))
+    }
+
+    /// Publishes log time. Called after the changes of that time.
+    pub(crate) fn reach(&self, at: Stamp) {
+        if at > self.log_time() {
+            self.reached.store(uptime(), Ordering::Release); // first: `now` is rather early than late
+        }
+        self.log_time.fetch_max(at.0, Ordering::AcqRel);
+    }
+
+    /// Returns the last applied log entry that the views show. After the installation of a snapshot, the value may lag
+    /// behind until the next entry.
+    pub fn applied(&self) -> Seq {
+        Seq(self.applied.load(Ordering::Acquire))
+    }
+
+    /// Publishes the last applied entry. Called after its changes.
+    pub(crate) fn has_applied(&self, seq: Seq) {
+        self.applied.fetch_max(seq.0, Ordering::AcqRel);
+    }
+
+    /// Returns a version that changes with every change of documents or compiled policy sets, and with every new
+    /// lockout after failed attempts. It changes after the whole change is published.
+    ///
+    /// If a caller reads documents, then gets a proposal decided (or passes a read barrier), and finds the same
+    /// version, the documents were current at that decision (ADR 8).
+    pub fn documents_epoch(&self) -> u64 {
+        self.documents_epoch.0.load(Ordering::Acquire)
+    }
+
+    /// Increments [`documents_epoch`](Self::documents_epoch).
+    pub(crate) fn documents_changed(&self) {
+        self.documents_epoch.0.fetch_add(1, Ordering::AcqRel);
+    }
+
+    /// Returns the access token for `hash`, unless it has expired in log time.
+    pub fn access(&self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
+        let now = self.log_time();
+        self.access.get(hash).filter(|token| token.expires > now)
+    }
+
+    /// Returns the authorization code for `hash`, in any state.
+    pub fn code(&self, hash: &TokenHash) -> Option<Arc<StoredCode>> {
+        self.codes.pin().get(hash).cloned()
+    }
+
+    /// Returns the refresh token whose handle has this hash, unless it has expired in log time.
+    pub fn refresh(&self, handle: &TokenHash) -> Option<Arc<StoredRefresh>> {
+        let now = self.log_time();
+        self.refresh.pin().get(handle).filter(|token| token.expires.is_none_or(|expires| expires > now)).cloned()
+    }
+
+    /// Sets the callback for sessions that end. It runs on every node, once the views show the end. Only the first call
+    /// has an effect.
+    pub fn watch_sessions(&self, watch: impl Fn(&EndedSession) + Send + Sync + 'static) {
+        drop(self.ended.watch.set(Box::new(watch)));
+    }
+
+    /// Records that a session has ended. The reason is determined later, when log time is known.
+    pub(crate) fn session_ended(&self, hash: TokenHash, session: &Arc<Session>) {
+        if self.ended.watch.get().is_some() {
+            self.ended.gone.lock().unwrap_or_else(PoisonError::into_inner).push((hash, session.clone()));
+        }
+    }
+
+    /// Calls the callback for sessions that ended until `at`.
+    pub(crate) fn tell_ended(&self, at: Stamp) {
+        let Some(watch) = self.ended.watch.get() else {
+            return;
+        };
+        let gone = std::mem::take(&mut *self.ended.gone.lock().unwrap_or_else(PoisonError::into_inner));
+        gone.into_iter().for_each(|(hash, session)| watch(&EndedSession { hash, session, at }));
+    }
+
+    /// Forgets ended sessions after a snapshot was installed: they ended on another node.
+    pub(crate) fn forget_ended(&self) {
+        self.ended.gone.lock().unwrap_or_else(PoisonError::into_inner).clear();
+    }
+
+    /// Returns the session for `hash`, unless it has expired in log time.
+    pub fn session(&self, hash: &TokenHash) -> Option<Arc<Session>> {
+        let now = self.log_time();
+        self.sessions.pin().get(hash).filter(|session| session.expires() > now).cloned()
+    }
+
+    /// Returns a version that changes with every change of [`attempts`](Self::attempts).
+    pub fn attempts_epoch(&self) -> u64 {
+        self.attempts_epoch.0.load(Ordering::Acquire)
+    }
+
+    /// Increments [`attempts_epoch`](Self::attempts_epoch).
+    pub(crate) fn attempts_changed(&self) {
+        self.attempts_epoch.0.fetch_add(1, Ordering::AcqRel);
+    }
+
+    /// Returns the counter of failed attempts for `key`, unless it has expired in log time.
+    pub fn attempts(&self, key: &TokenHash) -> Option<Counter> {
+        let now = self.log_time();
+        self.attempts.pin().get(key).copied().filter(|counter| counter.until > now)
+    }
+
+    /// Returns the transaction for `hash`, at any stage, unless it has expired in log time.
+    pub fn transaction(&self, hash: &TokenHash) -> Option<Arc<Transaction>> {
+        let now = self.log_time();
+        self.transactions.pin().get(hash).filter(|transaction| transaction.expires() > now).cloned()
+    }
+
+    /// Returns the suspended journey for `hash`, unless it has gone on or has expired in log time.
+    pub fn suspended_journey(&self, hash: &TokenHash) -> Option<Arc<SuspendedJourney>> {
+        let now = self.log_time();
+        let waits = |journey: &&Arc<SuspendedJourney>| journey.resumed.is_none() && journey.expires() > now;
+        self.journeys.pin().get(hash).filter(waits).cloned()
+    }
+
+    /// Whether a client-based token is revoked, by the hash of its `jti` or by its grant.
+    pub fn is_revoked(&self, jti: &TokenHash, grant: &GrantId) -> bool {
+        self.blacklist.pin().contains_key(jti) || self.revoked.pin().contains_key(grant)
+    }
+
+    /// Returns the streams and events of a realm, if it has streams.
+    pub fn feed(&self, realm: &RealmPath) -> Option<Arc<Feed>> {
+        self.feeds.borrow().get(realm).cloned()
+    }
+
+    /// Returns a document.
+    pub fn document(&self, realm: &RealmPath, kind: Kind, id: &str) -> Option<Arc<Entry>> {
+        self.entry(&DocumentKey::new(realm, kind, id))
+    }
+
+    /// Returns a document by its key.
+    pub fn entry(&self, key: &DocumentKey) -> Option<Arc<Entry>> {
+        self.documents.pin().get(key).cloned()
+    }
+
+    /// Returns the format level of the cluster.
+    pub fn format_level(&self) -> FormatLevel {
+        FormatLevel::of(self.documents.pin().get(formats::key()).map(|entry| &*entry.document))
+    }
+
+    /// Returns all current documents of a kind in a realm. Costs only a lookup, see [`Ordered`].
+    pub fn rows(&self, realm: &RealmPath, kind: Kind) -> Ordered {
+        self.collections.pin().get(&(realm.clone(), kind)).cloned().unwrap_or_default()
+    }
+
+    /// Returns the ids of a user's groups. `user` is the user's id in normal form.
+    pub fn groups_of(&self, realm: &RealmPath, user: &str) -> Arc<[Arc<str>]> {
+        self.memberships.of(realm, user)
+    }
+
+    /// Returns a compiled policy set.
+    pub fn policy_set(&self, realm: &RealmPath, name: &str) -> Option<Arc<PolicySetIndex>> {
+        self.policy_sets.pin().get(&(realm.clone(), set_id(name))).cloned()
+    }
+}

@@ -1,0 +1,261 @@
+//! In-memory cluster of one node for tests of the layers above consensus: the same actors and views, with a lock
+//! instead of a log.
+
+use crate::state::actors::policy_sets::set_id;
+use crate::{
+    app::{
+        AppState, Parts,
+        directory::{self, Directories},
+        login_limits::Guard,
+        mail::{self, Mailer},
+        put,
+        retries::Lines,
+        rules::{self, Rules},
+        site::{CookieSecure, SiteSettings},
+        web_client::WebClient,
+    },
+    audit::Audit,
+    bootstrap,
+    identity::base_url::ClusterSettings,
+    state::{
+        actors::Actors,
+        consensus::{Consensus, Solo, Unavailable},
+        principal::universal_id,
+        views::Views,
+    },
+};
+use actix::Arbiter;
+use futures_util::{FutureExt, future::BoxFuture};
+use quorate_base::{host, telemetry::log::LogFormat, text::reach::Reach};
+use quorate_cluster::Health;
+use quorate_crypto::{
+    keys::{KeyRing, RING},
+    passwords::{Encoded, Passwords},
+    secrets::{HandleKind, Minted},
+};
+use quorate_js::{Engine, Launch};
+use quorate_policy::model::built_in;
+use quorate_raft::{
+    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Seq, Span, Stamp, Write,
+    owners::Clock,
+    sessions::{CreateSession, SessionData},
+};
+use rcgen::{CertificateParams, KeyPair};
+use rustls::{RootCertStore, ServerConfig};
+use rustls_pki_types::PrivatePkcs8KeyDer;
+use serde_json::json;
+use std::sync::{
+    Arc, OnceLock,
+    atomic::{AtomicBool, AtomicU64, Ordering},
+};
+use tokio_rustls::TlsAcceptor;
+
+/// Password of the administrator in tests.
+pub const PASSWORD: &str = "changeit-please";
+
+/// Log of a cluster of one.
+pub struct Alone {
+    pub actors: Arc<Actors>,
+    log: Solo,
+    /// Milliseconds added to the clock, so that tests can advance time.
+    pub later: AtomicU64,
+    /// While set, nothing is decided, as without quorum.
+    pub cut_off: AtomicBool,
+    /// Command that another node has acknowledged. The views show it only after the next entry or barrier.
+    pub missed: tokio::sync::Mutex<Option<Command>>,
+}
+
+impl Alone {
+    async fn decide(&self, command: Command) -> Result<Outcome, Unavailable> {
+        self.log.decide(command, Stamp(host::now().0 + self.later.load(Ordering::Relaxed))).await
+    }
+
+    async fn catch_up(&self) -> Result<(), Unavailable> {
+        if self.cut_off.load(Ordering::Relaxed) {
+            return Err(Unavailable::NoQuorum);
+        }
+        match self.missed.lock().await.take() {
+            Some(command) => self.decide(command).await.map(drop),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Consensus for Alone {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
+        async move {
+            self.catch_up().await?;
+            self.decide(command).await
+        }
+        .boxed()
+    }
+
+    fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+        self.catch_up().boxed()
+    }
+}
+
+/// External appearance in tests.
+pub fn front() -> SiteSettings {
+    SiteSettings {
+        context_path: "/am".into(),
+        cookie_name: "iPlanetDirectoryPro".into(),
+        cookie_secure: CookieSecure::Auto,
+        cookie_same_site: None,
+        valid_hosts: Vec::new(),
+        trust_transaction_ids: false,
+        base_url_from_request: false,
+        console: true,
+        compat: Default::default(),
+    }
+}
+
+/// Creates an app on a cluster of one that is set up, with its log.
+pub async fn app() -> (AppState, Arc<Alone>) {
+    app_guarded(Guard::default()).await
+}
+
+/// Like [`app`], with other limits for failed attempts.
+pub async fn app_guarded(guard: Guard) -> (AppState, Arc<Alone>) {
+    app_guarded_front(guard, front()).await
+}
+
+/// Like [`app_guarded`], with another external appearance.
+pub async fn app_guarded_front(guard: Guard, front: SiteSettings) -> (AppState, Arc<Alone>) {
+    app_of(audit(), &Default::default(), guard, front, |_| Vec::new()).await
+}
+
+/// Creates an app whose top-level realm starts with the `built_in` objects.
+pub async fn app_of(
+    audit: Audit,
+    decisions: &rules::RuleSettings,
+    guard: Guard,
+    front: SiteSettings,
+    built_in: fn(&RealmPath) -> Vec<Write>,
+) -> (AppState, Arc<Alone>) {
+    let views = Arc::new(Views::default());
+    let actors = Arc::new(Actors::start(&[Arbiter::current()], views.clone()).expect("one arbiter"));
+    let alone = Arc::new(Alone {
+        actors: actors.clone(),
+        log: Solo::new(actors.clone(), Seq(0), Clock::default()),
+        later: AtomicU64::new(0),
+        cut_off: AtomicBool::new(false),
+        missed: Default::default(),
+    });
+    let app = AppState::new(Parts {
+        consensus: alone.clone(),
+        actors,
+        views,
+        passwords: Passwords::start(1, Encoded::Plain).expect("threads"),
+        keys: KeyRing::new(&[7; 32]).expect("a key"),
+        audit,
+        rules: Rules::new(decisions),
+        guard,
+        front,
+        audit_process: host::random_id(),
+        audit_counter: AtomicU64::new(0),
+        lines: Lines::default(),
+        trials: Default::default(),
+        scripts: Engine::new(Launch::Thread),
+        web_client: WebClient::new(RootCertStore::empty(), Reach::Anywhere, ""),
+        mailer: Mailer::new(post(), RootCertStore::empty()),
+        directories: Directories::new(directories(), RootCertStore::empty()),
+    });
+    // Generating an RSA key takes as long as a whole test, so all tests share the first key ring.
+    static KEYS: OnceLock<serde_json::Value> = OnceLock::new();
+    let keys = KEYS.get_or_init(|| app.keys().generate().expect("keys"));
+    let ring = DocumentKey::new(&RealmPath::root(), Kind::Keys, RING);
+    app.write(vec![put(ring, Precondition::Absent, keys, Vec::new(), false)]).await.expect("is written");
+    let settings = ClusterSettings { base_url: "https://am.example.com:8443".into(), context_path: "/am".into() };
+    bootstrap::run(&app, &settings, PASSWORD, built_in).await.expect("sets up");
+    (app, alone)
+}
+
+/// Settings for mail in tests: to servers on loopback, and nowhere else.
+pub fn post() -> mail::MailerSettings {
+    let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
+    mail::MailerSettings { allowed_hosts, public_hosts: false, ..Default::default() }
+}
+
+/// Settings for directories in tests: servers on loopback, and no others.
+pub fn directories() -> directory::DirectorySettings {
+    let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
+    directory::DirectorySettings { allowed_hosts, public_hosts: false, ..Default::default() }
+}
+
+/// Certificate for 127.0.0.1, and a store that trusts it.
+pub fn certificate() -> (TlsAcceptor, RootCertStore) {
+    let key = KeyPair::generate().expect("a key");
+    let certificate = CertificateParams::new(vec!["127.0.0.1".to_owned()]).expect("a name");
+    let certificate = certificate.self_signed(&key).expect("a certificate");
+    let mut roots = RootCertStore::empty();
+    roots.add(certificate.der().clone()).expect("a CA");
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+    let key = PrivatePkcs8KeyDer::from(key.serialize_der());
+    let config = ServerConfig::builder()
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate.der().clone()], key.into())
+        .expect("a key that fits");
+    (Arc::new(config).into(), roots)
+}
+
+/// Health of a node that works.
+pub fn health() -> Health {
+    Health {
+        live: true,
+        ready: true,
+        reason: None,
+        id: 1,
+        leader: Some(1),
+        term: 1,
+        last_log: 1,
+        committed: 1,
+        applied: 1,
+        lag: 0,
+        snapshot: 0,
+        purged: 0,
+        members: Vec::new(),
+    }
+}
+
+/// Audit recorder with default settings.
+pub fn audit() -> Audit {
+    Audit::start(Default::default(), LogFormat::Text).expect("a thread")
+}
+
+/// Creates a session of the subject with this document.
+pub async fn session(app: &AppState, realm: &RealmPath, kind: Kind, id: &str) -> String {
+    let entry = app.document(realm, kind, id).expect("a subject");
+    let minted = Minted::new(HandleKind::Session, 0);
+    let data = SessionData {
+        realm: realm.clone(),
+        subject: DocumentKey::new(realm, kind, id),
+        fence: entry.document.fence,
+        name: entry.json()["username"].as_str().unwrap_or(id).into(),
+        universal_id: universal_id(realm, &DocumentKey::new(realm, kind, id)).as_str().into(),
+        auth_level: 0,
+        max_life: Span::from_secs(7200),
+        max_idle: Span::from_secs(1800),
+        properties: Default::default(),
+    };
+    let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };
+    let outcome = app.propose(Command::CreateSession(create)).await.expect("decided");
+    assert!(matches!(outcome, Outcome::Issued { .. }));
+    minted.reveal()
+}
+
+/// Creates a policy of set `provider` in `realm` that grants `resource` to subjects with `claim` = `value`.
+pub async fn grant(app: &AppState, realm: &str, provider: &str, resource: &str, claim: &str, value: &str) {
+    let set = json!({ "name": provider, "applicationType": "iPlanetAMWebAgentService",
+            "resourceTypeUuids": [built_in::URL] });
+    let name = format!("{claim} {value} {}", resource.replace('/', " "));
+    let policy = json!({ "name": name, "active": true, "applicationName": provider, "resources": [resource],
+            "resourceTypeUuid": built_in::URL, "actionValues": { "GRANT": true },
+            "subject": { "type": "JwtClaim", "claimName": claim, "claimValue": value } });
+    let write = |kind, id: &str, body| {
+        put(DocumentKey::new(&realm.into(), kind, id), Precondition::Any, body, Vec::new(), false)
+    };
+    let writes = vec![write(Kind::PolicySet, &set_id(provider), &set), write(Kind::Policy, &name, &policy)];
+    app.write(writes).await.expect("writes");
+    assert!(app.policy_set(&realm.into(), provider).is_some_and(|index| index.get(&name).is_some()), "compiles");
+}

@@ -1,0 +1,156 @@
+//! Which user of the realm a person of a directory is.
+//!
+//! The directory decides who has a name there, not who has it here. Somebody who gets the name of an administrator or
+//! of a colleague in the directory must not become that user. So the name alone counts only for users who have no
+//! password here, or whom an administrator has tied to the directory.
+//!
+//! | user of that name                            | signs in                                                |
+//! |----------------------------------------------|---------------------------------------------------------|
+//! | `amAdmin`                                    | never                                                   |
+//! | has aliases (`iplanet-am-user-alias-list`)   | if one is the person's DN, or that of an entry above it |
+//! | has no aliases, but a password or privileges | no                                                      |
+//! | has neither                                  | yes                                                     |
+//! | does not exist                               | if `dynamicProfileCreation` creates a profile           |
+//!
+//! Only administrators change aliases. A profile that is created has the directory as its alias.
+
+use super::{Source, Undecided, alias};
+use crate::settings::AuthenticationSettings;
+use quorate_app::{
+    app::{AppState, WriteError, directory::Person, put},
+    identity::names::{self, Named},
+    state::{
+        attributes::{self, ALIASES, stamped, stored},
+        principal::{NewName, is_administrator, user_key},
+        privileges,
+        views::{Entry, Views},
+    },
+};
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal};
+use serde_json::{Value, json};
+
+/// Member of a user's document with the password hash.
+const VERIFIER: &str = "userpassword";
+
+/// Splits a distinguished name into its levels, in a form that can be compared.
+fn levels(dn: &str) -> Vec<String> {
+    let (mut levels, mut level, mut is_escaped) = (Vec::new(), String::new(), false);
+    for c in dn.chars() {
+        match c {
+            ',' if !is_escaped => levels.push(std::mem::take(&mut level)),
+            c => level.push(c),
+        }
+        is_escaped = c == '\\' && !is_escaped;
+    }
+    levels.push(level);
+    let compared = |level: &String| {
+        let (name, value) = level.split_once('=').unwrap_or((level, ""));
+        format!("{}={}", name.trim(), value.trim()).to_lowercase()
+    };
+    levels.iter().map(compared).collect()
+}
+
+/// Whether the entry `dn` is `above`, or below it.
+fn is_within(dn: &str, above: &str) -> bool {
+    above.contains('=') && levels(dn).ends_with(&levels(above))
+}
+
+/// Whether a person may sign in as the user at `key`.
+fn is_tied(views: &Views, key: &DocumentKey, user: &Entry, person: &Person) -> bool {
+    let aliases = user.json().get(ALIASES).and_then(Value::as_array).filter(|aliases| !aliases.is_empty());
+    match aliases {
+        Some(aliases) => aliases.iter().filter_map(Value::as_str).any(|alias| is_within(&person.dn, alias)),
+        None => {
+            let has_password = user.json().get(VERIFIER).is_some_and(Value::is_string);
+            // Nobody has the empty name, so these are the privileges that all users have.
+            let usual = privileges::of_user(views, &key.realm, "");
+            !has_password && privileges::of_user(views, &key.realm, &key.id).without(usual).is_empty()
+        }
+    }
+}
+
+/// Whether a person may sign in as the user at `key`, or there is none.
+fn may_be(app: &AppState, key: &DocumentKey, person: &Person) -> bool {
+    !is_administrator(key) && app.views().entry(key).is_none_or(|user| is_tied(app.views(), key, &user, person))
+}
+
+/// Whether a person may sign in as the user of that name, or there is none.
+pub(super) fn may_be_user(app: &AppState, realm: &RealmPath, source: &Source, person: &Person) -> bool {
+    // Without a name, the settings are wrong. That is reported after the password was verified.
+    let Some(name) = source.user_name(person) else { return true };
+    let is_fine = may_be(app, &user_key(app.views(), realm, name), person);
+    if !is_fine {
+        tracing::warn!(
+            %realm,
+            user = name,
+            "a directory has a person with the name of a user who signs in otherwise: the person is refused. If they \
+             are the same, add the DN of the person's entry to the user's iplanet-am-user-alias-list"
+        );
+    }
+    is_fine
+}
+
+/// Returns the user that a person is whose password was verified. Creates a profile if the realm wants that. Otherwise,
+/// there may be none.
+///
+/// # Errors
+/// If no profile can be created, or no decision was possible.
+pub async fn user(
+    app: &AppState,
+    realm: &RealmPath,
+    source: &Source,
+    person: &Person,
+) -> Result<DocumentKey, Undecided> {
+    let wrong = |why: &'static str| Undecided::Misconfigured(why.into());
+    let name = source.user_name(person);
+    let name = name.ok_or_else(|| wrong("a person has no user name, or several: see userProfileAttribute"))?;
+    let key = user_key(app.views(), realm, name);
+    let is_taken = || wrong("the name of a person of the directory was taken by another user");
+    // Somebody else may have got the name since the directory was asked.
+    if !may_be(app, &key, person) {
+        return Err(is_taken());
+    }
+    if app.views().entry(&key).is_some() || !AuthenticationSettings::of(app, realm).userprofile.are_created() {
+        return Ok(key);
+    }
+    let unfit =
+        |error| Undecided::Misconfigured(format!("no profile was created for a directory entry: {error}").into());
+    let mut body = attributes::of_new_user(NewName::parse(name).map_err(unfit)?);
+    let own =
+        source.attributes(person).filter_map(|(name, values)| Some((name.clone(), stored(&name, &json!(values))?)));
+    let own: Vec<_> = own.chain([(ALIASES.to_owned(), json!([alias(person)]))]).collect();
+    if !attributes::apply(&mut body, own) {
+        return Err(wrong("the profile of a person of the directory would become too large"));
+    }
+    stamped(&mut body);
+    let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];
+    writes.extend(names::rivals(realm, name, Named::User).iter().map(names::absent));
+    match app.write(writes).await {
+        Ok(_) => Ok(key),
+        // The same person has signed in twice at once, or somebody else was faster with this name.
+        Err(WriteError::Refused(Refusal::Exists(taken))) if taken == key => match may_be(app, &key, person) {
+            true => Ok(key),
+            false => Err(is_taken()),
+        },
+        Err(WriteError::Refused(_)) => Err(wrong("a client or agent has the name of a person of the directory")),
+        Err(WriteError::Unavailable(unavailable)) => Err(unavailable.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn entries_are_below_others_by_meaning() {
+        let ada = r"uid=ada,ou=People,dc=example,dc=com";
+        for above in [ada, "ou=people,dc=example,dc=com", "OU = People, DC=example , dc=COM", "dc=com"] {
+            assert!(is_within(ada, above), "{above}");
+        }
+        for other in ["", "com", "=", "ople,dc=example,dc=com", "uid=bob,ou=people,dc=example,dc=com", "dc=example"] {
+            assert!(!is_within(ada, other), "{other}");
+        }
+        assert!(!is_within(r"uid=a\,ou=people,dc=example", "ou=people,dc=example"));
+        assert!(is_within(r"uid=a\\,ou=people,dc=example", "ou=people,dc=example"));
+    }
+}

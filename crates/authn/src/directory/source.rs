@@ -1,0 +1,244 @@
+//! Settings of `LdapDecisionNode` and of modules of type `ldap`. They say the same under different names.
+//!
+//! | setting of AM                                      | here                                                    |
+//! |----------------------------------------------------|---------------------------------------------------------|
+//! | servers, bases, names, filter, scope, mode, policy | as in AM                                                |
+//! | `returnUserDn`                                     | no effect: `userProfileAttribute` always names the user |
+//! | `trustAllServerCertificates`                       | no effect: `directories.ca` names the CAs               |
+//! | `heartbeatInterval`, `ldapOperationsTimeout`       | no effect: the limits are fixed                         |
+//! | `mtlsEnabled`                                      | refused: there are no client certificates               |
+
+use super::Undecided;
+use ldap3::Scope;
+use quorate_app::{
+    app::{
+        AppState,
+        directory::{Directory, Login, Person, Security, Server},
+    },
+    state::{
+        attributes::{ALIASES, STATUS, canonical},
+        principal::is_name,
+    },
+};
+use quorate_crypto::sealed::reveal;
+use quorate_raft::{DocumentKey, Kind, RealmPath};
+use serde_json::{Map, Value};
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// Attributes of people that a new user gets if the settings name none.
+const USUAL: [&str; 6] = ["cn", "displayName", "givenName", "mail", "sn", "telephoneNumber"];
+
+/// Names of the settings.
+#[derive(Debug)]
+pub struct Names {
+    primary: &'static str,
+    secondary: &'static str,
+    bases: &'static str,
+    login: &'static str,
+    password: &'static str,
+    profile: &'static str,
+    search: &'static str,
+    filter: &'static str,
+    scope: &'static str,
+    mode: &'static str,
+    created: &'static str,
+    policy: &'static str,
+    /// Minimum length of a new password.
+    pub minimum: &'static str,
+}
+
+/// Settings of nodes.
+pub const NODE: Names = Names {
+    primary: "primaryServers",
+    secondary: "secondaryServers",
+    bases: "accountSearchBaseDn",
+    login: "adminDn",
+    password: "adminPassword",
+    profile: "userProfileAttribute",
+    search: "searchFilterAttributes",
+    filter: "userSearchFilter",
+    scope: "searchScope",
+    mode: "ldapConnectionMode",
+    created: "userCreationAttrs",
+    policy: "beheraEnabled",
+    minimum: "minimumPasswordLength",
+};
+
+/// Settings of modules.
+pub const MODULE: Names = Names {
+    primary: "primaryLdapServer",
+    secondary: "secondaryLdapServer",
+    bases: "userSearchStartDN",
+    login: "userBindDN",
+    password: "userBindPassword",
+    profile: "userProfileRetrievalAttribute",
+    search: "userSearchAttributes",
+    filter: "userSearchFilter",
+    scope: "searchScope",
+    mode: "openam-auth-ldap-connection-mode",
+    created: "profileAttributeMappings",
+    policy: "beheraPasswordPolicySupportEnabled",
+    minimum: "minimumPasswordLength",
+};
+
+/// A directory, and how its people become users.
+#[derive(Clone)]
+pub struct Source {
+    /// The directory.
+    pub directory: Arc<Directory>,
+    /// Attribute with the user name.
+    profile: String,
+    /// Attributes of new users, each with that of the directory.
+    created: Vec<(String, String)>,
+}
+
+/// Returns the texts in a list, or the only text.
+fn texts(value: Option<&Value>) -> Vec<&str> {
+    let texts = match value {
+        Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
+        Some(Value::String(text)) => vec![text.as_str()],
+        _ => Vec::new(),
+    };
+    texts.into_iter().map(str::trim).filter(|text| !text.is_empty()).collect()
+}
+
+/// Removes the name of an AM server that an entry may be for: `am.example.com | ldap.example.com:389`.
+fn for_all(entry: &str) -> &str {
+    entry.rsplit('|').next().unwrap_or(entry).trim()
+}
+
+fn server(entry: &str, security: Security) -> Option<Server> {
+    let entry = for_all(entry);
+    let usual = if security == Security::Tls { 636 } else { 389 };
+    let (host, port) = match entry.rsplit_once(':') {
+        Some((host, port)) if !host.contains(':') || host.ends_with(']') => (host, port.parse().ok()?),
+        _ => (entry, usual),
+    };
+    (!host.is_empty()).then(|| Server { host: host.to_owned(), port })
+}
+
+/// Reads a setting that may be a boolean or its text.
+pub fn flag(stored: &Map<String, Value>, name: &str, default: bool) -> bool {
+    match stored.get(name) {
+        Some(Value::Bool(flag)) => *flag,
+        Some(Value::String(text)) => text.parse().unwrap_or(default),
+        _ => default,
+    }
+}
+
+impl Source {
+    /// Reads the settings of the module `name`, which has the type `ldap`.
+    ///
+    /// # Errors
+    /// If there is no such module, or its settings are wrong.
+    pub fn of_module(app: &AppState, realm: &RealmPath, name: &str) -> Result<Self, Undecided> {
+        let key = DocumentKey::new(realm, Kind::AuthenticationModule, &format!("ldap/{name}"));
+        let entry = app.views().entry(&key);
+        let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
+        let missing = || Undecided::Misconfigured(format!("the realm has no module {name} of type ldap").into());
+        Self::read(app, &key, stored.ok_or_else(missing)?, &MODULE)
+    }
+
+    /// Reads the settings in the document `key`.
+    ///
+    /// # Errors
+    /// If something is missing or not valid.
+    pub fn read(
+        app: &AppState,
+        key: &DocumentKey,
+        stored: &Map<String, Value>,
+        names: &Names,
+    ) -> Result<Self, Undecided> {
+        let wrong = |why: &'static str| Undecided::Misconfigured(why.into());
+        let all = |name: &str| texts(stored.get(name));
+        let text = |name: &str| all(name).first().map(|text| (*text).to_owned());
+        if flag(stored, "mtlsEnabled", false) {
+            return Err(wrong("client certificates for directories are not supported here"));
+        }
+        let letters = |text: String| text.to_ascii_uppercase().replace(['_', ' '], "");
+        let security = match text(names.mode).map(letters).as_deref() {
+            None | Some("LDAP") => Security::Plain,
+            Some("LDAPS") => Security::Tls,
+            Some("STARTTLS") => Security::StartTls,
+            Some(_) => return Err(wrong("the connection mode of the directory is unknown")),
+        };
+        let scope = match text(names.scope).map(letters).as_deref() {
+            None | Some("SUBTREE") => Scope::Subtree,
+            Some("ONELEVEL") => Scope::OneLevel,
+            Some("OBJECT") => Scope::Base,
+            Some(_) => return Err(wrong("the search scope of the directory is unknown")),
+        };
+        let servers = all(names.primary).into_iter().chain(all(names.secondary)).map(|entry| server(entry, security));
+        let servers: Vec<Server> =
+            servers.collect::<Option<_>>().ok_or_else(|| wrong("a directory server is not HOST:PORT"))?;
+        let bases: Vec<String> = all(names.bases).into_iter().map(|base| for_all(base).to_owned()).collect();
+        if servers.is_empty() || bases.is_empty() {
+            return Err(wrong("the directory has no server, or no DN to start the search"));
+        }
+        let sealed = reveal(app.keys(), key, stored, names.password);
+        let sealed = sealed.map_err(|_| wrong("the password for the directory cannot be decrypted"))?;
+        // Only a script that configures the node has it in plaintext.
+        let plain = stored.get(names.password).and_then(Value::as_str).map(|text| Zeroizing::new(text.to_owned()));
+        let login = text(names.login).map(|dn| Login { dn, password: sealed.or(plain).unwrap_or_default() });
+        let profile = text(names.profile).unwrap_or_else(|| "uid".to_owned());
+        let mut search: Vec<String> = all(names.search).into_iter().map(str::to_owned).collect();
+        if search.is_empty() {
+            search.push(profile.clone());
+        }
+        let mut created: Vec<(String, String)> = all(names.created).into_iter().map(pair).collect();
+        if created.is_empty() {
+            created = USUAL.map(|name| (name.to_owned(), name.to_owned())).to_vec();
+        }
+        let wanted = [profile.as_str(), STATUS].into_iter().chain(created.iter().map(|(_, own)| own.as_str()));
+        let attributes: Vec<String> = wanted.map(str::to_owned).collect();
+        let is_attribute = |name: &String| {
+            let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"-.;_".contains(&byte);
+            !name.is_empty() && name.bytes().all(is_legal)
+        };
+        if !search.iter().chain(&attributes).all(is_attribute) {
+            return Err(wrong("an attribute of the directory has a name that no attribute can have"));
+        }
+        let directory = Directory {
+            servers,
+            security,
+            login,
+            bases,
+            scope,
+            names: search,
+            filter: text(names.filter),
+            attributes,
+            policy: flag(stored, names.policy, true),
+        };
+        Ok(Self { directory: Arc::new(directory), profile, created })
+    }
+
+    /// Returns the name of the user that a person is; `None` if there is not exactly one that can be used.
+    pub fn user_name<'p>(&self, person: &'p Person) -> Option<&'p str> {
+        match person.values(&self.profile) {
+            [name] => Some(name.as_str()).filter(|name| is_name(name)),
+            _ => None,
+        }
+    }
+
+    /// Whether the directory has switched off the account, as AM does.
+    pub fn is_inactive(&self, person: &Person) -> bool {
+        person.values(STATUS).first().is_some_and(|status| !status.eq_ignore_ascii_case("active"))
+    }
+
+    /// Returns the attributes for a new user. There are none that name the user, or give rights.
+    pub fn attributes<'s>(&'s self, person: &'s Person) -> impl Iterator<Item = (String, &'s [String])> {
+        self.created.iter().filter_map(|(local, own)| {
+            let local = canonical(local)?.into_owned();
+            let is_free = !["uid", STATUS, ALIASES].contains(&local.as_str());
+            let values = person.values(own);
+            (is_free && !values.is_empty()).then_some((local, values))
+        })
+    }
+}
+
+/// Reads a pair `attribute of the user|attribute of the directory`, or one name for both.
+fn pair(entry: &str) -> (String, String) {
+    let (local, own) = entry.split_once('|').unwrap_or((entry, entry));
+    (local.trim().to_owned(), own.trim().to_owned())
+}

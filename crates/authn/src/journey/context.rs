@@ -1,0 +1,171 @@
+//! Request data and context for everything that runs in a journey.
+
+use super::{goto, nodes::Fault, unattended::Unattended};
+use crate::{
+    settings::AuthenticationSettings,
+    zero_page::{self, Credentials, Headers},
+};
+use actix_web::{HttpRequest, http::header::HeaderMap};
+use quorate_app::{
+    app::AppState,
+    identity::{base_url::BaseUrl, origin, request_filter::RequestFilter, sessions::cookies},
+    scripts::Runner,
+};
+use quorate_base::text::locales::Locales;
+use quorate_crest::Params;
+use quorate_raft::{RealmPath, Stamp};
+use serde_json::{Map, Value};
+use std::net::IpAddr;
+
+/// Parts of the request that journeys use. Headers, parameters and cookies have passed the realm's [`RequestFilter`],
+/// so nodes may copy them and give them to scripts.
+pub struct Incoming {
+    /// HTTP request without its body. It is not filtered.
+    pub(super) http: HttpRequest,
+    /// Request headers.
+    pub headers: HeaderMap,
+    /// Query parameters.
+    pub params: Params,
+    /// Cookies, by name.
+    pub cookies: Vec<(String, String)>,
+    /// Parameter `sessionUpgradeSSOTokenId`. It is not filtered.
+    pub(super) upgrade_token: Option<String>,
+    /// Client address, taking trusted proxies into account.
+    pub from: Option<IpAddr>,
+    /// Run of the server itself, if there is no caller.
+    pub(super) unattended: Option<Unattended>,
+    /// Preferred languages.
+    locales: Locales,
+}
+
+impl Incoming {
+    /// Reads a request to `realm`. Call [`AppState::barrier`] first.
+    pub fn of(app: &AppState, realm: &RealmPath, request: &HttpRequest, mut params: Params) -> Self {
+        let filter = RequestFilter::new(app, realm);
+        let mut cookies = cookies_of(request);
+        cookies.retain(|(name, value)| filter.allows_cookie(name, value));
+        let upgrade_token = params.get("sessionUpgradeSSOTokenId").map(str::to_owned);
+        params.retain(|name, value| filter.allows_parameter(name, value));
+        let headers = filter.headers(request.headers());
+        let locales = Locales::of(&headers, params.get("locale"));
+        let from = origin::address(app, request);
+        Self { http: request.clone(), headers, params, cookies, upgrade_token, from, unattended: None, locales }
+    }
+
+    /// Returns the values of the cookies with this name, also of withheld ones. They must not be copied anywhere.
+    pub fn unfiltered_cookies(&self, name: &str) -> Vec<String> {
+        cookies_of(&self.http).into_iter().filter(|(known, _)| known == name).map(|(_, value)| value).collect()
+    }
+
+    /// Returns the best of `texts`, which are keyed by locale; `default` if there is none.
+    pub fn localized<'t>(&self, texts: &'t Map<String, Value>, default: &'t str) -> &'t str {
+        self.choose(texts).unwrap_or(default)
+    }
+
+    /// Returns the best of `texts`, which are keyed by locale; that of `last` if none is wanted.
+    pub fn choose_or<'t>(&self, texts: &'t Map<String, Value>, last: &str) -> Option<&'t str> {
+        choose(&self.locales.clone().or(last), texts)
+    }
+
+    /// Returns the best of `texts`, which are keyed by locale.
+    pub fn choose<'t>(&self, texts: &'t Map<String, Value>) -> Option<&'t str> {
+        choose(&self.locales, texts)
+    }
+}
+
+fn cookies_of(request: &HttpRequest) -> Vec<(String, String)> {
+    let Ok(cookies) = request.cookies() else { return Vec::new() };
+    cookies.iter().map(|cookie| (cookie.name().to_owned(), cookie.value().to_owned())).collect()
+}
+
+fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t str> {
+    let texts: Vec<_> = texts.iter().filter_map(|(locale, text)| Some((locale.as_str(), text.as_str()?))).collect();
+    locales.choose(&texts).filter(|text| !text.is_empty())
+}
+
+/// Context of a request.
+pub struct JourneyContext<'s> {
+    /// Shared application state.
+    pub app: &'s AppState,
+    /// Realm in which the caller authenticates.
+    pub realm: &'s RealmPath,
+    /// The request.
+    pub request: &'s Incoming,
+    /// Authentication settings of the realm.
+    pub settings: AuthenticationSettings,
+    /// Current time. It never precedes log time, so a slow clock cannot make expired data valid again.
+    pub now: Stamp,
+}
+
+impl JourneyContext<'_> {
+    /// Returns the base URL of the realm as this request addresses it.
+    pub fn base_url(&self) -> BaseUrl {
+        BaseUrl::in_realm(self.app, self.realm, &self.request.http)
+    }
+
+    /// Returns what runs the realm's scripts for this request.
+    pub fn scripts(&self) -> Runner<'_> {
+        Runner {
+            app: self.app,
+            realm: self.realm,
+            http: &self.request.http,
+            policies: Some(quorate_app::decisions::for_scripts::evaluate),
+        }
+    }
+
+    /// Whether cookies for the caller have the attribute `Secure`.
+    pub fn has_secure_cookies(&self) -> bool {
+        cookies::is_secure(self.app, &self.request.http)
+    }
+
+    /// Reads user name and password from the headers with these names; `None` unless both are present. A GET changes
+    /// nothing, so its headers are ignored.
+    ///
+    /// # Errors
+    /// If a header is repeated or cannot be decoded.
+    pub fn credentials(&self, username: &str, password: &str) -> Result<Option<Credentials>, Fault> {
+        if self.request.http.method().is_safe() {
+            return Ok(None);
+        }
+        match zero_page::read(&self.request.headers, username, password) {
+            Headers::Absent => Ok(None),
+            Headers::Unusable => Err(Fault::of("a header of zero page login is repeated or no text")),
+            Headers::Present(credentials) => Ok(Some(credentials)),
+        }
+    }
+
+    /// Returns `url` if redirects to it are allowed.
+    pub fn valid_goto(&self, url: Option<&str>) -> Option<String> {
+        url.filter(|url| goto::is_valid(self.app, self.realm, &self.base_url(), url)).map(str::to_owned)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use actix_web::test::TestRequest;
+    use serde_json::json;
+
+    /// Tests localization by `Accept-Language`.
+    #[actix_web::test]
+    async fn texts_come_in_the_language_that_is_wanted_most() {
+        let (app, _) = quorate_app::testing::app().await;
+        let texts = json!({"en": "Sign in", "de-AT": "Servus", "fr_CA": "Bonjour"});
+        let texts = texts.as_object().expect("an object");
+        let chosen = |header: &str, query: &str| {
+            let request = TestRequest::default().insert_header(("Accept-Language", header)).to_http_request();
+            let params = Params::parse(query).expect("parameters");
+            Incoming::of(&app, &RealmPath::root(), &request, params).localized(texts, "default").to_owned()
+        };
+        assert_eq!(chosen("de-AT", ""), "Servus");
+        assert_eq!(chosen("de", ""), "Servus");
+        assert_eq!(chosen("fr-CA;q=0.5, de;q=0.4", ""), "Bonjour");
+        assert_eq!(chosen("fr;q=0.1, de-de;q=0.9", ""), "Servus");
+        assert_eq!(chosen("de", "locale=fr_FR"), "Bonjour");
+        assert_eq!(chosen("it, *;q=0.1", ""), "Sign in");
+        assert_eq!(chosen("de;q=0, ;q=x,,", ""), "Sign in");
+        let request =
+            Incoming::of(&app, &RealmPath::root(), &TestRequest::default().to_http_request(), Params::default());
+        assert_eq!(request.localized(&Map::new(), "default"), "default");
+    }
+}

@@ -1,0 +1,211 @@
+//! Runs trees: visits nodes and inner trees until the caller must answer callbacks, or the tree ends.
+//!
+//! | limit                            | reason                                               |
+//! |----------------------------------|------------------------------------------------------|
+//! | [`MAX_VISITS`] nodes per request | a loop without callbacks must end                    |
+//! | [`MAX_DEPTH`] nested trees       | a tree that contains itself must end                 |
+//! | [`MAX_JOURNEY_MINUTES`]          | submitted steps are stored until the journey expires |
+
+use super::{
+    callback::{Answer, MAX_CALLBACKS},
+    context::JourneyContext,
+    headers::HeaderAnswers,
+    model::{self, FAILURE, SUCCESS, Tree},
+    nodes::{Fault, NodeConfig, OUTCOME, Prompt, Step, Visit},
+    state::{Frame, Inputs, Journey},
+    suspended,
+};
+use crate::events::{AuthenticationEvent, record};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// Largest number of nodes visited in one request.
+pub const MAX_VISITS: usize = 64;
+
+/// Largest depth of nested trees.
+pub const MAX_DEPTH: usize = 8;
+
+/// Maximum duration of a journey, minutes.
+pub const MAX_JOURNEY_MINUTES: u64 = 24 * 60;
+
+/// Reason why a run stops.
+pub enum Halt {
+    /// The caller must answer callbacks.
+    Asks(Prompt),
+    /// The journey waits until its user follows a link.
+    Suspended(Prompt),
+    /// The journey has ended: `true` for success.
+    Ends(bool),
+}
+
+/// Sets the time at which the journey expires, seconds, within the limits.
+pub fn extend(journey: &mut Journey, expires: u64) {
+    journey.expires = expires.clamp(journey.started, journey.started.saturating_add(MAX_JOURNEY_MINUTES * 60));
+}
+
+fn tree(scene: &JourneyContext<'_>, name: &str) -> Result<Arc<Tree>, Fault> {
+    let found = model::tree(scene.app, scene.realm, name);
+    found.ok_or_else(|| Fault::of(format!("there is no tree {name}, or it is disabled")))
+}
+
+/// Enters a tree at its first node.
+///
+/// # Errors
+/// If the tree cannot be used, or too many trees are nested.
+pub fn enter(scene: &JourneyContext<'_>, journey: &mut Journey, name: &str) -> Result<(), Fault> {
+    if journey.at.len() >= MAX_DEPTH {
+        return Err(Fault::of(format!("more than {MAX_DEPTH} trees are inside each other")));
+    }
+    let node = tree(scene, name)?.entry_node_id.clone();
+    journey.at.push(Frame { tree: name.to_owned(), node });
+    journey.attribution.arrive(&journey.at);
+    Ok(())
+}
+
+/// Moves from the current node to the one that is connected to `outcome`.
+fn follow(scene: &JourneyContext<'_>, journey: &mut Journey, outcome: &str) -> Result<(), Fault> {
+    let Some(Frame { tree: name, node }) = journey.at.last() else { return Err(nowhere()) };
+    let tree = tree(scene, name)?;
+    let place = tree.nodes.get(node).ok_or_else(|| Fault::of(format!("tree {name} has no node {node}")))?;
+    let next = place.connections.get(outcome).cloned();
+    let next = next.ok_or_else(|| Fault::of(format!("outcome {outcome} of {} leads nowhere", place.node_type)))?;
+    let principal = journey.username();
+    let node_type = place.node_type.as_str();
+    record(scene.app, scene.realm, AuthenticationEvent::Node { service: name, node_type, node, outcome, principal });
+    journey.note_outcome(node_type, outcome);
+    journey.attribution.leave(&journey.at, node_type, &place.connections);
+    if let Some(frame) = journey.at.last_mut() {
+        frame.node = next;
+    }
+    journey.attribution.arrive(&journey.at);
+    Ok(())
+}
+
+fn nowhere() -> Fault {
+    Fault::of("the journey is nowhere")
+}
+
+/// Continues `journey`. `answers` belong to the node that sent the last callbacks.
+///
+/// # Errors
+/// If a node fails.
+pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, mut answers: Vec<Answer>) -> Result<Halt, Fault> {
+    // Credentials in headers are used only in the first request of a journey.
+    let mut headers = if journey.asked.is_empty() { HeaderAnswers::Unread } else { HeaderAnswers::None };
+    for _ in 0..MAX_VISITS {
+        let Some(frame) = journey.at.last().cloned() else { return Err(nowhere()) };
+        let end = match frame.node.as_str() {
+            SUCCESS => Some(true),
+            FAILURE => Some(false),
+            _ => None,
+        };
+        let step = match end {
+            Some(well) => {
+                journey.at.pop();
+                if journey.at.is_empty() {
+                    return Ok(Halt::Ends(well));
+                }
+                Step::decided(well)
+            }
+            None => visit(scene, journey, &frame, &std::mem::take(&mut answers), &mut headers).await,
+        };
+        // No error outcome of an inner tree may catch this.
+        journey.attribution.check()?;
+        match step {
+            Ok(Step::Outcome(outcome)) => follow(scene, journey, &outcome)?,
+            Ok(Step::Enter(_)) => {}
+            Ok(Step::Suspend(suspension)) => {
+                keep(scene, journey, &suspension.prompt)?;
+                return suspended::suspend(scene, journey, *suspension).await.map(Halt::Suspended);
+            }
+            Ok(Step::Ask(prompt)) => match headers.take(scene, &prompt.callbacks)? {
+                Some(given) => answers = given,
+                None => return pause(scene, journey, prompt),
+            },
+            Err(Fault::Node(cause)) => {
+                let (service, node) = (frame.tree.as_str(), frame.node.as_str());
+                record(scene.app, scene.realm, AuthenticationEvent::Fault { service, node, cause: &cause });
+                caught(scene, journey)?;
+            }
+            Err(other) => return Err(other),
+        }
+    }
+    Err(Fault::of(format!("more than {MAX_VISITS} nodes ran and asked nothing")))
+}
+
+async fn visit(
+    scene: &JourneyContext<'_>,
+    journey: &mut Journey,
+    frame: &Frame,
+    answers: &[Answer],
+    headers: &mut HeaderAnswers,
+) -> Result<Step, Fault> {
+    let config = config(scene, frame)?;
+    if let NodeConfig::ZeroPageLogin(_) = &*config {
+        *headers = HeaderAnswers::None;
+    }
+    let step = config.visit(&mut Visit { scene, journey, id: &frame.node, answers }).await?;
+    if let Step::Enter(tree) = &step {
+        enter(scene, journey, tree)?;
+    }
+    Ok(step)
+}
+
+fn config(scene: &JourneyContext<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, Fault> {
+    let tree = tree(scene, &frame.tree)?;
+    let place = tree.nodes.get(&frame.node);
+    let node_type = &place.ok_or_else(|| Fault::of(format!("the tree has no node {}", frame.node)))?.node_type;
+    let found = model::node(scene.app, scene.realm, node_type, &frame.node);
+    found.ok_or_else(|| Fault::of(format!("there is no {node_type} {}", frame.node)))
+}
+
+/// Handles a failed node. If an enclosing inner-tree node has an outcome for errors, the journey continues there;
+/// otherwise it fails.
+fn caught(scene: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), Fault> {
+    while journey.at.len() > 1 {
+        journey.at.pop();
+        let Some(outer) = journey.at.last() else { break };
+        if matches!(&*config(scene, outer)?, NodeConfig::InnerTree(inner) if inner.display_error_outcome) {
+            return follow(scene, journey, "error");
+        }
+    }
+    Err(Fault::of("a node failed"))
+}
+
+/// Goes on after a pause in which no callbacks were answered.
+///
+/// # Errors
+/// If the tree has changed, and the node is gone.
+pub fn go_on(scene: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), Fault> {
+    // A script runs again, and decides then.
+    if journey.suspended_by.is_some() { Ok(()) } else { follow(scene, journey, OUTCOME) }
+}
+
+fn pause(scene: &JourneyContext<'_>, journey: &mut Journey, prompt: Prompt) -> Result<Halt, Fault> {
+    keep(scene, journey, &prompt)?;
+    Ok(Halt::Asks(prompt))
+}
+
+/// Prepares the state for the time until the next request.
+fn keep(scene: &JourneyContext<'_>, journey: &mut Journey, prompt: &Prompt) -> Result<(), Fault> {
+    if prompt.callbacks.is_empty() || prompt.callbacks.len() > MAX_CALLBACKS {
+        return Err(Fault::of(format!("a step has one to {MAX_CALLBACKS} callbacks")));
+    }
+    journey.asked = prompt.callbacks.iter().map(|callback| callback.asked()).collect();
+    let ahead = journey.at.iter().map(|frame| ahead(scene, frame)).fold(Inputs::None, Inputs::and);
+    journey.state.pause(&ahead);
+    Ok(())
+}
+
+/// Returns the transient values that the nodes still reachable in this tree may need.
+fn ahead(scene: &JourneyContext<'_>, from: &Frame) -> Inputs {
+    let Ok(tree) = tree(scene, &from.tree) else { return Inputs::None };
+    let (mut seen, mut next, mut inputs) = (BTreeSet::new(), vec![from.node.as_str()], Inputs::None);
+    while let Some(id) = next.pop() {
+        let Some(place) = tree.nodes.get(id).filter(|_| seen.insert(id)) else { continue };
+        if let Some(config) = model::node(scene.app, scene.realm, &place.node_type, id) {
+            inputs = inputs.and(config.inputs());
+        }
+        next.extend(place.connections.values().map(String::as_str));
+    }
+    inputs
+}

@@ -1,0 +1,307 @@
+//! Ends journeys, with success or failure.
+//!
+//! | rule                                                           | implemented in        |
+//! |----------------------------------------------------------------|-----------------------|
+//! | find the authenticated or named user; check profile and status | [`succeed`]           |
+//! | `successUrl`: tree, `goto`, profile, chain, realm, default     | [`success_url`]       |
+//! | `noSession`: no session is created                             | [`succeed`]           |
+//! | properties of the session                                      | `properties`          |
+//! | `failureUrl`: tree, `gotoOnFail`, profile, chain, realm, none  | `failure_url`         |
+//! | the same text for all failures, unless a node sets another one | [`fail`]              |
+//! | failures are counted; a success resets the count               | [`fail`], [`succeed`] |
+//! | logins are counted if a node asks for it                       | `count_login`         |
+
+use super::{
+    chain,
+    context::JourneyContext,
+    direct::Identified,
+    failure::{Code, Failure},
+    persistent,
+    state::{CustomCookie, Journey},
+};
+use crate::{
+    events::{AuthenticationEvent, record},
+    lockout::{self, Counted},
+    profile::{Amended, LOGIN_COUNT, RETRIES, amend},
+};
+use futures_util::future::join;
+use quorate_app::{
+    identity::{
+        caller::{self, Caller},
+        sessions::{self, New, NotStarted, Started, settings},
+    },
+    state::{principal::universal_id, views::Entry},
+};
+use quorate_raft::{DocumentKey, Kind, Span};
+use serde_json::{Map, Value};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Result of a successful journey.
+pub struct Success {
+    /// Who has authenticated.
+    pub identity: Identified,
+    /// The session, if one was created.
+    pub session: Option<Started>,
+    /// URL to which the caller is redirected.
+    pub success_url: String,
+    /// Additional members of the response, set by nodes.
+    pub details: Map<String, Value>,
+    /// Cookies that nodes set.
+    pub cookies: Vec<CustomCookie>,
+}
+
+/// Returns the first value of an attribute in a profile.
+fn attribute<'e>(entry: &'e Entry, name: &str) -> Option<&'e str> {
+    let values = entry.json().get(name)?;
+    values.get(0).unwrap_or(values).as_str().filter(|text| !text.is_empty())
+}
+
+fn said(url: Option<&str>) -> Option<String> {
+    url.filter(|url| !url.is_empty()).map(str::to_owned)
+}
+
+/// Returns the first URL that is configured. As in AM 7.5, a URL set by the tree replaces `goto`.
+pub fn success_url(scene: &JourneyContext<'_>, journey: &Journey, profile: Option<&Entry>) -> String {
+    let first = |urls: &[String]| said(urls.first().map(String::as_str));
+    let of_chain = || {
+        let chain = journey.service.is_chain().then(|| chain::of(scene, &journey.service).ok()).flatten()?;
+        first(&chain.login_success_url)
+    };
+    said(journey.state.text("successUrl"))
+        .or_else(|| journey.goto.clone())
+        .or_else(|| said(profile.and_then(|entry| attribute(entry, "iplanet-am-user-success-url"))))
+        .or_else(of_chain)
+        .or_else(|| first(&scene.settings.postauthprocess.login_success_url))
+        .unwrap_or_else(|| default_url(scene))
+}
+
+/// Returns the default URL of the server.
+pub fn default_url(scene: &JourneyContext<'_>) -> String {
+    format!("{}/console", scene.app.front().context_path)
+}
+
+/// Returns the first URL that is configured. The URL in a profile is used only after the user has authenticated, not if
+/// only the user name is known.
+fn failure_url(scene: &JourneyContext<'_>, journey: &Journey) -> Option<String> {
+    let first = |urls: &[String]| said(urls.first().map(String::as_str));
+    let of_chain = || {
+        let chain = journey.service.is_chain().then(|| chain::of(scene, &journey.service).ok()).flatten()?;
+        first(&chain.login_failure_url)
+    };
+    let of_profile = || {
+        let (kind, id) = journey.subject.as_ref()?;
+        let entry = scene.app.document(scene.realm, *kind, id)?;
+        said(attribute(&entry, "iplanet-am-user-failure-url"))
+    };
+    said(journey.state.text("failureUrl"))
+        .or_else(|| journey.goto_on_fail.clone())
+        .or_else(of_profile)
+        .or_else(of_chain)
+        .or_else(|| first(&scene.settings.postauthprocess.login_failure_url))
+}
+
+/// Returns the session to upgrade, if it is still valid.
+fn upgraded(scene: &JourneyContext<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
+    match &journey.upgrades {
+        None => Ok(None),
+        Some(token) => caller::session(scene.app, token).map(Some).ok_or(NotStarted::Ended),
+    }
+}
+
+/// Returns the session properties that nodes and the server set; the server's replace the nodes'. An upgraded session
+/// passes on its own properties separately.
+fn properties(scene: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTreeMap<String, String> {
+    let mut all = journey.properties.clone();
+    let locale = settings::locale(scene.app);
+    let ours = [
+        ("IndexType", journey.service.index_type()),
+        ("successURL", url),
+        ("UserProfile", "Required"),
+        ("Locale", &locale),
+        ("CharSet", "UTF-8"),
+        ("clientType", "genericHTML"),
+    ];
+    all.extend(ours.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    all.insert("loginURL".to_owned(), format!("{}/UI/Login", scene.base_url().deployment()));
+    all
+}
+
+/// Returns the identity after a successful journey, if it exists and is active.
+///
+/// # Errors
+/// If there is no identity, no profile, or the account is inactive or locked.
+pub fn identified(scene: &JourneyContext<'_>, journey: &Journey) -> Result<(DocumentKey, Arc<Entry>), Failure> {
+    let found = match journey.identity(scene.app.views(), scene.realm) {
+        Some(_) if journey.relies_on_hearsay() => Err(
+            "another provider has told a name or a mail address, which does not prove who somebody is here: ask for a \
+             password, a code or a link in a mail as well",
+        ),
+        found => found.ok_or("nobody was identified"),
+    };
+    let key = found.map_err(|cause| {
+        let (service, node) = (journey.service.name(), "");
+        record(scene.app, scene.realm, AuthenticationEvent::Fault { service, node, cause });
+        refuse(scene, journey, base(journey))
+    })?;
+    let Some(entry) = scene.app.views().entry(&key) else {
+        return Err(refuse(scene, journey, Failure::coded(Code::ProfileRequired)));
+    };
+    if !caller::standing(scene.app.views(), &key, &entry).active || lockout::is_locked(&entry, scene.now) {
+        let mut failure = Failure::coded(if journey.service.is_chain() { Code::NotActive } else { Code::Locked });
+        if let Some(message) = journey.state.text("lockoutMessage") {
+            failure.message = message.to_owned();
+        }
+        return Err(refuse(scene, journey, failure));
+    }
+    Ok((key, entry))
+}
+
+/// Completes a successful journey: checks the identity and starts the session.
+///
+/// # Errors
+/// As [`identified`], or if the session cannot be started.
+pub async fn succeed(scene: &JourneyContext<'_>, journey: Journey) -> Result<Success, Failure> {
+    let (key, entry) = identified(scene, &journey)?;
+    let url = success_url(scene, &journey, Some(&entry));
+    let session = async {
+        match journey.no_session {
+            true => Ok(None),
+            false => start(scene, &journey, &key, entry.clone(), &url).await.map(Some),
+        }
+    };
+    // Both travel to the log together.
+    let (started, ()) = join(session, count_login(scene, &journey, &key)).await;
+    let started = started?;
+    let mut cookies = persistent::cookies(scene, &journey, &key, &entry);
+    forget(scene, &journey, &key, &entry).await;
+    let principal = universal_id(scene.realm, &key);
+    let (service, session) = (journey.service.name(), started.is_some());
+    record(scene.app, scene.realm, AuthenticationEvent::Succeeded { service, principal: &principal, session });
+    cookies.extend(journey.cookies);
+    if journey.no_session {
+        cookies.clear();
+    }
+    let identity = Identified { key, entry, level: journey.level };
+    Ok(Success { identity, session: started, success_url: url, details: journey.success_details, cookies })
+}
+
+async fn start(
+    scene: &JourneyContext<'_>,
+    journey: &Journey,
+    key: &DocumentKey,
+    entry: Arc<Entry>,
+    url: &str,
+) -> Result<Started, Failure> {
+    let told = |refused: NotStarted| refuse(scene, journey, refused.into());
+    let former = upgraded(scene, journey).map_err(told)?;
+    let minutes = |minutes: u64| Span::from_secs(minutes.saturating_mul(60));
+    let new = New {
+        realm: scene.realm.clone(),
+        subject: key.clone(),
+        entry,
+        service: journey.service.name().to_owned(),
+        auth_level: journey.level,
+        properties: properties(scene, journey, url),
+        from: scene.request.from,
+        max_life: journey.max_session.map(minutes),
+        max_idle: journey.max_idle.map(minutes),
+        upgraded: former,
+    };
+    sessions::start(scene.app, new).await.map_err(told)
+}
+
+/// Counts the login in the user's profile if a node has asked for it. A login is not refused because it was not counted.
+async fn count_login(scene: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey) {
+    if journey.logins == 0 || key.kind != Kind::User {
+        return;
+    }
+    let counted = amend(scene.app, key, |body| {
+        let so_far = body.get(LOGIN_COUNT).and_then(Value::as_u64).unwrap_or_default();
+        body.insert(LOGIN_COUNT.into(), so_far.saturating_add(journey.logins).into());
+        Amended::Changed { value: (), ends: false }
+    });
+    if let Err(error) = counted.await {
+        tracing::warn!(realm = %scene.realm, %error, "a login was not counted");
+    }
+}
+
+/// Resets the failure counts after a success. The session exists already, so if this cannot be stored, the counts just
+/// remain for a while.
+pub async fn forget(scene: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, entry: &Entry) {
+    let forgotten = async {
+        lockout::succeeded(scene.app, key).await?;
+        if !journey.counted.is_empty() && entry.json().get(RETRIES).is_some() {
+            let cleared = amend(scene.app, key, |body| {
+                let Some(counts) = body.get_mut(RETRIES).and_then(Value::as_object_mut) else {
+                    return Amended::Kept(());
+                };
+                counts.retain(|node, _| !journey.counted.contains(node));
+                if counts.is_empty() {
+                    body.remove(RETRIES);
+                }
+                Amended::Changed { value: (), ends: false }
+            });
+            cleared.await?;
+        }
+        Ok::<_, quorate_app::app::WriteError>(())
+    };
+    if let Err(error) = forgotten.await {
+        tracing::warn!(realm = %scene.realm, %error, "counts of failed attempts were not started anew");
+    }
+}
+
+/// Returns the error that every failed journey gets.
+fn base(journey: &Journey) -> Failure {
+    let mut failure = if journey.service.is_chain() { Failure::plain(Code::Failed) } else { Failure::login() };
+    if let Some(message) = journey.state.text("errorMessage").filter(|message| !message.is_empty()) {
+        failure.message = message.to_owned();
+    }
+    failure
+}
+
+/// Adds the URL and the members that belong to every failure of this journey, and records the event.
+pub fn refuse(scene: &JourneyContext<'_>, journey: &Journey, mut failure: Failure) -> Failure {
+    if failure.instead.is_some() {
+        return failure;
+    }
+    for (name, value) in &journey.failure_details {
+        failure.detail.entry(name.clone()).or_insert_with(|| value.clone());
+    }
+    let (service, principal) = (journey.service.name(), journey.username());
+    record(scene.app, scene.realm, AuthenticationEvent::Failed { service, principal, message: &failure.message });
+    let url = failure_url(scene, journey);
+    failure.going_to(url)
+}
+
+/// Returns the error after a node has failed. It looks like any other failure, but is not counted as a failed login.
+pub fn faulted(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
+    refuse(scene, journey, base(journey))
+}
+
+/// Completes a failed journey: counts the failure and returns the error.
+pub async fn fail(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
+    let mut failure = base(journey);
+    let rules = &scene.settings.accountlockout;
+    if let Some(key) = journey.identity(scene.app.views(), scene.realm) {
+        match lockout::failed(scene.app, rules, &key, scene.now).await {
+            Ok(Counted::Quietly) => {}
+            Ok(Counted::Warn(left)) => {
+                let warning = format!("Warning: You will be locked out after {left} more failure(s).");
+                failure.message = match journey.service.is_chain() {
+                    true => format!("{} {warning}", failure.message),
+                    false => warning,
+                };
+            }
+            // Without earlier warnings, the lockout is not reported: this would reveal that the account exists.
+            Ok(Counted::Locked) if rules.lockout_warn_user_count > 0 => failure = Failure::coded(Code::Locked),
+            Ok(Counted::Locked) => {}
+            // If a failure cannot be counted, its result must not be reported: it would be a free guess.
+            Err(quorate_app::app::WriteError::Unavailable(unavailable)) => return unavailable.into(),
+            Err(quorate_app::app::WriteError::Refused(refusal)) => {
+                tracing::warn!(realm = %scene.realm, refusal = refusal.label(), "a failed attempt was not counted");
+                return quorate_app::state::consensus::Unavailable::Overloaded.into();
+            }
+        }
+    }
+    refuse(scene, journey, failure)
+}

@@ -1,0 +1,146 @@
+//! Nodes for account status, retry limits and authentication levels.
+
+use super::{Fault, Node, Step, Visit};
+use crate::profile::{Amended, INVALID_ATTEMPTS, RETRIES, amend, is_never_locked, pretend};
+use quorate_app::identity::caller;
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+/// `AccountActiveDecisionNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct AccountActiveDecision {}
+
+impl Node for AccountActiveDecision {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let key = visit.subject()?;
+        let views = visit.scene.app.views();
+        Step::decided(visit.profile()?.is_some_and(|entry| caller::standing(views, &key, &entry).active))
+    }
+}
+
+/// `AccountLockoutNode`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct AccountLockout {
+    lock_action: LockAction,
+}
+
+/// Action on the account.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum LockAction {
+    /// Deactivates the account.
+    #[default]
+    Lock,
+    /// Activates the account.
+    Unlock,
+}
+
+impl Node for AccountLockout {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let key = visit.subject()?;
+        if is_never_locked(&key) {
+            pretend(visit.scene.app).await?;
+            return Step::done();
+        }
+        let wanted = if self.lock_action == LockAction::Lock { "Inactive" } else { "Active" };
+        let amended = amend(visit.scene.app, &key, |body| {
+            // Unlocking also ends a lockout that has a time limit.
+            let is_freed = self.lock_action == LockAction::Unlock && body.remove(INVALID_ATTEMPTS).is_some();
+            if caller::user_status(body.get("inetUserStatus")).eq_ignore_ascii_case(wanted) {
+                return if is_freed { Amended::Changed { value: (), ends: false } } else { Amended::Kept(()) };
+            }
+            body.insert("inetUserStatus".into(), json!([wanted]));
+            Amended::Changed { value: (), ends: true }
+        });
+        if amended.await?.is_none() {
+            pretend(visit.scene.app).await?;
+        }
+        Step::done()
+    }
+}
+
+/// `RetryLimitDecisionNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct RetryLimitDecision {
+    retry_limit: u64,
+    increment_user_attribute_on_failure: bool,
+}
+
+impl Default for RetryLimitDecision {
+    fn default() -> Self {
+        Self { retry_limit: 3, increment_user_attribute_on_failure: true }
+    }
+}
+
+/// Counts a retry if the limit allows it. Otherwise resets the count and returns `false`.
+fn retry(counts: &mut Map<String, Value>, node: &str, limit: u64) -> bool {
+    let so_far = counts.get(node).and_then(Value::as_u64).unwrap_or_default();
+    if so_far < limit {
+        counts.insert(node.to_owned(), (so_far + 1).into());
+        return true;
+    }
+    counts.remove(node);
+    false
+}
+
+impl Node for RetryLimitDecision {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        if self.increment_user_attribute_on_failure
+            && let Ok(key) = visit.subject()
+        {
+            let counted = amend(visit.scene.app, &key, |body| {
+                let counts = body.entry(RETRIES).or_insert_with(|| json!({}));
+                let value = counts.as_object_mut().is_some_and(|counts| retry(counts, visit.id, self.retry_limit));
+                if counts.as_object().is_some_and(Map::is_empty) {
+                    body.remove(RETRIES);
+                }
+                Amended::Changed { value, ends: false }
+            });
+            if let Some(again) = counted.await? {
+                visit.journey.counted.insert(visit.id.to_owned());
+                return Step::to(if again { "Retry" } else { "Reject" });
+            }
+            pretend(visit.scene.app).await?;
+        }
+        // Without an account, the retries are counted in the journey's state.
+        let name = format!("{}.retryCount", visit.id);
+        let mut counts = Map::new();
+        counts.extend(visit.journey.state.get(&name).cloned().map(|count| (name.clone(), count)));
+        let again = retry(&mut counts, &name, self.retry_limit);
+        match counts.remove(&name) {
+            Some(count) => visit.journey.state.put_shared(&name, count),
+            None => visit.journey.state.remove(&name),
+        }
+        Step::to(if again { "Retry" } else { "Reject" })
+    }
+}
+
+/// `AuthLevelDecisionNode`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct AuthLevelDecision {
+    auth_level_requirement: i32,
+}
+
+impl Node for AuthLevelDecision {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        Step::decided(visit.journey.level >= self.auth_level_requirement)
+    }
+}
+
+/// `ModifyAuthLevelNode`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ModifyAuthLevel {
+    auth_level_increment: i32,
+}
+
+impl Node for ModifyAuthLevel {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        visit.journey.level = visit.journey.level.saturating_add(self.auth_level_increment);
+        visit.journey.state.put_shared("authLevel", visit.journey.level);
+        Step::done()
+    }
+}

@@ -1,0 +1,219 @@
+//! Nodes for apps that are bound to a user: the app makes a key on the phone, and signs challenges with it.
+//!
+//! | rule                                                             | implemented in               |
+//! |------------------------------------------------------------------|------------------------------|
+//! | `DeviceBindingNode`                                              | [`registration`]             |
+//! | `DeviceSigningVerifierNode`                                      | [`verification`]             |
+//! | `DeviceBindingStorageNode`                                       | [`storage`]                  |
+//! | the JWS has the challenge, and comes from one of the node's apps | `Prompted::check`            |
+//! | what a client says instead of an answer                          | `Prompted::client_error`     |
+//! | bound apps in the user's document                                | `BoundDevice`                |
+
+pub mod registration;
+pub mod storage;
+pub mod verification;
+
+use super::{Fault, Step, Visit};
+use crate::{
+    journey::callback::PhonePrompt,
+    profile::{Amended, BOUND_DEVICES, amend, device_id},
+};
+use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
+use quorate_app::app::{AppState, WriteError};
+use quorate_base::host;
+use quorate_crypto::jose::{PublicKey, Signed, kept, validity::Validity};
+use quorate_raft::{DocumentKey, Stamp};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+/// Largest number of bound apps of a user.
+const MAX_DEVICES: usize = 50;
+
+/// Longest name of a device, and longest id, characters.
+const MAX_NAME: usize = 255;
+
+/// Name of a device that the app has not named.
+const UNNAMED: &str = "New Device";
+
+/// Reason why an answer of an app does not count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+enum Refused {
+    #[error("it is no signed JWT")]
+    Unreadable,
+    #[error("it has no usable key, or no id for it")]
+    Key,
+    #[error("challenge, app or time are wrong")]
+    Claim,
+    #[error("it is not signed with the key")]
+    Signature,
+    #[error("it is about another user")]
+    Subject,
+    #[error("there is no such user")]
+    User,
+    #[error("the user is not active")]
+    Inactive,
+    #[error("it was used before")]
+    Used,
+    #[error("the user has this key already, or too many")]
+    Device,
+}
+
+/// Settings that both nodes have.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Prompted {
+    application_ids: Vec<String>,
+    title: Map<String, Value>,
+    subtitle: Map<String, Value>,
+    description: Map<String, Value>,
+    /// Seconds.
+    timeout: u64,
+}
+
+impl Default for Prompted {
+    fn default() -> Self {
+        Self {
+            application_ids: Vec::new(),
+            title: Map::new(),
+            subtitle: Map::new(),
+            description: Map::new(),
+            timeout: 60,
+        }
+    }
+}
+
+impl Prompted {
+    /// Returns what the phone shows when it asks for a fingerprint or a PIN.
+    fn texts(&self, visit: &Visit<'_, '_>) -> PhonePrompt {
+        let say = |texts, default| visit.scene.request.localized(texts, default).to_owned();
+        PhonePrompt {
+            title: say(&self.title, "Authentication required"),
+            subtitle: say(&self.subtitle, "Cryptography device binding"),
+            description: say(&self.description, "Please complete with biometric to proceed"),
+            timeout: self.timeout,
+        }
+    }
+
+    /// Checks challenge, app and time.
+    fn check(&self, signed: &Signed<'_>, challenge: Option<&str>, now: Stamp) -> Result<(), Refused> {
+        let now = now.unix_secs();
+        let validity = Validity::of(signed.unverified()).ok_or(Refused::Claim)?;
+        let is_current = validity.end.is_some() && !validity.has_ended(now) && !validity.is_to_come(now);
+        let is_app = signed.says("iss").is_some_and(|app| self.application_ids.iter().any(|known| known == app));
+        let is_answer = challenge.is_some() && signed.says("challenge") == challenge;
+        (is_current && is_app && is_answer).then_some(()).ok_or(Refused::Claim)
+    }
+
+    /// Completes a node whose client reports an error. Only those that the node lists have outcomes.
+    fn client_error(error: &str, known: &[String]) -> Result<Step, Fault> {
+        let known = known.iter().find(|known| *known == error);
+        known.map_or_else(|| Step::to("failure"), |error| Ok(Step::Outcome(error.clone().into())))
+    }
+}
+
+/// Starts an attempt. Returns its challenge.
+fn new_challenge(visit: &mut Visit<'_, '_>, place: &str) -> String {
+    let challenge = BASE64.encode(host::random::<32>());
+    visit.journey.state.put_shared(place, challenge.as_str());
+    challenge
+}
+
+/// Ends the attempt. Returns its challenge.
+fn take_challenge(visit: &mut Visit<'_, '_>, place: &str) -> Option<String> {
+    let challenge = visit.journey.state.text(place).map(str::to_owned);
+    visit.journey.state.remove(place);
+    challenge
+}
+
+/// Tells operators why an answer did not count. The caller learns only that it did not.
+fn report(visit: &Visit<'_, '_>, refused: Refused) {
+    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "a bound app was not accepted");
+}
+
+/// Stored app. The members are AM's.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct BoundDevice {
+    /// Id of the key. Apps delete their registration by it.
+    id: String,
+    device_id: String,
+    device_name: String,
+    /// Public key, as JWK.
+    key: Value,
+    created_date: u64,
+    last_access_date: u64,
+}
+
+/// Returns the bound apps in a user's document, without those that only newer versions can read.
+fn stored(body: &Value) -> Vec<BoundDevice> {
+    let devices = body.get(BOUND_DEVICES).and_then(Value::as_array);
+    devices.into_iter().flatten().filter_map(|device| BoundDevice::deserialize(device).ok()).collect()
+}
+
+/// Result of storing an app.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Added {
+    Stored,
+    TooMany,
+    Refused,
+}
+
+impl BoundDevice {
+    /// Reads the key in the header of a JWS that it has signed.
+    fn of(signed: &Signed<'_>, (id, name): (&str, &str), now: Stamp) -> Result<Self, Refused> {
+        let jwk = signed.header.get("jwk").ok_or(Refused::Key)?;
+        let key = PublicKey::parse(jwk).ok_or(Refused::Key)?;
+        let kid = key.kid.as_deref().filter(|kid| signed.kid().is_none_or(|named| named == *kid));
+        let kid = kid.filter(|kid| !kid.is_empty() && is_plain(kid)).ok_or(Refused::Key)?;
+        if !is_plain(id) {
+            return Err(Refused::Device);
+        }
+        if !signed.is_signed_by(&key) {
+            return Err(Refused::Signature);
+        }
+        let name: String = name.trim().chars().filter(|c| !c.is_control()).take(MAX_NAME).collect();
+        Ok(Self {
+            id: kid.to_owned(),
+            device_id: id.to_owned(),
+            device_name: if name.is_empty() { UNNAMED.to_owned() } else { name },
+            key: kept(jwk),
+            created_date: now.unix_millis(),
+            last_access_date: now.unix_millis(),
+        })
+    }
+
+    /// Adds the app to a user who has fewer than `most`; zero means any number.
+    async fn add(&self, app: &AppState, key: &DocumentKey, most: usize) -> Result<Added, WriteError> {
+        let most = if most == 0 { MAX_DEVICES } else { most.min(MAX_DEVICES) };
+        let added = amend(app, key, |body| {
+            let devices = body.entry(BOUND_DEVICES).or_insert_with(|| json!([]));
+            let Value::Array(devices) = devices else { return Amended::Kept(Added::Refused) };
+            if devices.iter().any(|known| device_id(known) == Some(&self.id)) {
+                return Amended::Kept(Added::Refused);
+            }
+            if devices.len() >= most {
+                return Amended::Kept(Added::TooMany);
+            }
+            devices.push(json!(self));
+            Amended::Changed { value: Added::Stored, ends: false }
+        });
+        Ok(added.await?.unwrap_or(Added::Refused))
+    }
+
+    /// Notes that the app has signed something. Returns whether the user still has it.
+    async fn used(&self, app: &AppState, key: &DocumentKey, now: Stamp) -> Result<bool, WriteError> {
+        let used = amend(app, key, |body| {
+            let devices = body.get_mut(BOUND_DEVICES).and_then(Value::as_array_mut).into_iter().flatten();
+            let Some(device) = devices.into_iter().find(|known| device_id(known) == Some(&self.id)) else {
+                return Amended::Kept(false);
+            };
+            device["lastAccessDate"] = now.unix_millis().into();
+            Amended::Changed { value: true, ends: false }
+        });
+        Ok(used.await?.unwrap_or_default())
+    }
+}
+
+fn is_plain(text: &str) -> bool {
+    text.len() <= MAX_NAME && !text.chars().any(char::is_control)
+}

@@ -1,0 +1,200 @@
+//! `DeviceSigningVerifierNode`: a bound app signs a challenge, or other data of the journey.
+//!
+//! Without a user, the app names one of those that it is bound to.
+
+use super::{BoundDevice, Prompted, Refused, new_challenge, report, stored, take_challenge};
+use crate::{
+    Identities,
+    journey::{
+        callback::Callback,
+        nodes::{Fault, Node, Step, Visit},
+    },
+};
+use quorate_app::{
+    identity::caller,
+    state::{
+        principal::{named_user, universal_id, user_key},
+        views::Entry,
+    },
+};
+use quorate_crypto::{
+    jose::{PublicKey, Signed},
+    secrets::{HandleKind, hash},
+};
+use quorate_raft::{DocumentKey, Kind, Span};
+use serde::Deserialize;
+use serde_json::Value;
+use std::sync::Arc;
+
+/// State key of the challenge.
+const CHALLENGE: &str = "DeviceSigningVerifierNode.CHALLENGE";
+
+/// State key of the JWS, for scripts.
+pub const JWS: &str = "DeviceSigningVerifierNode.JWT";
+
+/// State key of the reason for a failure.
+const FAILURE: &str = "DeviceSigningVerifierNode.FAILURE";
+
+/// Longest time until a JWS expires that can be used once only, seconds.
+const MAX_LIFETIME: u64 = 24 * 60 * 60;
+
+/// `DeviceSigningVerifierNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct DeviceSigningVerifier {
+    #[serde(flatten)]
+    prompted: Prompted,
+    challenge: bool,
+    shared_state_attribute: String,
+    capture_failure: bool,
+    client_error_outcomes: Vec<String>,
+}
+
+impl Default for DeviceSigningVerifier {
+    fn default() -> Self {
+        Self {
+            prompted: Prompted::default(),
+            challenge: true,
+            shared_state_attribute: String::new(),
+            capture_failure: false,
+            client_error_outcomes: ["Unsupported", "Abort", "Timeout", "ClientNotRegistered"].map(str::to_owned).into(),
+        }
+    }
+}
+
+impl Refused {
+    /// Returns the reason in AM's words.
+    const fn reason(self) -> &'static str {
+        match self {
+            Self::Unreadable | Self::Signature | Self::Key => "INVALID_SIGNATURE",
+            Self::Claim | Self::Used => "INVALID_CLAIM",
+            Self::Subject => "INVALID_SUBJECT",
+            Self::User | Self::Device => "INVALID_USER",
+            Self::Inactive => "NOT_ACTIVE_USER",
+        }
+    }
+
+    /// Whether it is a node error, unless the node says otherwise.
+    const fn is_fault(self) -> bool {
+        !matches!(self, Self::Unreadable | Self::Signature | Self::Key | Self::Device)
+    }
+}
+
+/// Returns an active user.
+fn active(visit: &Visit<'_, '_>, key: &DocumentKey) -> Result<Arc<Entry>, Refused> {
+    let views = visit.scene.app.views();
+    let entry = views.entry(key).filter(|_| key.kind == Kind::User).ok_or(Refused::User)?;
+    if caller::standing(views, key, &entry).active { Ok(entry) } else { Err(Refused::Inactive) }
+}
+
+/// User and app that have signed, or the outcome if there is no such app.
+type Signer = Result<(DocumentKey, String, BoundDevice), &'static str>;
+
+impl DeviceSigningVerifier {
+    fn refuse(&self, visit: &mut Visit<'_, '_>, refused: Refused) -> Result<Step, Fault> {
+        report(visit, refused);
+        visit.journey.state.put_shared(FAILURE, refused.reason());
+        match refused.is_fault() && !self.capture_failure {
+            true => Err(Fault::of(refused.to_string())),
+            false => Step::to("failure"),
+        }
+    }
+
+    /// Returns the user that the journey is about.
+    fn known(visit: &Visit<'_, '_>) -> Option<DocumentKey> {
+        visit.journey.identity(visit.scene.app.views(), visit.scene.realm)
+    }
+
+    /// Returns the data of the journey that is to be signed instead of a challenge.
+    fn data(&self, visit: &Visit<'_, '_>) -> Result<String, Fault> {
+        let data = visit.journey.state.text(&self.shared_state_attribute).filter(|data| !data.is_empty());
+        data.map(str::to_owned).ok_or_else(|| Fault::of("there is nothing to be signed: look at sharedStateAttribute"))
+    }
+
+    fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let user = match Self::known(visit) {
+            None => None,
+            Some(key) => match active(visit, &key) {
+                Ok(entry) if stored(entry.json()).is_empty() => return Step::to("noDeviceRegistered"),
+                Ok(_) => Some(universal_id(visit.scene.realm, &key)),
+                Err(refused) => return self.refuse(visit, refused),
+            },
+        };
+        let challenge = if self.challenge { new_challenge(visit, CHALLENGE) } else { self.data(visit)? };
+        let texts = self.prompted.texts(visit);
+        Step::ask(vec![Callback::device_signing_verifier(user.as_deref(), &challenge, &texts)])
+    }
+
+    /// Returns the app that has signed `signed`, with its user.
+    fn signer(&self, visit: &Visit<'_, '_>, signed: &Signed<'_>, challenge: Option<&str>) -> Result<Signer, Refused> {
+        let (views, realm) = (visit.scene.app.views(), visit.scene.realm);
+        let subject = signed.says("sub").filter(|subject| subject.starts_with("id=")).ok_or(Refused::Subject)?;
+        let key = named_user(realm, subject).map(|id| user_key(views, realm, &id)).ok_or(Refused::Subject)?;
+        if Self::known(visit).is_some_and(|known| known != key) {
+            return Err(Refused::Subject);
+        }
+        let entry = active(visit, &key)?;
+        let devices = stored(entry.json());
+        if devices.is_empty() {
+            return Ok(Err("noDeviceRegistered"));
+        }
+        let Some(device) = devices.into_iter().find(|device| signed.kid() == Some(&device.id)) else {
+            return Ok(Err("keyNotFound"));
+        };
+        self.prompted.check(signed, challenge, visit.scene.now)?;
+        let public = PublicKey::parse(&device.key).ok_or(Refused::Key)?;
+        if !signed.is_signed_by(&public) {
+            return Err(Refused::Signature);
+        }
+        let name = entry.user_name(&key.id).to_owned();
+        Ok(Ok((key, name, device)))
+    }
+
+    /// Uses up a JWS that contains no challenge of this journey. The signature may be written in several ways, what is
+    /// signed in one only.
+    async fn use_up(visit: &Visit<'_, '_>, signed: &Signed<'_>, whole: &str) -> Result<bool, Fault> {
+        let now = visit.scene.now;
+        let end = signed.unverified().get("exp").and_then(Value::as_f64).unwrap_or(f64::MAX);
+        #[expect(clippy::cast_precision_loss, reason = "times are small")]
+        let is_short = end <= (now.unix_secs() + MAX_LIFETIME) as f64;
+        let message = whole.rsplit_once('.').map_or(whole, |(message, _)| message);
+        let used = hash(HandleKind::ForeignJwt, &format!("binding {message}"));
+        Ok(is_short && visit.scene.app.use_up(used, now + Span::from_secs(2 * MAX_LIFETIME)).await?)
+    }
+
+    async fn verify(&self, visit: &mut Visit<'_, '_>, whole: &str) -> Result<Step, Fault> {
+        let challenge = match self.challenge {
+            true => take_challenge(visit, CHALLENGE),
+            false => Some(self.data(visit)?),
+        };
+        let Some(signed) = Signed::parse(whole) else { return self.refuse(visit, Refused::Unreadable) };
+        let (key, name, device) = match self.signer(visit, &signed, challenge.as_deref()) {
+            Ok(Ok(signer)) => signer,
+            Ok(Err(outcome)) => return Step::to(outcome),
+            Err(refused) => return self.refuse(visit, refused),
+        };
+        if !self.challenge && !Self::use_up(visit, &signed, whole).await? {
+            return self.refuse(visit, Refused::Used);
+        }
+        if !device.used(visit.scene.app, &key, visit.scene.now).await? {
+            return self.refuse(visit, Refused::Device);
+        }
+        if visit.journey.subject.is_none() {
+            visit.identify(Identities::Users, &name);
+        }
+        visit.journey.state.put_transient(JWS, whole);
+        Step::to("success")
+    }
+}
+
+impl Node for DeviceSigningVerifier {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let answers = visit.answers;
+        let said = |n: usize| answers.first().and_then(|answer| answer.values().get(n)?.as_str()).unwrap_or_default();
+        match (said(0), said(1)) {
+            ("", "") => self.ask(visit),
+            ("", error) => Prompted::client_error(error, &self.client_error_outcomes),
+            (jws, _) => self.verify(visit, jws).await,
+        }
+    }
+}

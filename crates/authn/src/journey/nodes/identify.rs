@@ -1,0 +1,79 @@
+//! Nodes that find a user by what the caller has typed.
+//!
+//! An identified user is not an authenticated one. As in AM, the author of a tree decides what has to follow: a tree
+//! that leads from here to success without any proof lets everybody in.
+
+use super::{Fault, Node, Step, Visit};
+use crate::journey::{
+    callback::{Callback, Message},
+    objects::{USER_NAME, collect, collected, find},
+};
+use quorate_app::state::principal::universal_id;
+use serde::Deserialize;
+use serde_json::Value;
+
+/// `IdentifyExistingUserNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct IdentifyExistingUser {
+    identifier: String,
+    identity_attribute: String,
+}
+
+impl Default for IdentifyExistingUser {
+    fn default() -> Self {
+        Self { identifier: USER_NAME.to_owned(), identity_attribute: "mail".to_owned() }
+    }
+}
+
+impl Node for IdentifyExistingUser {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let found = match visit.typed_identity(&self.identity_attribute) {
+            Some(typed) => find(visit.scene, &self.identity_attribute, &typed).await?,
+            None => None,
+        };
+        visit.journey.identified = found.as_ref().map(|user| user.key.id.to_string());
+        let Some(user) = found else { return Step::decided(false) };
+        if let Some(mail) = visit.journey.elsewhere.mail.clone() {
+            visit.confirm_mailbox(&mail);
+        }
+        let state = &mut visit.journey.state;
+        state.put_shared("_id", &*user.key.id);
+        if let Some(name) = user.text(&self.identifier) {
+            state.put_shared("username", name.as_str());
+            collect(state, false, &self.identifier, name.into());
+        }
+        if visit.journey.subject.is_none() {
+            visit.journey.state.put_shared("universalId", universal_id(visit.scene.realm, &user.key));
+        }
+        Step::decided(true)
+    }
+}
+
+/// `DisplayUserNameNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct DisplayUserName {
+    user_name: String,
+    identity_attribute: String,
+}
+
+impl Default for DisplayUserName {
+    fn default() -> Self {
+        Self { user_name: USER_NAME.to_owned(), identity_attribute: "mail".to_owned() }
+    }
+}
+
+impl Node for DisplayUserName {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        if !visit.answers.is_empty() {
+            return Step::done();
+        }
+        let name = match collected(&visit.journey.state, &self.user_name) {
+            Some(Value::String(name)) if !name.is_empty() => Some(name),
+            _ => visit.object(&self.identity_attribute).await?.and_then(|user| user.text(&self.user_name)),
+        };
+        let name = name.ok_or_else(|| Fault::of("there is no user name to display"))?;
+        Step::ask(vec![Callback::text_output(Message::Information, &name)])
+    }
+}

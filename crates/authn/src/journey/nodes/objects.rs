@@ -1,0 +1,176 @@
+//! Nodes that write users: with the rights of users over their own profile, whatever the tree says
+//! ([`write`](crate::journey::objects::write)).
+
+use super::{Fault, Node, Step, Visit};
+use crate::journey::{
+    objects::{
+        COLLECTED, PASSWORD, USER_NAME, is_users,
+        write::{Draft, Written, create, patch},
+    },
+    state::Inputs,
+};
+use quorate_app::{
+    identity::caller,
+    state::attributes::{canonical, is_own},
+};
+use quorate_raft::Kind;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+/// Returns the resource that consists of users.
+fn users() -> String {
+    "managed/user".to_owned()
+}
+
+/// Fails unless a node works on users.
+fn check_resource(resource: &str) -> Result<(), Fault> {
+    match is_users(resource) {
+        true => Ok(()),
+        false => Err(Fault::of(format!("there are no objects {resource} here, only users"))),
+    }
+}
+
+/// Returns what the journey has collected.
+fn draft(visit: &Visit<'_, '_>) -> Draft {
+    let state = &visit.journey.state;
+    Draft {
+        values: state.members(COLLECTED),
+        terms: state.shared("termsAccepted").cloned(),
+        accounts: visit.journey.elsewhere.accounts.clone(),
+    }
+}
+
+/// Notes the result in the journey. Returns whether the object was written.
+fn note(visit: &mut Visit<'_, '_>, written: Written) -> bool {
+    match written {
+        Written::Done { key, ends } => {
+            // A new password has ended the session that this journey was to renew. A new one starts instead.
+            let session = |token: &String| caller::session(visit.scene.app, token);
+            if ends && visit.journey.upgrades.as_ref().is_some_and(|token| session(token).is_none()) {
+                visit.journey.upgrades = None;
+            }
+            visit.journey.identified = Some(key.id.to_string());
+            true
+        }
+        Written::Refused(reason) => {
+            visit.journey.state.put_shared("errorMessage", reason);
+            false
+        }
+    }
+}
+
+/// As [`note`], for a new user. One that has an account at another provider has signed in there already.
+fn note_new(visit: &mut Visit<'_, '_>, written: Written) -> bool {
+    let is_written = note(visit, written);
+    if is_written && !visit.journey.elsewhere.accounts.is_empty() {
+        visit.journey.subject = visit.journey.identified.clone().map(|id| (Kind::User, id));
+    }
+    is_written
+}
+
+/// `CreateObjectNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CreateObject {
+    identity_resource: String,
+}
+
+impl Default for CreateObject {
+    fn default() -> Self {
+        Self { identity_resource: users() }
+    }
+}
+
+impl Node for CreateObject {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        check_resource(&self.identity_resource)?;
+        let written = create(visit.scene, &draft(visit)).await?;
+        Step::to(if note_new(visit, written) { "CREATED" } else { "FAILURE" })
+    }
+
+    fn inputs(&self) -> Inputs {
+        Inputs::keys([COLLECTED])
+    }
+}
+
+/// `PatchObjectNode`. It always writes with the user's own rights, so `patchAsObject` makes no difference.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PatchObject {
+    ignored_fields: Vec<String>,
+    identity_resource: String,
+    identity_attribute: String,
+}
+
+impl Default for PatchObject {
+    fn default() -> Self {
+        Self { ignored_fields: Vec::new(), identity_resource: users(), identity_attribute: USER_NAME.to_owned() }
+    }
+}
+
+impl Node for PatchObject {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        check_resource(&self.identity_resource)?;
+        if !visit.has_identity(&self.identity_attribute) {
+            return Step::to("FAILURE");
+        }
+        let user = visit.object(&self.identity_attribute).await?;
+        let user = user.ok_or_else(|| Fault::of("there is no such user to change"))?;
+        visit.check_known()?;
+        let mut draft = draft(visit);
+        for field in &self.ignored_fields {
+            draft.values.remove(field.trim_matches('/'));
+        }
+        let written = patch(visit.scene, &user, &draft).await?;
+        Step::to(if note(visit, written) { "PATCHED" } else { "FAILURE" })
+    }
+
+    fn inputs(&self) -> Inputs {
+        Inputs::keys([COLLECTED])
+    }
+}
+
+/// `ProvisionDynamicAccountNode`: creates a user from what the journey knows, for instance from another provider.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct ProvisionDynamicAccount {}
+
+/// Returns the values of `userInfo`, which has a list for each attribute. Only those count that users may change.
+fn of_provider(info: Option<&Value>) -> Map<String, Value> {
+    let first = |values: &Value| values.get(0).unwrap_or(values).clone();
+    let attributes = info.and_then(|info| info.get("attributes")).and_then(Value::as_object);
+    let attributes = attributes.into_iter().flatten();
+    let own = attributes.filter(|(name, _)| canonical(name).is_some_and(|known| is_own(&known)));
+    let mut values: Map<String, Value> = own.map(|(name, value)| (name.clone(), first(value))).collect();
+    let names = ["/userNames/username", "/attributes/uid"];
+    let name = names.into_iter().find_map(|path| info?.pointer(path)).map(first);
+    values.extend(name.map(|name| (USER_NAME.to_owned(), name)));
+    values
+}
+
+impl Node for ProvisionDynamicAccount {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let mut draft = draft(visit);
+        if draft.values.is_empty() {
+            draft.values = of_provider(visit.journey.state.get("userInfo"));
+        }
+        if draft.values.is_empty() {
+            return Err(Fault::of("there are no attributes to create a user from"));
+        }
+        for (name, key) in [(USER_NAME, "username"), (PASSWORD, "password")] {
+            if let Some(text) = visit.journey.state.text(key).filter(|_| !draft.values.contains_key(name)) {
+                draft.values.insert(name.to_owned(), text.into());
+            }
+        }
+        match create(visit.scene, &draft).await? {
+            Written::Refused(reason) => Err(Fault::of(format!("the user was not created: {reason}"))),
+            written => {
+                note_new(visit, written);
+                Step::done()
+            }
+        }
+    }
+
+    fn inputs(&self) -> Inputs {
+        Inputs::keys([COLLECTED, "userInfo", "password"])
+    }
+}

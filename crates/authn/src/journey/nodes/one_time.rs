@@ -1,0 +1,112 @@
+//! Nodes for one-time passwords that are sent to the user over another channel.
+
+use super::{Fault, Node, Step, Visit, mail::ADDRESS};
+use crate::journey::{
+    callback::{Callback, Purpose},
+    state::Inputs,
+};
+use quorate_base::host;
+use quorate_crypto::secrets::equal;
+use serde::Deserialize;
+use serde_json::Value;
+
+/// Key of the code in the state.
+pub const PASSWORD: &str = "oneTimePassword";
+
+/// Key of the time at which the code was generated.
+pub const TIMESTAMP: &str = "oneTimePasswordTimestamp";
+
+/// `OneTimePasswordGeneratorNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct OneTimePasswordGenerator {
+    length: usize,
+}
+
+impl Default for OneTimePasswordGenerator {
+    fn default() -> Self {
+        Self { length: 8 }
+    }
+}
+
+/// Returns `length` random decimal digits, uniformly distributed.
+fn digits(length: usize) -> String {
+    // 250 is the largest multiple of ten that fits into a byte.
+    std::iter::repeat_with(|| host::random::<1>()[0])
+        .filter(|byte| *byte < 250)
+        .take(length)
+        .map(|byte| char::from(b'0' + byte % 10))
+        .collect()
+}
+
+impl Node for OneTimePasswordGenerator {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let state = &mut visit.journey.state;
+        state.remove(PASSWORD);
+        state.put_transient(PASSWORD, digits(self.length.clamp(6, 8)));
+        state.put_shared(TIMESTAMP, visit.scene.now.secs());
+        Step::done()
+    }
+}
+
+/// `OneTimePasswordCollectorDecisionNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct OneTimePasswordCollector {
+    password_expiry_time: u64,
+}
+
+impl Default for OneTimePasswordCollector {
+    fn default() -> Self {
+        Self { password_expiry_time: 5 }
+    }
+}
+
+impl Node for OneTimePasswordCollector {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let Some(answer) = visit.answers.first() else {
+            return Step::ask(vec![Callback::password("One Time Password").meant_as(Purpose::OneTimeCode)]);
+        };
+        let state = &visit.journey.state;
+        let (Some(expected), Some(made)) =
+            (state.text(PASSWORD).map(str::to_owned), state.get(TIMESTAMP).and_then(Value::as_u64))
+        else {
+            return Err(Fault::of("no one-time password was made, or it was used"));
+        };
+        let live = visit.scene.now.secs() < made.saturating_add(self.password_expiry_time.saturating_mul(60));
+        // People type the groups in which they read digits.
+        let typed: String = answer.text().chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
+        let right = equal(expected.as_bytes(), typed.as_bytes()) && live;
+        let fits = visit.guarded(async { Ok(right) }).await?;
+        if fits && let Some(address) = visit.journey.state.text(ADDRESS).map(str::to_owned) {
+            visit.confirm_mailbox(&address);
+        }
+        let state = &mut visit.journey.state;
+        if fits {
+            // The password can be used only once.
+            state.remove(PASSWORD);
+            state.remove(TIMESTAMP);
+        }
+        Step::decided(fits)
+    }
+
+    fn inputs(&self) -> Inputs {
+        Inputs::keys([PASSWORD])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn digits_are_as_many_as_asked_for_and_of_all_kinds() {
+        let many = digits(4000);
+        assert_eq!(many.len(), 4000);
+        for digit in b'0'..=b'9' {
+            let count = many.bytes().filter(|byte| *byte == digit).count();
+            // 400 are expected with a standard deviation of 19; the limits are eight deviations away.
+            assert!((248..=552).contains(&count), "{} came {count} times", char::from(digit));
+        }
+    }
+}

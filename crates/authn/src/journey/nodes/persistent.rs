@@ -1,0 +1,114 @@
+//! Nodes that set and check persistent cookies (see [`crate::journey::persistent`]).
+
+use super::{Fault, Node, Step, Visit};
+use crate::journey::persistent::{self, PendingCookie};
+use quorate_base::text::web::is_token;
+use quorate_raft::Kind;
+use serde::Deserialize;
+
+const HOUR: u64 = 3600;
+
+/// Configuration of the cookie, the same for both nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Cookie {
+    idle_timeout: u64,
+    use_secure_cookie: bool,
+    use_http_only_cookie: bool,
+    persistent_cookie_name: String,
+}
+
+impl Default for Cookie {
+    fn default() -> Self {
+        Self {
+            idle_timeout: 5,
+            use_secure_cookie: true,
+            use_http_only_cookie: true,
+            persistent_cookie_name: "session-jwt".to_owned(),
+        }
+    }
+}
+
+impl Cookie {
+    /// Returns the cookie's name. It must be a token (RFC 6265 §4.1.1) and not the name of one of the server's own
+    /// cookies.
+    fn name(&self, visit: &Visit<'_, '_>) -> Result<&str, Fault> {
+        let name = &self.persistent_cookie_name;
+        let is_usable = is_token(name) && *name != visit.scene.app.front().cookie_name && name != "amlbcookie";
+        is_usable.then_some(name.as_str()).ok_or_else(|| Fault::of("such a cookie cannot be used"))
+    }
+
+    /// Requests the cookie, valid until `end`. It replaces earlier requests for the same cookie.
+    fn wish(&self, visit: &mut Visit<'_, '_>, node: String, end: u64) {
+        let name = &self.persistent_cookie_name;
+        visit.journey.persistent.retain(|other| other.name != *name);
+        visit.journey.persistent.push(PendingCookie {
+            node,
+            name: name.clone(),
+            idle: self.idle_timeout.saturating_mul(HOUR),
+            end,
+            secure: self.use_secure_cookie,
+            http_only: self.use_http_only_cookie,
+        });
+    }
+}
+
+/// `SetPersistentCookieNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SetPersistentCookie {
+    #[serde(flatten)]
+    cookie: Cookie,
+    max_life: u64,
+}
+
+impl Default for SetPersistentCookie {
+    fn default() -> Self {
+        Self { cookie: Cookie::default(), max_life: 5 }
+    }
+}
+
+impl Node for SetPersistentCookie {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        self.cookie.name(visit)?;
+        let node = format!("SetPersistentCookieNode/{}", visit.id);
+        let end = visit.scene.now.secs().saturating_add(self.max_life.saturating_mul(HOUR));
+        self.cookie.wish(visit, node, end);
+        Step::done()
+    }
+}
+
+/// `PersistentCookieDecisionNode`. An accepted cookie is set again: its idle time restarts, its final expiry stays the
+/// same.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PersistentCookieDecision {
+    #[serde(flatten)]
+    cookie: Cookie,
+    enforce_client_ip: bool,
+}
+
+impl Node for PersistentCookieDecision {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let name = self.cookie.name(visit)?;
+        let node = format!("PersistentCookieDecisionNode/{}", visit.id);
+        let cookies = visit.scene.request.unfiltered_cookies(name);
+        // If there are two cookies with this name, an attacker may have set one of them.
+        let [cookie] = cookies.as_slice() else {
+            return Step::decided(false);
+        };
+        let Some(opened) = persistent::open(visit.scene, &node, name, cookie)? else {
+            return Step::decided(false);
+        };
+        let here = visit.scene.request.from;
+        if self.enforce_client_ip && (here.is_none() || here != opened.from) {
+            return Step::decided(false);
+        }
+        let stored = visit.scene.app.document(visit.scene.realm, Kind::User, &opened.user);
+        let spelled = stored.as_ref().and_then(|entry| entry.json().get("username")?.as_str());
+        visit.journey.state.put_shared("username", spelled.unwrap_or(&opened.user));
+        visit.journey.subject = Some((Kind::User, opened.user));
+        self.cookie.wish(visit, node, opened.end);
+        Step::decided(true)
+    }
+}

@@ -1,0 +1,171 @@
+//! The way to a provider and back: the caller gets a redirect, and the next request has the provider's answer.
+//!
+//! | who asks                         | what goes out                | what comes back                        |
+//! |----------------------------------|------------------------------|----------------------------------------|
+//! | a browser, or an app with one    | `RedirectCallback`           | parameters `state`, and `code` or `error` |
+//! | the same, at a provider that posts | `RedirectCallback`         | `form_post_entry`: see [`posted`]      |
+//! | an app with the provider's own SDK | `IdPCallback`              | a token or code                        |
+
+use super::{Fault, Step, Visit};
+use crate::{
+    journey::callback::Callback,
+    providers::{Answer, Profile, Provider, Request},
+};
+use quorate_app::{app::AppState, scripts::contexts::EMPTY};
+use quorate_crypto::keys::sealing::{open, seal};
+use quorate_raft::{Span, Stamp};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use std::borrow::Cow;
+
+/// Message for people whom a provider did not let in. Pages say it in the reader's language.
+pub const NOT_SIGNED_IN: &str = "The other provider did not confirm who you are.";
+
+/// Parameter with an answer that was posted.
+pub const POSTED: &str = "form_post_entry";
+
+/// Time for which a posted answer can be used.
+const POSTED_LIFE: Span = Span::from_secs(300);
+
+const LABEL: &str = "answer of a provider 1";
+
+/// How far the caller has come.
+pub enum Progress {
+    /// The caller goes to the provider.
+    Leaves(Step),
+    /// The caller has come back without having signed in.
+    Interrupted,
+    /// The provider has said who the caller is.
+    Known(Box<Profile>),
+}
+
+#[derive(Serialize, Deserialize)]
+struct Posted {
+    until: Stamp,
+    answer: Answer,
+}
+
+/// Returns an answer that a provider has posted, for an address: encrypted, because it has a code in it.
+pub fn posted(app: &AppState, answer: Answer) -> Option<String> {
+    let posted = Posted { until: app.views().now() + POSTED_LIFE, answer };
+    seal(&app.ring().ok()?, LABEL, &serde_json::to_vec(&posted).ok()?).ok()
+}
+
+/// Returns the provider's answer in the parameters of this request.
+fn answer(visit: &Visit<'_, '_>) -> Option<Answer> {
+    let (app, params) = (visit.scene.app, &visit.scene.request.params);
+    let text = |name: &str| params.get(name).filter(|text| !text.is_empty()).map(str::to_owned);
+    if let Some(posted) = params.get(POSTED) {
+        let posted: Posted = serde_json::from_slice(&open(&app.ring().ok()?, LABEL, posted)?).ok()?;
+        return (app.views().now() < posted.until).then_some(posted.answer);
+    }
+    let answer =
+        Answer { state: text("state")?, code: text("code"), error: text("error"), iss: text("iss"), user: None };
+    (answer.code.is_some() || answer.error.is_some()).then_some(answer)
+}
+
+/// A node that lets a provider say who somebody is.
+pub struct ProviderLogin<'m> {
+    /// Name of the provider.
+    pub name: &'m str,
+    /// The provider.
+    pub provider: &'m Provider,
+    /// The secret that this server has there.
+    pub secret: Option<&'m str>,
+    /// Whether the caller is an app that has the provider's own SDK.
+    pub is_native: bool,
+}
+
+impl ProviderLogin<'_> {
+    /// Sends the caller to the provider, or reads the answer.
+    ///
+    /// # Errors
+    /// If the provider cannot be asked, or its answer proves nothing.
+    pub async fn go_on(&self, visit: &mut Visit<'_, '_>) -> Result<Progress, Fault> {
+        // A request has one answer. After a wrong one, the journey starts again.
+        let asked = visit.journey.elsewhere.asked.take();
+        let Some((_, request)) = asked.filter(|(node, request)| node == visit.id && request.provider == self.name)
+        else {
+            return self.ask(visit).await.map(Progress::Leaves);
+        };
+        let app = visit.scene.app;
+        let profile = match self.is_native {
+            true => self.of_sdk(visit, &request).await?,
+            false => match answer(visit) {
+                None => return Ok(Progress::Interrupted),
+                Some(answer) if answer.error.is_some() && answer.state == request.state => {
+                    let error = answer.error.unwrap_or_default();
+                    tracing::info!(realm = %visit.scene.realm, provider = self.name, error, "a provider let nobody in");
+                    return Ok(Progress::Interrupted);
+                }
+                Some(answer) => self.provider.profile(app, visit.scene.realm, self.secret, &request, &answer).await,
+            },
+        };
+        match profile {
+            Ok(profile) => Ok(Progress::Known(Box::new(profile))),
+            Err(cause) => Err(failed(visit, format!("provider {}: {cause}", self.name))),
+        }
+    }
+
+    /// Sends the caller to the provider.
+    pub async fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let back = format!("{}/UI/Login", visit.scene.base_url().deployment());
+        let asked = self.provider.request(visit.scene.app, self.name, back).await;
+        let (request, url) = asked.map_err(|cause| failed(visit, format!("provider {}: {cause}", self.name)))?;
+        let callback = match self.is_native {
+            false => Callback::redirect(&url, None, true),
+            true => {
+                let settings = &self.provider.settings;
+                Callback::idp([
+                    self.name.into(),
+                    (*settings.client_id).into(),
+                    (*request.redirect_uri).into(),
+                    json!(settings.scopes),
+                    (*request.nonce).into(),
+                    json!(settings.acr_values),
+                    "".into(),
+                    "".into(),
+                    false.into(),
+                ])
+            }
+        };
+        visit.journey.elsewhere.asked = Some((visit.id.to_owned(), request));
+        Step::ask(vec![callback])
+    }
+
+    /// Reads what an app has got from the provider's own SDK.
+    async fn of_sdk(
+        &self,
+        visit: &Visit<'_, '_>,
+        request: &Request,
+    ) -> Result<Result<Profile, crate::providers::NoProfile>, Fault> {
+        let values = visit.answers.first().map(|answer| answer.values()).unwrap_or_default();
+        let text = |n: usize| values.get(n).and_then(Value::as_str).unwrap_or_default();
+        let (token, kind) = (text(0), text(1));
+        if token.is_empty() {
+            return Err(Fault::of("the app sent no token of the provider"));
+        }
+        Ok(self.provider.native(visit.scene.app, visit.scene.realm, self.secret, request, kind, token).await)
+    }
+}
+
+/// Fails with a cause for operators, and a message for the caller.
+pub fn failed(visit: &mut Visit<'_, '_>, cause: impl Into<Cow<'static, str>>) -> Fault {
+    visit.journey.state.put_shared("errorMessage", NOT_SIGNED_IN);
+    Fault::of(cause)
+}
+
+/// Fails because the caller did not sign in at the provider.
+pub fn refused(visit: &mut Visit<'_, '_>) -> Fault {
+    failed(visit, "the user did not sign in at the provider")
+}
+
+/// Whether a script is chosen.
+pub fn chosen(script: &str) -> Option<&str> {
+    Some(script).filter(|script| !script.is_empty() && *script != EMPTY)
+}
+
+/// Returns `claims` without those that are not there.
+pub fn without_nothing(claims: Map<String, Value>) -> Map<String, Value> {
+    claims.into_iter().filter(|(_, value)| !value.is_null() && value != "").collect()
+}

@@ -1,0 +1,77 @@
+//! AM's push nodes, in backchannel authentication. No message goes to a phone: the user answers on the account page. A
+//! refusal there ends the request at once, so the verifier never takes its outcome `FALSE`. In other logins
+//! nothing can be sent: the sender takes its outcome `FAILURE` if it has one, and else fails.
+
+use super::{Fault, Node, Step, Visit, presentation::PollingWait};
+use quorate_raft::TokenHash;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+/// Types of the nodes that need backchannel authentication.
+pub const TYPES: [&str; 2] = ["PushAuthenticationSenderNode", "PushResultVerifierNode"];
+
+/// Key in shared state: the time until which the user can answer, milliseconds.
+pub const UNTIL: &str = "pushMessageExpires";
+
+/// Default time for the answer, milliseconds.
+const TIMEOUT: u64 = 120_000;
+
+/// Returns the entry of the blacklist that stands for the user's approval.
+fn approval(visit: &Visit<'_, '_>) -> Result<TokenHash, Fault> {
+    let run = visit.scene.request.unattended.as_ref();
+    run.map(|run| run.approval).ok_or_else(|| Fault::of("push nodes run only in backchannel authentication"))
+}
+
+/// `PushAuthenticationSenderNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PushSender {
+    message_timeout: Option<u64>,
+    #[serde(default)]
+    capture_failure: bool,
+}
+
+impl Node for PushSender {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        if self.capture_failure && approval(visit).is_err() {
+            visit.journey.state.put_shared("PushAuthFailureReason", "TRANSMISSION_FAILURE");
+            return Step::to("FAILURE");
+        }
+        approval(visit)?;
+        let until = visit.scene.now.0.saturating_add(self.message_timeout.unwrap_or(TIMEOUT));
+        visit.journey.state.put_shared(UNTIL, until);
+        Step::to("SENT")
+    }
+}
+
+/// `PushResultVerifierNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct PushResultVerifier {}
+
+impl Node for PushResultVerifier {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let is_approved = visit.scene.app.views().blacklist.pin().contains_key(&approval(visit)?);
+        match visit.journey.state.get(UNTIL).and_then(Value::as_u64) {
+            None => Err(Fault::of("put a Push Sender before the Push Result Verifier")),
+            Some(_) if is_approved => Step::to("TRUE"),
+            Some(until) if until <= visit.scene.now.0 => Step::to("EXPIRED"),
+            Some(_) => Step::to("WAITING"),
+        }
+    }
+}
+
+/// `PushWaitNode`: a wait that the user can always leave.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PushWait {
+    seconds_to_wait: Option<u64>,
+    waiting_message: Map<String, Value>,
+    exit_message: Map<String, Value>,
+}
+
+impl Node for PushWait {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let Self { seconds_to_wait, waiting_message, exit_message } = self.clone();
+        PollingWait::exitable(seconds_to_wait.unwrap_or(5), waiting_message, exit_message).visit(visit).await
+    }
+}

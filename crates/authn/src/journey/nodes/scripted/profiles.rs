@@ -1,0 +1,59 @@
+//! Attributes of users that scripts change.
+
+use crate::{
+    journey::{context::JourneyContext, nodes::Fault},
+    profile::{Amended, amend},
+};
+use quorate_app::state::{
+    attributes::{self, STATUS, canonical, stamped},
+    principal::{is_administrator, named_user, user_key},
+};
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// Change of a user's attributes.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ProfileChange {
+    /// Universal id of the user.
+    universal_id: String,
+    /// All values of each changed attribute.
+    attributes: BTreeMap<String, Value>,
+}
+
+/// Returns an attribute as it is stored. Passwords and privileges are no attributes; the status of an account has a
+/// node of its own.
+fn stored(name: &str, value: &Value) -> Result<(String, Value), Fault> {
+    let known = canonical(name).filter(|known| known != STATUS);
+    let known = known.ok_or_else(|| Fault::of(format!("scripts cannot change the attribute {name}")))?;
+    let value = attributes::stored(&known, value);
+    let value = value.ok_or_else(|| Fault::of(format!("the attribute {name} cannot have such a value")))?;
+    Ok((known.into_owned(), value))
+}
+
+/// Writes the change of a script.
+///
+/// # Errors
+/// If there is no such user, or scripts may not make this change.
+pub async fn write(scene: &JourneyContext<'_>, change: ProfileChange) -> Result<(), Fault> {
+    let ProfileChange { universal_id, attributes } = change;
+    let unknown = || Fault::of(format!("a script changes {universal_id}, who is no user of this realm"));
+    let id = named_user(scene.realm, &universal_id).ok_or_else(unknown)?;
+    let key = user_key(scene.app.views(), scene.realm, &id);
+    if is_administrator(&key) {
+        return Err(Fault::of("scripts cannot change the administrator"));
+    }
+    let attributes = attributes.iter().map(|(name, value)| stored(name, value)).collect::<Result<Vec<_>, _>>()?;
+    let written = amend(scene.app, &key, |body| match attributes::apply(body, attributes.clone()) {
+        true => {
+            stamped(body);
+            Amended::Changed { value: true, ends: false }
+        }
+        false => Amended::Kept(false),
+    });
+    match written.await?.ok_or_else(unknown)? {
+        true => Ok(()),
+        false => Err(Fault::of("the user's profile would become too large")),
+    }
+}

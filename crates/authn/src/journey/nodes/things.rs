@@ -1,0 +1,172 @@
+//! Nodes for things: devices, services and gateways that sign JWTs with keys of their own, as AM's IoT SDK and gateway do.
+//!
+//! | rule                                                               | implemented in     |
+//! |--------------------------------------------------------------------|--------------------|
+//! | `IotAuthenticationNode`                                            | [`authentication`] |
+//! | `IotRegistrationNode`                                              | [`registration`]   |
+//! | a JWT names this realm, has just been made, and will soon expire   | `Terms::check`     |
+//! | a challenge belongs to one step, which is submitted once           | `take_challenge`   |
+//! | a key proves only the thing that has registered it                 | `Terms::accept`    |
+//! | a session that is bound to a key needs signed requests from then on | `Terms::accept`    |
+
+pub mod authentication;
+pub mod registration;
+
+use super::Visit;
+use crate::{Identities, journey::callback::Callback};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::identity::{base_url::BaseUrl, caller::BOUND_TO, software_statement};
+use quorate_base::host;
+use quorate_crypto::{
+    jose::validity::{SKEW, Validity, time},
+    thumbprint::Thumbprint,
+};
+use quorate_raft::{Kind, RealmPath, Span, Stamp};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+/// State key of the claims of the JWT, for scripts.
+pub const CLAIMS: &str = "org.forgerock.am.iot.jwt.pop.verified_claims";
+
+/// State key of the [`Terms`] for a registration later in the journey.
+const TERMS: &str = "IotAuthenticationNode.terms";
+
+/// Longest time until a JWT expires, seconds.
+const MAX_LIFETIME: u64 = 24 * 60 * 60;
+
+/// Reason why an answer of a thing does not count. The caller learns only that it does not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+enum Refused {
+    #[error("it is no signed JWT")]
+    Unreadable,
+    #[error("its times are missing, or it is not valid now")]
+    Times,
+    #[error("it is not for this realm")]
+    Audience,
+    #[error("it does not contain the challenge")]
+    Challenge,
+    #[error("it names no thing, or another one than before")]
+    Subject,
+    #[error("it names no key")]
+    Key,
+    #[error("there is no such thing with this key")]
+    Unknown,
+    #[error("it is not signed with the key that it names")]
+    Signature,
+    #[error("it was used before")]
+    Used,
+    #[error("no trusted CA has issued its certificate, or not for this thing")]
+    Certificate,
+    #[error(transparent)]
+    Statement(#[from] software_statement::Refused),
+    #[error("the name cannot be that of a thing")]
+    Name,
+    #[error("the name belongs to somebody who is no thing")]
+    NoThing,
+    #[error("there is no such thing, and the node creates none")]
+    NotCreated,
+    #[error("the thing has other keys, and nothing vouches for the new one")]
+    NewKey,
+    #[error("an attribute cannot have the value of its claim")]
+    Attribute,
+}
+
+/// Conditions for the JWTs of a journey. A node that registers things goes by those of the node that has tried to
+/// authenticate them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Terms {
+    /// Accepted audiences besides the realm.
+    audiences: Vec<String>,
+    /// Whether the URLs of the realm's OAuth 2.0 endpoints are accepted, too.
+    has_endpoints: bool,
+    /// Whether the session can be used without the key.
+    is_bearer: bool,
+}
+
+impl Terms {
+    /// Returns the terms of the journey.
+    fn of(visit: &Visit<'_, '_>) -> Self {
+        visit.journey.state.get(TERMS).and_then(|terms| Self::deserialize(terms).ok()).unwrap_or_default()
+    }
+
+    /// Keeps the terms for later nodes.
+    fn keep(&self, visit: &mut Visit<'_, '_>) {
+        visit.journey.state.put_shared(TERMS, json!(self));
+    }
+
+    /// Whether all audiences are this realm.
+    fn is_for(&self, visit: &Visit<'_, '_>, audience: Option<&Value>) -> bool {
+        let (app, realm) = (visit.scene.app, visit.scene.realm);
+        let is_endpoint = |url: &str| {
+            let issuer = url.strip_suffix("/access_token").unwrap_or(url);
+            BaseUrl::has_issued(app, realm, issuer)
+                || BaseUrl::has_issued(app, &RealmPath::root(), &format!("{}/oauth2", url.trim_end_matches('/')))
+        };
+        let is_ours = |value: &Value| {
+            let Some(name) = value.as_str() else { return false };
+            name == realm.as_str()
+                || self.audiences.iter().any(|known| known == name)
+                || self.has_endpoints && is_endpoint(name)
+        };
+        match audience {
+            Some(Value::Array(several)) => !several.is_empty() && several.iter().all(is_ours),
+            Some(one) => is_ours(one),
+            None => false,
+        }
+    }
+
+    /// Checks addressee and times. Returns when nobody accepts the JWT any more.
+    fn check(&self, visit: &Visit<'_, '_>, claims: &Map<String, Value>) -> Result<Stamp, Refused> {
+        let now = visit.scene.now.unix_secs();
+        let validity = Validity::of(claims).ok_or(Refused::Times)?;
+        let issued = time(claims, "iat").flatten().ok_or(Refused::Times)?;
+        let end = validity.end.ok_or(Refused::Times)?;
+        let is_current = !validity.has_ended(now) && !validity.is_to_come(now);
+        if !is_current || issued > now + SKEW || end > now + MAX_LIFETIME + SKEW {
+            return Err(Refused::Times);
+        }
+        if !self.is_for(visit, claims.get("aud")) {
+            return Err(Refused::Audience);
+        }
+        Ok(visit.scene.now + Span::from_secs((end + SKEW).saturating_sub(now)))
+    }
+
+    /// Makes the thing the one that has authenticated, with the key that it has proved to have.
+    fn accept(&self, visit: &mut Visit<'_, '_>, name: &str, claims: Map<String, Value>, key: Option<Thumbprint>) {
+        visit.identify(Identities::Users, name);
+        visit.journey.state.put_transient(CLAIMS, claims);
+        if let Some(key) = key.filter(|_| !self.is_bearer) {
+            visit.journey.properties.insert(BOUND_TO.to_owned(), key.into());
+        }
+    }
+}
+
+fn place(visit: &Visit<'_, '_>) -> String {
+    format!("{}.challenge", visit.id)
+}
+
+/// Returns a question with a new challenge.
+fn challenge(visit: &mut Visit<'_, '_>, id: &str) -> Callback {
+    let challenge = URL_SAFE_NO_PAD.encode(host::random::<16>());
+    let place = place(visit);
+    visit.journey.state.put_shared(&place, challenge.as_str());
+    Callback::hidden_value(id, &challenge)
+}
+
+/// Ends the attempt. Returns its challenge.
+fn take_challenge(visit: &mut Visit<'_, '_>) -> Option<String> {
+    let place = place(visit);
+    let challenge = visit.journey.state.text(&place).map(str::to_owned);
+    visit.journey.state.remove(&place);
+    challenge
+}
+
+/// Whether the journey is about somebody else already.
+fn is_other(visit: &Visit<'_, '_>, id: &str) -> bool {
+    visit.journey.subject.as_ref().is_some_and(|(kind, known)| *kind != Kind::User || known != id)
+}
+
+/// Tells operators why an answer did not count.
+fn report(visit: &Visit<'_, '_>, refused: Refused) {
+    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "the JWT of a thing was not accepted");
+}

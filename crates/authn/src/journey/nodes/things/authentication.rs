@@ -1,0 +1,139 @@
+//! `IotAuthenticationNode`: a thing proves that it has one of its keys.
+//!
+//! | method                | the JWT has                                                                | counts once by        |
+//! |-----------------------|----------------------------------------------------------------------------|-----------------------|
+//! | `PROOF_OF_POSSESSION` | `sub`, `aud`, `iat`, `exp`, `nonce`, `cnf.kid` (RFC 7800)                  | the challenge         |
+//! | `CLIENT_ASSERTION`    | `sub`, `iss`, `aud`, `iat`, `exp`, and `kid` in the header (RFC 7523 §3)   | its hash, in the log  |
+
+use super::{Refused, Terms, challenge, is_other, report, take_challenge};
+use crate::{
+    journey::{
+        callback::Callback,
+        nodes::{Fault, Node, Step, Visit},
+    },
+    things::{is_thing, keys},
+};
+use quorate_app::state::principal::user_key;
+use quorate_crypto::{
+    jose::Signed,
+    secrets::{HandleKind, hash},
+    thumbprint::Thumbprint,
+};
+use quorate_raft::Stamp;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+/// Way in which a thing authenticates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum Method {
+    /// It signs a challenge.
+    #[default]
+    ProofOfPossession,
+    /// It signs a statement about itself.
+    ClientAssertion,
+}
+
+/// `IotAuthenticationNode`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct IotAuthentication {
+    jwt_authentication_method: Method,
+    issue_restricted_token: bool,
+    additional_audience_values: Vec<String>,
+}
+
+impl Default for IotAuthentication {
+    fn default() -> Self {
+        Self {
+            jwt_authentication_method: Method::ProofOfPossession,
+            issue_restricted_token: true,
+            additional_audience_values: Vec::new(),
+        }
+    }
+}
+
+/// Thing that has signed a JWT.
+struct Signer {
+    name: String,
+    claims: Map<String, Value>,
+    key: Thumbprint,
+    /// When nobody accepts the JWT any more.
+    until: Stamp,
+}
+
+impl IotAuthentication {
+    fn terms(&self) -> Terms {
+        Terms {
+            audiences: self.additional_audience_values.clone(),
+            has_endpoints: self.jwt_authentication_method == Method::ClientAssertion,
+            is_bearer: !self.issue_restricted_token,
+        }
+    }
+
+    /// Returns the thing that has signed `whole`.
+    fn signer(&self, visit: &mut Visit<'_, '_>, whole: &str) -> Result<Signer, Refused> {
+        let challenge = take_challenge(visit);
+        let signed = Signed::parse(whole).ok_or(Refused::Unreadable)?;
+        let claims = signed.unverified();
+        let until = self.terms().check(visit, claims)?;
+        let name = signed.says("sub").ok_or(Refused::Subject)?;
+        let kid = match self.jwt_authentication_method {
+            Method::ProofOfPossession => {
+                if challenge.is_none() || signed.says("nonce") != challenge.as_deref() {
+                    return Err(Refused::Challenge);
+                }
+                claims.get("cnf").and_then(|confirmation| confirmation.get("kid")?.as_str())
+            }
+            Method::ClientAssertion if signed.says("iss") != Some(name) => return Err(Refused::Subject),
+            Method::ClientAssertion => signed.kid(),
+        };
+        let kid = kid.ok_or(Refused::Key)?;
+        let views = visit.scene.app.views();
+        let key = user_key(views, visit.scene.realm, name);
+        let entry = views.entry(&key).filter(|entry| is_thing(entry.json())).ok_or(Refused::Unknown)?;
+        let named: Vec<_> = keys(entry.json()).into_iter().filter(|key| key.is_named(kid)).collect();
+        if named.is_empty() {
+            return Err(Refused::Unknown);
+        }
+        let own = named.iter().find(|key| signed.is_signed_by(&key.public)).ok_or(Refused::Signature)?;
+        if is_other(visit, &key.id) {
+            return Err(Refused::Subject);
+        }
+        let name = entry.user_name(name).to_owned();
+        Ok(Signer { name, claims: claims.clone(), key: own.public.thumbprint, until })
+    }
+}
+
+impl Node for IotAuthentication {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let Some(answer) = visit.answers.first() else {
+            self.terms().keep(visit);
+            let question = match self.jwt_authentication_method {
+                Method::ProofOfPossession => challenge(visit, "jwt-pop-authentication"),
+                Method::ClientAssertion => Callback::hidden_value("client_assertion", ""),
+            };
+            return Step::ask(vec![question]);
+        };
+        let Signer { name, claims, key, until } = match self.signer(visit, answer.text()) {
+            Ok(signer) => signer,
+            Err(Refused::Unknown) => return Step::to("register"),
+            Err(refused) => {
+                report(visit, refused);
+                return Step::to("failure");
+            }
+        };
+        if self.jwt_authentication_method == Method::ClientAssertion {
+            // Without the realm: what is for the whole server counts in one of its realms. Without the signature, which
+            // may be written in several ways.
+            let message = answer.text().rsplit_once('.').map_or("", |(message, _)| message);
+            let used = hash(HandleKind::ForeignJwt, &format!("thing {message}"));
+            if !visit.scene.app.use_up(used, until).await? {
+                report(visit, Refused::Used);
+                return Step::to("failure");
+            }
+        }
+        self.terms().accept(visit, &name, claims, Some(key));
+        Step::to("success")
+    }
+}

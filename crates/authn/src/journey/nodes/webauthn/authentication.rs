@@ -1,0 +1,143 @@
+//! `WebAuthnAuthenticationNode`: verifies a passkey or security key.
+
+use super::{
+    Ceremony,
+    answer::Done,
+    declined,
+    device::{self, Counted, Device},
+    facts, new_challenge,
+    question::{Common, Question, place},
+    report, take_challenge,
+};
+use crate::{
+    Identities,
+    journey::{
+        callback::Callback,
+        nodes::{Fault, Node, Step, Visit},
+    },
+};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::state::principal::user_key;
+use quorate_crypto::webauthn::{Assertion, Refused, authenticate};
+use quorate_raft::DocumentKey;
+use serde::Deserialize;
+
+/// `WebAuthnAuthenticationNode`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct WebAuthnAuthentication {
+    #[serde(flatten)]
+    ceremony: Ceremony,
+    is_recovery_code_allowed: bool,
+    detect_sign_count_mismatch: bool,
+}
+
+/// Whom a valid answer belongs to.
+struct Recognized {
+    user: DocumentKey,
+    name: String,
+    device: Device,
+    assertion: Assertion,
+}
+
+/// Returns the user name in a user handle.
+fn named(handle: &str) -> Option<String> {
+    String::from_utf8(URL_SAFE_NO_PAD.decode(handle.trim_end_matches('=')).ok()?).ok()
+}
+
+impl WebAuthnAuthentication {
+    fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        // With a resident key, the device knows the user, and the browser lets them choose.
+        let devices = match self.ceremony.requires_resident_key {
+            true => Vec::new(),
+            false => visit.profile()?.map(|entry| device::stored(entry.json())).unwrap_or_default(),
+        };
+        if devices.is_empty() && !self.ceremony.requires_resident_key {
+            return Step::to("noDevice");
+        }
+        let challenge = new_challenge(&mut visit.journey.state);
+        let common = Common {
+            challenge: &challenge,
+            relying_party: &self.ceremony.current_relying_party(visit.scene),
+            timeout: self.ceremony.milliseconds(),
+            devices: &devices,
+        };
+        let question = Question::authenticate(&common, self.ceremony.user_verification_requirement.name());
+        let mut callbacks = question.callbacks(self.ceremony.as_script);
+        callbacks.extend(self.is_recovery_code_allowed.then(|| Callback::way_out("Use Recovery Code")));
+        Step::ask(callbacks)
+    }
+
+    /// Returns the user who answers: the one that the journey knows, or with a resident key the one that the device
+    /// names. `None` if these differ, or nobody is named.
+    fn user(&self, visit: &Visit<'_, '_>, handle: Option<&str>) -> Result<Option<(DocumentKey, String)>, Fault> {
+        if !self.ceremony.requires_resident_key {
+            return Ok(Some((visit.subject()?, visit.username()?)));
+        }
+        let Some(name) = handle.and_then(named) else { return Ok(None) };
+        let key = user_key(visit.scene.app.views(), visit.scene.realm, &name);
+        let is_other = visit.journey.subject.is_some() && visit.subject()? != key;
+        Ok((!is_other).then_some((key, name)))
+    }
+
+    /// Checks the answer against the user's device that it names.
+    fn assertion(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Result<Recognized, Refused>, Fault> {
+        let signed = done.signed();
+        let user = self.user(visit, signed.as_ref().and_then(|signed| signed.user))?;
+        let profile = user.as_ref().and_then(|(key, _)| visit.scene.app.views().entry(key));
+        let devices = profile.map(|entry| device::stored(entry.json())).unwrap_or_default();
+        Ok(self.ceremony.check(visit, |expected| {
+            let signed = signed.ok_or(Refused::ClientData)?;
+            let (user, name) = user.ok_or(Refused::Unknown)?;
+            let device = devices.into_iter().find(|device| device.credential_id == signed.credential);
+            let device = device.ok_or(Refused::Unknown)?;
+            let (data, signature) = (&signed.authenticator_data, &signed.signature);
+            let assertion = authenticate(expected, signed.client_data, data, signature, &device.key, device.algorithm)?;
+            Ok(Recognized { user, name, device, assertion })
+        }))
+    }
+
+    async fn verify(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Step, Fault> {
+        let Recognized { user, name, device, assertion } = match self.assertion(visit, done)? {
+            Ok(recognized) => recognized,
+            Err(refused) => {
+                report(visit, &refused);
+                return Step::to("failure");
+            }
+        };
+        let Some(counted) = device.used(visit.scene.app, &user, assertion.counter, visit.scene.now).await? else {
+            report(visit, &"the device was removed at the same time");
+            return Step::to("failure");
+        };
+        if visit.journey.subject.is_none() {
+            visit.identify(Identities::Users, &name);
+        }
+        let state = &mut visit.journey.state;
+        state.put_shared("webauthnDeviceUuid", device.id);
+        state.put_shared("webauthnDeviceName", device.device_name);
+        state.put_transient("webauthnAssertionInfo", facts(assertion.flags, done.attachment.as_deref()));
+        match counted {
+            Counted::Right => Step::to("success"),
+            Counted::Mismatch => {
+                let (realm, node) = (visit.scene.realm, visit.id);
+                tracing::warn!(%realm, node, "the counter of a passkey has not grown: there may be a copy of its key");
+                Step::to(if self.detect_sign_count_mismatch { "successSignCountMismatch" } else { "success" })
+            }
+        }
+    }
+}
+
+impl Node for WebAuthnAuthentication {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        let recovery = visit.answers.get(place(self.ceremony.as_script) + 1);
+        if self.is_recovery_code_allowed && recovery.is_some_and(|answer| answer.choice() == 0) {
+            take_challenge(&mut visit.journey.state);
+            return Step::to("recoveryCode");
+        }
+        match self.ceremony.answer(visit) {
+            None => self.ask(visit),
+            Some(Ok(done)) => self.verify(visit, &done).await,
+            Some(Err(reason)) => declined(visit, reason),
+        }
+    }
+}

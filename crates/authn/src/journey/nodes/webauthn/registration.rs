@@ -1,0 +1,248 @@
+//! `WebAuthnRegistrationNode`: registers a passkey or security key.
+
+use super::{
+    Ceremony,
+    answer::Done,
+    declined,
+    device::{self, Device},
+    facts, new_challenge,
+    question::{Common, Question, Registration},
+    report,
+    storage::{POSTPONED, store},
+};
+use crate::journey::nodes::{Fault, Node, Step, Visit};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_crypto::{
+    authorities::Authorities,
+    keys::Algorithm,
+    secrets::sha256,
+    webauthn::{Credential, Refused, attestation::Attested, cose, register},
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+/// Longest user handle, bytes (Web Authentication §5.4.3).
+const MAX_HANDLE_BYTES: usize = 64;
+
+/// Whether the authenticator shall prove its make.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+enum Attestation {
+    #[default]
+    None,
+    Indirect,
+    Direct,
+}
+
+/// Kind of authenticator.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+enum Attachment {
+    #[default]
+    Unspecified,
+    Platform,
+    CrossPlatform,
+}
+
+/// Beginning of a certificate in PEM.
+const PEM: &str = "-----BEGIN ";
+
+/// Whether the setting `trustStoreAlias` contains certificates. In AM it names a file with them.
+pub fn has_authorities(trust_store: &str) -> bool {
+    trust_store.contains(PEM)
+}
+
+/// `WebAuthnRegistrationNode`. `enforceRevocationCheck` and `validateFidoU2fAaguid` have no effect.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct WebAuthnRegistration {
+    #[serde(flatten)]
+    ceremony: Ceremony,
+    relying_party_name: String,
+    attestation_preference: Attestation,
+    trust_store_alias: String,
+    accepted_signing_algorithms: Vec<String>,
+    authenticator_attachment: Attachment,
+    exclude_credentials: bool,
+    generate_recovery_codes: bool,
+    store_attestation_data_in_transient_state: bool,
+    postpone_device_profile_storage: bool,
+    display_name_shared_state: String,
+    max_saved_devices: usize,
+    fido_certification_level: String,
+}
+
+impl Default for WebAuthnRegistration {
+    fn default() -> Self {
+        Self {
+            ceremony: Ceremony::default(),
+            relying_party_name: "ForgeRock".to_owned(),
+            attestation_preference: Attestation::None,
+            trust_store_alias: String::new(),
+            accepted_signing_algorithms: ["ES256", "RS256"].map(str::to_owned).to_vec(),
+            authenticator_attachment: Attachment::Unspecified,
+            exclude_credentials: false,
+            generate_recovery_codes: true,
+            store_attestation_data_in_transient_state: false,
+            postpone_device_profile_storage: false,
+            display_name_shared_state: String::new(),
+            max_saved_devices: 0,
+            fido_certification_level: String::new(),
+        }
+    }
+}
+
+impl WebAuthnRegistration {
+    /// Returns the accepted algorithms that this server can verify.
+    fn algorithms(&self) -> Result<Vec<Algorithm>, Fault> {
+        let named = self.accepted_signing_algorithms.iter().filter_map(|name| Algorithm::parse(name));
+        let known: Vec<_> = named.filter(|algorithm| Algorithm::ASYMMETRIC.contains(algorithm)).collect();
+        if known.is_empty() {
+            Err(Fault::of("none of acceptedSigningAlgorithms can be verified here"))
+        } else {
+            Ok(known)
+        }
+    }
+
+    /// Returns the CAs of the accepted manufacturers; `None` if all are accepted.
+    fn authorities(&self) -> Result<Option<Authorities>, Fault> {
+        if !has_authorities(&self.trust_store_alias) {
+            return Ok(None);
+        }
+        let each = self.trust_store_alias.match_indices(PEM).map(|(at, _)| &self.trust_store_alias[at..]);
+        Authorities::parse(each).map(Some).ok_or_else(|| Fault::of("trustStoreAlias has a certificate that is invalid"))
+    }
+
+    /// Returns what to ask the browser for. It passes on certificates only for `Direct`.
+    fn attestation(&self) -> Attestation {
+        if has_authorities(&self.trust_store_alias) { Attestation::Direct } else { self.attestation_preference }
+    }
+
+    /// Returns the user handle: the user's id, so that a resident key tells it. Long ones do not fit.
+    fn handle(&self, id: &str) -> Result<String, Fault> {
+        let handle = URL_SAFE_NO_PAD.encode(id);
+        match handle.len() <= MAX_HANDLE_BYTES {
+            true => Ok(handle),
+            false if self.ceremony.requires_resident_key => {
+                Err(Fault::of("the user name is too long for a resident key"))
+            }
+            false => Ok(URL_SAFE_NO_PAD.encode(sha256(id.as_bytes()))),
+        }
+    }
+
+    /// Whether a user with this many devices may have no more. Devices that are stored later are counted then.
+    fn is_exceeded(&self, devices: usize) -> bool {
+        (1..=devices).contains(&self.max_saved_devices) && !self.postpone_device_profile_storage
+    }
+
+    fn selection(&self) -> Value {
+        let mut selection = json!({"userVerification": self.ceremony.user_verification_requirement.name()});
+        match self.authenticator_attachment {
+            Attachment::Unspecified => {}
+            Attachment::Platform => selection["authenticatorAttachment"] = "platform".into(),
+            Attachment::CrossPlatform => selection["authenticatorAttachment"] = "cross-platform".into(),
+        }
+        if self.ceremony.requires_resident_key {
+            selection["residentKey"] = "required".into();
+            selection["requireResidentKey"] = true.into();
+        }
+        selection
+    }
+
+    fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        if !matches!(self.fido_certification_level.as_str(), "" | "OFF") {
+            return Err(Fault::of("fidoCertificationLevel needs metadata of manufacturers, which this server has not"));
+        }
+        let name = visit.username()?;
+        let user_id = self.handle(&visit.subject()?.id)?;
+        let algorithms = self.algorithms()?.into_iter().map(cose::number).collect();
+        let devices = visit.profile()?.map(|entry| device::stored(entry.json())).unwrap_or_default();
+        if self.is_exceeded(devices.len()) {
+            return Step::to("exceedDeviceLimit");
+        }
+        let display_name = visit.journey.state.text(&self.display_name_shared_state).unwrap_or(&name).to_owned();
+        let challenge = new_challenge(&mut visit.journey.state);
+        let common = Common {
+            challenge: &challenge,
+            relying_party: &self.ceremony.current_relying_party(visit.scene),
+            timeout: self.ceremony.milliseconds(),
+            devices: if self.exclude_credentials { &devices } else { &[] },
+        };
+        let registration = Registration {
+            relying_party_name: &self.relying_party_name,
+            user_id: &user_id,
+            user_name: &name,
+            display_name: &display_name,
+            attestation: match self.attestation() {
+                Attestation::None => "none",
+                Attestation::Indirect => "indirect",
+                Attestation::Direct => "direct",
+            },
+            algorithms,
+            selection: self.selection(),
+        };
+        Step::ask(Question::register(&common, registration).callbacks(self.ceremony.as_script))
+    }
+
+    /// Checks the answer. Returns the credential, and the name that the user has given to the device.
+    fn credential(
+        &self,
+        visit: &mut Visit<'_, '_>,
+        done: &Done,
+        authorities: Option<&Authorities>,
+    ) -> Result<(Credential, Option<String>), Refused> {
+        let accepted = self.algorithms().map_err(|_| Refused::Key)?;
+        let (is_attested, now) = (self.attestation() != Attestation::None, visit.scene.now.unix_secs());
+        self.ceremony.check(visit, |expected| {
+            let answer = done.registered().ok_or(Refused::ClientData)?;
+            let credential = register(expected, answer.client_data, &answer.attestation, &accepted, is_attested)?;
+            match (authorities, &credential.attested) {
+                (None, _) => Ok((credential, answer.name)),
+                (Some(known), Attested::By(chain)) if known.have_issued(chain, now) => Ok((credential, answer.name)),
+                (Some(_), _) => Err(Refused::Manufacturer),
+            }
+        })
+    }
+
+    async fn store(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Step, Fault> {
+        let authorities = self.authorities()?;
+        let (credential, name) = match self.credential(visit, done, authorities.as_ref()) {
+            Ok(credential) => credential,
+            Err(refused) => {
+                report(visit, &refused);
+                return Step::to("failure");
+            }
+        };
+        if self.store_attestation_data_in_transient_state {
+            let model = Uuid::from_bytes(credential.model).to_string();
+            let attestation_type = match credential.attested {
+                Attested::Not => "NONE",
+                Attested::BySelf => "SELF",
+                Attested::By(_) if authorities.is_some() => "CA",
+                Attested::By(_) => "BASIC",
+            };
+            let state = &mut visit.journey.state;
+            state.put_transient("webauthnAttestationInfo", facts(credential.flags, done.attachment.as_deref()));
+            state.put_transient("webauthnAttestationType", attestation_type);
+            state.put_transient("webauthnDeviceAaguid", model);
+        }
+        let device = Device::new(credential, name, visit.scene.now);
+        if self.postpone_device_profile_storage {
+            visit.journey.state.put_transient(POSTPONED, json!(device));
+            return Step::to("success");
+        }
+        store(visit, device, self.max_saved_devices, self.generate_recovery_codes).await
+    }
+}
+
+impl Node for WebAuthnRegistration {
+    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+        visit.check_known()?;
+        match self.ceremony.answer(visit) {
+            None => self.ask(visit),
+            Some(Ok(done)) => self.store(visit, &done).await,
+            Some(Err(reason)) => declined(visit, reason),
+        }
+    }
+}

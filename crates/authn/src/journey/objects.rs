@@ -1,0 +1,262 @@
+//! Users as managed objects. AM's journeys read and write these in an identity management system; here they are the
+//! users of the journey's realm, so no second system has to run.
+//!
+//! | rule                                                                                      | implemented in                      |
+//! |-------------------------------------------------------------------------------------------|-------------------------------------|
+//! | `managed/user`, `managed/alpha_user` and the like are the users of the realm              | [`is_users`]                        |
+//! | values that nodes have collected are in `objectAttributes`, secrets in its transient part | [`collect`], [`collected`]          |
+//! | a name with slashes is a path into the object                                             | [`collect`], [`ManagedUser::value`] |
+//! | an authenticated or identified user is the object, whatever is typed later                | [`Visit::object`]                   |
+//! | otherwise the object is the only one with the typed value                                 | [`Visit::object`], [`find`]         |
+//! | terms, security questions, further attributes that journeys may write                     | [`settings`]                        |
+//! | types, titles and policies of attributes                                                  | [`schema`]                          |
+//! | what may be written                                                                       | [`write`](mod@write)                |
+
+pub mod schema;
+pub mod settings;
+pub mod write;
+
+use super::{
+    context::JourneyContext,
+    nodes::{Fault, Visit},
+    state::NodeState,
+};
+use crate::{profile::MANAGED, questions::QUESTIONS};
+use quorate_app::{
+    identity::caller::{self, user_status},
+    state::{
+        attributes::{self, STATUS, canonical},
+        principal::user_key,
+        views::Entry,
+    },
+};
+use quorate_crest::{
+    pointer::{Names, Pointer},
+    scan,
+};
+use quorate_raft::{DocumentKey, Kind};
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+/// Key of the collected values in the state of a journey.
+pub const COLLECTED: &str = "objectAttributes";
+
+/// Name of the login name in managed objects.
+pub const USER_NAME: &str = "userName";
+
+/// Name of the password in managed objects.
+pub const PASSWORD: &str = "password";
+
+/// Name of the status in managed objects: `active` or `inactive`.
+const ACCOUNT_STATUS: &str = "accountStatus";
+
+/// Member of a user's document with the password hash.
+const VERIFIER: &str = "userpassword";
+
+/// Whether a resource consists of the users of the tree's realm: `managed/user`, or `managed/alpha_user` in exports of
+/// hosted deployments.
+pub fn is_users(resource: &str) -> bool {
+    resource.strip_prefix("managed/").is_some_and(|name| name.ends_with("user") && !name.contains('/'))
+}
+
+/// Stores a collected value. `name` may be a path. Secrets belong into transient state.
+pub fn collect(state: &mut NodeState, transient: bool, name: &str, value: Value) {
+    let mut path = name.split('/').filter(|element| !element.is_empty());
+    let Some(member) = path.next() else { return };
+    let inner = path.rev().fold(value, |value, element| Map::from_iter([(element.to_owned(), value)]).into());
+    let merged = match state.members(COLLECTED).remove(member) {
+        Some(before) if inner.is_object() => merged(before, inner),
+        _ => inner,
+    };
+    state.put_member(transient, COLLECTED, member, merged);
+}
+
+/// Returns `new` over `old`: members of objects are replaced one by one.
+fn merged(old: Value, new: Value) -> Value {
+    match (old, new) {
+        (Value::Object(mut old), Value::Object(new)) => {
+            for (name, value) in new {
+                let before = old.remove(&name).unwrap_or_default();
+                old.insert(name, merged(before, value));
+            }
+            old.into()
+        }
+        (_, new) => new,
+    }
+}
+
+/// Returns a collected value. `name` may be a path.
+pub fn collected(state: &NodeState, name: &str) -> Option<Value> {
+    at(state.members(COLLECTED).into(), name)
+}
+
+/// Returns the value at a path such as `preferences/updates`; `None` if there is none.
+fn at(object: Value, path: &str) -> Option<Value> {
+    let mut elements = path.split('/').filter(|element| !element.is_empty());
+    let found = elements.try_fold(object, |value, element| match value {
+        Value::Object(mut members) => members.remove(element),
+        _ => None,
+    });
+    found.filter(|value| !value.is_null())
+}
+
+/// A user, as journeys see it.
+#[derive(Clone, Debug)]
+pub struct ManagedUser {
+    /// Key of the document.
+    pub key: DocumentKey,
+    /// The document.
+    pub entry: Arc<Entry>,
+}
+
+impl ManagedUser {
+    /// Returns a value by its name in managed objects, which may be a path. An attribute with one value is a text, one
+    /// with several a list. Secrets and internal data are never returned.
+    pub fn value(&self, name: &str) -> Option<Value> {
+        let name = name.trim_matches('/');
+        let (member, rest) = name.split_once('/').unwrap_or((name, ""));
+        let body = self.entry.json();
+        let value = match member {
+            "_id" => Value::from(&*self.key.id),
+            USER_NAME => body.get("username").cloned()?,
+            ACCOUNT_STATUS => user_status(body.get(STATUS)).to_lowercase().into(),
+            member => match canonical(member) {
+                Some(known) => single(body.get(&*known)?),
+                None => body.get(MANAGED)?.get(member).cloned()?,
+            },
+        };
+        at(value, rest)
+    }
+
+    /// Returns the value at a pointer, for filters.
+    pub fn at(&self, pointer: &Pointer) -> Option<Value> {
+        let (member, rest) = pointer.elements().split_first()?;
+        let value = self.value(member)?;
+        Pointer::of(rest.iter().cloned()).resolve(&value, Names::AnyCase).cloned()
+    }
+
+    /// Returns a value as text: an attribute's first value, a boolean or a number.
+    pub fn text(&self, name: &str) -> Option<String> {
+        let value = self.value(name)?;
+        attributes::text(value.get(0).unwrap_or(&value)).filter(|text| !text.is_empty())
+    }
+
+    /// Whether an attribute is set. This also tells about those that cannot be read, such as the password.
+    pub fn has(&self, name: &str) -> bool {
+        let body = self.entry.json();
+        match name {
+            PASSWORD => body.get(VERIFIER).is_some_and(Value::is_string),
+            QUESTIONS => body.get(QUESTIONS).and_then(Value::as_array).is_some_and(|questions| !questions.is_empty()),
+            name => self.value(name).is_some_and(|value| value != ""),
+        }
+    }
+}
+
+/// Returns the only value of an attribute, or all of several.
+fn single(stored: &Value) -> Value {
+    match stored.as_array().map(Vec::as_slice) {
+        Some([one]) => one.clone(),
+        _ => stored.clone(),
+    }
+}
+
+/// Whether an attribute is the name of the user.
+fn is_name(attribute: &str) -> bool {
+    [USER_NAME, "_id"].contains(&attribute)
+}
+
+/// Returns the only user whose attribute has this value, ignoring letter case; `None` if there are several. An address
+/// or telephone number can be typed by anybody, so it does not prove whose it is.
+///
+/// # Errors
+/// If users cannot be found by this attribute.
+pub async fn find(scene: &JourneyContext<'_>, attribute: &str, value: &str) -> Result<Option<ManagedUser>, Fault> {
+    let views = scene.app.views();
+    if value.is_empty() {
+        return Ok(None);
+    }
+    if is_name(attribute) {
+        let key = user_key(views, scene.realm, value);
+        return Ok(views.entry(&key).map(|entry| ManagedUser { key, entry }));
+    }
+    let name = canonical(attribute).ok_or_else(|| Fault::of(format!("users cannot be found by {attribute}")))?;
+    let rows = scene.app.rows(scene.realm, Kind::User);
+    let found = scan::with_text(rows, &name, value, 2).await;
+    let found = found.map_err(|_| Fault::of("the search for a user failed"))?;
+    Ok(match found.as_slice() {
+        [only] => {
+            let key = DocumentKey::new(scene.realm, Kind::User, &only.id);
+            Some(ManagedUser { key, entry: only.entry.clone() })
+        }
+        _ => None,
+    })
+}
+
+impl Visit<'_, '_> {
+    /// Returns what the caller typed to name the object: the collected value of `attribute`, else the user name.
+    pub fn typed_identity(&self, attribute: &str) -> Option<String> {
+        let collected = collected(&self.journey.state, attribute);
+        let collected = collected.as_ref().and_then(Value::as_str).map(str::to_owned);
+        let name = if is_name(attribute) { self.journey.username() } else { self.journey.typed_username() };
+        collected.or_else(|| name.map(str::to_owned))
+    }
+
+    /// Whether the journey knows whom it is about, or at least what the caller typed for that.
+    pub fn has_identity(&self, attribute: &str) -> bool {
+        let journey = &self.journey;
+        journey.subject.is_some() || journey.identified.is_some() || self.typed_identity(attribute).is_some()
+    }
+
+    /// Whether the caller has proved to be this user: in this journey, or with the session that it is to renew.
+    pub fn is_proved(&self, key: &DocumentKey) -> bool {
+        let (app, journey) = (self.scene.app, &self.journey);
+        let session = || caller::session(app, journey.upgrades.as_ref()?);
+        journey.subject.as_ref().is_some_and(|(kind, id)| *kind == key.kind && **id == *key.id)
+            || session().is_some_and(|caller| caller.session.data.subject == *key)
+    }
+
+    /// Notes that the caller reads the mails of this address. That shows who the caller is if the journey has identified
+    /// its owner.
+    pub fn confirm_mailbox(&mut self, address: &str) {
+        let Some(id) = self.journey.identified.clone() else { return };
+        let entry = self.scene.app.document(self.scene.realm, Kind::User, &id);
+        let known = entry.as_deref().and_then(|entry| entry.json().get("mail")).and_then(Value::as_array);
+        let is_known = |known: &Value| known.as_str().is_some_and(|known| known.eq_ignore_ascii_case(address));
+        if known.is_some_and(|known| known.iter().any(is_known)) {
+            self.journey.confirmed = Some(id);
+        }
+    }
+
+    /// Returns the user that [`subject`](Self::subject) names, if there is one.
+    pub fn user(&self) -> Option<ManagedUser> {
+        let key = self.subject().ok().filter(|key| key.kind == Kind::User)?;
+        self.scene.app.views().entry(&key).map(|entry| ManagedUser { key, entry })
+    }
+
+    /// Returns the object that the journey is about; `None` if there is no such user. Once somebody has authenticated
+    /// or was identified, it is that user: a value that is typed later cannot lead to somebody else's profile.
+    ///
+    /// # Errors
+    /// If nothing names an object.
+    pub async fn object(&self, attribute: &str) -> Result<Option<ManagedUser>, Fault> {
+        let journey = &self.journey;
+        if journey.subject.is_some() || journey.identified.is_some() {
+            return Ok(self.user());
+        }
+        let typed = self.typed_identity(attribute).ok_or_else(|| Fault::of("nothing names a user yet"))?;
+        find(self.scene, attribute, &typed).await
+    }
+
+    /// As [`object`](Self::object), for nodes that prove something about the user, or send something to the user: from
+    /// here on, the journey is about this one.
+    ///
+    /// # Errors
+    /// As [`object`](Self::object).
+    pub async fn pinned_object(&mut self, attribute: &str) -> Result<Option<ManagedUser>, Fault> {
+        let user = self.object(attribute).await?;
+        if let Some(user) = &user {
+            self.journey.identified = Some(user.key.id.to_string());
+        }
+        Ok(user)
+    }
+}

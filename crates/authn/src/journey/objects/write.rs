@@ -1,0 +1,368 @@
+//! Writes managed objects: new users, and changes of their profiles.
+//!
+//! Anybody may have typed the values that a journey writes. So they pass the checks of a user who edits the own profile,
+//! and can never give rights.
+//!
+//! | value                                           | new user            | change                        |
+//! |-------------------------------------------------|---------------------|-------------------------------|
+//! | attributes that users may change themselves     | written             | written                       |
+//! | those that the realm adds to them               | written             | written                       |
+//! | `userName`                                      | names the user      | refused, unless unchanged     |
+//! | `accountStatus`                                 | written             | refused, unless unchanged     |
+//! | `password`                                      | hashed              | hashed; ends sessions, tokens |
+//! | `kbaInfo`                                       | answers are hashed  | answers are hashed            |
+//! | accounts at other providers                     | linked              | linked                        |
+//! | other attributes that users have                | refused             | refused, unless unchanged     |
+//! | roles, groups, privileges, aliases and the like | refused             | refused                       |
+//! | anything else, such as `preferences`            | kept under its name | kept under its name           |
+
+use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, VERIFIER, merged, settings::UserSettings};
+use crate::{
+    journey::{context::JourneyContext, nodes::Fault},
+    profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
+    providers::accounts,
+    questions::{self, MAX_QUESTIONS, QUESTIONS},
+};
+use quorate_app::state::consensus::Unavailable;
+use quorate_app::{
+    app::{WriteError, put},
+    identity::{
+        caller::user_status,
+        names::{self, Named},
+    },
+    state::{
+        attributes::{self, ALIASES, STATUS, canonical, is_own, stamped},
+        principal::{NameError, NewName, is_administrator, user_id, user_key},
+    },
+};
+use quorate_crypto::passwords::{MIN_PASSWORD, NotAccepted, is_long_enough, is_secret};
+use quorate_raft::{DocumentKey, Precondition, Refusal};
+use serde_json::{Map, Value, json};
+
+/// Largest size of the members that are no attributes, bytes of JSON.
+const MAX_MANAGED_BYTES: usize = 16 << 10;
+
+/// Reason for not creating a user whose name somebody has. Pages say it in the reader's language.
+pub const NAME_TAKEN: &str = "This user name is taken.";
+
+/// Names with a meaning for rights, identity or secrets. No journey writes them.
+const RESERVED: &[&str] = &[
+    "adminOfOrg",
+    "aliasList",
+    "assignments",
+    "authzRoles",
+    "dn",
+    "effectiveAssignments",
+    "effectiveRoles",
+    "groups",
+    "isMemberOf",
+    "memberOf",
+    "memberOfOrg",
+    "objectClass",
+    "ownerOfOrg",
+    "privileges",
+    "realm",
+    "reports",
+    "roles",
+    "universalid",
+    "username",
+    "userPassword",
+];
+
+/// Values to write, by their names in managed objects.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Draft {
+    /// Collected values.
+    pub values: Map<String, Value>,
+    /// Version of the terms that the user has accepted, and when.
+    pub terms: Option<Value>,
+    /// Accounts at other providers in which the caller has signed in.
+    pub accounts: Vec<String>,
+}
+
+/// Result of writing an object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Written {
+    /// It is written.
+    Done {
+        /// The user's document.
+        key: DocumentKey,
+        /// Whether the user's sessions and tokens have ended.
+        ends: bool,
+    },
+    /// Nothing is written, for a reason that the user may read.
+    Refused(String),
+}
+
+/// Reason for a refusal.
+type Reason = String;
+
+/// Reason for not linking an account that somebody else has.
+const LINKED: &str = "This account is linked with another user.";
+
+/// Whether `user` may get all accounts of a draft.
+async fn can_link(scene: &JourneyContext<'_>, accounts: &[String], user: &DocumentKey) -> Result<bool, Fault> {
+    for account in accounts {
+        if !accounts::can_link(scene.app, scene.realm, account, user).await? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Returns the accounts at other providers that a user has.
+fn linked(body: &Map<String, Value>) -> Vec<Value> {
+    body.get(ALIASES).and_then(Value::as_array).cloned().unwrap_or_default()
+}
+
+/// Links accounts with a user. Returns whether the document has changed.
+fn link(body: &mut Map<String, Value>, accounts: &[String]) -> bool {
+    let mut all = linked(body);
+    let before = all.len();
+    for account in accounts {
+        if !all.iter().any(|known| known == account) {
+            all.push(account.as_str().into());
+        }
+    }
+    let has_changed = all.len() > before;
+    if has_changed {
+        body.insert(ALIASES.to_owned(), all.into());
+    }
+    has_changed
+}
+
+fn not_changeable(name: &str) -> Reason {
+    format!("{name} cannot be changed here.")
+}
+
+fn is_nothing(value: &Value) -> bool {
+    match value {
+        Value::Null => true,
+        Value::String(text) => text.is_empty(),
+        Value::Array(values) => values.is_empty(),
+        Value::Bool(_) | Value::Number(_) | Value::Object(_) => false,
+    }
+}
+
+/// Writes `draft` into the document of a user, except for name and password. Returns whether the document has changed.
+fn fill(body: &mut Map<String, Value>, draft: &Draft, settings: &UserSettings, is_new: bool) -> Result<bool, Reason> {
+    let before = body.clone();
+    let mut attributes = Vec::new();
+    for (name, value) in &draft.values {
+        match name.as_str() {
+            PASSWORD | QUESTIONS => {}
+            USER_NAME if is_new => {}
+            USER_NAME => {
+                let id = |name: Option<&Value>| name.and_then(Value::as_str).map(user_id);
+                if id(Some(value)) != id(body.get("username")) {
+                    return Err(not_changeable(name));
+                }
+            }
+            ACCOUNT_STATUS => {
+                let status = attributes::stored(STATUS, value).ok_or_else(|| not_changeable(name))?;
+                if is_new {
+                    attributes.push((STATUS.to_owned(), status));
+                } else if !user_status(Some(&status)).eq_ignore_ascii_case(user_status(body.get(STATUS))) {
+                    return Err(not_changeable(name));
+                }
+            }
+            _ => match canonical(name) {
+                Some(known) => {
+                    let value = if is_nothing(value) { &Value::Null } else { value };
+                    let stored = attributes::stored(&known, value);
+                    let stored = stored.ok_or_else(|| format!("{name} cannot have this value."))?;
+                    if body.get(&*known).unwrap_or(&json!([])) != &stored {
+                        if !is_own(&known) && !settings.may_write(&known) {
+                            return Err(not_changeable(name));
+                        }
+                        attributes.push((known.into_owned(), stored));
+                    }
+                }
+                None => keep(body, name, value)?,
+            },
+        }
+    }
+    if let Some(terms) = &draft.terms {
+        body.insert(TERMS_ACCEPTED.into(), terms.clone());
+    }
+    match attributes::apply(body, attributes) {
+        true => Ok(*body != before),
+        false => Err("The profile would become too large.".to_owned()),
+    }
+}
+
+/// Keeps a value that is no attribute under its own name.
+fn keep(body: &mut Map<String, Value>, name: &str, value: &Value) -> Result<(), Reason> {
+    let is_plain = name.len() <= 64 && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
+    let is_reserved = name.starts_with('_') || RESERVED.iter().any(|known| known.eq_ignore_ascii_case(name));
+    if !is_plain || is_reserved {
+        // Nodes leave empty lists for what they did not find.
+        return if is_nothing(value) { Ok(()) } else { Err(not_changeable(name)) };
+    }
+    let mut kept = body.get(MANAGED).and_then(Value::as_object).cloned().unwrap_or_default();
+    let before = kept.remove(name).unwrap_or_default();
+    if !is_nothing(value) {
+        kept.insert(name.to_owned(), merged(before, value.clone()));
+    }
+    if Value::Object(kept.clone()).to_string().len() > MAX_MANAGED_BYTES {
+        return Err("The profile would become too large.".to_owned());
+    }
+    match kept.is_empty() {
+        true => drop(body.remove(MANAGED)),
+        false => drop(body.insert(MANAGED.into(), kept.into())),
+    }
+    Ok(())
+}
+
+/// Secrets to write, as hashes.
+struct Secrets {
+    password: Option<String>,
+    questions: Option<Value>,
+}
+
+impl Secrets {
+    /// Hashes the secrets of a draft. `current` is the hash of the password that the user has.
+    async fn of(
+        scene: &JourneyContext<'_>,
+        values: &Map<String, Value>,
+        current: Option<&str>,
+    ) -> Result<Result<Self, Reason>, Fault> {
+        let password = match verifier(scene, values, current).await? {
+            Ok(password) => password,
+            Err(reason) => return Ok(Err(reason)),
+        };
+        let given = values.get(QUESTIONS).and_then(Value::as_array);
+        let questions = match given.filter(|given| !given.is_empty()) {
+            None => None,
+            Some(given) => {
+                let mut all = Vec::new();
+                for question in given.iter().take(MAX_QUESTIONS + 1) {
+                    all.extend(questions::stored(scene.app.passwords(), question).await?);
+                }
+                if all.len() != given.len() || all.len() > MAX_QUESTIONS {
+                    return Ok(Err("These security questions cannot be used.".to_owned()));
+                }
+                Some(all.into())
+            }
+        };
+        Ok(Ok(Self { password, questions }))
+    }
+
+    /// Whether there are any.
+    fn is_some(&self) -> bool {
+        self.password.is_some() || self.questions.is_some()
+    }
+
+    /// Writes them into a document.
+    fn write(&self, body: &mut Map<String, Value>) {
+        body.extend(self.password.clone().map(|password| (VERIFIER.to_owned(), password.into())));
+        body.extend(self.questions.clone().map(|questions| (QUESTIONS.to_owned(), questions)));
+    }
+}
+
+/// Returns the hash of a new password; `None` if there is none, or it is the one that the user has.
+async fn verifier(
+    scene: &JourneyContext<'_>,
+    values: &Map<String, Value>,
+    current: Option<&str>,
+) -> Result<Result<Option<String>, Reason>, Fault> {
+    let Some(password) = values.get(PASSWORD).filter(|password| !password.is_null()) else { return Ok(Ok(None)) };
+    let password = password.as_str().unwrap_or_default();
+    let passwords = scene.app.passwords();
+    // A journey that has asked for the password writes it back with everything else.
+    if current.is_some() && passwords.verify(current, password).await.map_err(Unavailable::from)? {
+        return Ok(Ok(None));
+    }
+    if !is_secret(password) || !is_long_enough(password) {
+        return Ok(Err(format!("Minimum password length is {MIN_PASSWORD}.")));
+    }
+    match passwords.hash(password).await {
+        Ok(hash) => Ok(Ok(Some(hash))),
+        Err(NotAccepted::Overloaded(overloaded)) => Err(Unavailable::from(overloaded).into()),
+        Err(hash) => Ok(Err(hash.to_string())),
+    }
+}
+
+/// Changes the profile of a user. Nothing changes for inactive accounts, nor for the built-in administrator.
+///
+/// # Errors
+/// If no decision was possible.
+pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft) -> Result<Written, Fault> {
+    let key = &user.key;
+    if is_administrator(key) {
+        return Ok(Written::Refused("This account cannot be changed here.".to_owned()));
+    }
+    let current = user.entry.json().get(VERIFIER).and_then(Value::as_str);
+    let secrets = match Secrets::of(scene, &draft.values, current).await? {
+        Ok(secrets) => secrets,
+        Err(reason) => return Ok(Written::Refused(reason)),
+    };
+    let settings = UserSettings::of(scene.app, scene.realm);
+    let known = user.entry.json().as_object().map(linked).unwrap_or_default();
+    let new: Vec<String> =
+        draft.accounts.iter().filter(|account| !known.iter().any(|known| known == *account)).cloned().collect();
+    if !can_link(scene, &new, key).await? {
+        return Ok(Written::Refused(LINKED.to_owned()));
+    }
+    let written = amend(scene.app, key, |body| {
+        if !user_status(body.get(STATUS)).eq_ignore_ascii_case("active") {
+            return Amended::Kept(Err("This account is not active.".to_owned()));
+        }
+        let filled = fill(body, draft, &settings, false);
+        let ends = secrets.password.is_some();
+        secrets.write(body);
+        let is_linked = filled.is_ok() && link(body, &new);
+        match filled {
+            Ok(changed) if changed || is_linked || secrets.is_some() => {
+                stamped(body);
+                Amended::Changed { value: Ok(ends), ends }
+            }
+            filled => Amended::Kept(filled.map(|_| false)),
+        }
+    });
+    let written = written.await?.ok_or_else(|| Fault::of("the user is deleted"))?;
+    Ok(match written {
+        Ok(ends) => Written::Done { key: key.clone(), ends },
+        Err(reason) => Written::Refused(reason),
+    })
+}
+
+/// Creates a user.
+///
+/// # Errors
+/// If no decision was possible.
+pub async fn create(scene: &JourneyContext<'_>, draft: &Draft) -> Result<Written, Fault> {
+    let refused = |reason: &str| Ok(Written::Refused(reason.to_owned()));
+    let name = draft.values.get(USER_NAME).and_then(Value::as_str).unwrap_or_default();
+    let new_name = match NewName::parse(name) {
+        Ok(name) => name,
+        Err(NameError::Invalid) => return refused("A user name is needed."),
+        Err(error) => return refused(&error.to_string()),
+    };
+    let views = scene.app.views();
+    let key = user_key(views, scene.realm, name);
+    if views.entry(&key).is_some() || names::is_taken(views, scene.realm, name, Named::User) {
+        return refused(NAME_TAKEN);
+    }
+    let mut body = attributes::of_new_user(new_name);
+    if let Err(reason) = fill(&mut body, draft, &UserSettings::of(scene.app, scene.realm), true) {
+        return refused(&reason);
+    }
+    match Secrets::of(scene, &draft.values, None).await? {
+        Ok(secrets) => secrets.write(&mut body),
+        Err(reason) => return refused(&reason),
+    }
+    if !can_link(scene, &draft.accounts, &key).await? {
+        return refused(LINKED);
+    }
+    link(&mut body, &draft.accounts);
+    stamped(&mut body);
+    let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];
+    writes.extend(names::rivals(scene.realm, name, Named::User).iter().map(names::absent));
+    match scene.app.write(writes).await {
+        Ok(_) => Ok(Written::Done { key, ends: false }),
+        // Somebody else was faster.
+        Err(WriteError::Refused(Refusal::Exists(_))) => refused(NAME_TAKEN),
+        Err(error) => Err(error.into()),
+    }
+}

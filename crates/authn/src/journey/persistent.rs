@@ -1,0 +1,197 @@
+//! Persistent cookies: their owners need not authenticate again for some time.
+//!
+//! | rule                                                                  | implemented in            |
+//! |-----------------------------------------------------------------------|---------------------------|
+//! | a signed and encrypted JWT in the cookie                              | `mint`, [`open`]          |
+//! | `hmacSigningKey`                                                      | `Keys::of`                |
+//! | `idleTimeout`, `maxLife`                                              | `PendingCookie::until`, [`Opened`] |
+//! | the cookie is valid only for its realm, name and signing key          | `Keys::of`                |
+//! | it is set for the authenticated user, after the journey has succeeded | [`cookies`]               |
+//!
+//! The cookie is not a session and stays valid when sessions end. It contains the fence of its user. So deactivating
+//! the account or changing the password invalidates it on all nodes at once (G3). A new signing key invalidates it as
+//! well. Administrators of the cluster never get one.
+//!
+//! Keys are derived from the cluster's key ring, the realm, the cookie's name and `hmacSigningKey`. Administrators
+//! enter the latter; knowing it is not enough to forge a cookie.
+
+use super::{
+    auth_id::{HEADER, decrypt, encrypt, sign},
+    context::JourneyContext,
+    state::{CustomCookie, Journey},
+};
+use aws_lc_rs::{
+    aead::{AES_256_GCM, RandomizedNonceKey},
+    hmac,
+};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
+use quorate_app::{
+    app::AppState,
+    identity::caller::standing,
+    state::{inheritance::Standing, principal::is_administrator, views::Entry},
+};
+use quorate_crypto::{
+    keys::{self, KeyError},
+    secrets::sha256,
+};
+use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+
+/// Value of `typ` in the claims. No other token of this server is accepted as a cookie (RFC 8725 §3.12).
+const TYP: &str = "persistent";
+
+/// Longest accepted cookie, bytes.
+const MAX_BYTES: usize = 4096;
+
+/// Cookie to be set if the journey succeeds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingCookie {
+    /// Node that requested the cookie, as type and id. Its configuration has the signing key.
+    pub node: String,
+    /// Name of the cookie.
+    pub name: String,
+    /// Idle timeout, seconds.
+    pub idle: u64,
+    /// End of validity, even if the cookie is used regularly; seconds since the epoch.
+    pub end: u64,
+    /// Attribute `Secure`.
+    pub secure: bool,
+    /// Attribute `HttpOnly`.
+    pub http_only: bool,
+}
+
+impl PendingCookie {
+    /// Returns the time at which a cookie set at `now` expires if it is not used.
+    fn until(&self, now: u64) -> u64 {
+        now.saturating_add(self.idle).min(self.end)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Claims {
+    typ: String,
+    sub: String,
+    realm: String,
+    fence: u64,
+    ip: Option<IpAddr>,
+    exp: u64,
+    end: u64,
+}
+
+/// Data of a valid cookie whose user is still active.
+pub struct Opened {
+    /// Id of the user's document.
+    pub user: String,
+    /// Client address for which the cookie was issued.
+    pub from: Option<IpAddr>,
+    /// End of validity, even if the cookie is used regularly; seconds since the epoch.
+    pub end: u64,
+}
+
+struct Keys {
+    sign: hmac::Key,
+    encrypt: RandomizedNonceKey,
+}
+
+impl Keys {
+    fn of(app: &AppState, realm: &RealmPath, name: &str, signing_key: Option<&str>) -> Result<Self, KeyError> {
+        let secret = BASE64.encode(sha256(signing_key.unwrap_or_default().as_bytes()));
+        let ring = app.ring()?;
+        // Names of cookies and digests contain no spaces, so labels are unique.
+        let derive = |what: &str| keys::derive(&ring, &format!("persistent cookie 1 {what} {secret} {name} {realm}"));
+        Ok(Self {
+            sign: hmac::Key::new(hmac::HMAC_SHA256, &*derive("sign")?),
+            encrypt: RandomizedNonceKey::new(&AES_256_GCM, &*derive("encrypt")?)?,
+        })
+    }
+}
+
+/// Returns the signing key in the configuration of a node (type and id), if there is one.
+///
+/// # Errors
+/// If this node cannot decrypt it.
+pub fn signing_key(app: &AppState, realm: &RealmPath, node: &str) -> Result<Option<String>, KeyError> {
+    let key = DocumentKey::new(realm, Kind::Node, node);
+    let entry = app.views().entry(&key);
+    let stored = entry.as_ref().and_then(|entry| entry.json().as_object());
+    let revealed = stored.map(|stored| quorate_crypto::sealed::reveal(app.keys(), &key, stored, "hmacSigningKey"));
+    Ok(revealed.transpose()?.flatten().map(|secret| secret.to_string()))
+}
+
+fn mint(
+    scene: &JourneyContext<'_>,
+    wish: &PendingCookie,
+    user: &DocumentKey,
+    entry: &Entry,
+) -> Result<String, KeyError> {
+    let secret = signing_key(scene.app, scene.realm, &wish.node)?;
+    let keys = Keys::of(scene.app, scene.realm, &wish.name, secret.as_deref())?;
+    let claims = Claims {
+        typ: TYP.to_owned(),
+        sub: user.id.to_string(),
+        realm: scene.realm.to_string(),
+        fence: standing(scene.app.views(), user, entry).fence.0,
+        ip: scene.request.from,
+        exp: wish.until(scene.now.secs()),
+        end: wish.end,
+    };
+    encrypt(&keys.encrypt, sign(&keys.sign, &claims)?.into_bytes())
+}
+
+/// Decrypts and verifies a cookie; `None` if it is not valid.
+///
+/// # Errors
+/// If there are no usable keys.
+pub fn open(scene: &JourneyContext<'_>, node: &str, name: &str, cookie: &str) -> Result<Option<Opened>, KeyError> {
+    if cookie.len() > MAX_BYTES {
+        return Ok(None);
+    }
+    let secret = signing_key(scene.app, scene.realm, node)?;
+    let keys = Keys::of(scene.app, scene.realm, name, secret.as_deref())?;
+    Ok(read(scene, &keys, cookie))
+}
+
+fn read(scene: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
+    let jws = String::from_utf8(decrypt(&keys.encrypt, cookie)?).ok()?;
+    let (message, signature) = jws.rsplit_once('.')?;
+    let (header, claims) = message.split_once('.')?;
+    // The algorithm is fixed; the one in the header is not trusted.
+    hmac::verify(&keys.sign, message.as_bytes(), &BASE64.decode(signature).ok()?).ok()?;
+    let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
+    let key = DocumentKey::new(scene.realm, Kind::User, &claims.sub);
+    let entry = scene.app.views().entry(&key)?;
+    let counts = header == HEADER
+        && claims.typ == TYP
+        && claims.realm == scene.realm.as_str()
+        && scene.now.secs() < claims.exp.min(claims.end)
+        && standing(scene.app.views(), &key, &entry) == Standing { active: true, fence: Seq(claims.fence) }
+        && !is_administrator(&key);
+    counts.then_some(Opened { user: claims.sub, from: claims.ip, end: claims.end })
+}
+
+/// Creates the persistent cookies for `user`, after the journey has succeeded.
+pub fn cookies(scene: &JourneyContext<'_>, journey: &Journey, user: &DocumentKey, entry: &Entry) -> Vec<CustomCookie> {
+    if user.kind != Kind::User || is_administrator(user) {
+        return Vec::new();
+    }
+    let now = scene.now.secs();
+    let live = journey.persistent.iter().filter(|wish| wish.until(now) > now);
+    let minted = live.filter_map(|wish| match mint(scene, wish, user, entry) {
+        Ok(value) => Some(CustomCookie {
+            name: wish.name.clone(),
+            value,
+            max_age: i64::try_from(wish.until(now) - now).ok(),
+            domain: None,
+            path: None,
+            secure: wish.secure || scene.has_secure_cookies(),
+            http_only: wish.http_only,
+            same_site: "LAX".to_owned(),
+        }),
+        Err(error) => {
+            tracing::error!(%error, realm = %scene.realm, "a persistent cookie was not set");
+            None
+        }
+    });
+    minted.collect()
+}

@@ -1,0 +1,211 @@
+//! Suspended journeys: their user gets a link by mail or from a script, and they go on when it was followed (ADR 30).
+//!
+//! | rule                                                                | implemented in       |
+//! |---------------------------------------------------------------------|----------------------|
+//! | the link has a random id; the state stays in the cluster, encrypted | [`suspend`], `key`   |
+//! | a journey goes on once, at any node                                 | [`resume`]           |
+//! | a link is valid for a limited time                                  | `life`               |
+//! | nobody learns who has an account: same answer, same time            | [`suspend`]          |
+//! | the link may be opened in another browser                           | [`suspend`]          |
+//!
+//! Opening the link changes nothing, because scanners of mails do that, too. A POST with its id goes on.
+
+use super::{
+    auth_id::{MAX_STATE_BYTES, decrypt, encrypt},
+    context::JourneyContext,
+    engine::{self, MAX_JOURNEY_MINUTES},
+    failure::Failure,
+    nodes::{Fault, Prompt},
+    state::Journey,
+};
+use crate::{
+    mail::{
+        self,
+        limits::{self, Kind},
+        settings::MailSettings,
+        templates::{LINK, Template, plain},
+    },
+    profile::pretend,
+};
+use aws_lc_rs::aead::{AES_256_GCM, RandomizedNonceKey};
+use quorate_app::{
+    app::AppState,
+    state::{consensus::Unavailable, views::Object},
+};
+use quorate_crypto::{
+    keys::{self, KeyError},
+    secrets::{HandleKind, Minted, Presented},
+};
+use quorate_raft::{
+    Command, FormatLevel, Outcome, RealmPath, Refusal, Span, TokenHash,
+    journeys::{Resume, Suspend},
+};
+
+/// Parameter of the link with its id.
+pub const SUSPENDED_ID: &str = "suspendedId";
+
+/// Request of a node to suspend the journey.
+pub struct Suspension {
+    /// Step that is shown meanwhile.
+    pub prompt: Prompt,
+    /// Time for which the link is valid, minutes; `None` for the realm's setting.
+    pub minutes: Option<u64>,
+    /// Address at which the journey goes on.
+    pub uri: ResumeUri,
+    /// Mail with the link; `None` if a script delivers it.
+    pub link: Option<Link>,
+}
+
+/// Address at which a journey goes on. It leads nowhere until the journey is suspended.
+pub struct ResumeUri {
+    /// The whole address.
+    pub address: String,
+    /// Its secret part.
+    pub id: String,
+    hash: TokenHash,
+}
+
+impl ResumeUri {
+    /// Creates an address with a random id.
+    pub fn new(scene: &JourneyContext<'_>) -> Self {
+        let minted = Minted::new(HandleKind::Journey, 0);
+        let (hash, id) = (minted.hash(), minted.reveal());
+        let page = format!("{}/UI/Login?", scene.base_url().deployment());
+        let query = page.len();
+        let mut address = form_urlencoded::Serializer::for_suffix(page, query);
+        address.append_pair("realm", scene.realm.as_str()).append_pair(SUSPENDED_ID, &id);
+        Self { address: address.finish(), id, hash }
+    }
+}
+
+/// Mail with the link.
+pub struct Link {
+    /// Mail settings of the realm.
+    pub settings: MailSettings,
+    /// Name of the template.
+    pub template: String,
+    /// Address; `None` if nobody gets the mail.
+    pub to: Option<String>,
+    /// Name or address that the caller has typed for the user.
+    pub claimed: String,
+    /// Values for the template.
+    pub object: Object,
+}
+
+/// Returns the key for the state of one journey.
+pub fn key(app: &AppState, realm: &RealmPath, id: &str) -> Result<RandomizedNonceKey, KeyError> {
+    // An id contains no spaces or slashes, so labels are unique.
+    let key = keys::derive(&app.ring()?, &format!("suspended journey 1 {id} {realm}"))?;
+    Ok(RandomizedNonceKey::new(&AES_256_GCM, &*key)?)
+}
+
+/// Returns the time for which a link is valid.
+fn life(scene: &JourneyContext<'_>, minutes: Option<u64>) -> Span {
+    let minutes = minutes.unwrap_or(scene.settings.trees.suspended_authentication_timeout);
+    Span::from_secs(minutes.clamp(1, MAX_JOURNEY_MINUTES) * 60)
+}
+
+/// Stores the journey and sends its link. If there is nobody to get it, or the person got too many already, everything
+/// but that happens.
+///
+/// # Errors
+/// If the journey cannot be suspended, whoever the user is.
+pub async fn suspend(
+    scene: &JourneyContext<'_>,
+    journey: &mut Journey,
+    suspension: Suspension,
+) -> Result<Prompt, Fault> {
+    let Suspension { prompt, minutes, uri: ResumeUri { address, id, hash }, link } = suspension;
+    let JourneyContext { app, realm, .. } = *scene;
+    if journey.transaction.is_some() {
+        return Err(Fault::of("a journey that confirms a transaction belongs to one session and cannot be suspended"));
+    }
+    if app.format_level() < FormatLevel::L2 {
+        return Err(Fault::of("journeys can be suspended after `quorate cluster upgrade`"));
+    }
+    // The person who follows the link need not be in the browser with this session.
+    journey.upgrades = None;
+    journey.suspended_by = journey.at.last().filter(|_| link.is_none()).map(|frame| frame.node.clone());
+    let state = serde_json::to_vec(journey).map_err(|error| Fault::of(error.to_string()))?;
+    if state.len() > MAX_STATE_BYTES {
+        return Err(Fault::of(format!("the state of the journey is larger than {MAX_STATE_BYTES} bytes")));
+    }
+    let state = encrypt(&key(app, realm, &id)?, state)?;
+    let life = life(scene, minutes);
+    let suspend = Suspend { hash, state: state.into_bytes().into(), life };
+    let Some(Link { settings, template, to, claimed, mut object }) = link else {
+        return store_for_script(scene, suspend).await.map(|()| prompt);
+    };
+    object.insert(LINK.to_owned(), address.into());
+    object.insert(SUSPENDED_ID.to_owned(), id.into());
+    let text = match Template::find(app, realm, &template) {
+        Some(template) => template.fill(scene.request, &object),
+        None => plain(&settings, &object),
+    };
+    let report = |cause: &_| tracing::warn!(%realm, template, %cause, "a link was not sent");
+    let to = to.filter(|to| mail::letter(&settings, to, &text).inspect_err(report).is_ok());
+    // No address has a space: whoever types one instead of a name does not use up its owner's mails.
+    let person = to.clone().unwrap_or_else(|| format!("nobody called {claimed}"));
+    let is_admitted = limits::admit(app, realm, Kind::Link, &person, scene.request.from).await?;
+    let Some(to) = to.filter(|_| is_admitted) else {
+        // One entry in place of the journey, one in place of the mail.
+        pretend(app).await?;
+        pretend(app).await?;
+        return Ok(prompt);
+    };
+    match app.propose(Command::Suspend(suspend)).await? {
+        Outcome::Issued { .. } => mail::outbox::post_expiring(app, realm, to, text, life).await?,
+        // An error would tell that there is an account.
+        Outcome::Refused(Refusal::Full) => {
+            tracing::error!(%realm, "a link was not sent: too many journeys are suspended")
+        }
+        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+    }
+    Ok(prompt)
+}
+
+/// Stores a journey whose link a script has delivered. Its recipient is unknown, so only the caller's address is limited.
+async fn store_for_script(scene: &JourneyContext<'_>, suspend: Suspend) -> Result<(), Fault> {
+    let person = format!("recipient of {:?}", suspend.hash.0);
+    if !limits::admit(scene.app, scene.realm, Kind::Link, &person, scene.request.from).await? {
+        return Err(Fault::of("too many journeys were suspended for this network address"));
+    }
+    match scene.app.propose(Command::Suspend(suspend)).await? {
+        Outcome::Issued { .. } => Ok(()),
+        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded.into()),
+        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
+    }
+}
+
+/// Returns the journey of a link. From here on, the link is used up.
+///
+/// # Errors
+/// The timeout error if the link was used before, has expired or never existed; 503 if no decision was made.
+pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Failure> {
+    let JourneyContext { app, realm, .. } = *scene;
+    let over = || Failure::timed_out(false);
+    let hash = Presented::parse(HandleKind::Journey, id).ok_or_else(over)?.hash;
+    let stored = app.views().suspended_journey(&hash).ok_or_else(over)?;
+    let opened = || {
+        let state = decrypt(&key(app, realm, id).ok()?, std::str::from_utf8(&stored.state).ok()?)?;
+        serde_json::from_slice::<Journey>(&state).ok()
+    };
+    let mut journey = opened().ok_or_else(over)?;
+    match app.propose(Command::Resume(Resume(hash))).await? {
+        Outcome::Done => {}
+        Outcome::Refused(Refusal::UnknownToken | Refusal::Replayed) => return Err(over()),
+        Outcome::Refused(_) | Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+    }
+    // The time in which the user has read the mail does not count.
+    journey.started = scene.now.secs();
+    let minutes = scene.settings.trees.authentication_sessions_max_duration;
+    let end = journey.started.saturating_add(minutes.saturating_mul(60));
+    engine::extend(&mut journey, end);
+    Ok(journey)
+}
+
+/// Whether the link with this id still leads on. Call [`AppState::barrier`] first.
+pub fn waits(app: &AppState, id: &str) -> bool {
+    let presented = Presented::parse(HandleKind::Journey, id);
+    presented.is_some_and(|presented| app.views().suspended_journey(&presented.hash).is_some())
+}

@@ -1,0 +1,159 @@
+//! Journeys that the server runs for a user without a browser, in backchannel authentication (ADR 32).
+//!
+//! | rule                                                           | implemented in         |
+//! |----------------------------------------------------------------|------------------------|
+//! | the server answers the user's name, waits, and nothing else    | `Unattended::progress` |
+//! | no session is started                                          | [`Unattended::step`]   |
+//! | journeys that mail a code or a link need a browser from the start | [`Reaches::of`]     |
+
+use super::{
+    Reply, auth_id, begin,
+    callback::{Answer, Callback, Kind, Purpose, answers},
+    context::{Incoming, JourneyContext},
+    direct::Identified,
+    engine::extend,
+    failure::Failure,
+    model,
+    nodes::{NodeConfig, push},
+    run,
+    state::Journey,
+};
+use crate::settings::AuthenticationSettings;
+use actix_web::HttpRequest;
+use quorate_app::app::AppState;
+use quorate_crest::Params;
+use quorate_raft::{RealmPath, Span, Stamp, TokenHash};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// Shortest time between two steps.
+const MIN_WAIT: Span = Span::from_secs(1);
+
+/// Way in which a journey reaches its user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reaches {
+    /// The user has to sign in with it in a browser.
+    InBrowser,
+    /// Its push nodes wait for an answer on the account page.
+    OnAccountPage,
+    /// By means of its own, such as a script. If it asks a question instead, the user signs in with it in a browser.
+    ByItself,
+}
+
+impl Reaches {
+    /// Looks at the nodes of the journey `service`, and at those of its inner trees.
+    pub fn of(app: &AppState, realm: &RealmPath, service: &str) -> Self {
+        let (mut types, mut seen, mut left) = (BTreeSet::new(), BTreeSet::new(), vec![service.to_owned()]);
+        while let Some(name) = left.pop() {
+            let Some(tree) = model::tree(app, realm, &name).filter(|_| seen.insert(name.clone())) else { continue };
+            for (id, place) in &tree.nodes {
+                if let Some(NodeConfig::InnerTree(inner)) = model::node(app, realm, &place.node_type, id).as_deref() {
+                    left.push(inner.tree.clone());
+                }
+                types.insert(place.node_type.clone());
+            }
+        }
+        let has = |names: [&str; 2]| names.iter().any(|name| types.contains(*name));
+        if has(push::TYPES) {
+            Self::OnAccountPage
+        } else if types.is_empty() || has(["EmailSuspendNode", "OneTimePasswordGeneratorNode"]) {
+            Self::InBrowser
+        } else {
+            Self::ByItself
+        }
+    }
+}
+
+/// Run of a journey without a browser.
+#[derive(Clone)]
+pub struct Unattended {
+    /// Name of the tree.
+    pub service: String,
+    /// Name of the user.
+    pub username: String,
+    /// Further shared state at the start.
+    pub shared: Vec<(&'static str, Value)>,
+    /// Entry that the blacklist has once the user has approved on the account page.
+    pub approval: TokenHash,
+    /// Time at which the journey expires.
+    pub expires: Stamp,
+}
+
+/// Result of a step.
+pub enum Progress {
+    /// The journey goes on with this state after this time.
+    Waits(Box<Journey>, Span),
+    /// It asks something that only the user can answer.
+    Asks,
+    /// It has succeeded.
+    Succeeded(Identified),
+}
+
+impl Unattended {
+    /// Prepares a new journey.
+    pub(super) fn prepare(&self, journey: &mut Journey) {
+        journey.state.put_shared("username", &*self.username);
+        for (key, value) in &self.shared {
+            journey.state.put_shared(key, value.clone());
+        }
+        extend(journey, self.expires.secs());
+    }
+
+    /// Starts the journey, or continues the one that has `waited`. Call [`AppState::barrier`] first.
+    ///
+    /// # Errors
+    /// The [`Failure`] of the journey.
+    pub async fn step(
+        &self,
+        app: &AppState,
+        realm: &RealmPath,
+        request: &HttpRequest,
+        waited: Option<Journey>,
+    ) -> Result<Progress, Failure> {
+        let pairs = [("noSession", "true"), ("authIndexType", "service"), ("authIndexValue", &self.service)];
+        let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
+        let mut incoming = Incoming::of(app, realm, request, Params::parse(&query)?);
+        incoming.unattended = Some(self.clone());
+        let settings = AuthenticationSettings::of(app, realm);
+        let scene = JourneyContext { app, realm, request: &incoming, settings, now: app.views().now() };
+        let reply = match waited {
+            Some(journey) => {
+                let untouched: Value = journey.asked.iter().map(|asked| json!({ "type": asked.kind() })).collect();
+                let given = answers(&journey.asked, Some(&untouched))?;
+                Box::pin(run(&scene, journey, given)).await?
+            }
+            None => {
+                let first = Box::pin(begin(&scene, request, &Default::default())).await?;
+                self.give_name(&scene, first).await?
+            }
+        };
+        Self::progress(&scene, reply)
+    }
+
+    /// Answers a step that asks only for the user's name.
+    async fn give_name(&self, scene: &JourneyContext<'_>, reply: Reply) -> Result<Reply, Failure> {
+        let Reply::Step { auth_id, prompt, .. } = &reply else { return Ok(reply) };
+        let [only] = &*prompt.callbacks else { return Ok(reply) };
+        if !matches!(only.kind(), Kind::Name | Kind::ValidatedCreateUsername) || only.purpose() != Purpose::Plain {
+            return Ok(reply);
+        }
+        let journey = auth_id::open(scene.app, scene.realm, auth_id, scene.now)?.journey;
+        Box::pin(run(scene, journey, vec![Answer::to(&only.asked(), vec![self.username.clone().into()])])).await
+    }
+
+    fn progress(scene: &JourneyContext<'_>, reply: Reply) -> Result<Progress, Failure> {
+        let (auth_id, callbacks) = match reply {
+            Reply::Success(success) => return Ok(Progress::Succeeded(success.identity)),
+            Reply::Step { auth_id, prompt, .. } => (auth_id, prompt.callbacks),
+            Reply::Suspended(_) | Reply::Kept(_) | Reply::Unconfirmed(_) => return Ok(Progress::Asks),
+        };
+        // The default of a question is not the user's answer. Only the way out of a wait can be left untouched.
+        let way_out = Callback::way_out("");
+        let only_waits = callbacks.iter().all(|it| it.initial().is_none() || it.initial() == way_out.initial());
+        let wait = callbacks.iter().find_map(|it| it.output("waitTime")?.as_str()?.parse().ok());
+        let Some(wait) = wait.filter(|_| only_waits) else { return Ok(Progress::Asks) };
+        let journey = auth_id::open(scene.app, scene.realm, &auth_id, scene.now)?.journey;
+        Ok(Progress::Waits(Box::new(journey), Span(wait).max(MIN_WAIT)))
+    }
+}

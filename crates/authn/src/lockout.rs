@@ -1,0 +1,213 @@
+//! Account lockout after too many failures within a period.
+//!
+//! | rule                                                          | implemented in            |
+//! |---------------------------------------------------------------|---------------------------|
+//! | failures are counted per user within `loginFailureDuration`   | [`failed`]                |
+//! | after `loginFailureCount` failures, the account is locked     | [`failed`]                |
+//! | `lockoutDuration` is 0: `inetUserStatus` becomes `Inactive`   | [`failed`]                |
+//! | otherwise: locked for that many minutes, times the multiplier | [`failed`], [`is_locked`] |
+//! | after `lockoutWarnUserCount` failures, the user is warned     | [`Counted`]               |
+//! | a success resets the count                                    | [`succeeded`]             |
+//!
+//! The count is part of the user's document and is updated on its revision. So it applies on every node, and survives
+//! restarts. AM stores XML in `sunAMAuthInvalidAttemptsData`; here it is an internal member that is never shown.
+
+use crate::{
+    events::{AuthenticationEvent, record},
+    profile::{Amended, INVALID_ATTEMPTS, amend, is_never_locked, pretend},
+    settings::Lockout,
+};
+use quorate_app::{
+    app::{AppState, WriteError},
+    state::{principal::universal_id, views::Entry},
+};
+use quorate_raft::{DocumentKey, Kind, Stamp};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// Longest temporary lockout, minutes.
+const MAX_LOCKOUT_MINUTES: u64 = 525_600;
+
+/// Stored failures of an account.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Attempts {
+    /// Number of consecutive failures.
+    count: u32,
+    /// Time of the first of them, milliseconds.
+    first: u64,
+    /// End of the temporary lockout, milliseconds.
+    locked_until: u64,
+    /// Number of consecutive lockouts.
+    lockouts: u32,
+}
+
+impl Attempts {
+    fn of(body: Option<&Value>) -> Self {
+        body.and_then(|stored| Self::deserialize(stored).ok()).unwrap_or_default()
+    }
+}
+
+/// Result of counting a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Counted {
+    /// No message for the user.
+    Quietly,
+    /// Warning: after this many more failures, the account is locked.
+    Warn(u32),
+    /// The account has been locked.
+    Locked,
+}
+
+const MINUTE: u64 = 60_000;
+
+/// Whether the account is temporarily locked at `now`.
+pub fn is_locked(entry: &Entry, now: Stamp) -> bool {
+    locked_until(entry.json().get(INVALID_ATTEMPTS), now).is_some()
+}
+
+/// Returns the end of the temporary lockout that holds at `now`. `stored` is the member [`INVALID_ATTEMPTS`] of a user.
+pub fn locked_until(stored: Option<&Value>, now: Stamp) -> Option<Stamp> {
+    Some(Stamp(Attempts::of(stored).locked_until)).filter(|until| *until > now)
+}
+
+fn count(rules: &Lockout, attempts: &mut Attempts, now: Stamp) -> Counted {
+    if now.0.saturating_sub(attempts.first) > rules.login_failure_duration.saturating_mul(MINUTE) {
+        (attempts.count, attempts.first) = (0, now.0);
+    }
+    attempts.count = attempts.count.saturating_add(1);
+    let limit = rules.login_failure_count.max(1);
+    if attempts.count < limit {
+        let warn = rules.lockout_warn_user_count > 0 && attempts.count >= rules.lockout_warn_user_count;
+        return if warn { Counted::Warn(limit - attempts.count) } else { Counted::Quietly };
+    }
+    let factor = rules.lockout_duration_multiplier.max(1).saturating_pow(attempts.lockouts.min(32));
+    let minutes = rules.lockout_duration.saturating_mul(factor).min(MAX_LOCKOUT_MINUTES);
+    *attempts = Attempts {
+        locked_until: if minutes == 0 { 0 } else { now.0.saturating_add(minutes * MINUTE) },
+        lockouts: attempts.lockouts.saturating_add(1),
+        ..Attempts::default()
+    };
+    Counted::Locked
+}
+
+/// Counts a failure for the identity `key`. Does nothing unless the realm has account lockout enabled.
+///
+/// # Errors
+/// If the failure could not be stored.
+pub async fn failed(app: &AppState, rules: &Lockout, key: &DocumentKey, now: Stamp) -> Result<Counted, WriteError> {
+    if !rules.login_failure_lockout_mode || key.kind != Kind::User || is_never_locked(key) {
+        return Ok(Counted::Quietly);
+    }
+    let counted = amend(app, key, |body| {
+        let mut attempts = Attempts::of(body.get(INVALID_ATTEMPTS));
+        // A failure during a lockout does not extend it.
+        if attempts.locked_until > now.0 {
+            return Amended::Kept(Counted::Quietly);
+        }
+        let counted = count(rules, &mut attempts, now);
+        let for_good = counted == Counted::Locked && attempts.locked_until == 0;
+        if for_good {
+            body.insert("inetUserStatus".into(), json!(["Inactive"]));
+            body.remove(INVALID_ATTEMPTS);
+        } else {
+            body.insert(INVALID_ATTEMPTS.into(), json!(attempts));
+        }
+        Amended::Changed { value: counted, ends: for_good }
+    });
+    let Some(counted) = counted.await? else {
+        pretend(app).await?;
+        return Ok(Counted::Quietly);
+    };
+    if counted == Counted::Locked {
+        record(app, &key.realm, AuthenticationEvent::Locked { principal: &universal_id(&key.realm, key) });
+    }
+    Ok(counted)
+}
+
+/// Resets the failure count of the identity `key`.
+///
+/// # Errors
+/// If the change could not be stored.
+pub async fn succeeded(app: &AppState, key: &DocumentKey) -> Result<(), WriteError> {
+    let forgotten = amend(app, key, |body| match body.remove(INVALID_ATTEMPTS) {
+        Some(_) => Amended::Changed { value: (), ends: false },
+        None => Amended::Kept(()),
+    });
+    forgotten.await.map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_app::{app::put, testing};
+    use quorate_raft::{Precondition, RealmPath};
+
+    fn rules() -> Lockout {
+        Lockout {
+            login_failure_lockout_mode: true,
+            login_failure_count: 3,
+            login_failure_duration: 10,
+            lockout_warn_user_count: 1,
+            ..Lockout::default()
+        }
+    }
+
+    async fn user() -> (AppState, DocumentKey) {
+        let (app, _) = testing::app().await;
+        let key = DocumentKey::new(&RealmPath::root(), Kind::User, "demo");
+        let body = json!({"username": "demo", "inetUserStatus": ["Active"]});
+        app.write(vec![put(key.clone(), Precondition::Any, &body, Vec::new(), false)]).await.expect("writes");
+        (app, key)
+    }
+
+    fn at(minutes: u64) -> Stamp {
+        Stamp((1_000_000 + minutes) * MINUTE)
+    }
+
+    #[actix_web::test]
+    async fn an_account_is_locked_for_good() {
+        let (app, key) = user().await;
+        let rules = rules();
+        let fail = |minutes| failed(&app, &rules, &key, at(minutes));
+        assert_eq!(fail(0).await, Ok(Counted::Warn(2)));
+        assert_eq!(fail(1).await, Ok(Counted::Warn(1)));
+        succeeded(&app, &key).await.expect("forgets");
+        assert_eq!(fail(2).await, Ok(Counted::Warn(2)), "success starts anew");
+        assert_eq!(fail(3).await, Ok(Counted::Warn(1)));
+        assert_eq!(fail(14).await, Ok(Counted::Warn(2)), "too long ago to count");
+        assert_eq!(fail(15).await, Ok(Counted::Warn(1)));
+        assert_eq!(fail(16).await, Ok(Counted::Locked));
+        let entry = app.views().entry(&key).expect("a user");
+        assert!(!quorate_app::identity::caller::is_active(Kind::User, &entry) && !is_locked(&entry, at(16)));
+        let off = Lockout::default();
+        assert_eq!(failed(&app, &off, &key, at(17)).await, Ok(Counted::Quietly));
+        let administrator = DocumentKey::new(&key.realm, Kind::User, "amadmin");
+        for n in 0..9 {
+            assert_eq!(failed(&app, &rules, &administrator, at(n)).await, Ok(Counted::Quietly), "never locked");
+        }
+        let agent = DocumentKey::new(&key.realm, Kind::IdentityGateway, "gateway");
+        let body = json!({"_verifier": "x"});
+        app.write(vec![put(agent.clone(), Precondition::Any, &body, Vec::new(), false)]).await.expect("writes");
+        for n in 0..9 {
+            assert_eq!(failed(&app, &rules, &agent, at(n)).await, Ok(Counted::Quietly), "agents are never locked");
+        }
+        assert_eq!(app.views().entry(&agent).expect("an agent").json(), &body);
+        let nobody = DocumentKey::new(&key.realm, Kind::User, "nobody");
+        assert_eq!(failed(&app, &rules, &nobody, at(17)).await, Ok(Counted::Quietly));
+    }
+
+    #[actix_web::test]
+    async fn an_account_is_locked_for_a_time_that_grows() {
+        let (app, key) = user().await;
+        let rules = Lockout { login_failure_count: 1, lockout_duration: 5, lockout_duration_multiplier: 3, ..rules() };
+        let locked = |minutes| is_locked(&app.views().entry(&key).expect("a user"), at(minutes));
+        assert_eq!(failed(&app, &rules, &key, at(0)).await, Ok(Counted::Locked));
+        assert!(locked(4) && !locked(5));
+        assert_eq!(failed(&app, &rules, &key, at(4)).await, Ok(Counted::Quietly), "locked already");
+        assert!(!locked(5));
+        assert_eq!(failed(&app, &rules, &key, at(6)).await, Ok(Counted::Locked));
+        assert!(locked(20) && !locked(21));
+        assert!(quorate_app::identity::caller::is_active(Kind::User, &app.views().entry(&key).expect("a user")));
+    }
+}

@@ -1,0 +1,132 @@
+//! Data that authentication stores in the document of a user or agent, such as failure counts and devices. Changes are
+//! decided in the log, so if two nodes count at once, both count.
+//!
+//! These members are not attributes. Their names begin with an underscore, and they are never shown.
+
+use quorate_app::{
+    app::{AppState, WriteError, put},
+    state::principal::ADMINISTRATOR_ID,
+};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
+use serde_json::{Map, Value};
+
+/// Consecutive failed authentications.
+pub const INVALID_ATTEMPTS: &str = "_invalidAttempts";
+/// Number of retries per node (`RetryLimitDecisionNode`).
+pub const RETRIES: &str = "_retryLimitNodeCount";
+/// Registered devices for one-time passwords.
+pub const OATH_DEVICES: &str = "_oathDeviceProfiles";
+/// Registered passkeys and security keys.
+pub const WEBAUTHN_DEVICES: &str = "_webauthnDeviceProfiles";
+/// Apps on registered phones that sign with keys of their own.
+pub const BOUND_DEVICES: &str = "_boundDeviceProfiles";
+/// Profiles that devices have sent.
+pub const DEVICE_PROFILES: &str = "_deviceProfiles";
+
+/// Members of the user as a managed object that are no attributes, such as `preferences`.
+pub const MANAGED: &str = "_managedObject";
+/// Number of logins that journeys have counted.
+pub const LOGIN_COUNT: &str = "_loginCount";
+/// Terms and conditions that the user has accepted: version and time.
+pub const TERMS_ACCEPTED: &str = "_termsAccepted";
+
+/// Wrong answers to security questions in a row.
+pub const WRONG_ANSWERS: &str = "_wrongAnswers";
+
+/// Maximum number of attempts to make a change when others change the document at the same time.
+const MAX_TRIES: usize = 16;
+
+/// Result of a change to a document.
+pub enum Amended<T> {
+    /// The document stays as it is.
+    Kept(T),
+    /// The document has changed.
+    Changed {
+        /// Result for the caller.
+        value: T,
+        /// Whether all sessions and tokens of the subject become invalid.
+        ends: bool,
+    },
+}
+
+/// Returns the id of a stored device.
+pub fn device_id(device: &Value) -> Option<&str> {
+    device.get("id").and_then(Value::as_str)
+}
+
+/// Applies `change` to a document. The write succeeds only if the document still has the revision that `change` saw;
+/// otherwise it is retried. Returns `None` if the document does not exist.
+///
+/// # Errors
+/// If the change was not written, or if other changes were always faster.
+pub async fn amend<T>(
+    app: &AppState,
+    key: &DocumentKey,
+    mut change: impl FnMut(&mut Map<String, Value>) -> Amended<T>,
+) -> Result<Option<T>, WriteError> {
+    let mut refused = None;
+    for _ in 0..MAX_TRIES {
+        let Some(entry) = app.views().entry(key) else { return Ok(None) };
+        let mut body = entry.json().as_object().cloned().unwrap_or_default();
+        let (value, ends) = match change(&mut body) {
+            Amended::Kept(value) => return Ok(Some(value)),
+            Amended::Changed { value, ends } => (value, ends),
+        };
+        let when = Precondition::Revision(entry.document.revision);
+        let write = put(key.clone(), when, &Value::Object(body), entry.document.references.clone(), ends);
+        match app.write(vec![write]).await {
+            Ok(_) => return Ok(Some(value)),
+            // This node has applied the refusal as well, so it sees the newer revision in the next attempt.
+            Err(WriteError::Refused(refusal @ Refusal::Stale { .. })) => refused = Some(refusal),
+            Err(WriteError::Refused(Refusal::Missing(_))) => return Ok(None),
+            Err(error) => return Err(error),
+        }
+    }
+    Err(refused.map_or(quorate_app::state::consensus::Unavailable::Overloaded.into(), WriteError::Refused))
+}
+
+/// Whether an account can never be locked. This protects the administrator: locking that account out would disable the
+/// administration of the cluster.
+pub fn is_never_locked(key: &DocumentKey) -> bool {
+    key.kind == Kind::User && key.realm == RealmPath::root() && *key.id == *ADMINISTRATOR_ID
+}
+
+/// Takes as long as storing a failure, for accounts that do not exist. Otherwise the response time would reveal that.
+///
+/// # Errors
+/// If there is no quorum.
+pub async fn pretend(app: &AppState) -> Result<(), WriteError> {
+    app.propose(quorate_raft::Command::Tick).await?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures_util::future::join_all;
+    use quorate_app::testing;
+    use serde_json::json;
+
+    #[actix_web::test]
+    async fn all_who_count_at_once_count() {
+        let (app, _) = testing::app().await;
+        let key = DocumentKey::new(&RealmPath::root(), Kind::User, "demo");
+        let count = |body: &mut Map<String, Value>| {
+            let so_far = body.get("_n").and_then(Value::as_u64).unwrap_or_default();
+            body.insert("_n".into(), (so_far + 1).into());
+            Amended::Changed { value: so_far + 1, ends: false }
+        };
+        assert_eq!(amend(&app, &key, count).await, Ok(None));
+        let write = put(key.clone(), Precondition::Any, &json!({"username": "demo"}), Vec::new(), false);
+        app.write(vec![write]).await.expect("writes");
+        let fence = app.views().entry(&key).expect("a user").document.fence;
+        let mut seen: Vec<_> = join_all((0..8).map(|_| amend(&app, &key, count))).await;
+        seen.sort_by_key(|counted| counted.clone().ok().flatten());
+        assert_eq!(seen, (1..=8).map(|n| Ok(Some(n))).collect::<Vec<_>>());
+        let entry = app.views().entry(&key).expect("a user");
+        assert_eq!((entry.document.fence, &entry.json()["username"]), (fence, &json!("demo")));
+        let kept = amend(&app, &key, |_| Amended::Kept(7)).await;
+        assert_eq!(kept, Ok(Some(7)));
+        assert_eq!(app.views().entry(&key).expect("a user").document.revision, entry.document.revision);
+    }
+}

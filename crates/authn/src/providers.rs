@@ -1,0 +1,348 @@
+//! Other providers: people sign in with an account that they have there. This server is their OAuth 2.0 client.
+//!
+//! | source             | requirement                                                                  | implemented in         |
+//! |--------------------|------------------------------------------------------------------------------|------------------------|
+//! | RFC 9700 §2.1.2    | codes only, never tokens in an address                                       | [`Provider::request`]  |
+//! | RFC 7636           | a code belongs to the one who asked for it                                   | [`Request`]            |
+//! | RFC 6749 §10.12    | an answer belongs to the request with its `state`                            | [`Provider::profile`]  |
+//! | RFC 9207           | an answer comes from the provider that was asked                             | [`Provider::profile`]  |
+//! | OIDC Core §3.1.3.7 | an ID token is for this client, for this request, and signed by the provider | [`id_token`]           |
+//! | OIDC Core §5.3.2   | the profile is that of the ID token's subject                                | [`Provider::profile`]  |
+//! | OIDC Discovery §4  | what is not configured comes from the provider's metadata                    | `metadata`             |
+//!
+//! A request belongs to a journey, whose steps the log uses up (ADR 14). So `state`, `nonce` and code count once in the
+//! cluster.
+
+pub mod accounts;
+mod client;
+pub mod id_token;
+mod metadata;
+pub mod settings;
+
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use metadata::{METADATA, Metadata};
+use quorate_app::app::{
+    AppState,
+    published::{KEY_SETS, Published},
+};
+use quorate_base::{host, text::json};
+use quorate_crypto::jose::{KeySet, Signed};
+use quorate_raft::{DocumentKey, Kind, RealmPath};
+use reqwest::Url;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use settings::{OfRealm, ProviderSettings, SERVICE};
+use std::{
+    sync::{Arc, PoisonError, RwLock},
+    time::Duration,
+};
+use zeroize::Zeroizing;
+
+/// Time for which metadata and keys are kept.
+const MAX_AGE: Duration = Duration::from_secs(3600);
+
+/// Shortest time between two requests for keys.
+const PAUSE: Duration = Duration::from_secs(60);
+
+/// Time after which metadata that could not be fetched are tried again. Without them, nobody signs in.
+const METADATA_PAUSE: Duration = Duration::from_secs(5);
+
+/// Largest number of values in a profile.
+const MAX_VALUES: usize = 4096;
+
+/// Reason why a provider does not tell who somebody is, for operators.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct NoProfile(String);
+
+impl NoProfile {
+    pub fn of(cause: impl Into<String>) -> Self {
+        Self(cause.into())
+    }
+}
+
+/// A provider, as it is configured.
+#[derive(Debug)]
+pub struct Provider {
+    /// Its settings.
+    pub settings: ProviderSettings,
+    metadata: Option<Published<Metadata>>,
+    /// Its public keys, with the address from which they come.
+    keys: RwLock<Option<(Url, Arc<Published<KeySet>>)>>,
+}
+
+/// A provider of a realm.
+pub struct Found {
+    /// Its name in the realm.
+    pub name: String,
+    /// The provider.
+    pub provider: Arc<Provider>,
+    /// Secret that this server has there.
+    pub secret: Option<Zeroizing<String>>,
+}
+
+/// Request to a provider that was not answered yet. The journey keeps it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Request {
+    /// Name of the provider.
+    pub provider: String,
+    /// Parameter `state`.
+    pub state: String,
+    /// Parameter `nonce`, which comes back in the ID token.
+    pub nonce: String,
+    /// Verifier of the code (RFC 7636 §4.1).
+    pub verifier: String,
+    /// Address to which the provider sends the browser.
+    pub redirect_uri: String,
+}
+
+/// Answer of a provider, as the browser brings it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Answer {
+    /// Parameter `state`.
+    pub state: String,
+    /// The code.
+    pub code: Option<String>,
+    /// Error instead of a code.
+    pub error: Option<String>,
+    /// Issuer of the answer (RFC 9207).
+    pub iss: Option<String>,
+    /// Name that Apple tells once, beside the code. Nobody has signed it.
+    pub user: Option<String>,
+}
+
+/// Claims of a provider about a person.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Profile {
+    /// Id there; never given to anybody else.
+    pub subject: String,
+    /// All claims.
+    pub claims: Map<String, Value>,
+    /// Tokens that came with it.
+    pub tokens: Map<String, Value>,
+}
+
+impl Profile {
+    /// Returns the mail address if it may identify a user: the provider has verified it, and the realm accepts that.
+    pub fn trusted_mail(&self, app: &AppState, realm: &RealmPath) -> Option<&str> {
+        // Some providers write booleans as text.
+        let is_verified = self.claims.get("email_verified").is_some_and(|said| *said == true || *said == "true");
+        let is_trusted = is_verified && settings::OfRealm::of(app, realm).accepts_mail;
+        self.claims.get("email")?.as_str().filter(|mail| is_trusted && !mail.is_empty())
+    }
+}
+
+fn random() -> String {
+    URL_SAFE_NO_PAD.encode(host::random::<32>())
+}
+
+/// Returns the name in the id of a provider's document: `{service}/{type}/{name}`.
+fn name(id: &str) -> Option<&str> {
+    id.strip_prefix(SERVICE)?.strip_prefix('/')?.split_once('/').map(|(_, name)| name)
+}
+
+/// Returns the names of all providers of a realm, enabled or not.
+fn names(app: &AppState, realm: &RealmPath) -> Vec<String> {
+    app.rows(realm, Kind::Service).iter().filter_map(|row| name(&row.id).map(str::to_owned)).collect()
+}
+
+/// Returns all enabled providers of a realm, by name.
+pub fn all(app: &AppState, realm: &RealmPath) -> Vec<Found> {
+    if !OfRealm::of(app, realm).enabled {
+        return Vec::new();
+    }
+    let rows = app.rows(realm, Kind::Service);
+    let found = rows.iter().filter_map(|row| {
+        let name = name(&row.id)?;
+        let provider = row.entry.typed(|json| Provider::new(ProviderSettings::read(json)));
+        let key = DocumentKey::new(realm, Kind::Service, &row.id);
+        let secret = settings::secret(app, &key, row.entry.json());
+        provider.settings.enabled.then(|| Found { name: name.to_owned(), provider, secret })
+    });
+    let mut found: Vec<_> = found.collect();
+    found.sort_by(|one, other| one.name.cmp(&other.name));
+    found
+}
+
+impl Provider {
+    /// Creates a provider from its settings.
+    pub fn new(settings: ProviderSettings) -> Self {
+        let url = Url::parse(&settings.well_known).ok();
+        let metadata = url.map(|url| Published::new(url, &METADATA, MAX_AGE, METADATA_PAUSE));
+        Self { settings, metadata, keys: RwLock::default() }
+    }
+
+    /// Returns what the provider publishes about itself, if there is something that is not configured.
+    async fn metadata(&self, app: &AppState) -> Arc<Metadata> {
+        let found = match &self.metadata {
+            Some(published) => published.find(app, |_| true).await,
+            None => None,
+        };
+        found.unwrap_or_default()
+    }
+
+    /// Returns an endpoint: the configured one, else that of the metadata.
+    async fn endpoint(&self, app: &AppState, configured: &str, published: fn(&Metadata) -> &str) -> Option<Url> {
+        let url = match configured {
+            "" => Url::parse(published(&*self.metadata(app).await)).ok(),
+            url => Url::parse(url).ok(),
+        };
+        url.filter(|url| matches!(url.scheme(), "https" | "http"))
+    }
+
+    async fn issuer(&self, app: &AppState) -> String {
+        match self.settings.issuer.as_str() {
+            "" => self.metadata(app).await.issuer.clone(),
+            issuer => issuer.to_owned(),
+        }
+    }
+
+    /// Returns the keys that may have signed `signed`.
+    async fn keys_for(&self, app: &AppState, signed: &Signed<'_>) -> Option<Arc<KeySet>> {
+        let url = self.endpoint(app, &self.settings.jwks_uri, |metadata| &metadata.jwks_uri).await?;
+        let known = self.keys.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let published = match known.filter(|(of, _)| *of == url) {
+            Some((_, published)) => published,
+            None => {
+                let published = Arc::new(Published::new(url.clone(), &KEY_SETS, MAX_AGE, PAUSE));
+                *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Some((url, published.clone()));
+                published
+            }
+        };
+        let algorithm = signed.algorithm.of_key()?;
+        published.find(app, |keys| keys.candidates(signed.kid(), algorithm).next().is_some()).await
+    }
+
+    /// Asks the provider who somebody is. Returns the request, and the address to which the browser goes.
+    ///
+    /// # Errors
+    /// If the provider has no endpoint for that.
+    pub async fn request(
+        &self,
+        app: &AppState,
+        name: &str,
+        default_redirect_uri: String,
+    ) -> Result<(Request, String), NoProfile> {
+        let ProviderSettings { authorization_endpoint, redirect_uri, .. } = &self.settings;
+        let endpoint = self.endpoint(app, authorization_endpoint, |metadata| &metadata.authorization_endpoint).await;
+        let endpoint = endpoint.ok_or_else(|| NoProfile::of("its authorizationEndpoint is not known"))?;
+        let request = Request {
+            provider: name.to_owned(),
+            state: random(),
+            nonce: random(),
+            verifier: random(),
+            redirect_uri: if redirect_uri.is_empty() { default_redirect_uri } else { redirect_uri.clone() },
+        };
+        let url = self.settings.address(endpoint, &request, !self.issuer(app).await.is_empty());
+        Ok((request, url))
+    }
+
+    /// Returns what the provider says about the person who brings its answer.
+    ///
+    /// # Errors
+    /// If the answer does not belong to the request, or the provider says nothing.
+    pub async fn profile(
+        &self,
+        app: &AppState,
+        realm: &RealmPath,
+        secret: Option<&str>,
+        request: &Request,
+        answer: &Answer,
+    ) -> Result<Profile, NoProfile> {
+        let issuer = self.issuer(app).await;
+        if answer.state != request.state {
+            return Err(NoProfile::of("its answer belongs to another request"));
+        }
+        if let Some(error) = &answer.error {
+            let error: String = error.chars().filter(|c| c.is_ascii_graphic()).take(64).collect();
+            return Err(NoProfile::of(format!("it answered {error}")));
+        }
+        match &answer.iss {
+            Some(iss) if !issuer.is_empty() && !self.settings.is_issuer(&issuer, iss) => {
+                return Err(NoProfile::of("another provider has answered"));
+            }
+            None if self.metadata(app).await.authorization_response_iss_parameter_supported => {
+                return Err(NoProfile::of("its answer does not say who has sent it"));
+            }
+            _ => {}
+        }
+        let code = answer.code.as_deref().ok_or_else(|| NoProfile::of("its answer has no code"))?;
+        let tokens = self.tokens(app, realm, secret, request, code).await?;
+        let mut profile = self.of_tokens(app, secret, tokens, Some(&request.nonce)).await?;
+        let told = answer.user.as_deref().and_then(|user| json::object(user.as_bytes(), MAX_VALUES));
+        if let Some(name) = told.and_then(|mut told| told.remove("name")) {
+            profile.claims.entry("name").or_insert(name);
+        }
+        Ok(profile)
+    }
+
+    /// Returns what tokens of the provider say about their owner. `nonce` is that of the request, if there was one.
+    ///
+    /// # Errors
+    /// If they are not for this client, or say nothing.
+    pub async fn of_tokens(
+        &self,
+        app: &AppState,
+        secret: Option<&str>,
+        tokens: Map<String, Value>,
+        nonce: Option<&str>,
+    ) -> Result<Profile, NoProfile> {
+        let text = |name: &str| tokens.get(name).and_then(Value::as_str);
+        let issuer = self.issuer(app).await;
+        let mut claims = match text("id_token").filter(|_| !issuer.is_empty()) {
+            Some(id_token) => id_token::claims(self, app, secret, &issuer, nonce, id_token).await?,
+            None if self.settings.is_openid() => return Err(NoProfile::of("it sent no ID token")),
+            None => Map::new(),
+        };
+        let configured = &self.settings.user_info_endpoint;
+        let url = self.endpoint(app, configured, |metadata| &metadata.userinfo_endpoint).await;
+        if let (Some(url), Some(token)) = (url, text("access_token")) {
+            let told = self.user_info(app, url, token).await?;
+            let subject = |claims: &Map<String, Value>| claims.get("sub").cloned();
+            if subject(&claims).is_some() && subject(&claims) != subject(&told) {
+                return Err(NoProfile::of("its profile is that of somebody else"));
+            }
+            claims.extend(told);
+        }
+        let subject = self.settings.subject(&claims)?;
+        Ok(Profile { subject, claims, tokens })
+    }
+
+    /// Returns what a token or code says that an app has got from the provider's own SDK.
+    ///
+    /// # Errors
+    /// If it was not made for this client, or says nothing.
+    pub async fn native(
+        &self,
+        app: &AppState,
+        realm: &RealmPath,
+        secret: Option<&str>,
+        request: &Request,
+        kind: &str,
+        token: &str,
+    ) -> Result<Profile, NoProfile> {
+        let only = |name: &str| Map::from_iter([(name.to_owned(), token.into())]);
+        match kind {
+            "id_token" => self.of_tokens(app, secret, only("id_token"), Some(&request.nonce)).await,
+            "authorization_code" => {
+                // The app has asked by itself, so the code belongs to no verifier of this server.
+                let request = Request { verifier: String::new(), ..request.clone() };
+                let tokens = self.tokens(app, realm, secret, &request, token).await?;
+                self.of_tokens(app, secret, tokens, None).await
+            }
+            "access_token" if self.is_ours(app, realm, secret, token).await? => {
+                let claims = self.of_access_token(app, token).await?;
+                Ok(Profile { subject: self.settings.subject(&claims)?, claims, tokens: only("access_token") })
+            }
+            "access_token" => Err(NoProfile::of("the access token was issued to another client")),
+            _ => Err(NoProfile::of("the app sent neither an ID token, a code nor an access token")),
+        }
+    }
+
+    async fn of_access_token(&self, app: &AppState, token: &str) -> Result<Map<String, Value>, NoProfile> {
+        let configured = &self.settings.user_info_endpoint;
+        let url = self.endpoint(app, configured, |metadata| &metadata.userinfo_endpoint).await;
+        self.user_info(app, url.ok_or_else(|| NoProfile::of("its userInfoEndpoint is not known"))?, token).await
+    }
+}

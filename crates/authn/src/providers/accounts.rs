@@ -1,0 +1,81 @@
+//! Accounts at other providers, and the users whose they are.
+//!
+//! | rule                                                                | implemented in               |
+//! |---------------------------------------------------------------------|------------------------------|
+//! | a user has them as `{provider}-{subject}` in an attribute of AM     | [`ALIASES`]                  |
+//! | only journeys write them, for whoever has signed in at the provider | [`can_link`]                 |
+//! | an account belongs to one user                                      | [`owner`], [`can_link`]      |
+//!
+//! Nobody gets an account here because of a mail address or a name that a provider tells: people choose these, and some
+//! providers do not check them.
+
+use quorate_app::{
+    app::AppState,
+    state::{attributes::ALIASES, consensus::Unavailable, views::Entry},
+};
+use quorate_crest::scan;
+use quorate_crypto::secrets::{HandleKind, hash};
+use quorate_raft::{DocumentKey, Kind, RealmPath, Span};
+use std::sync::Arc;
+
+/// Time in which only one journey can link an account. No write takes longer.
+const LINKING: Span = Span::from_secs(60);
+
+/// Returns the name of an account; `None` if another provider could have one with the same name: because the providers have
+/// the same name, or because `a-b` with `c` gives the same as `a` with `b-c`. Then the longer name of a provider goes first.
+pub fn named(app: &AppState, realm: &RealmPath, provider: &str, subject: &str) -> Option<String> {
+    let account = format!("{provider}-{subject}");
+    let own = format!("{provider}-");
+    let is_of = |other: &str| other.starts_with(&own) && account.starts_with(&format!("{other}-"));
+    let names = super::names(app, realm);
+    let is_clear = names.iter().filter(|name| *name == provider).count() < 2 && !names.iter().any(|name| is_of(name));
+    is_clear.then_some(account)
+}
+
+/// Returns the user whose account this is; `None` if it is nobody's, or if several users have it.
+///
+/// # Errors
+/// If users could not be searched.
+pub async fn owner(
+    app: &AppState,
+    realm: &RealmPath,
+    account: &str,
+) -> Result<Option<(DocumentKey, Arc<Entry>)>, Unavailable> {
+    Ok(match holders(app, realm, account).await?.as_slice() {
+        [only] => Some(only.clone()),
+        [] => None,
+        [..] => {
+            tracing::warn!(%realm, account, "several users have the same account at a provider: it signs in none of them");
+            None
+        }
+    })
+}
+
+async fn holders(
+    app: &AppState,
+    realm: &RealmPath,
+    account: &str,
+) -> Result<Vec<(DocumentKey, Arc<Entry>)>, Unavailable> {
+    let found = scan::with_exactly(app.rows(realm, Kind::User), ALIASES, account, 2).await;
+    let found = found.map_err(|_| Unavailable::Overloaded)?;
+    Ok(found.into_iter().map(|row| (DocumentKey::new(realm, Kind::User, &row.id), row.entry)).collect())
+}
+
+/// Whether `user` may get the account now. Of several journeys that ask at the same time, one gets it.
+///
+/// # Errors
+/// Without a decision.
+pub async fn can_link(
+    app: &AppState,
+    realm: &RealmPath,
+    account: &str,
+    user: &DocumentKey,
+) -> Result<bool, Unavailable> {
+    let id = hash(HandleKind::Account, &format!("{realm} {account}"));
+    if !app.use_up(id, app.views().now() + LINKING).await? {
+        return Ok(false);
+    }
+    // An earlier journey has finished its write by now.
+    app.barrier().await?;
+    Ok(holders(app, realm, account).await?.iter().all(|(holder, _)| holder == user))
+}

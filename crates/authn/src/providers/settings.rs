@@ -1,0 +1,242 @@
+//! Settings of a provider, as in AM's service `SocialIdentityProviders` and in the older journey nodes.
+
+use super::{NoProfile, Request};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers};
+use quorate_crypto::{sealed::reveal, secrets};
+use quorate_raft::{DocumentKey, RealmPath};
+use regex::Regex;
+use reqwest::Url;
+use serde_json::{Map, Value};
+use zeroize::Zeroizing;
+
+/// Id of the service whose instances are the providers of a realm.
+pub const SERVICE: &str = "SocialIdentityProviders";
+
+/// Settings of a realm for all of its providers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OfRealm {
+    /// Whether people can choose any.
+    pub enabled: bool,
+    /// Whether a mail address that a provider has verified proves whose account has it here.
+    pub accepts_mail: bool,
+}
+
+impl OfRealm {
+    /// Returns the settings of `realm`.
+    pub fn of(app: &AppState, realm: &RealmPath) -> Self {
+        let said = Layers::of(app.views(), realm, SERVICE);
+        let flag = |name: &str| said.value("", name).and_then(Value::as_bool);
+        Self { enabled: flag("enabled").unwrap_or(true), accepts_mail: flag("acceptVerifiedMail").unwrap_or(false) }
+    }
+}
+
+/// How this server authenticates at a provider.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Method {
+    /// Secret in the form.
+    #[default]
+    Post,
+    /// Secret in the header.
+    Basic,
+    /// JWT, signed with the key that this server publishes.
+    PrivateKeyJwt,
+    /// Not at all.
+    None,
+}
+
+/// Settings of a provider. Addresses may be empty; then they come from its metadata.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ProviderSettings {
+    /// Whether people can choose it.
+    pub enabled: bool,
+    /// Id of this server there.
+    pub client_id: String,
+    /// How this server proves that.
+    pub authentication: Method,
+    /// Lifetime of a JWT for that, seconds.
+    pub assertion_life: u64,
+    /// Claim with the id that the provider has given to somebody.
+    pub id_claim: String,
+    /// Address of its metadata.
+    pub well_known: String,
+    /// Its issuer.
+    pub issuer: String,
+    /// Whether `issuer` is a pattern, for providers with many tenants.
+    pub issuer_is_pattern: bool,
+    /// Address to which browsers go.
+    pub authorization_endpoint: String,
+    /// Address that exchanges codes.
+    pub token_endpoint: String,
+    /// Address with profiles.
+    pub user_info_endpoint: String,
+    /// Address that tells whose a token is.
+    pub introspection_endpoint: String,
+    /// Address of its public keys.
+    pub jwks_uri: String,
+    /// Address to which it sends browsers back; empty for this server's login page.
+    pub redirect_uri: String,
+    /// Address to which a browser goes after a form that the provider has posted; empty for this server's login page.
+    pub after_form_post: String,
+    /// Whether it posts its answers.
+    pub posts: bool,
+    /// Scopes that this server asks for.
+    pub scopes: Vec<String>,
+    /// Separator between scopes.
+    pub scope_delimiter: String,
+    /// Method of code challenges; `None` for a provider that refuses them.
+    pub challenge: Option<Challenge>,
+    /// Wanted ways to authenticate.
+    pub acr_values: Vec<String>,
+    /// Parameter `claims` (OpenID Connect Core §5.5).
+    pub claims: String,
+    /// Script that translates profiles; empty for none.
+    pub transform: String,
+    /// Look of its button.
+    pub look: Map<String, Value>,
+}
+
+/// Method of a code challenge (RFC 7636 §4.2).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Challenge {
+    /// Hash.
+    S256,
+    /// The verifier itself.
+    Plain,
+}
+
+/// Returns the secret in the document of a provider or node.
+pub fn secret(app: &AppState, key: &DocumentKey, stored: &Value) -> Option<Zeroizing<String>> {
+    // Some modules have it in a section.
+    let attribute = if stored.get("core").is_some() { "core/clientSecret" } else { "clientSecret" };
+    reveal(app.keys(), key, stored.as_object()?, attribute).unwrap_or_else(|error| {
+        tracing::error!(realm = %key.realm, id = &*key.id, %error, "the secret for a provider cannot be decrypted");
+        None
+    })
+}
+
+impl ProviderSettings {
+    /// Reads a stored provider.
+    pub fn read(stored: &Value) -> Self {
+        let text = |name: &str| stored.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
+        let list = |name: &str| {
+            let values = stored.get(name).and_then(Value::as_array).into_iter().flatten();
+            values.filter_map(|value| value.as_str().map(str::to_owned)).collect()
+        };
+        let or = |text: String, usual: &str| if text.is_empty() { usual.to_owned() } else { text };
+        Self {
+            enabled: stored.get("enabled") != Some(&Value::Bool(false)),
+            client_id: text("clientId"),
+            authentication: match text("clientAuthenticationMethod").as_str() {
+                "CLIENT_SECRET_BASIC" => Method::Basic,
+                "PRIVATE_KEY_JWT" => Method::PrivateKeyJwt,
+                "NONE" => Method::None,
+                _ => Method::Post,
+            },
+            assertion_life: stored.get("privateKeyJwtExpTime").and_then(Value::as_u64).unwrap_or(600),
+            id_claim: or(text("authenticationIdKey"), "sub"),
+            well_known: text("wellKnownEndpoint"),
+            issuer: text("issuer"),
+            issuer_is_pattern: text("issuerComparisonCheckType") == "REGEX",
+            authorization_endpoint: text("authorizationEndpoint"),
+            token_endpoint: text("tokenEndpoint"),
+            user_info_endpoint: text("userInfoEndpoint"),
+            introspection_endpoint: text("introspectEndpoint"),
+            jwks_uri: text("jwksUriEndpoint"),
+            redirect_uri: text("redirectURI"),
+            after_form_post: text("redirectAfterFormPostURI"),
+            posts: text("responseMode") == "FORM_POST",
+            scopes: list("scopes"),
+            scope_delimiter: or(text("scopeDelimiter"), " "),
+            challenge: match text("pkceMethod").as_str() {
+                "NONE" => None,
+                "PLAIN" => Some(Challenge::Plain),
+                _ => Some(Challenge::S256),
+            },
+            acr_values: list("acrValues"),
+            claims: text("claims"),
+            transform: text("transform"),
+            look: stored.get("uiConfig").and_then(Value::as_object).cloned().unwrap_or_default(),
+        }
+    }
+
+    /// Whether an ID token is expected.
+    pub fn is_openid(&self) -> bool {
+        self.scopes.iter().any(|scope| scope == "openid")
+    }
+
+    /// Returns the script that turns the provider's claims into those that all providers have in common.
+    pub fn transform(&self) -> Option<&str> {
+        Some(self.transform.as_str()).filter(|script| !script.is_empty() && *script != EMPTY)
+    }
+
+    /// Whether `iss` is the configured issuer.
+    pub fn is_issuer(&self, configured: &str, iss: &str) -> bool {
+        match self.issuer_is_pattern {
+            true => Regex::new(&format!("^(?:{configured})$")).is_ok_and(|pattern| pattern.is_match(iss)),
+            false => configured == iss,
+        }
+    }
+
+    /// Returns the address to which the browser goes.
+    pub(super) fn address(&self, mut endpoint: Url, request: &Request, has_issuer: bool) -> String {
+        {
+            let mut query = endpoint.query_pairs_mut();
+            query
+                .append_pair("response_type", "code")
+                .append_pair("client_id", &self.client_id)
+                .append_pair("redirect_uri", &request.redirect_uri)
+                .append_pair("state", &request.state);
+            if !self.scopes.is_empty() {
+                query.append_pair("scope", &self.scopes.join(&self.scope_delimiter));
+            }
+            if has_issuer || self.is_openid() {
+                query.append_pair("nonce", &request.nonce);
+            }
+            match self.challenge {
+                None => {}
+                Some(Challenge::Plain) => {
+                    query
+                        .append_pair("code_challenge", &request.verifier)
+                        .append_pair("code_challenge_method", "plain");
+                }
+                Some(Challenge::S256) => {
+                    let challenge = URL_SAFE_NO_PAD.encode(secrets::s256(&request.verifier).0);
+                    query.append_pair("code_challenge", &challenge).append_pair("code_challenge_method", "S256");
+                }
+            }
+            let acr_values = self.acr_values.join(" ");
+            let mode = if self.posts { "form_post" } else { "" };
+            for (name, value) in [("acr_values", &*acr_values), ("claims", &*self.claims), ("response_mode", mode)] {
+                if !value.is_empty() {
+                    query.append_pair(name, value);
+                }
+            }
+        }
+        endpoint.into()
+    }
+
+    /// Returns the id that the provider has given to somebody.
+    ///
+    /// # Errors
+    /// If there is none, or if it could belong to somebody else tomorrow.
+    pub(super) fn subject(&self, claims: &Map<String, Value>) -> Result<String, NoProfile> {
+        let text = |name: &str| match claims.get(name) {
+            Some(Value::String(text)) if !text.is_empty() && text.len() <= 255 => Some(text.clone()),
+            // Others are rounded, and could be those of several people.
+            Some(Value::Number(number)) => number.as_u64().map(|number| number.to_string()),
+            _ => None,
+        };
+        let key = self.id_claim.as_str();
+        let is_verified = claims.get("email_verified").is_some_and(|said| *said == true || *said == "true");
+        if key == "email" && !is_verified {
+            return Err(NoProfile::of("it has not verified the address that is its authenticationIdKey"));
+        }
+        let found = match key {
+            // Exports name one also for providers that only have the other.
+            "id" | "sub" => text(key).or_else(|| text("sub")).or_else(|| text("id")),
+            key => text(key),
+        };
+        found.ok_or_else(|| NoProfile::of(format!("its profile has no {key}, which is its authenticationIdKey")))
+    }
+}

@@ -1,0 +1,9 @@
+//! Basics that all server crates share: text, clock and random numbers, secrets, logs and metrics.
+//!
+//! This crate knows nothing of tokens or realms.
+
+pub mod exit;
+pub mod host;
+pub mod secret;
+pub mod telemetry;
+pub mod text;

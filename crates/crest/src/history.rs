@@ -1,0 +1,103 @@
+//! `_action=history`: earlier versions of a resource that is [versioned](crate::Resource::versioned). AM has no such API.
+//!
+//! A version is the result of a read before the change, so it has no secrets (G5). It is written in the same log entry as
+//! the change, and deleted with the resource. To go back, callers PUT its content: that is checked like any other change,
+//! and fences never move backwards (G3).
+
+use crate::{Call, Object, Served};
+use actix_web::HttpMessage;
+use quorate_app::{
+    app::{delete, put},
+    state::history::{self, EarlierVersion},
+};
+use quorate_raft::{DocumentKey, Precondition, Write, documents::Change};
+use serde_json::{Value, json};
+
+/// Name of the action.
+pub const ACTION: &str = "history";
+
+/// Attributes that have no history: every version shows their current value. Otherwise going back could enable a
+/// disabled client, or trust a withdrawn key again.
+const ALWAYS_CURRENT: &[&str] = &[
+    "agentgroup",
+    "clientJwtPublicKey",
+    "clientType",
+    "formerSecretLifetime",
+    "hashSalt",
+    "idTokenPublicEncryptionKey",
+    "jwkSet",
+    "jwksUri",
+    "mTLSSubjectDN",
+    "mTLSTrustedCert",
+    "publicKeyLocation",
+    "status",
+    "tls_client_auth_san_dns",
+    "tls_client_auth_san_email",
+    "tls_client_auth_san_ip",
+    "tls_client_auth_san_uri",
+    "tokenEndpointAuthMethod",
+];
+
+/// Resource as it was before the change that a request is making.
+struct Before(DocumentKey, Object);
+
+/// Replaces the attributes without history by those of `current`, at the top and in sections.
+fn with_current(content: &mut Object, current: &Value) {
+    for name in ALWAYS_CURRENT {
+        match current.get(*name) {
+            Some(value) => content.insert((*name).to_owned(), value.clone()),
+            None => content.remove(*name),
+        };
+    }
+    for (name, value) in content.iter_mut() {
+        if let Some(section) = value.as_object_mut().filter(|_| name.ends_with("Config") || name == "defaults") {
+            with_current(section, &current[name.as_str()]);
+        }
+    }
+}
+
+/// Reads a resource that is about to be changed, for [`amend`].
+pub(super) async fn note(resource: &dyn Served, call: &Call<'_>, id: &str) {
+    let Some(key) = resource.versioned(call.realm, id) else { return };
+    if let Ok(item) = resource.read(call, id).await {
+        call.request.extensions_mut().insert(Before(key, item.content));
+    }
+}
+
+/// Adds the writes that keep the histories of the written documents up to date.
+pub(super) fn amend(call: &Call<'_>, writes: &mut Vec<Write>) {
+    let (views, extensions) = (call.app.views(), call.request.extensions());
+    let following = |write: &Write| -> Option<Write> {
+        let key = history::key(&write.key);
+        match &write.change {
+            Change::Keep | Change::Unpack => None,
+            Change::Delete => views.entry(&key).map(|_| delete(key.clone(), Precondition::Any)),
+            Change::Put { body, .. } => {
+                let mut content = extensions.get::<Before>().filter(|before| before.0 == write.key)?.1.clone();
+                if views.entry(&write.key).is_some_and(|entry| entry.document.body == *body) {
+                    return None;
+                }
+                with_current(&mut content, &Value::Null);
+                let replaced_by = call.caller?.session.data.universal_id.to_string();
+                let version = EarlierVersion { replaced_at: views.now().unix_secs(), replaced_by, content };
+                Some(put(key, Precondition::Any, &history::extended(views, &write.key, version)?, Vec::new(), false))
+            }
+        }
+    };
+    let more: Vec<Write> = writes.iter().filter_map(following).collect();
+    writes.extend(more);
+}
+
+/// Returns the result of the action.
+pub(super) fn list(call: &Call<'_>, key: &DocumentKey, mut current: Value) -> Value {
+    // Scripts are read without a revision, but accept that of their document.
+    if current["_rev"].is_null() {
+        let revision = call.app.views().entry(key).map_or(0, |entry| entry.document.revision.0);
+        current["_rev"] = Value::String(revision.to_string());
+    }
+    let mut versions = history::read(call.app.views(), key);
+    for version in &mut versions {
+        with_current(&mut version.content, &current);
+    }
+    json!({"current": current, "result": versions})
+}

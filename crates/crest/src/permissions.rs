@@ -1,0 +1,65 @@
+//! Permissions of requests: which right an operation needs, and whether the caller has it.
+
+use crate::{Call, Error, Verb};
+use quorate_app::{
+    identity::caller::Role,
+    state::privileges::{Endpoint, Right},
+};
+
+/// Returns the right that `verb` needs at `endpoint`; `None` for an action without a known right.
+pub fn required_right(endpoint: Endpoint, verb: &Verb) -> Option<Right> {
+    Some(match verb {
+        Verb::Read(_) | Verb::Query(_) => Right::Read,
+        Verb::Action(name, _) => return right_for_action(endpoint, name),
+        _ => Right::Modify,
+    })
+}
+
+fn right_for_action(endpoint: Endpoint, name: &str) -> Option<Right> {
+    Some(match (endpoint, name) {
+        (Endpoint::Policies, "evaluate" | "evaluateTree") => Right::Evaluate,
+        (Endpoint::Policies, "check" | "explain" | "explainExchange" | "whatif") => Right::Explain,
+        (Endpoint::SessionProperties, "getProperty" | "getPropertyNames" | "setProperty" | "deleteProperty") => {
+            Right::Modify
+        }
+        (
+            Endpoint::Users,
+            "setGroups" | "updateMemberships" | "changePassword" | "unassignServices" | "reset" | "unlock",
+        ) => Right::Modify,
+        (Endpoint::Configuration, "setDescription" | "changestatus" | "restart" | "rotate" | "test") => Right::Modify,
+        (Endpoint::Configuration, "rotations" | "check") | (Endpoint::Users, "lockout") => Right::Read,
+        (_, "copy" | "move" | "clone") => Right::Modify,
+        (
+            _,
+            "schema" | "validate" | "template" | "getAllTypes" | "getCreatableTypes" | "getType" | "nextdescendents"
+            | "listOutputs",
+        ) => Right::Read,
+        _ => return None,
+    })
+}
+
+impl Call<'_> {
+    /// Checks that the caller may use `verb` at `endpoint` in the realm of the request.
+    ///
+    /// # Errors
+    /// 401 without a session; 403 without the privilege, or for an action that no privilege covers.
+    pub fn permits(&self, endpoint: Endpoint, verb: &Verb) -> Result<(), Error> {
+        let caller = self.signed_in()?;
+        match required_right(endpoint, verb) {
+            Some(right) if caller.may(endpoint, right, self.realm) => Ok(()),
+            Some(_) => Err(Error::insufficient_privileges()),
+            // The resource itself decides whether it supports the action.
+            None if caller.role == Role::Administrator && !endpoint.knows_every_action() => Ok(()),
+            None if endpoint.knows_every_action() || caller.administers(self.realm) => Err(unmapped(verb)),
+            None => Err(Error::insufficient_privileges()),
+        }
+    }
+}
+
+fn unmapped(verb: &Verb) -> Error {
+    let name: String = match verb {
+        Verb::Action(name, _) => name.chars().take(256).collect(),
+        _ => String::new(),
+    };
+    Error::new(403, format!("No privilege mapping for requested action {name}"))
+}

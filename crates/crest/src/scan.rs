@@ -1,0 +1,405 @@
+//! Queries over stored documents, without copying them. Filters by id use a lookup, filters by the beginning of an id
+//! use a range. Other filters read the stored [`Members`](quorate_app::state::views::Members). Sorting keeps only the results
+//! up to the end of the page, and only the results on the page become an [`Item`].
+//!
+//! | rule                                                                     | implemented in           |
+//! |--------------------------------------------------------------------------|--------------------------|
+//! | strings are case-insensitive, including ids; rows are sorted accordingly | `Span`                   |
+//! | evaluation of filters                                                    | `Test`                   |
+//! | `_queryId` of identities is a pattern for ids                            | [`Rows::takes_patterns`] |
+//! | sort, then skip, then take; missing values come first                    | [`Query::scan`], `Least` |
+//!
+//! A resource implements [`Rows`] to map stored documents to its representation. It calls [`Query::search`] with
+//! [`AppState::rows`](quorate_app::app::AppState::rows). Searches of many rows run on a separate thread.
+
+mod compiled;
+mod least;
+
+use crate::{
+    Error, Item, Items, Listing, Query, Totals,
+    cookie::{Key, Position},
+    filter::{Assertion, Filter, Operator},
+    pointer::{Names, Pointer},
+    query::{Select, wildcard},
+};
+use compiled::{ComparedValue, Test, place};
+use least::Least;
+use quorate_app::state::views::{Ordered, Row, Scalar, Values};
+use serde_json::Value;
+use std::{borrow::Cow, cmp::Ordering, iter};
+use tokio::sync::Semaphore;
+
+/// Largest number of rows to search on the thread of an HTTP worker; this takes a few hundred microseconds.
+const FEW: usize = 2_000;
+
+/// Limits concurrent long searches; others wait.
+static LONG_SEARCHES: Semaphore = Semaphore::const_new(2);
+
+/// Runs slow work on a separate thread, so that it does not block other requests.
+///
+/// # Errors
+/// 500 if `work` panics.
+pub async fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Error> {
+    let turn = LONG_SEARCHES.acquire().await;
+    let done = tokio::task::spawn_blocking(move || {
+        let _turn = turn; // until the work is done, even if nobody waits for it any more
+        work()
+    });
+    done.await.map_err(|_| Error::plain(500))
+}
+
+/// Returns at most `most` rows whose stored member `name` is `text`, or has it among its values. Letter case is ignored.
+///
+/// # Errors
+/// 500 if the search panics.
+pub async fn with_text(rows: Ordered, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
+    let wanted = ComparedValue::Text(&Operator::Equal, text.to_lowercase());
+    with_member(rows, name, most, move |mut values| wanted.fits(&mut values)).await
+}
+
+/// As [`with_text`], for values in which letter case counts.
+///
+/// # Errors
+/// 500 if the search panics.
+pub async fn with_exactly(rows: Ordered, name: &str, text: &str, most: usize) -> Result<Vec<Row>, Error> {
+    let text = text.as_bytes().to_vec();
+    let is_it = move |value: Scalar<'_>| match value {
+        Scalar::Ascii(value) | Scalar::Text { whole: value, .. } => value == text,
+        Scalar::Other | Scalar::Bool(_) | Scalar::Number(_) => false,
+    };
+    with_member(rows, name, most, move |mut values| values.any(&is_it)).await
+}
+
+async fn with_member(
+    rows: Ordered,
+    name: &str,
+    most: usize,
+    fits: impl Fn(Values<'_>) -> bool + Send + 'static,
+) -> Result<Vec<Row>, Error> {
+    let (name, is_long) = (name.to_owned(), rows.len() > FEW);
+    let search = move || {
+        let fits = |row: &&Row| row.members().get(&name).is_some_and(&fits);
+        rows.iter().filter(fits).take(most).cloned().collect::<Vec<_>>()
+    };
+    if is_long { aside(search).await } else { Ok(search()) }
+}
+
+/// Location of a member, which is the same for all rows. It is determined once per query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place<'m> {
+    /// In the document under this name, ignoring case; shown as it is stored.
+    Stored(&'m str),
+    /// Not shown, so callers must not be able to search for it.
+    Nowhere,
+    /// Computed by [`Rows::member`].
+    Made,
+}
+
+/// Maps stored documents to the representation that callers see. A clone is kept with the results, and renders them
+/// when the response is written.
+pub trait Rows: Clone + Send + Sync + 'static {
+    /// Whether `member` is another name of the id, ignoring case. `_id` always is one.
+    fn is_id(&self, member: &str) -> bool;
+
+    /// Whether `_queryId` is a pattern for ids.
+    fn takes_patterns(&self) -> bool {
+        false
+    }
+
+    /// Whether a row belongs to this resource.
+    fn has(&self, _: &Row) -> bool {
+        true
+    }
+
+    /// Returns the location of `member`. For any location except [`Place::Made`], rows are compared without calling
+    /// [`member`](Self::member), which must give the same result.
+    fn place<'m>(&self, _: &'m str) -> Place<'m> {
+        Place::Made
+    }
+
+    /// Returns the value that [`item`](Self::item) would show as `member`, borrowed if it is stored in that form.
+    /// Returns `None` for members that are not shown: callers must not be able to search for them.
+    fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>>;
+
+    /// Returns the representation of a row.
+    fn item(&self, row: &Row) -> Item;
+}
+
+/// Range of lower-case ids, from `from` (inclusive) to `to` (exclusive).
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Span {
+    from: String,
+    /// `None` for a range without end.
+    to: Option<String>,
+}
+
+impl Span {
+    fn all() -> Self {
+        Self { from: String::new(), to: None }
+    }
+
+    fn one(id: &str) -> Self {
+        let from = id.to_lowercase();
+        Self { to: Some(format!("{from}\0")), from }
+    }
+
+    fn beginning(head: &str) -> Self {
+        let from = head.to_lowercase();
+        // Greater than all ids with this prefix, because no character is greater than the last.
+        Self { to: (!from.is_empty()).then(|| format!("{from}{}", char::MAX)), from }
+    }
+
+    fn holds(&self, row: &Row) -> bool {
+        self.to.as_deref().is_none_or(|to| *row.folded < *to)
+    }
+}
+
+/// Returns the ranges of rows that `filter` can select, in order and without overlaps.
+fn spans(filter: &Filter, of: &impl Rows) -> Vec<Span> {
+    let mut spans = bounds(filter, of).unwrap_or_else(|| vec![Span::all()]);
+    spans.sort_unstable();
+    let mut apart: Vec<Span> = Vec::with_capacity(spans.len());
+    for span in spans {
+        match apart.last_mut() {
+            Some(last) if last.to.as_ref().is_none_or(|to| span.from < *to) => {
+                last.to = match (last.to.take(), span.to) {
+                    (Some(a), Some(b)) => Some(a.max(b)),
+                    _ => None,
+                };
+            }
+            _ => apart.push(span),
+        }
+    }
+    apart
+}
+
+/// Returns ranges that contain all rows for `filter`; `None` if any row may match.
+fn bounds(filter: &Filter, of: &impl Rows) -> Option<Vec<Span>> {
+    match filter {
+        Filter::Literal(false) => Some(Vec::new()),
+        Filter::Compare(pointer, operator, Assertion::Text(text)) => {
+            let [member] = pointer.elements() else {
+                return None;
+            };
+            let id = member == "_id" || of.is_id(member);
+            match operator {
+                Operator::Equal if id => Some(vec![Span::one(text)]),
+                Operator::StartsWith if id && !text.is_empty() => Some(vec![Span::beginning(text)]),
+                _ => None,
+            }
+        }
+        // One part that limits the range is enough. Takes the best one: exact ids before prefixes.
+        Filter::And(parts) => parts.iter().filter_map(|part| bounds(part, of)).min_by_key(|spans| {
+            spans
+                .iter()
+                .map(|span| if span.to.as_ref().is_some_and(|to| to.ends_with('\0')) { 1 } else { 1000 })
+                .sum::<usize>()
+        }),
+        Filter::Or(parts) => parts
+            .iter()
+            .map(|part| bounds(part, of))
+            .collect::<Option<Vec<_>>>()
+            .map(|spans| spans.into_iter().flatten().collect()),
+        Filter::Literal(true) | Filter::Compare(..) | Filter::Present(_) | Filter::Not(_) => None,
+    }
+}
+
+/// Returns the value at `pointer` in a row.
+fn find<'r>(row: &'r Row, pointer: &Pointer, of: &impl Rows) -> Option<Cow<'r, Value>> {
+    let (member, rest) = pointer.elements().split_first()?;
+    let value = of.member(row, member)?;
+    if rest.is_empty() {
+        return Some(value);
+    }
+    let rest = Pointer::of(rest.iter().cloned());
+    match value {
+        Cow::Borrowed(value) => rest.resolve(value, Names::AnyCase).map(Cow::Borrowed),
+        Cow::Owned(value) => rest.resolve(&value, Names::AnyCase).cloned().map(Cow::Owned),
+    }
+}
+
+/// Sort key of a row.
+type RowKey<'r> = Key<Cow<'r, [u8]>>;
+
+/// Matching row with its sort keys. Most queries have one sort key, which then needs no allocation.
+struct Keyed<'r> {
+    first: RowKey<'r>,
+    others: Vec<RowKey<'r>>,
+    row: &'r Row,
+}
+
+impl<'r> Keyed<'r> {
+    fn keys(&self) -> impl Iterator<Item = &RowKey<'r>> {
+        iter::once(&self.first).chain(&self.others)
+    }
+}
+
+/// Sort key, prepared for many rows.
+enum PreparedSortKey<'q> {
+    Stored(&'q str),
+    Nowhere,
+    Made(&'q Pointer),
+}
+
+impl<'q> PreparedSortKey<'q> {
+    fn of(pointer: &'q Pointer, of: &impl Rows) -> Self {
+        match place(pointer, of) {
+            Some(Place::Stored(name)) => Self::Stored(name),
+            Some(Place::Made) => Self::Made(pointer),
+            // The whole document cannot be used for sorting.
+            Some(Place::Nowhere) | None => Self::Nowhere,
+        }
+    }
+
+    /// Returns the key of a row, shortened if a cookie will contain it.
+    fn key<'r>(&self, row: &'r Row, of: &impl Rows, bounded: bool) -> RowKey<'r> {
+        match self {
+            Self::Nowhere => Key::Missing,
+            Self::Stored(name) => {
+                let key: fn(_) -> RowKey<'r> = if bounded { Key::short_of_values } else { Key::of_values };
+                key(row.members().get(name))
+            }
+            Self::Made(pointer) => {
+                let key: fn(_) -> Key = if bounded { Key::short } else { Key::of };
+                key(find(row, pointer, of).as_deref()).into()
+            }
+        }
+    }
+}
+
+impl Query {
+    /// Runs the query on `rows`, which `of` maps to resources, without blocking other requests.
+    ///
+    /// # Errors
+    /// 501 if the resource does not support the query.
+    pub async fn search(&self, rows: Ordered, of: impl Rows, totals: Totals) -> Result<Listing, Error> {
+        if !self.is_long(&rows, &of) {
+            return self.scan(&rows, &of, totals);
+        }
+        let query = self.clone();
+        aside(move || query.scan(&rows, &of, totals)).await?
+    }
+
+    /// Whether more than [`FEW`] rows have to be checked.
+    fn is_long(&self, rows: &Ordered, of: &impl Rows) -> bool {
+        let is_long = |span: &Span| rows.since(&span.from).nth(FEW).is_some_and(|row| span.holds(row));
+        rows.len() > FEW
+            && match &self.select {
+                Select::Filter(filter) => spans(filter, of).iter().any(is_long),
+                Select::Id(_) | Select::Expression(_) => true,
+            }
+    }
+
+    /// Runs the query on the current thread; see [`search`](Self::search).
+    ///
+    /// # Errors
+    /// 501 if the resource does not support the query.
+    pub fn scan(&self, rows: &Ordered, of: &impl Rows, totals: Totals) -> Result<Listing, Error> {
+        self.scan_counting(rows, of, totals, &mut 0)
+    }
+
+    /// As [`scan`](Self::scan); adds the number of checked rows to `touched`.
+    fn scan_counting(
+        &self,
+        rows: &Ordered,
+        of: &impl Rows,
+        totals: Totals,
+        touched: &mut usize,
+    ) -> Result<Listing, Error> {
+        self.check_paging(totals)?;
+        let everything = Filter::Literal(true);
+        let (filter, pattern) = match &self.select {
+            Select::Filter(filter) => (filter, None),
+            Select::Id(pattern) if of.takes_patterns() => (&everything, Some(pattern.to_lowercase())),
+            Select::Id(_) | Select::Expression(_) => return Err(Error::no_query("null")),
+        };
+        let spans = match pattern.as_deref() {
+            None => spans(filter, of),
+            Some(pattern) => match pattern.split_once('*') {
+                Some((head, _)) => vec![Span::beginning(head)],
+                None if pattern.is_empty() => vec![Span::all()],
+                None => vec![Span::one(pattern)],
+            },
+        };
+        let test = Test::of(filter, of);
+        let selected = |row: &&Row| {
+            let fits = match pattern.as_deref() {
+                Some(pattern) => pattern.is_empty() || wildcard(pattern, &row.folded),
+                None => test.passes(row, of),
+            };
+            fits && of.has(row)
+        };
+        let visited = spans.iter().flat_map(|span| rows.since(&span.from).take_while(|row| span.holds(row)));
+        let matches = visited.inspect(|_| *touched += 1).filter(selected);
+        let (from, most) = match self.page_size {
+            0 => (0, usize::MAX),
+            size => (self.offset, size),
+        };
+        let has_cookies = self.has_cookies(totals);
+        if self.sort.is_empty() {
+            // Rows are ordered by id, so the id is the position.
+            let after = if has_cookies { self.after()?.map(|position| place_of(&position.id)) } else { None };
+            let (mut count, mut following) = (0, 0);
+            let mut page: Vec<&Row> = Vec::new();
+            for row in matches {
+                count += 1;
+                if after.as_ref().is_some_and(|after| (&*row.folded, &*row.id) <= (after.0.as_str(), after.1)) {
+                    continue;
+                }
+                if following >= from && page.len() < most {
+                    page.push(row);
+                }
+                following += 1;
+            }
+            let more = has_cookies && following.saturating_sub(from) > page.len();
+            let next = page.last().filter(|_| more).map(|row| Position { keys: Vec::new(), id: row.id.to_string() });
+            return Ok(self.listing(shown(page, of), next, count, totals));
+        }
+        let mut by = self.sort.iter().map(|key| PreparedSortKey::of(&key.pointer, of));
+        let (lead, others) = (by.next().unwrap_or(PreparedSortKey::Nowhere), by.collect::<Vec<_>>());
+        let after = if has_cookies { self.after()? } else { None };
+        let after = after.map(|position| {
+            let keys: Vec<RowKey<'_>> = position.keys.iter().cloned().map(Key::into).collect();
+            (keys, place_of(&position.id))
+        });
+        // Each row has a unique id. With the id as last criterion the order is total, so the sort need not be stable.
+        let order = |a: &Keyed<'_>, b: &Keyed<'_>| {
+            self.order(a.keys(), b.keys()).then_with(|| (&a.row.folded, &a.row.id).cmp(&(&b.row.folded, &b.row.id)))
+        };
+        let end = from.saturating_add(most);
+        let (mut count, mut following) = (0, 0_usize);
+        let mut least = Least::new(end, order);
+        for row in matches {
+            count += 1;
+            let key = |by: &PreparedSortKey<'_>| by.key(row, of, has_cookies);
+            let keyed = Keyed { first: key(&lead), others: others.iter().map(key).collect(), row };
+            if let Some((keys, (folded, id))) = &after {
+                let order = self.order(keyed.keys(), keys);
+                if order.then_with(|| (&*row.folded, &*row.id).cmp(&(folded.as_str(), id))) != Ordering::Greater {
+                    continue;
+                }
+            }
+            following += 1;
+            least.offer(keyed);
+        }
+        let page = least.into_sorted(from);
+        let last = page.last().filter(|_| has_cookies && end < following);
+        let next =
+            last.map(|last| Position { keys: last.keys().map(Key::to_owned).collect(), id: last.row.id.to_string() });
+        Ok(self.listing(shown(page.into_iter().map(|keyed| keyed.row), of), next, count, totals))
+    }
+}
+
+/// Returns rows that become resources when the response is written.
+fn shown<'r>(rows: impl IntoIterator<Item = &'r Row>, of: &impl Rows) -> Items {
+    let of = of.clone();
+    Items::stored(rows.into_iter().cloned().collect(), move |row| of.item(row))
+}
+
+/// Returns the sort position of a row with this id.
+fn place_of(id: &str) -> (String, &str) {
+    (id.to_lowercase(), id)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,509 @@
+//! Passwords and client secrets chosen by people: argon2id hashes, computed on separate threads behind a bounded queue,
+//! so that no HTTP worker is blocked.
+//!
+//! A client secret is verified with argon2id only once. Then a keyed digest of it is cached in memory, together with
+//! the revision of the client's document, which avoids the slow hash for every token. User passwords are always
+//! verified with argon2id.
+
+use crate::{password_schemes, secrets};
+use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version, password_hash::phc::PasswordHash};
+use aws_lc_rs::hmac;
+use futures_util::{
+    FutureExt,
+    future::{BoxFuture, Shared, WeakShared},
+};
+use quorate_base::{host, telemetry::trace, text::spelling};
+use quorate_raft::{DocumentKey, Seq};
+use std::{
+    collections::{HashMap, HashSet},
+    io,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        mpsc::{Receiver, SyncSender, TrySendError, sync_channel},
+    },
+    thread,
+};
+use tokio::sync::oneshot;
+use zeroize::Zeroizing;
+
+/// Maximum length of a password or secret, in bytes. The time for hashing grows with the length.
+pub const MAX_PASSWORD_BYTES: usize = 1024;
+
+/// Minimum length of a password that a person chooses, in characters.
+pub const MIN_PASSWORD: usize = 8;
+
+/// Maximum number of waiting verifications; further ones are rejected.
+const QUEUE: usize = 256;
+
+/// Maximum cost of an imported hash: KiB of memory, passes, lanes. With more expensive hashes, a few logins could block
+/// all password threads.
+const MOST_ENCODED: (u32, u32, u32) = (64 * 1024, 8, 4);
+
+/// OWASP's second recommended setting for argon2id: 19 MiB, two passes, one lane. Unit tests use less memory, because
+/// they hash thousands of passwords.
+const MEMORY_KIB: u32 = if cfg!(test) { 256 } else { 19 * 1024 };
+const PASSES: u32 = 2;
+
+/// Maximum number of secrets from files whose hashes are remembered as fitting.
+const MAX_COMPARED: usize = 1 << 16;
+
+enum Job {
+    Hash(Zeroizing<String>, oneshot::Sender<Option<String>>),
+    Verify { verifier: String, password: Zeroizing<String>, answer: oneshot::Sender<bool> },
+}
+
+/// Check of a client secret: document, its revision, keyed digest of the secret.
+type Check = (DocumentKey, Seq, [u8; 32]);
+
+/// Digests of the secrets that were verified for a revision of a document.
+type Verified = (Seq, [Option<[u8; 32]>; 2]);
+
+/// The queue of the threads that hash passwords is full. A retry can succeed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("too many requests in flight")]
+pub struct Overloaded;
+
+/// Check in progress, shared by all requests with the same secret.
+type Checking = Shared<BoxFuture<'static, Result<bool, Overloaded>>>;
+type WeakChecking = WeakShared<BoxFuture<'static, Result<bool, Overloaded>>>;
+
+/// Handling of an argon2id hash that is sent instead of a password (`compat.pre_encoded_passwords`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encoded {
+    /// Rejected, like the hashes of all other schemes.
+    Plain,
+    /// Stored unchanged, so that users can be migrated with the hashes of their passwords.
+    Kept,
+}
+
+/// Reason why a new password or secret was not accepted.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotAccepted {
+    /// The value is the hash of a password, in this scheme.
+    #[error("The value is a password hash of the scheme {0}, which is not supported: send the password itself")]
+    Hash(String),
+    /// The value is an argon2id hash that cannot be stored here.
+    #[error(
+        "The value is a password hash of the scheme argon2id: send the password itself. Administrators can set such a \
+         hash for users only, with compat.pre_encoded_passwords, and up to m={}, t={}, p={}",
+        MOST_ENCODED.0, MOST_ENCODED.1, MOST_ENCODED.2
+    )]
+    Argon2id,
+    /// The value cannot be hashed now.
+    #[error(transparent)]
+    Overloaded(#[from] Overloaded),
+}
+
+/// Rejects a hash that is sent in place of a new password or secret.
+fn check_not_hashed(password: &str) -> Result<(), NotAccepted> {
+    match password_schemes::of(password) {
+        None => Ok(()),
+        Some(scheme) if scheme == "$argon2id$" => Err(NotAccepted::Argon2id),
+        Some(scheme) => Err(NotAccepted::Hash(scheme)),
+    }
+}
+
+/// Thread pool for hashing, with the cache of verified client secrets.
+pub struct Passwords {
+    encoded: Encoded,
+    jobs: SyncSender<Job>,
+    key: hmac::Key,
+    verified: papaya::HashMap<DocumentKey, Verified>,
+    checking: Mutex<HashMap<Check, WeakChecking>>,
+    /// Hash to verify for unknown accounts, so that the response takes the same time.
+    decoy: String,
+    /// Keyed digests of secrets from files, each with the hash that it fits.
+    compared: Arc<Mutex<HashSet<[u8; 32]>>>,
+    /// In a trial of files: the node's own threads, and whether they also hash new secrets.
+    of_files: Option<(SyncSender<Job>, NewSecrets)>,
+}
+
+/// Handling of new secrets in a trial of files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NewSecrets {
+    /// Not stored.
+    Dropped,
+    /// Hashed as usual, because the trial may be committed.
+    Hashed,
+}
+
+fn argon2() -> Argon2<'static> {
+    // The parameters are constants within argon2's limits. The default (19 MiB, 2, 1) is the same setting.
+    let params = Params::new(MEMORY_KIB, PASSES, 1, None).unwrap_or_default();
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+}
+
+/// Whether a password or secret has an allowed length.
+pub fn is_secret(secret: &str) -> bool {
+    !secret.is_empty() && secret.len() <= MAX_PASSWORD_BYTES
+}
+
+/// Whether a new password of a person is long enough.
+pub fn is_long_enough(password: &str) -> bool {
+    spelling::password(password).chars().count() >= MIN_PASSWORD
+}
+
+/// Hashes `password` as a PHC string. Slow: do not call it on a thread that serves requests.
+pub fn hash_now(password: &str) -> Option<String> {
+    let salt = host::random::<16>();
+    let password = spelling::password(password);
+    argon2().hash_password_with_salt(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
+}
+
+fn verify_now(verifier: &str, password: &str) -> bool {
+    let Ok(parsed) = PasswordHash::new(verifier) else { return false };
+    let fits = |password: &Zeroizing<String>| argon2().verify_password(password.as_bytes(), &parsed).is_ok();
+    spelling::passwords(password).iter().any(fits)
+}
+
+/// Whether `text` is a hash that `verify_now` can check at acceptable cost.
+pub fn is_verifier(text: &str) -> bool {
+    let Ok(parsed) = PasswordHash::new(text) else { return false };
+    let (memory, passes, lanes) = MOST_ENCODED;
+    let bearable = Params::try_from(&parsed)
+        .is_ok_and(|params| params.m_cost() <= memory && params.t_cost() <= passes && params.p_cost() <= lanes);
+    parsed.algorithm.as_str() == "argon2id" && parsed.salt.is_some() && parsed.hash.is_some() && bearable
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn work(jobs: &Mutex<Receiver<Job>>) {
+    loop {
+        // Releases the lock before the work starts, so that other threads can take jobs.
+        let job = lock(jobs).recv();
+        match job {
+            Ok(Job::Hash(password, answer)) => drop(answer.send(hash_now(&password))),
+            Ok(Job::Verify { verifier, password, answer }) => drop(answer.send(verify_now(&verifier, &password))),
+            Err(_) => return,
+        }
+    }
+}
+
+impl Passwords {
+    /// Starts `threads` worker threads.
+    ///
+    /// # Errors
+    /// If the operating system cannot start a thread.
+    pub fn start(threads: usize, encoded: Encoded) -> io::Result<Self> {
+        let (jobs, queue) = sync_channel(QUEUE);
+        let queue = Arc::new(Mutex::new(queue));
+        for n in 0..threads.max(1) {
+            let queue = queue.clone();
+            thread::Builder::new().name(format!("password-{n}")).spawn(move || work(&queue))?;
+        }
+        let decoy = hash_now("no account has this password").unwrap_or_default();
+        let key = hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>());
+        let (verified, checking, compared) = (papaya::HashMap::new(), Mutex::default(), Arc::default());
+        Ok(Self { encoded, jobs, key, verified, checking, decoy, compared, of_files: None })
+    }
+
+    /// Creates a service for trials: it stores no password and accepts none, so that trials cannot be used to guess
+    /// passwords.
+    ///
+    /// # Errors
+    /// Same as [`start`](Self::start).
+    pub fn blind(&self) -> io::Result<Self> {
+        let (jobs, queue) = sync_channel(QUEUE);
+        let nobodys = self.decoy.clone();
+        thread::Builder::new().name("password-trial".to_owned()).spawn(move || {
+            for job in queue {
+                match job {
+                    Job::Hash(_, answer) => drop(answer.send(Some(nobodys.clone()))),
+                    Job::Verify { answer, .. } => drop(answer.send(false)),
+                }
+            }
+        })?;
+        let (key, decoy) = (hmac::Key::new(hmac::HMAC_SHA256, &host::random::<32>()), self.decoy.clone());
+        Ok(Self {
+            encoded: self.encoded,
+            jobs,
+            key,
+            verified: papaya::HashMap::new(),
+            checking: Mutex::default(),
+            decoy,
+            compared: Arc::default(),
+            of_files: None,
+        })
+    }
+
+    /// Creates a service for trials of files. It accepts no password either, but it tells a write whether its secret is
+    /// [set already](Self::is_set_already).
+    ///
+    /// # Errors
+    /// Same as [`start`](Self::start).
+    pub fn for_files(&self, new: NewSecrets) -> io::Result<Self> {
+        let (key, compared, of_files) = (self.key.clone(), self.compared.clone(), Some((self.jobs.clone(), new)));
+        Ok(Self { key, compared, of_files, ..self.blind()? })
+    }
+
+    /// Whether a write in a trial of files sends the secret that `verifier` holds. Such a write keeps the verifier, and so
+    /// ends no session or token. Always false elsewhere.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn is_set_already(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Overloaded> {
+        let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
+        let is_brought = self.encoded == Encoded::Kept && secrets::equal(verifier.as_bytes(), secret.as_bytes());
+        if is_brought || password_schemes::of(secret).is_some() {
+            return Ok(is_brought);
+        }
+        if lock(&self.compared).contains(&self.digest(Some(verifier), secret)) {
+            return Ok(true);
+        }
+        let (answer, verified) = oneshot::channel();
+        let password = Zeroizing::new(secret.to_owned());
+        submit(threads, Job::Verify { verifier: verifier.to_owned(), password, answer })?;
+        let fits = verified.await.map_err(|_| Overloaded)?;
+        if fits {
+            self.remember(verifier, secret);
+        }
+        Ok(fits)
+    }
+
+    fn remember(&self, verifier: &str, secret: &str) {
+        let mut compared = lock(&self.compared);
+        if compared.len() >= MAX_COMPARED {
+            compared.clear();
+        }
+        compared.insert(self.digest(Some(verifier), secret));
+    }
+
+    /// Hashes a new password or secret as a PHC string. Every request that sets one comes here.
+    ///
+    /// # Errors
+    /// If `password` is a hash itself, or if the queue is full.
+    pub async fn hash(&self, password: &str) -> Result<String, NotAccepted> {
+        check_not_hashed(password)?;
+        Ok(self.hash_verbatim(password).await?)
+    }
+
+    /// Hashes a password from the node's own settings, whatever it looks like.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn hash_verbatim(&self, password: &str) -> Result<String, Overloaded> {
+        let (answer, hashed) = oneshot::channel();
+        let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
+        submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), answer))?;
+        let verifier = hashed.await.ok().flatten().ok_or(Overloaded)?;
+        if of_node.is_some() {
+            self.remember(&verifier, password);
+        }
+        Ok(verifier)
+    }
+
+    /// Returns the hash to store when an administrator sets a password: the hash of the password, or the text itself if
+    /// it is a hash and hashes are accepted. Passwords set by users themselves go through [`hash`](Self::hash).
+    ///
+    /// # Errors
+    /// Same as [`hash`](Self::hash).
+    pub async fn verifier(&self, password: &str) -> Result<String, NotAccepted> {
+        match self.encoded {
+            Encoded::Kept if is_verifier(password) => Ok(password.to_owned()),
+            Encoded::Kept | Encoded::Plain => self.hash(password).await,
+        }
+    }
+
+    /// Whether `password` matches `verifier`. Without a verifier (unknown account), the check takes the same time and
+    /// returns `false`.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn verify(&self, verifier: Option<&str>, password: &str) -> Result<bool, Overloaded> {
+        let _span = trace::Span::begin("check password", trace::Role::Internal);
+        let fits = self.start_verify(verifier, password)?.await?;
+        Ok(fits && verifier.is_some())
+    }
+
+    fn start_verify(
+        &self,
+        verifier: Option<&str>,
+        password: &str,
+    ) -> Result<impl Future<Output = Result<bool, Overloaded>> + Send + use<>, Overloaded> {
+        let (answer, verified) = oneshot::channel();
+        if password.len() > MAX_PASSWORD_BYTES {
+            let _ = answer.send(false); // read below
+        } else {
+            let password = Zeroizing::new(password.to_owned());
+            submit(&self.jobs, Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, answer })?;
+        }
+        Ok(verified.map(|fits| fits.map_err(|_| Overloaded)))
+    }
+
+    /// Like [`verify`](Self::verify), for a client secret in document `key` at `revision`. Caches success: a client can
+    /// have two secrets.
+    ///
+    /// # Errors
+    /// [`Overloaded`] if the queue is full.
+    pub async fn verify_client(
+        &self,
+        key: &DocumentKey,
+        revision: Seq,
+        verifier: Option<&str>,
+        secret: &str,
+    ) -> Result<bool, Overloaded> {
+        let digest = self.digest(verifier, secret);
+        let known = self.verified.pin().get(key).filter(|(at, _)| *at == revision).map(|(_, known)| *known);
+        if known.into_iter().flatten().flatten().any(|known| secrets::equal(&known, &digest)) {
+            return Ok(verifier.is_some());
+        }
+        let _span = trace::Span::begin("check password", trace::Role::Internal);
+        let check = (key.clone(), revision, digest);
+        let fits = self.check(&check, verifier, secret)?.await?;
+        lock(&self.checking).remove(&check);
+        if fits && verifier.is_some() {
+            let other = known.and_then(|[last, _]| last);
+            self.verified.pin().insert(check.0, (revision, [Some(digest), other]));
+        }
+        Ok(fits && verifier.is_some())
+    }
+
+    /// Removes cached secrets of documents that were deleted or changed; `revision` returns the current revision of a
+    /// document. Outdated entries are never used, because the revision is compared, but they need memory.
+    pub fn forget(&self, revision: impl Fn(&DocumentKey) -> Option<Seq>) {
+        self.verified.pin().retain(|key, (at, _)| revision(key) == Some(*at));
+    }
+
+    /// Starts the slow check, or joins one in progress. After a restart, all connections of a busy client need it at
+    /// once.
+    fn check(&self, check: &Check, verifier: Option<&str>, secret: &str) -> Result<Checking, Overloaded> {
+        let mut checking = lock(&self.checking);
+        if let Some(under_way) = checking.get(check).and_then(WeakShared::upgrade) {
+            return Ok(under_way);
+        }
+        // Removes checks that no request waits for any more. There are at most as many as the queue holds.
+        checking.retain(|_, other| other.upgrade().is_some());
+        let answer = self.start_verify(verifier, secret)?;
+        let under_way = answer.boxed().shared();
+        checking.extend(under_way.downgrade().map(|weak| (check.clone(), weak)));
+        Ok(under_way)
+    }
+
+    /// Returns a hash of a secret together with the hash that it fits.
+    fn digest(&self, verifier: Option<&str>, secret: &str) -> [u8; 32] {
+        let mut context = hmac::Context::with_key(&self.key);
+        // A verifier has no zero byte.
+        for part in [verifier.unwrap_or_default().as_bytes(), &[0], secret.as_bytes()] {
+            context.update(part);
+        }
+        let mut digest = [0; 32];
+        digest.copy_from_slice(context.sign().as_ref());
+        digest
+    }
+}
+
+fn submit(threads: &SyncSender<Job>, job: Job) -> Result<(), Overloaded> {
+    threads.try_send(job).map_err(|error| match error {
+        TrySendError::Full(_) | TrySendError::Disconnected(_) => Overloaded,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures_util::future::join_all;
+    use quorate_raft::{Kind, RealmPath};
+
+    #[actix_web::test]
+    async fn a_password_fits_its_own_verifier_only() {
+        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let verifier = pool.hash("correct horse").await.expect("hashes");
+        assert!(verifier.starts_with("$argon2id$"));
+        assert_eq!(pool.verify(Some(&verifier), "correct horse").await, Ok(true));
+        assert_eq!(pool.verify(Some(&verifier), "wrong").await, Ok(false));
+        assert_eq!(pool.verify(None, "no account has this password").await, Ok(false));
+        assert_eq!(pool.verify(Some("not a verifier"), "x").await, Ok(false));
+        assert_eq!(pool.verify(Some(&verifier), &"x".repeat(MAX_PASSWORD_BYTES + 1)).await, Ok(false));
+    }
+
+    /// A password matches in every Unicode form, whichever form was hashed, also by older versions.
+    #[actix_web::test]
+    async fn a_password_fits_in_every_spelling() {
+        let pool = Passwords::start(1, Encoded::Kept).expect("threads");
+        let (one, two) = ("schl\u{fc}ssel", "schlu\u{308}ssel");
+        let raw = |password: &str| {
+            argon2().hash_password_with_salt(password.as_bytes(), b"0123456789abcdef").expect("hashes").to_string()
+        };
+        for verifier in [pool.hash(one).await, pool.hash(two).await, Ok(raw(one)), Ok(raw(two))] {
+            let verifier = verifier.expect("hashes");
+            for typed in [one, two] {
+                assert_eq!(pool.verify(Some(&verifier), typed).await, Ok(true), "{typed:?}");
+            }
+            assert_eq!(pool.verify(Some(&verifier), "schlussel").await, Ok(false));
+        }
+    }
+
+    #[actix_web::test]
+    async fn a_verifier_is_kept_where_that_is_allowed_and_is_rejected_elsewhere() {
+        let (plain, kept) = (Passwords::start(1, Encoded::Plain), Passwords::start(1, Encoded::Kept));
+        let (plain, kept) = (plain.expect("threads"), kept.expect("threads"));
+        let brought = plain.hash("correct horse").await.expect("hashes");
+        assert_eq!(kept.verifier(&brought).await.as_deref(), Ok(brought.as_str()));
+        assert_eq!(kept.verify(Some(&brought), "correct horse").await, Ok(true));
+        assert_eq!(plain.verifier(&brought).await, Err(NotAccepted::Argon2id));
+        assert_eq!(kept.hash(&brought).await, Err(NotAccepted::Argon2id), "users cannot set a hash");
+        // Too expensive to check, of another type, or incomplete.
+        for odd in [
+            brought.replace(&format!("m={MEMORY_KIB}"), "m=1048576"),
+            brought.replace("t=2", "t=1000"),
+            brought.replace("argon2id", "argon2i"),
+            "$argon2id$v=19$m=256,t=2,p=1$cXVvcmF0ZQ".to_owned(),
+            "{SSHA}x".to_owned(),
+        ] {
+            assert!(matches!(kept.verifier(&odd).await, Err(NotAccepted::Argon2id | NotAccepted::Hash(_))), "{odd}");
+        }
+    }
+
+    #[actix_web::test]
+    async fn a_remembered_secret_is_forgotten_with_the_revision() {
+        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
+        let (old, new) = (pool.hash("old").await.expect("hashes"), pool.hash("new").await.expect("hashes"));
+        assert_eq!(pool.verify_client(&key, Seq(1), Some(&old), "old").await, Ok(true));
+        assert_eq!(pool.verify_client(&key, Seq(1), Some(&old), "old").await, Ok(true));
+        assert_eq!(pool.verify_client(&key, Seq(1), Some(&old), "new").await, Ok(false));
+        assert_eq!(pool.verify_client(&key, Seq(2), Some(&new), "old").await, Ok(false));
+        assert_eq!(pool.verify_client(&key, Seq(2), Some(&new), "new").await, Ok(true));
+    }
+
+    #[actix_web::test]
+    async fn a_crowd_with_the_same_secret_is_hashed_once() {
+        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
+        let verifier = pool.hash("secret").await.expect("hashes");
+        // More checks than the queue could hold if each were a separate job.
+        let crowd = |secret: &'static str| {
+            let (pool, key, verifier) = (&pool, &key, &verifier);
+            join_all((0..2 * QUEUE).map(move |_| pool.verify_client(key, Seq(1), Some(verifier), secret)))
+        };
+        assert_eq!(crowd("wrong").await, vec![Ok(false); 2 * QUEUE]);
+        assert_eq!(crowd("secret").await, vec![Ok(true); 2 * QUEUE]);
+        assert!(lock(&pool.checking).is_empty(), "nothing is left behind");
+        let abandoned = pool.check(&(key, Seq(1), [0; 32]), Some(&verifier), "secret").map(drop);
+        assert_eq!(abandoned, Ok(()));
+        let nobody = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "nobody");
+        assert_eq!(pool.verify_client(&nobody, Seq(0), None, "secret").await, Ok(false));
+        assert!(lock(&pool.checking).is_empty(), "nor what everybody gave up");
+    }
+
+    /// G8: the size of the cache is limited by the existing documents.
+    #[actix_web::test]
+    async fn secrets_of_what_is_gone_are_forgotten() {
+        let pool = Passwords::start(1, Encoded::Plain).expect("threads");
+        let verifier = pool.hash("s3cret").await.expect("hashes");
+        let key = |id: &str| DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, id);
+        for id in ["kept", "changed", "gone"] {
+            assert_eq!(pool.verify_client(&key(id), Seq(1), Some(&verifier), "s3cret").await, Ok(true));
+        }
+        assert_eq!(pool.verified.pin().len(), 3);
+        pool.forget(|key| match &*key.id {
+            "kept" => Some(Seq(1)),
+            "changed" => Some(Seq(2)),
+            _ => None,
+        });
+        let left: Vec<DocumentKey> = pool.verified.pin().keys().cloned().collect();
+        assert_eq!(left, [key("kept")]);
+    }
+}

@@ -1,0 +1,470 @@
+//! Administrator's session on a running node, for commands that configure it over REST.
+//!
+//! The password is read from a file, from `QUORATE_ADMIN_PASSWORD`, or from the terminal. It is never a command line
+//! argument, which all users of the machine can read. The session ends together with the command.
+
+pub mod http;
+pub mod transport;
+
+use clap::Args;
+use http::{Http, Trust};
+use quorate_app::{
+    app::trial::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
+    state::principal::ADMINISTRATOR,
+};
+use quorate_authn::settings::ADMIN_SERVICE;
+use quorate_base::secret::Secret;
+use serde_json::{Value, json};
+use std::{
+    io::{self, IsTerminal, Read, Write},
+    path::PathBuf,
+    process::{Command, Stdio},
+    thread,
+    time::{Duration, Instant},
+};
+use transport::Transport;
+use zeroize::Zeroizing;
+
+/// Maximum length of a secret from standard input, in bytes.
+const MAX_SECRET: u64 = 64 << 10;
+
+/// How to reach a node, and as whom.
+#[derive(Clone, Debug, Args)]
+pub struct Admin {
+    /// URL of the service, context path included
+    #[arg(long, value_name = "URL", env = "QUORATE_URL", default_value = "http://127.0.0.1:8080/am")]
+    pub url: String,
+    /// Administrator to log in as, in the top-level realm
+    #[arg(long, value_name = "NAME", default_value = "amAdmin")]
+    pub user: String,
+    /// File with the password, `-` for standard input [default: QUORATE_ADMIN_PASSWORD, or it is asked for]
+    #[arg(long, value_name = "FILE")]
+    pub password_file: Option<PathBuf>,
+    /// PEM file with CAs to trust instead of the system's
+    #[arg(long, value_name = "FILE")]
+    pub ca: Option<PathBuf>,
+    /// PEM file with a client certificate
+    #[arg(long, value_name = "FILE", requires = "key")]
+    pub cert: Option<PathBuf>,
+    /// PEM file with its key
+    #[arg(long, value_name = "FILE", requires = "cert")]
+    pub key: Option<PathBuf>,
+    /// Allow plain HTTP to another machine
+    #[arg(long)]
+    pub plaintext: bool,
+}
+
+/// Reason why a request was not possible.
+#[derive(Debug, thiserror::Error)]
+pub enum Unreachable {
+    /// The server did not respond.
+    #[error("{url}: {source}")]
+    NoAnswer {
+        /// URL of the server.
+        url: String,
+        /// Cause.
+        source: io::Error,
+    },
+    /// The password could not be read.
+    #[error("the password cannot be read: {0}")]
+    Password(io::Error),
+    /// The server rejected the login.
+    #[error("{user} cannot log in at {url}: {message}")]
+    Refused {
+        /// Name of the administrator.
+        user: String,
+        /// URL of the server.
+        url: String,
+        /// Message of the server, with the status.
+        message: String,
+    },
+    /// The URL belongs to another kind of server.
+    #[error("{0} is no such service")]
+    Stranger(String),
+    /// The server cannot decide now: it is busy, or the cluster has no majority.
+    #[error("{url}: {message}")]
+    Busy {
+        /// URL of the server.
+        url: String,
+        /// Message of the server.
+        message: String,
+    },
+    /// The server does not support trials.
+    #[error("{url} cannot try changes out: {message}. Behind a load balancer, name one node with --url")]
+    NoTrial {
+        /// URL of the server.
+        url: String,
+        /// Message of the server.
+        message: String,
+    },
+}
+
+/// Time to wait for a server that does not respond. Longer than the start of a node or the election of a leader takes.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// Pause between two attempts.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// Waits for a server that does not respond.
+#[derive(Default)]
+pub struct RetryTimer {
+    since: Option<Instant>,
+}
+
+impl RetryTimer {
+    /// Waits until the next attempt.
+    ///
+    /// # Errors
+    /// Returns `error` if waiting does not help, or after the time limit.
+    pub fn wait_after(&mut self, error: Unreachable) -> Result<(), Unreachable> {
+        if !matches!(error, Unreachable::NoAnswer { .. } | Unreachable::Busy { .. }) {
+            return Err(error);
+        }
+        if self.since.is_none() {
+            eprintln!("quorate: {error}; trying again for {} s", PATIENCE.as_secs());
+        }
+        if self.since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
+            return Err(error);
+        }
+        thread::sleep(PAUSE);
+        Ok(())
+    }
+}
+
+/// Response with a JSON body.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Reply {
+    /// HTTP status.
+    pub status: u16,
+    /// JSON body, or null.
+    pub json: Value,
+}
+
+impl Reply {
+    /// Whether the request succeeded.
+    pub fn is_ok(&self) -> bool {
+        (200..300).contains(&self.status)
+    }
+
+    /// Returns the server's error message, with the status.
+    pub fn message(&self) -> String {
+        let message = self.json.get("message").and_then(Value::as_str).unwrap_or("no explanation");
+        format!("{} {message}", self.status)
+    }
+
+    /// Whether the endpoint does not exist, as opposed to the object.
+    pub fn has_no_endpoint(&self) -> bool {
+        let message = self.json.get("message").and_then(Value::as_str).unwrap_or_default();
+        self.status == 501
+            || (self.status == 404 && message.starts_with("Resource '") && message.ends_with("not found"))
+    }
+}
+
+/// Session of an administrator. Ends when dropped.
+pub struct Session {
+    http: Transport,
+    base: String,
+    context: String,
+    cookie: String,
+    token: String,
+    user: String,
+    password: Secret,
+    /// Path of the trial below `/json`; empty if changes are real.
+    trial: String,
+    /// Use of the trial, if there is one.
+    purpose: Purpose,
+}
+
+impl Session {
+    /// Logs in.
+    ///
+    /// # Errors
+    /// See [`Unreachable`].
+    pub fn start(admin: &Admin) -> Result<Self, Unreachable> {
+        let Admin { url, user, ca, cert, key, plaintext, .. } = admin;
+        let url = url.trim_end_matches('/').to_owned();
+        let silent = |source| Unreachable::NoAnswer { url: url.clone(), source };
+        let own = cert.clone().zip(key.clone());
+        let http = Http::new(&url, &Trust { ca: ca.clone(), own, plaintext: *plaintext, ..Trust::default() })
+            .map_err(silent)?;
+        let authority = url.find("://").map_or(0, |at| at + 3);
+        let path = url.get(authority..).and_then(|rest| rest.find('/')).map_or(url.len(), |at| at + authority);
+        let (base, context) = url.split_at(path);
+        let mut session = Self {
+            http: Transport::Remote(http),
+            base: base.to_owned(),
+            context: context.to_owned(),
+            cookie: String::new(),
+            token: String::new(),
+            user: user.clone(),
+            password: Secret::new(""),
+            trial: String::new(),
+            purpose: Purpose::DryRun,
+        };
+        let info = session.ask("GET", "/json/serverinfo/*", &[("Accept-API-Version", "resource=1.1")], None)?;
+        let cookie = info.json.get("cookieName").and_then(Value::as_str).ok_or(Unreachable::Stranger(url.clone()))?;
+        session.cookie = cookie.to_owned();
+        session.password = password(admin).map_err(Unreachable::Password)?;
+        session.log_in()?;
+        Ok(session)
+    }
+
+    /// Uses the session of a caller of this server. It is neither renewed nor ended.
+    pub fn borrowed(http: Transport, base: &str, context: &str, cookie: &str, token: String) -> Self {
+        Self {
+            http,
+            base: base.to_owned(),
+            context: context.to_owned(),
+            cookie: cookie.to_owned(),
+            token,
+            user: String::new(),
+            password: Secret::new(""),
+            trial: String::new(),
+            purpose: Purpose::DryRun,
+        }
+    }
+
+    fn log_in(&mut self) -> Result<(), Unreachable> {
+        let (user, password) = (self.user.clone(), self.password.clone());
+        let headers = [
+            ("X-OpenAM-Username", user.as_str()),
+            ("X-OpenAM-Password", password.expose()),
+            ("Accept-API-Version", "protocol=1.0,resource=2.0"),
+        ];
+        let mut ask = |query: &str| {
+            self.ask("POST", &format!("/json/realms/root/authenticate{query}"), &headers, Some(&json!({})))
+        };
+        // The realm's default may be a directory, which does not know `amAdmin`. Release 0.1 has only the default.
+        let own = format!("?authIndexType=service&authIndexValue={ADMIN_SERVICE}");
+        let login = match user.eq_ignore_ascii_case(ADMINISTRATOR).then(|| ask(&own)).transpose()? {
+            Some(login) if login.status != 400 => login,
+            _ => ask("")?,
+        };
+        match login.json.get("tokenId").and_then(Value::as_str).filter(|token| !token.is_empty()) {
+            Some(token) => {
+                self.token = token.to_owned();
+                Ok(())
+            }
+            None => Err(Unreachable::Refused { user, url: self.url(), message: login.message() }),
+        }
+    }
+
+    /// Switches to a new trial: [`send`](Self::send) then works on a copy of the server's documents and changes nothing.
+    ///
+    /// # Errors
+    /// [`Unreachable::NoTrial`] if the server does not support trials.
+    pub fn try_out(&mut self, purpose: Purpose) -> Result<(), Unreachable> {
+        self.end_trial();
+        let path = format!("{TRIALS}?_action=create&purpose={}", purpose.name());
+        let reply = self.send("POST", &path, "resource=1.0", Some(&json!({})))?;
+        match reply.json.get("_id").and_then(Value::as_str).filter(|_| reply.status == 201) {
+            Some(id) => {
+                (self.trial, self.purpose) = (format!("{TRIALS}/{id}"), purpose);
+                Ok(())
+            }
+            None => Err(Unreachable::NoTrial { url: self.url(), message: reply.message() }),
+        }
+    }
+
+    /// Whether the server finds out by itself that a written secret is the stored one.
+    pub fn compares_secrets(&self) -> bool {
+        !self.trial.is_empty() && self.purpose != Purpose::DryRun
+    }
+
+    /// Ends the trial, if there is one. A trial that cannot be ended now expires by itself.
+    fn end_trial(&mut self) {
+        let trial = std::mem::take(&mut self.trial);
+        if !trial.is_empty() {
+            drop(self.send_once("DELETE", &trial, "resource=1.0", None));
+        }
+    }
+
+    /// Returns the URL of the service.
+    pub fn url(&self) -> String {
+        format!("{}{}", self.base, self.context)
+    }
+
+    fn ask(
+        &mut self,
+        method: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: Option<&Value>,
+    ) -> Result<Reply, Unreachable> {
+        let body = body.map(|body| body.to_string().into_bytes());
+        let mut all = headers.to_vec();
+        if body.is_some() {
+            all.push(("Content-Type", "application/json"));
+        }
+        let target = format!("{}{path}", self.context);
+        let answer = self.http.send(method, &target, &all, body.as_deref());
+        let answer = answer.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?;
+        for warning in &answer.warnings {
+            eprintln!("{path}: {warning}");
+        }
+        Ok(Reply { status: answer.status, json: serde_json::from_slice(&answer.body).unwrap_or_default() })
+    }
+
+    /// Sends a request as the administrator; `path` is relative to `/json`. Logs in again if the session has ended.
+    ///
+    /// # Errors
+    /// Without a response, or if the server is busy.
+    pub fn send(
+        &mut self,
+        method: &str,
+        path: &str,
+        version: &str,
+        body: Option<&Value>,
+    ) -> Result<Reply, Unreachable> {
+        let reply = self.send_once(method, path, version, body)?;
+        let reply = match reply.status {
+            401 if self.trial.is_empty() && !self.http.is_local() => {
+                self.log_in()?;
+                self.send_once(method, path, version, body)?
+            }
+            _ => reply,
+        };
+        match reply.status {
+            503 => Err(Unreachable::Busy { url: self.url(), message: reply.message() }),
+            404 if !self.trial.is_empty() && reply.message().ends_with(TRIAL_ENDED) => {
+                Err(Unreachable::NoTrial { url: self.url(), message: reply.message() })
+            }
+            _ => Ok(reply),
+        }
+    }
+
+    fn send_once(
+        &mut self,
+        method: &str,
+        path: &str,
+        version: &str,
+        body: Option<&Value>,
+    ) -> Result<Reply, Unreachable> {
+        let (cookie, token) = (self.cookie.clone(), self.token.clone());
+        let headers =
+            [(cookie.as_str(), token.as_str()), ("Accept-API-Version", version), ("X-Requested-With", "quorate")];
+        self.ask(method, &format!("/json{}{path}", self.trial), &headers, body)
+    }
+
+    /// Whether `secret` is the secret of an OAuth 2.0 client, checked by the service itself.
+    ///
+    /// # Errors
+    /// Without a response.
+    pub fn knows_client(&mut self, realm: &str, id: &str, secret: &str) -> Result<bool, Unreachable> {
+        let field = |text: &str| quorate_base::text::percent::encode(text);
+        let form = format!("token=none&client_id={}&client_secret={}", field(id), field(secret));
+        let target = format!("{}/oauth2{}/introspect", self.context, crate::transfer::realm_path(realm));
+        let headers = [("Content-Type", "application/x-www-form-urlencoded")];
+        let answer = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
+        Ok(answer.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?.status == 200)
+    }
+
+    /// Whether `password` is the password of a user or agent. Logs in with `service`, without starting a session.
+    ///
+    /// # Errors
+    /// Without a response.
+    pub fn knows_password(
+        &mut self,
+        realm: &str,
+        service: &str,
+        name: &str,
+        password: &str,
+    ) -> Result<bool, Unreachable> {
+        let is_header = |text: &str| text.bytes().all(|byte| (b' '..=b'~').contains(&byte));
+        if !is_header(name) || !is_header(password) {
+            return Ok(false); // Then it is written again, which changes nothing.
+        }
+        let realm = crate::transfer::realm_path(realm);
+        let query = format!("noSession=true&authIndexType=service&authIndexValue={service}");
+        let headers = [
+            ("X-OpenAM-Username", name),
+            ("X-OpenAM-Password", password),
+            ("Accept-API-Version", "protocol=1.0,resource=2.0"),
+        ];
+        let reply = self.ask("POST", &format!("/json{realm}/authenticate?{query}"), &headers, Some(&json!({})))?;
+        Ok(reply.is_ok())
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        if !self.token.is_empty() {
+            self.end_trial();
+            // A session that cannot be ended now expires by itself.
+            if !self.http.is_local() {
+                drop(self.send_once("POST", "/realms/root/sessions?_action=logout", "resource=2.0", Some(&json!({}))));
+            }
+        }
+    }
+}
+
+/// Reads a secret from standard input.
+///
+/// # Errors
+/// If it is too long or not text.
+pub fn from_input() -> io::Result<Secret> {
+    let mut bytes = Zeroizing::new(Vec::new());
+    io::stdin().take(MAX_SECRET + 1).read_to_end(&mut bytes)?;
+    match bytes.len() as u64 > MAX_SECRET {
+        true => Err(io::Error::other(format!("there are more than {MAX_SECRET} bytes"))),
+        false => Secret::of_file(&bytes),
+    }
+}
+
+fn password(admin: &Admin) -> io::Result<Secret> {
+    let secret = match &admin.password_file {
+        Some(file) if file.as_os_str() == "-" => from_input(),
+        Some(file) => Secret::read(file),
+        None => match std::env::var("QUORATE_ADMIN_PASSWORD") {
+            Ok(password) => Secret::of_file(password.as_bytes()),
+            Err(_) => Secret::of_file(prompt(&format!("password of {}", admin.user))?.as_bytes()),
+        },
+    };
+    first_line(&secret?)
+}
+
+/// Returns the only line of a password file. Editors may add empty lines after it.
+fn first_line(secret: &Secret) -> io::Result<Secret> {
+    let mut lines = secret.expose().lines();
+    let first = lines.next().unwrap_or_default();
+    match lines.all(|line| line.trim().is_empty()) {
+        true => Ok(Secret::new(first)),
+        false => Err(io::Error::other("there is more than one line")),
+    }
+}
+
+/// Reads a secret from the terminal without echo. `what` tells the user what to type.
+///
+/// # Errors
+/// If standard input is no terminal.
+pub fn prompt(what: &str) -> io::Result<String> {
+    let nobody = || io::Error::other("nobody can be asked: set QUORATE_ADMIN_PASSWORD or --password-file");
+    if !io::stdin().is_terminal() {
+        return Err(nobody());
+    }
+    let echo = |word: &str| Command::new("stty").arg(word).stdin(Stdio::inherit()).status();
+    if !echo("-echo")?.success() {
+        return Err(nobody());
+    }
+    let mut text = String::new();
+    let read = write!(io::stderr(), "{what}: ")
+        .and_then(|()| io::stderr().flush())
+        .and_then(|()| io::stdin().read_line(&mut text));
+    echo("echo")?;
+    eprintln!();
+    read.map(|_| text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_password_is_one_line() {
+        let read = |text: &str| first_line(&Secret::new(text)).map(|secret| secret.expose().to_owned());
+        for (text, password) in [("a b", "a b"), ("x\n\n", "x"), ("x\r\n  \r\n", "x"), ("", "")] {
+            assert_eq!(read(text).expect("a line"), password, "{text:?}");
+        }
+        assert_eq!(read("x\ny").expect_err("two").to_string(), "there is more than one line");
+    }
+}

@@ -1,0 +1,179 @@
+//! `quorate import`: imports objects from files into a running node, over REST, as an administrator.
+//!
+//! | step                                                          | where        |
+//! |---------------------------------------------------------------|--------------|
+//! | all files and directories are read before anything is written | [`sources`]  |
+//! | referenced objects are imported first                         | [`order`]    |
+//! | each object is compared with the server's version and written | [`work`]     |
+//! | journeys that cannot run are reported                         | [`journeys`] |
+//!
+//! Nothing is deleted. If an object fails, the others are still imported. Each object has an entry in the report,
+//! printed as soon as its result is known. A second run finds nothing to do.
+//!
+//! `--dry-run` does the same on a temporary copy of the server's documents ([`quorate_app::app::trial`]).
+
+pub mod journeys;
+pub mod order;
+pub mod sources;
+pub mod work;
+
+use crate::{
+    admin::{Admin, Session, Unreachable},
+    transfer::{
+        Contents, Item, Realm, Shape,
+        frodo::path_of_realm,
+        realm_named,
+        report::{Entry, Report, Unfinished},
+    },
+};
+use clap::Args;
+use quorate_app::app::trial::Purpose;
+use quorate_base::exit::Exit;
+use serde_json::Value;
+use sources::{FileOptions, Sources};
+use std::{
+    io::{self, Write},
+    path::PathBuf,
+};
+use work::Work;
+
+/// `quorate import`
+#[derive(Clone, Debug, Args)]
+pub struct Import {
+    /// Files, or directories with files: exports of frodo or Amster
+    #[arg(value_name = "FILE", required = true)]
+    pub files: Vec<PathBuf>,
+    /// How to reach a node, and as whom.
+    #[command(flatten)]
+    pub admin: Admin,
+    /// Values that the files leave open.
+    #[command(flatten)]
+    pub options: FileOptions,
+    /// Report what would be done, and write nothing
+    #[arg(long)]
+    pub dry_run: bool,
+    /// End with status 1 unless everything is exactly as in the files
+    #[arg(long)]
+    pub strict: bool,
+    /// Print the report as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Reason why nothing was imported.
+#[derive(Debug, thiserror::Error)]
+pub enum Stopped {
+    /// The server cannot be used.
+    #[error(transparent)]
+    Unreachable(#[from] Unreachable),
+    /// Files have mistakes.
+    #[error("{}", .0.join("\n"))]
+    Unreadable(Vec<String>),
+    /// `--prune` might delete objects that are still in the files.
+    #[error(
+        "nothing was changed or deleted: --prune cannot tell which objects were removed from the files.\n{}\n\
+         Correct these files or move them out of the directory, or run the command without --prune.",
+        .0.join("\n")
+    )]
+    Incomplete(Vec<String>),
+    /// The realms are not known.
+    #[error("realms cannot be listed: {0}")]
+    NoRealms(String),
+}
+
+/// Runs the command and prints the report.
+pub fn run(import: &Import) -> Exit {
+    // The import continues even if standard output is closed.
+    let say = |line: &dyn std::fmt::Display| drop(writeln!(io::stdout(), "{line}"));
+    let mut tell = |entry: &Entry| {
+        if !import.json {
+            say(entry);
+        }
+    };
+    match perform(import, &mut tell) {
+        Ok(report) => {
+            match import.json {
+                true => say(&report.to_json()),
+                false => say(&report.summary()),
+            }
+            let fine = report.is_ok() && (!import.strict || report.is_exact());
+            if fine { Exit::Done } else { Exit::Failed }
+        }
+        Err(stopped) => {
+            eprintln!("quorate: {stopped}");
+            Exit::Failed
+        }
+    }
+}
+
+/// Runs the import; calls `tell` with the result of each object.
+fn perform(import: &Import, tell: &mut dyn FnMut(&Entry)) -> Result<Report, Stopped> {
+    let found = sources::collect(&import.files, &import.options).map_err(Stopped::Unreadable)?;
+    let mut step = |work: &mut Work, item: &Item| work.persist(item).map(Some);
+    apply(Session::start(&import.admin)?, found, &import.options.realm, import.dry_run, &mut step, tell)
+}
+
+/// Imports files that were read. `step` imports one object, or leaves it out.
+///
+/// # Errors
+/// If the import cannot begin.
+pub fn apply(
+    mut session: Session,
+    found: Sources,
+    realm: &str,
+    dry_run: bool,
+    step: &mut impl FnMut(&mut Work, &Item) -> Result<Option<Entry>, Unreachable>,
+    tell: &mut dyn FnMut(&Entry),
+) -> Result<Report, Stopped> {
+    if dry_run {
+        session.try_out(Purpose::DryRun)?;
+    }
+    let (mut work, Contents { items, left, .. }) = prepare(session, found, realm)?;
+    let mut report = Report { dry_run, ..Report::default() };
+    let mut items = items.into_iter();
+    while let Some(item) = items.next() {
+        match step(&mut work, &item) {
+            Ok(None) => {}
+            Ok(Some(entry)) => {
+                tell(&entry);
+                report.entries.push(entry);
+            }
+            Err(error) => {
+                let remaining = std::iter::once(item).chain(items.by_ref()).map(|item| item.to_string()).collect();
+                report.unfinished = Some(Unfinished { why: error.to_string(), remaining });
+            }
+        }
+    }
+    for entry in left.iter().map(Entry::from) {
+        tell(&entry);
+        report.entries.push(entry);
+    }
+    Ok(report)
+}
+
+/// Returns the state of an import, and the contents of the files with their objects in the order of import.
+///
+/// # Errors
+/// If the import cannot begin.
+pub fn prepare(mut session: Session, found: Sources, realm: &str) -> Result<(Work, Contents), Stopped> {
+    let known = realms(&mut session)?;
+    let contents = found.contents(&realm_named(realm), &known).map_err(Stopped::Unreadable)?;
+    let of_file = contents.items.iter().filter(|item| item.kind.shape == Shape::Realm);
+    let realms = of_file.filter_map(|item| path_of_realm(&Value::Object(item.body.clone()))).chain(known).collect();
+    let work = Work::new(session, realms, &contents.left);
+    Ok((work, Contents { items: order::ordered(contents.items), ..contents }))
+}
+
+/// Returns the realms of a server.
+pub fn realms_of(session: &mut Session) -> Result<Vec<Value>, Unreachable> {
+    let reply = session.send("GET", "/global-config/realms?_queryFilter=true", "protocol=2.0,resource=1.0", None)?;
+    Ok(reply.json.get("result").and_then(Value::as_array).cloned().unwrap_or_default())
+}
+
+fn realms(session: &mut Session) -> Result<Vec<Realm>, Stopped> {
+    let realms: Vec<Realm> = realms_of(session)?.iter().filter_map(path_of_realm).collect();
+    match realms.is_empty() {
+        true => Err(Stopped::NoRealms("the server shows none to this user".to_owned())),
+        false => Ok(realms),
+    }
+}

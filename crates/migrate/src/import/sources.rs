@@ -1,0 +1,474 @@
+//! Reads files and directories before anything is written.
+//!
+//! A file named on the command line must be an export. Directories may contain other files; each of them is listed in
+//! the report.
+
+use crate::transfer::{
+    self, Contents, Item, Kind, Place, Realm, SkippedObject, Unreadable, amster, microservices, placeholders,
+    realm_of_key, references, scripts,
+};
+use clap::Args;
+use quorate_app::scripts::model::MAX_SOURCE_BYTES;
+use quorate_base::text::file;
+use quorate_crest::Object;
+use std::{
+    collections::{BTreeMap, HashMap, hash_map::Entry},
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+/// Maximum size of a file, in bytes.
+const MAX_FILE: u64 = 256 << 20;
+
+/// Maximum directory depth, because symbolic links may form cycles.
+const MAX_DEPTH: usize = 16;
+
+/// Values that files leave open.
+#[derive(Clone, Debug, Default, Args)]
+pub struct FileOptions {
+    /// Realm of files that name none
+    #[arg(long, value_name = "REALM", default_value = "/")]
+    pub realm: String,
+    /// Value for the placeholder &{NAME} in the files; may be repeated
+    #[arg(long = "set", value_name = "NAME=VALUE", value_parser = placeholders::assignment)]
+    pub values: Vec<(String, String)>,
+    /// Directory with a file NAME for each &{secret:NAME} [default: the variables SECRET_NAME]
+    #[arg(long, value_name = "DIR")]
+    pub secrets: Option<PathBuf>,
+}
+
+/// File that was read.
+struct Source {
+    path: PathBuf,
+    /// Whether the file was named on the command line, not found in a directory.
+    named: bool,
+    object: Object,
+}
+
+/// Files that were read, and files in directories that cannot be imported.
+#[derive(Default)]
+pub struct Sources {
+    files: Vec<Source>,
+    left: Vec<SkippedObject>,
+    /// Entries of directories that were not read, because they are hidden or their names do not end with `.json`.
+    unread: Vec<PathBuf>,
+    options: FileOptions,
+    /// Texts by name, if a caller has sent the files. Then nothing is read from the disk of this machine.
+    uploaded: Option<BTreeMap<String, String>>,
+}
+
+/// Reads files; those in directories are sorted by name.
+///
+/// # Errors
+/// The mistakes in all files named on the command line.
+pub fn collect(named: &[PathBuf], options: &FileOptions) -> Result<Sources, Vec<String>> {
+    let (mut sources, mut bad) = (Sources { options: options.clone(), ..Sources::default() }, Vec::new());
+    for path in named {
+        let collected = match path.is_dir() {
+            true => sources.directory(path, 0).map_err(|error| error.to_string()),
+            false => read(path).map(|object| sources.files.push(Source { path: path.clone(), named: true, object })),
+        };
+        bad.extend(collected.err().map(|error| format!("{}: {error}", path.display())));
+    }
+    if bad.is_empty() { Ok(sources) } else { Err(bad) }
+}
+
+fn read(path: &Path) -> Result<Object, String> {
+    parsed(&file::read(path, MAX_FILE).map_err(|error| error.to_string())?)
+}
+
+fn parsed(text: &str) -> Result<Object, String> {
+    match microservices::read(text) {
+        Some(object) => Ok(object),
+        None => transfer::parse(text).map_err(|error| error.to_string()),
+    }
+}
+
+/// Creates the entry for a file that cannot be imported. `broken` marks an error.
+fn left(path: &Path, broken: bool, why: impl ToString) -> SkippedObject {
+    SkippedObject {
+        realm: "/".into(),
+        what: "file".into(),
+        id: path.display().to_string(),
+        why: why.to_string(),
+        broken,
+    }
+}
+
+impl Sources {
+    /// Reads texts by file name. Those that end with `.js` are scripts that the others refer to.
+    ///
+    /// # Errors
+    /// The mistake in the first file that is no export.
+    pub fn uploaded(texts: BTreeMap<String, String>) -> Result<Self, String> {
+        let mut files = Vec::new();
+        for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".js")) {
+            let object = parsed(text).map_err(|error| format!("{name}: {error}"))?;
+            files.push(Source { path: PathBuf::from(name), named: true, object });
+        }
+        Ok(Self { files, uploaded: Some(texts), ..Self::default() })
+    }
+
+    fn directory(&mut self, directory: &Path, depth: usize) -> io::Result<()> {
+        if depth > MAX_DEPTH {
+            return Err(io::Error::other(format!("{} is more than {MAX_DEPTH} levels deep", directory.display())));
+        }
+        let inside: io::Result<Vec<PathBuf>> = fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect();
+        let mut inside = inside?;
+        inside.sort();
+        for path in inside {
+            if is_hidden(&path) {
+                self.unread.push(path);
+            } else if path.is_dir() {
+                self.directory(&path, depth + 1)?;
+            } else if is_json(&path) {
+                match read(&path) {
+                    Ok(object) => self.files.push(Source { path, named: false, object }),
+                    Err(why) => self.left.push(left(&path, true, why)),
+                }
+            } else {
+                self.unread.push(path);
+            }
+        }
+        Ok(())
+    }
+
+    /// Describes the files below `root` whose objects may be missed or given to the wrong realm because of their path.
+    pub fn misplaced(&self, root: &Path) -> Vec<String> {
+        let unread = self.unread.iter().filter_map(|path| Some((path, why_unread(path)?)));
+        let relies_on_path = |source: &&Source| !amster::is_one(&source.object) && !source.object.contains_key("realm");
+        let read = self.files.iter().filter(relies_on_path).map(|source| &source.path);
+        let without_realm = read.filter(|path| has_mistyped_realm(path, root));
+        let without_realm =
+            without_realm.map(|path| (path, "its directory looks like a realm, but is not realm/root-NAME"));
+        unread.chain(without_realm).map(|(path, why)| format!("{}: {why}", path.display())).collect()
+    }
+
+    /// Returns the objects of all files, without duplicates. `realm` is the default realm; `known` are the realms on
+    /// the server.
+    ///
+    /// # Errors
+    /// The mistakes in files named on the command line.
+    pub fn contents(self, realm: &str, known: &[Realm]) -> Result<Contents, Vec<String>> {
+        // Realms created by the files will exist when they are needed.
+        let created = self.files.iter().flat_map(|source| transfer::realms_in(&source.object));
+        let known: Vec<Realm> = known.iter().cloned().chain(created).collect();
+        let (mut items, mut left_out, mut bad) = (Vec::new(), self.left, Vec::new());
+        let mut unknown = Vec::new();
+        for Source { path, named, object } in self.files {
+            match transfer::read(&object, &place_of(&path, &object, realm, &known), &known) {
+                Ok(contents) => {
+                    left_out.extend(contents.left);
+                    unknown.extend(contents.unknown.iter().map(|part| format!("{}: {part}", path.display())));
+                    for mut item in contents.items {
+                        item.body.values_mut().for_each(|value| placeholders::fill(value, &self.options.values));
+                        item.id = placeholders::filled(&item.id, &self.options.values);
+                        let item = match self.uploaded {
+                            Some(_) => Ok(item),
+                            None => with_secrets(item, self.options.secrets.as_deref()),
+                        };
+                        match item.and_then(|item| with_text(item, &path, self.uploaded.as_ref())) {
+                            Ok(item) => items.push((item, path.clone())),
+                            Err(missing) => left_out.push(missing),
+                        }
+                    }
+                }
+                Err(_) if !named && path.to_string_lossy().ends_with(".properties.server.json") => {
+                    left_out.push(left(&path, false, "nodes are configured by their own settings"));
+                }
+                Err(error) if named => bad.push(format!("{}: {error}", path.display())),
+                Err(error @ Unreadable::Unknown) => {
+                    unknown.push(format!("{}: {error}", path.display()));
+                    left_out.push(left(&path, false, error));
+                }
+                Err(error) => left_out.push(left(&path, true, error)),
+            }
+        }
+        if bad.is_empty() { Ok(Contents { items: unique(items), left: left_out, unknown }) } else { Err(bad) }
+    }
+}
+
+/// Whether a directory entry is hidden, as those of version control and file managers are.
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b"."))
+}
+
+/// Whether `path` is an export, or a directory with one. Git's data and the directories behind a mounted Kubernetes volume
+/// (`..data`) do not count: they hold copies of the visible files.
+fn has_export(path: &Path, depth: usize) -> bool {
+    if path.is_file() {
+        let object = file::read(path, MAX_FILE).ok().and_then(|text| parsed(&text).ok());
+        return object.is_some_and(|object| transfer::read(&object, &Place::Realm("/".into()), &[]).is_ok());
+    }
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    if depth > MAX_DEPTH || name == ".git" || name.starts_with("..") {
+        return false;
+    }
+    let inside = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let is_candidate = |path: &PathBuf| (path.is_dir() && !path.is_symlink()) || is_json(path);
+    inside.filter(is_candidate).any(|path| has_export(&path, depth + 1))
+}
+
+fn is_json(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+}
+
+/// Returns why a directory entry was not read, if it may contain objects. `None` for documentation, scripts and the like.
+fn why_unread(path: &Path) -> Option<&'static str> {
+    let is_export = has_export(path, 0);
+    if is_hidden(path) {
+        return is_export.then_some("it is not read, because it is hidden");
+    }
+    if !path.exists() {
+        return Some("it is a symbolic link whose target does not exist");
+    }
+    let text = path.is_file().then(|| file::read(path, MAX_FILE).ok()).flatten().unwrap_or_default();
+    let name = path.file_name()?.to_string_lossy().to_lowercase();
+    let is_kind = |line: &str| line.trim_end().strip_suffix(':').and_then(Kind::of_member).is_some();
+    let has_objects = match name.rsplit('.').next()? {
+        "md" | "js" | "groovy" => false,
+        "yaml" | "yml" if text.lines().any(is_kind) => true,
+        _ => name.contains(".json") || text.trim_start().starts_with('{'),
+    };
+    (is_export || has_objects).then_some("it is not read, because its name does not end with .json")
+}
+
+/// Whether the directories between `root` and a file have only one half of `realm/root-alpha`.
+fn has_mistyped_realm(file: &Path, root: &Path) -> bool {
+    let names = |path: &Path| path.iter().map(|name| name.to_string_lossy().into_owned()).collect::<Vec<_>>();
+    let all = names(file.parent().unwrap_or(file));
+    let has_realm =
+        all.windows(2).any(|pair| matches!(pair, [realm, key] if realm == "realm" && realm_of_key(key, &[]).is_some()));
+    let below = all.get(root.iter().count()..).unwrap_or_default();
+    let is_half = |name: &String| name.eq_ignore_ascii_case("realm") || name.to_lowercase().starts_with("root-");
+    !has_realm && below.iter().any(is_half)
+}
+
+/// Returns the realm of a file from frodo's directory structure: `realm/root-alpha/policy/x.policy.json`,
+/// `global/service/x.service.json`.
+fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Place {
+    let parts: Vec<&str> = path.iter().filter_map(|part| part.to_str()).collect();
+    if let [.., "global", member, _] = parts[..]
+        && object.contains_key(member)
+    {
+        return Place::Global;
+    }
+    let mut pairs = parts.iter().zip(parts.iter().skip(1)).rev();
+    let named = pairs.find_map(|(part, key)| realm_of_key(key, known).filter(|_| *part == "realm"));
+    Place::Realm(named.unwrap_or_else(|| realm.to_owned()))
+}
+
+/// Creates the entry for an object with a mistake.
+fn broken(item: Item, why: String) -> SkippedObject {
+    SkippedObject { realm: item.realm, what: item.kind.name.into(), id: item.id, why, broken: true }
+}
+
+/// Replaces references to secrets by their values.
+fn with_secrets(mut item: Item, directory: Option<&Path>) -> Result<Item, SkippedObject> {
+    match references::resolve(&mut item.body, &|name| references::secret(name, directory)) {
+        Ok(()) => Ok(item),
+        Err(why) => Err(broken(item, why)),
+    }
+}
+
+/// Adds the text of a script, which frodo may have written to a separate file near `file`.
+fn with_text(mut item: Item, file: &Path, uploaded: Option<&BTreeMap<String, String>>) -> Result<Item, SkippedObject> {
+    let text = item.body.get("script").filter(|_| ["script", "nodeTypes"].contains(&item.kind.member));
+    let Some(name) = text.and_then(scripts::file_of).map(str::to_owned) else {
+        return Ok(item);
+    };
+    let found = match uploaded {
+        Some(texts) => texts.get(&name).cloned().ok_or_else(|| io::Error::other("send it with the export")),
+        None => beside(file, &name),
+    };
+    match found {
+        Ok(text) => {
+            let text = if item.kind.member == "script" { scripts::of_file(&text) } else { text.into() };
+            item.body.insert("script".into(), text);
+            Ok(item)
+        }
+        Err(error) => Err(broken(item, format!("its text is in {name}, which cannot be read: {error}"))),
+    }
+}
+
+/// Reads the file `name` in the directory of `file` or below it. Other paths are rejected: otherwise the author of an
+/// export could have any file of this machine stored on the server.
+fn beside(file: &Path, name: &str) -> io::Result<String> {
+    let directory = file.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let path = directory.join(name.trim_start_matches('/'));
+    if !path.canonicalize()?.starts_with(directory.canonicalize()?) {
+        return Err(io::Error::other("it lies outside of the directory of the export"));
+    }
+    file::read(&path, 2 * MAX_SOURCE_BYTES as u64)
+}
+
+/// Whether several files may each have a part of an object.
+fn comes_in_parts(item: &Item) -> bool {
+    item.kind.member == "service"
+        && [quorate_oauth2::microservices::settings::SERVICE, quorate_authn::journey::objects::settings::SERVICE]
+            .contains(&item.id.as_str())
+}
+
+/// Removes duplicate objects. If their content differs, the last one is used, with a note.
+fn unique(items: Vec<(Item, PathBuf)>) -> Vec<Item> {
+    let mut kept: Vec<(Item, PathBuf)> = Vec::with_capacity(items.len());
+    let mut places: HashMap<String, usize> = HashMap::with_capacity(items.len());
+    for (mut item, file) in items {
+        let place = if item.kind.ignores_case { item.path().to_lowercase() } else { item.path() };
+        match places.entry(place) {
+            Entry::Vacant(free) => {
+                free.insert(kept.len());
+                kept.push((item, file));
+            }
+            Entry::Occupied(taken) => {
+                let Some(slot) = kept.get_mut(*taken.get()).filter(|(former, _)| former.body != item.body) else {
+                    continue;
+                };
+                if comes_in_parts(&item) {
+                    slot.0.body.extend(item.body);
+                    continue;
+                }
+                let (one, other) = (slot.1.display(), file.display());
+                item.notes.push(match slot.1 == file {
+                    true => format!("{one} has it more than once, with different content: the last one counts"),
+                    false => format!("{one} and {other} have it with different content: the last one counts"),
+                });
+                *slot = (item, file);
+            }
+        }
+    }
+    kept.into_iter().map(|(item, _)| item).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn object(value: Value) -> Object {
+        value.as_object().cloned().expect("an object")
+    }
+
+    fn written(directory: &Path, files: &[(&str, &[u8])]) {
+        for (name, content) in files {
+            let path = directory.join(name);
+            fs::create_dir_all(path.parent().expect("a directory")).expect("made");
+            fs::write(path, content).expect("written");
+        }
+    }
+
+    fn contents(named: &[PathBuf]) -> Result<Contents, Vec<String>> {
+        collect(named, &FileOptions::default())?.contents("/", &["/".to_owned()])
+    }
+
+    #[test]
+    fn places_name_realms() {
+        let known = ["/a-b".to_owned()];
+        let policy = object(json!({"policy": {}}));
+        for (path, realm) in [
+            ("out/realm/root-alpha/policy/x.policy.json", "/alpha"),
+            ("out/realm/root-a-b/x.json", "/a-b"),
+            ("out/realm/root/x.json", "/"),
+            ("realm/exports/realm/root-alpha/policy/x.json", "/alpha"),
+            ("out/x.json", "/given"),
+            ("realm/x.json", "/given"),
+            ("global/x.json", "/given"),
+        ] {
+            assert_eq!(place_of(Path::new(path), &policy, "/given", &known), Place::Realm(realm.into()), "{path}");
+        }
+        assert_eq!(place_of(Path::new("out/global/policy/x.json"), &policy, "/given", &known), Place::Global);
+    }
+
+    #[test]
+    fn a_directory_may_hold_other_files_and_a_list_of_files_may_not() {
+        let directory = tempfile::tempdir().expect("a directory");
+        written(
+            directory.path(),
+            &[
+                ("realm/root/policy/p.policy.json", b"{\"policy\": {\"p\": {\"name\": \"p\"}}}"),
+                ("global/server/01/sdk.properties.server.json", b"{\"_id\": \"x\"}"),
+                (
+                    "global/authentication/global.authentication.settings.json",
+                    b"{\"authentication\": {\"_id\": \"\", \"a\": 1}}",
+                ),
+                ("broken.JSON", b"{"),
+                ("notes.txt", b"no"),
+                (".git/x.json", b"no"),
+            ],
+        );
+        let found = contents(&[directory.path().to_owned()]).expect("contents");
+        assert_eq!(found.items.iter().map(ToString::to_string).collect::<Vec<_>>(), ["policy p"]);
+        let left: Vec<(&str, bool)> = found.left.iter().map(|left| (left.what.as_str(), left.broken)).collect();
+        assert_eq!(left, [("file", true), ("global authentication", false), ("file", false)]);
+        let unknown = directory.path().join("global/server/01/sdk.properties.server.json");
+        let refused = contents(&[unknown]).expect_err("is named");
+        assert!(refused[0].contains("neither an export of frodo nor of Amster"), "{refused:?}");
+    }
+
+    #[test]
+    fn scripts_bring_the_text_of_the_file_beside_them() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let script = |name: &str| {
+            let script =
+                json!({"_id": name, "name": name, "language": "JAVASCRIPT", "script": format!("file://{name}.js")});
+            json!({"script": {name: script}}).to_string().into_bytes()
+        };
+        let link = directory.path().join("in/link.js");
+        written(
+            directory.path(),
+            &[
+                ("outside.js", b"secret"),
+                ("in/a.json", &script("a")),
+                ("in/a.js", b"\xef\xbb\xbfvar a = 'true';\r\n"),
+                ("in/gone.json", &script("gone")),
+                ("in/out.json", &script("../outside")),
+                ("in/link.json", &script("link")),
+            ],
+        );
+        std::os::unix::fs::symlink("../outside.js", link).expect("a link");
+        let found = contents(&[directory.path().join("in")]).expect("contents");
+        let [item] = &found.items[..] else { panic!("{found:?}") };
+        assert_eq!(item.body["script"], scripts::encoded("var a = 'true';\r\n"));
+        let told: Vec<(&str, bool, &str)> =
+            found.left.iter().map(|left| (left.id.as_str(), left.broken, left.why.as_str())).collect();
+        let gone = "its text is in gone.js, which cannot be read: No such file or directory (os error 2)";
+        assert_eq!(told[0], ("gone", true, gone));
+        for (id, broken, why) in &told[1..] {
+            assert!(*broken && why.ends_with("it lies outside of the directory of the export"), "{id}: {why}");
+        }
+        assert_eq!(told.len(), 3);
+    }
+
+    #[test]
+    fn ids_may_be_placeholders() {
+        let directory = tempfile::tempdir().expect("a directory");
+        written(directory.path(), &[("client.json", br#"{"application": {"&{client}": {"_id": "&{client}"}}}"#)]);
+        let options = FileOptions { values: vec![("client".into(), "shop".into())], ..FileOptions::default() };
+        let found = collect(&[directory.path().to_owned()], &options).and_then(|found| found.contents("/", &[]));
+        let item = found.expect("contents").items.remove(0);
+        assert_eq!((item.id.as_str(), &item.body["_id"]), ("shop", &json!("shop")));
+    }
+
+    #[test]
+    fn an_object_that_is_there_twice_is_told() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let user =
+            |name: &str, mail: &str| json!({"user": {name: {"_id": name, "mail": [mail]}}}).to_string().into_bytes();
+        written(
+            directory.path(),
+            &[
+                ("1.json", &user("ann", "a@example.com")),
+                ("2.json", &user("Ann", "b@example.com")),
+                ("3.json", &user("bob", "b@example.com")),
+                ("4.json", &user("bob", "b@example.com")),
+                ("5.json", b"{\"user\": {\"eve\": {\"_id\": \"eve\"}, \"eve\": {\"_id\": \"eve\"}}}"),
+            ],
+        );
+        let found = contents(&[directory.path().to_owned()]).expect("contents");
+        let told: Vec<(&str, usize)> = found.items.iter().map(|item| (item.id.as_str(), item.notes.len())).collect();
+        assert_eq!(told, [("Ann", 1), ("bob", 0)]);
+        let note = &found.items[0].notes[0];
+        assert!(note.contains("1.json and ") && note.contains("2.json have it with different content"), "{note}");
+        assert!(found.left[0].why.contains("`eve` is there twice"), "{:?}", found.left);
+    }
+}

@@ -1,0 +1,575 @@
+//! Import of individual objects: compares each with the server's version and writes it if necessary.
+//!
+//! | topic                                                        | where             |
+//! |--------------------------------------------------------------|-------------------|
+//! | deciding what to do, without writing                         | `Work::plan`      |
+//! | removing and reporting members that the server does not know | `without`         |
+//! | retrying while the server is unavailable                     | [`Work::persist`] |
+
+use super::journeys::Journeys;
+use crate::{
+    admin::{Reply, RetryTimer, Session, Unreachable},
+    transfer::{
+        Item, Kind, Realm, Shape, SkippedObject,
+        compare::{self, Described, Difference},
+        frodo::{SHIPPED, path_of_realm},
+        placeholders,
+        report::{Entry, Verdict},
+    },
+};
+use quorate_base::{secret::sounds_secret, text::percent};
+use quorate_crest::Object;
+use quorate_crypto::password_schemes;
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
+
+/// Maximum number of wrong secrets that are tried, because each counts as a failed login. Later secrets are written
+/// without a check.
+const MAX_WRONG_SECRETS: usize = 2;
+
+/// Maximum number of attempts to write an object without unknown members.
+const ATTEMPTS: usize = 24;
+
+/// State of the import.
+pub struct Work {
+    session: Session,
+    described: BTreeMap<(String, Option<String>), Rc<Described>>,
+    /// Realms that exist or are in the files.
+    realms: BTreeSet<Realm>,
+    /// Scripts in the files that are not imported, by realm and id.
+    gone: BTreeSet<(Realm, String)>,
+    journeys: Journeys,
+    wrong_secrets: usize,
+    /// Intended result for the current object, if the server stopped responding. The write may have succeeded.
+    underway: Option<Verdict>,
+    /// Server's version of the current object before it was written; empty if there was none.
+    former: Object,
+}
+
+/// Action for an object.
+enum Plan {
+    Create,
+    Update,
+    Nothing,
+    Cannot(Verdict, String),
+}
+
+impl Work {
+    /// Creates the initial state. `realms` exist or are in the files; `left` lists objects in the files that are not
+    /// imported.
+    pub fn new(session: Session, realms: BTreeSet<Realm>, left: &[SkippedObject]) -> Self {
+        let gone = left.iter().filter(|left| left.what == "script" && left.why != SHIPPED);
+        Self {
+            session,
+            described: BTreeMap::new(),
+            realms,
+            gone: gone.map(|left| (left.realm.clone(), left.id.clone())).collect(),
+            journeys: Journeys::default(),
+            wrong_secrets: 0,
+            underway: None,
+            former: Object::new(),
+        }
+    }
+
+    /// Imports an object. If the server does not respond for a while, the import of this object starts again and
+    /// detects what was already written.
+    ///
+    /// # Errors
+    /// If the server does not respond for too long.
+    pub fn persist(&mut self, item: &Item) -> Result<Entry, Unreachable> {
+        (self.underway, self.former) = (None, Object::new());
+        let mut patience = RetryTimer::default();
+        loop {
+            match self.item(item.clone()) {
+                Ok(entry) => return Ok(entry),
+                Err(error) => patience.wait_after(error)?,
+            }
+        }
+    }
+
+    /// Whether a realm exists or is in the files.
+    pub fn knows_realm(&self, realm: &str) -> bool {
+        self.realms.contains(realm)
+    }
+
+    /// Returns the session.
+    pub fn session(&mut self) -> &mut Session {
+        &mut self.session
+    }
+
+    /// Returns the version that the server had of the last object; empty if it had none.
+    pub const fn former(&self) -> &Object {
+        &self.former
+    }
+
+    /// Returns the server's version of an object; null if it has none.
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn stored(&mut self, item: &Item) -> Result<Value, Unreachable> {
+        let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+        Ok(if reply.is_ok() { reply.json } else { Value::Null })
+    }
+
+    fn item(&mut self, mut item: Item) -> Result<Entry, Unreachable> {
+        if item.kind.shape == Shape::Realm {
+            return self.realm(&item);
+        }
+        if !self.realms.contains(&item.realm) {
+            let why = format!("there is no realm {}", item.realm);
+            return Ok(Entry::new(&item, Verdict::Failed, [why]));
+        }
+        self.without_scripts(&mut item)?;
+        let (plan, mut notes) = self.plan(&item)?;
+        let verdict = match plan {
+            Plan::Cannot(verdict, why) => {
+                notes.push(why);
+                verdict
+            }
+            Plan::Nothing => {
+                let verdict = self.underway.take().unwrap_or(Verdict::Unchanged);
+                notes.extend((verdict == Verdict::Created && needs_password(&item)).then(|| NO_PASSWORD.to_owned()));
+                verdict
+            }
+            Plan::Create | Plan::Update => {
+                notes.clear();
+                let create = matches!(plan, Plan::Create);
+                let done = if create { Verdict::Created } else { Verdict::Updated };
+                self.underway.get_or_insert(done);
+                match self.write(&item, create, &mut notes)? {
+                    Ok(()) => done,
+                    Err(why) => {
+                        notes.push(why);
+                        Verdict::Failed
+                    }
+                }
+            }
+        };
+        let is_there = matches!(verdict, Verdict::Created | Verdict::Updated | Verdict::Unchanged);
+        let mut found = Vec::new();
+        match item.kind.member {
+            "nodes" => found.extend(self.journeys.node(&item, is_there)),
+            "authenticationModules" => found.extend(self.journeys.module(&item, is_there)),
+            "authenticationChains" if is_there => found.extend(self.journeys.chain(&item)),
+            "trees" if is_there => {
+                for (of_type, id) in self.journeys.unseen_nodes(&item) {
+                    let path = format!("{}/{}", node_path(&item.realm, &of_type), percent::encode(&id));
+                    let reply = self.session.send("GET", &path, item.kind.version, None)?;
+                    self.journeys.seen(&item.realm, &id, reply.status == 200);
+                }
+                found = self.journeys.tree(&item);
+            }
+            _ => {}
+        }
+        for note in found {
+            // The server may have said the same, or its beginning, when the object was written.
+            notes.retain(|told| !note.starts_with(told));
+            notes.push(note);
+        }
+        Ok(Entry::new(&item, verdict, notes))
+    }
+
+    /// Decides what to do with an object, and returns notes for the report.
+    fn plan(&mut self, item: &Item) -> Result<(Plan, Vec<String>), Unreachable> {
+        let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+        // The server stores nodes and modules of any type.
+        if reply.has_no_endpoint() && !matches!(item.kind.member, "nodes" | "authenticationModules") {
+            let name = if item.kind.shape == Shape::Service { &item.id } else { item.kind.name };
+            let what = item.subtype.as_deref().unwrap_or(name);
+            return Ok((
+                Plan::Cannot(Verdict::Unsupported, format!("this server has nothing like {what}")),
+                Vec::new(),
+            ));
+        }
+        match reply.status {
+            200 => {}
+            404 if item.kind.member == "secret" => {
+                return Ok((Plan::Cannot(Verdict::Unsupported, without_value(item)), Vec::new()));
+            }
+            404 => return Ok((placeholders_in(item).map_or(Plan::Create, failed), Vec::new())),
+            _ => return Ok((Plan::Cannot(Verdict::Failed, reply.message()), Vec::new())),
+        }
+        let current = reply.json.as_object().cloned().unwrap_or_default();
+        let described = self.described(item)?;
+        let found = Difference::of(item.kind, &item.body, &current, &described);
+        let is_there = found.is_none();
+        // A trial of files tells whether a write has changed anything, so doubts are settled by writing.
+        let is_doubtful = secret(&item.body).is_some() || (found.is_open && !merges(item.kind));
+        let mut notes: Vec<String> = found.notes().collect();
+        let plan = match is_there {
+            true if self.session.compares_secrets() && !is_doubtful => Plan::Nothing,
+            true if self.session.compares_secrets() => placeholders_in(item).map_or(Plan::Update, failed),
+            true if signs_in_no_more(item, &current) => {
+                notes.extend(secret(&item.body).map(|_| UNTRIED.to_owned()));
+                Plan::Nothing
+            }
+            true if self.has_its_secret(item)? => Plan::Nothing,
+            _ => placeholders_in(item).map_or(Plan::Update, failed),
+        };
+        self.former = current;
+        Ok((plan, notes))
+    }
+
+    /// Returns the server's description of a kind of object. Each is requested only once.
+    ///
+    /// # Errors
+    /// If the server does not respond.
+    pub fn described(&mut self, item: &Item) -> Result<Rc<Described>, Unreachable> {
+        if !item.kind.described {
+            return Ok(Rc::default());
+        }
+        // Each service has its own description.
+        let own = if item.kind.shape == Shape::Service { Some(item.id.clone()) } else { item.subtype.clone() };
+        let path = match item.kind.shape {
+            Shape::Service | Shape::Singleton => item.path(),
+            Shape::Collection | Shape::Realm => item.kind.collection(&item.realm, item.subtype.as_deref()),
+        };
+        let key = (item.kind.member.to_owned(), own);
+        if let Some(known) = self.described.get(&key) {
+            return Ok(known.clone());
+        }
+        let mut ask = |action: &str| -> Result<Option<Object>, Unreachable> {
+            let reply =
+                self.session.send("POST", &format!("{path}?_action={action}"), item.kind.version, Some(&json!({})))?;
+            Ok(reply.json.as_object().filter(|_| reply.is_ok()).cloned())
+        };
+        let described = Rc::new(Described { schema: ask("schema")?, template: ask("template")? });
+        // Not cached for a realm that does not exist yet: its later description may differ.
+        if described.schema.is_some() || described.template.is_some() {
+            self.described.insert(key, described.clone());
+        }
+        Ok(described)
+    }
+
+    /// Whether the secret in the file, if there is one, is already set on the server.
+    fn has_its_secret(&mut self, item: &Item) -> Result<bool, Unreachable> {
+        let Some(secret) = secret(&item.body) else {
+            return Ok(true);
+        };
+        // A hash is no password to sign in with. The server decides whether it can be stored.
+        if self.wrong_secrets >= MAX_WRONG_SECRETS || password_schemes::of(secret).is_some() {
+            return Ok(false);
+        }
+        let fits = match item.kind.member {
+            "application" => self.session.knows_client(&item.realm, &item.id, secret)?,
+            "user" => self.session.knows_password(&item.realm, "ldapService", &item.id, secret)?,
+            "agent" => self.session.knows_password(&item.realm, "Agent", &item.id, secret)?,
+            _ => return Ok(false), // nobody signs in with it
+        };
+        self.wrong_secrets += usize::from(!fits);
+        Ok(fits)
+    }
+
+    /// Removes references to scripts that are not imported, unless they exist on the server.
+    fn without_scripts(&mut self, item: &mut Item) -> Result<(), Unreachable> {
+        if !matches!(item.kind.member, "service" | "application" | "agent" | "agentGroup") {
+            return Ok(());
+        }
+        let sections = item.body.iter_mut().filter_map(|(_, section)| section.as_object_mut()).flatten();
+        for (name, value) in sections {
+            let held = match value {
+                Value::Object(wrapped) => wrapped.get_mut("value"),
+                plain => Some(plain),
+            };
+            let Some(held) = held else { continue };
+            let Some(id) = held.as_str().map(str::to_owned) else { continue };
+            let place = (item.realm.clone(), id);
+            if self.gone.contains(&place) && !has_script(&mut self.session, &place.0, &place.1)? {
+                item.notes.push(format!("{name} named the script {}, which is not imported; it names none", place.1));
+                *held = json!("[Empty]");
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes an object. `Err` contains the reason why the server rejected it.
+    fn write(&mut self, item: &Item, create: bool, notes: &mut Vec<String>) -> Result<Result<(), String>, Unreachable> {
+        let mut body = item.body.clone();
+        if create && needs_password(item) {
+            body.insert("userpassword".into(), Value::Null);
+            notes.push(NO_PASSWORD.to_owned());
+        }
+        let (path, version) = (item.path(), item.kind.version);
+        let collection = item.kind.collection(&item.realm, item.subtype.as_deref());
+        let mut by_post = false;
+        for _ in 0..ATTEMPTS {
+            let content = Value::Object(body.clone());
+            let reply = match (item.kind.shape, create) {
+                (Shape::Service, true) => {
+                    self.session.send("POST", &format!("{path}?_action=create"), version, Some(&content))?
+                }
+                _ if by_post => {
+                    self.session.send("POST", &format!("{collection}?_action=create"), version, Some(&content))?
+                }
+                _ => self.session.send("PUT", &path, version, Some(&content))?,
+            };
+            if reply.is_ok() {
+                let kept = reply.json.as_object().cloned().unwrap_or_default();
+                let described = self.described(item)?;
+                let found = Difference::of(item.kind, &body, &kept, &described);
+                let is_compared = |name: &str| self.session.compares_secrets() && sounds_secret(name);
+                notes.extend(found.differs.iter().filter(|name| !is_compared(name)).map(|name| {
+                    match sounds_secret(name) {
+                        true => format!("{name} is a secret that cannot be compared: each import writes it"),
+                        false => format!("{name} is kept in another form"),
+                    }
+                }));
+                notes.extend(found.notes());
+                return Ok(Ok(()));
+            }
+            if create && reply.status == 404 && !by_post && item.kind.shape == Shape::Collection {
+                // Some collections support creation only by POST.
+                by_post = true;
+                continue;
+            }
+            let described = self.described(item)?;
+            match without(&mut body, &reply, &described) {
+                Some(names) => {
+                    notes.extend(names.into_iter().map(|name| format!("{name} is not known here and left out")))
+                }
+                None => return Ok(Err(reply.message())),
+            }
+        }
+        Ok(Err("there is too much in it that is not known here".to_owned()))
+    }
+
+    fn realm(&mut self, item: &Item) -> Result<Entry, Unreachable> {
+        let shown = |verdict, notes: Vec<String>| Entry::new(item, verdict, notes);
+        let path = path_of_realm(&Value::Object(item.body.clone())).unwrap_or_default();
+        let reply = self.session.send("GET", &item.path(), item.kind.version, None)?;
+        let exists = reply.is_ok();
+        let current = reply.json.as_object().cloned().unwrap_or_default();
+        let found = Difference::of(item.kind, &item.body, &current, &Described::default());
+        if exists {
+            self.former = current;
+        }
+        let verdict = match exists {
+            true if found.is_none() => {
+                return Ok(shown(self.underway.take().unwrap_or(Verdict::Unchanged), Vec::new()));
+            }
+            true => Verdict::Updated,
+            false => Verdict::Created,
+        };
+        let refusal = match placeholders_in(item) {
+            Some(why) => Some(why),
+            None => {
+                self.underway.get_or_insert(verdict);
+                self.write_realm(item, exists)?
+            }
+        };
+        let Some(why) = refusal else { return Ok(shown(verdict, Vec::new())) };
+        // The objects of a realm that exists go in, even if its aliases do not.
+        if !exists {
+            self.realms.remove(&path);
+        }
+        Ok(shown(Verdict::Failed, vec![why]))
+    }
+
+    /// Writes a realm. Returns the reason if the server rejects it.
+    fn write_realm(&mut self, item: &Item, exists: bool) -> Result<Option<String>, Unreachable> {
+        let body = Some(Value::Object(item.body.clone()));
+        let reply = match exists {
+            true => self.session.send("PUT", &item.path(), item.kind.version, body.as_ref())?,
+            false => {
+                self.session.send("POST", "/global-config/realms?_action=create", item.kind.version, body.as_ref())?
+            }
+        };
+        Ok((!reply.is_ok()).then(|| reply.message()))
+    }
+}
+
+/// Whether an update keeps all attributes that it leaves out.
+fn merges(kind: &Kind) -> bool {
+    kind.shape != Shape::Collection || kind.member == "user"
+}
+
+/// Returns the path of nodes of a type.
+fn node_path(realm: &str, of_type: &str) -> String {
+    Kind::of_member("nodes").map_or_else(String::new, |kind| kind.collection(realm, Some(of_type)))
+}
+
+fn has_script(session: &mut Session, realm: &str, id: &str) -> Result<bool, Unreachable> {
+    let Some(kind) = Kind::of_member("script") else { return Ok(false) };
+    let path = format!("{}/{}", kind.collection(realm, None), percent::encode(id));
+    Ok(session.send("GET", &path, kind.version, None)?.is_ok())
+}
+
+/// Returns the reason why an object cannot be written, if it contains placeholders instead of real values.
+fn placeholders_in(item: &Item) -> Option<String> {
+    placeholders::refusal(&item.body.values().flat_map(placeholders::in_value).collect())
+        .map(|why| format!("{why}, or give them with --set NAME=VALUE"))
+}
+
+/// Returns what to do about a secret that the server does not have.
+fn without_value(secret: &Item) -> String {
+    let realm = if secret.realm == "/" { String::new() } else { format!(" --realm {}", secret.realm) };
+    format!("its value is in no export: set it with `quorate esv set-secret {}{realm}`", secret.id)
+}
+
+fn failed(why: String) -> Plan {
+    Plan::Cannot(Verdict::Failed, why)
+}
+
+/// Note for a user without a password; exports contain none.
+const NO_PASSWORD: &str = "it has no password in the file, and cannot sign in with one until an administrator sets it";
+
+/// Note for the password of an inactive user, who cannot log in even with the right one. Writing it each time would
+/// report an update in every import, and trying it would count as a failed login.
+const UNTRIED: &str = "whether it has this password cannot be told while it is inactive; it was left as it is";
+
+fn signs_in_no_more(item: &Item, current: &Object) -> bool {
+    item.kind.member == "user" && current.get("inetUserStatus") == Some(&json!(["Inactive"]))
+}
+
+fn needs_password(item: &Item) -> bool {
+    item.kind.member == "user" && secret(&item.body).is_none()
+}
+
+/// Returns the plain text secret of an object.
+fn secret(body: &Object) -> Option<&str> {
+    let own = body.iter().find(|(name, _)| compare::is_secret(name)).and_then(|(_, value)| text(value));
+    own.or_else(|| {
+        body.values().filter_map(Value::as_object).find_map(|section| {
+            section.iter().find(|(name, _)| compare::is_secret(name)).and_then(|(_, value)| text(value))
+        })
+    })
+}
+
+fn text(value: &Value) -> Option<&str> {
+    match value {
+        Value::String(text) => Some(text).filter(|text| !text.is_empty()).map(String::as_str),
+        Value::Array(items) => items.first().and_then(text),
+        Value::Object(wrapped) => wrapped.get("value").and_then(text),
+        _ => None,
+    }
+}
+
+/// Removes members that the server does not know from `body`. Returns the removed names, or `None` if the response
+/// reports another error. The server lists the attributes it knows, but not their section. The section is therefore the
+/// one that shares most names with this list, according to the server's schema or else the body.
+fn without(body: &mut Object, reply: &Reply, described: &Described) -> Option<Vec<String>> {
+    let valid = reply.json.get("detail")?.get("validAttributes")?.as_array()?;
+    let is_valid = |name: &str| name.starts_with('_') || valid.iter().any(|valid| valid.as_str() == Some(name));
+    let shared = |names: &Object| names.keys().filter(|name| !name.starts_with('_') && is_valid(name)).count();
+    let take = |members: &mut Object| -> Vec<String> {
+        let names: Vec<String> = members.keys().filter(|name| !is_valid(name)).cloned().collect();
+        names.iter().for_each(|name| drop(members.remove(name)));
+        names
+    };
+    let sections: Vec<String> = body
+        .iter()
+        .filter(|(name, value)| value.is_object() && !name.starts_with('_'))
+        .map(|(name, _)| name.clone())
+        .collect();
+    let known = |section: &String| {
+        let of_server = described.section(section).map_or(0, shared);
+        let of_body = body.get(section).and_then(Value::as_object).map_or(0, shared);
+        (of_server, of_body)
+    };
+    let best = sections.iter().map(|section| (known(section), section)).max().filter(|(shared, _)| *shared > (0, 0));
+    let removed = match best {
+        Some((_, section)) if shared(body) == 0 => {
+            let members = body.get_mut(section).and_then(Value::as_object_mut)?;
+            take(members).into_iter().map(|name| format!("{section}/{name}")).collect()
+        }
+        _ => take(body),
+    };
+    Some(removed).filter(|names: &Vec<String>| !names.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        admin::{Admin, http::tests::server},
+        transfer::tests::item,
+    };
+
+    #[test]
+    fn what_is_not_known_is_taken_out_where_it_is() {
+        let refused = |valid: &[&str]| Reply {
+            status: 400,
+            json: json!({"code": 400, "message": "Invalid attribute specified.", "detail": {"validAttributes": valid}}),
+        };
+        let body = || {
+            json!({"_id": "x", "core": {"a": 1, "odd": 2}, "other": {"b": 1}, "new": {"z": 1}})
+                .as_object()
+                .cloned()
+                .expect("an object")
+        };
+        let nothing = Described::default();
+        let mut one = body();
+        assert_eq!(without(&mut one, &refused(&["core", "other"]), &nothing), Some(vec!["new".to_owned()]));
+        assert_eq!(without(&mut one, &refused(&["a", "c"]), &nothing), Some(vec!["core/odd".to_owned()]));
+        assert_eq!(without(&mut one, &refused(&["core", "other"]), &nothing), None, "nothing is left to take out");
+        assert_eq!(without(&mut one, &Reply { status: 400, json: json!({"message": "no"}) }, &nothing), None);
+        let mut flat = json!({"a": 1, "odd": 2}).as_object().cloned().expect("an object");
+        assert_eq!(without(&mut flat, &refused(&["a"]), &nothing), Some(vec!["odd".to_owned()]));
+        // A section with only unknown members is found by means of the server's schema.
+        let schema =
+            json!({"properties": {"core": {"properties": {"a": {}, "c": {}}}, "other": {"properties": {"b": {}}}}});
+        let described = Described { schema: schema.as_object().cloned(), template: None };
+        let mut odd =
+            json!({"_type": {"x": 1}, "core": {"odd": 1}, "other": {"b": 1}}).as_object().cloned().expect("an object");
+        assert_eq!(without(&mut odd, &refused(&["a", "c"]), &described), Some(vec!["core/odd".to_owned()]));
+    }
+
+    #[test]
+    fn secrets_are_found() {
+        for (body, expected) in [
+            (json!({"userpassword": "x"}), Some("x")),
+            (json!({"userPassword": ["x"]}), Some("x")),
+            (json!({"coreOAuth2ClientConfig": {"userpassword": {"inherited": false, "value": "x"}}}), Some("x")),
+            (json!({"coreOAuth2ClientConfig": {"userpassword": null}}), None),
+            (json!({"a": {"b": "x"}}), None),
+        ] {
+            assert_eq!(secret(body.as_object().expect("an object")), expected, "{body}");
+        }
+    }
+
+    /// The server disconnects after a write without responding. The import detects and reports what was written.
+    #[test]
+    fn a_write_without_an_answer_is_looked_for() {
+        const POLICY: &str = "HTTP/1.1 200 OK\r\nContent-Length: 26\r\n\r\n{\"name\": \"p\", \"a\": [1, 2]}";
+        let (url, heard) = server(vec![
+            vec![
+                "HTTP/1.1 200 OK\r\nContent-Length: 18\r\n\r\n{\"cookieName\":\"c\"}",
+                "HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n{\"tokenId\":\"t\"}",
+                "HTTP/1.1 404 Not Found\r\nContent-Length: 2\r\n\r\n{}",
+            ],
+            vec![],
+            vec![
+                "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 2\r\n\r\n{}",
+                POLICY,
+                "HTTP/1.1 204 No Content\r\n\r\n",
+            ],
+        ]);
+        let password = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(password.path(), "x").expect("written");
+        let admin = Admin {
+            url,
+            user: "amAdmin".into(),
+            password_file: Some(password.path().to_owned()),
+            ca: None,
+            cert: None,
+            key: None,
+            plaintext: false,
+        };
+        let item = item("policy", None, "p", json!({"name": "p", "a": [1, 2]}));
+        let session = Session::start(&admin).expect("a session");
+        let mut work = Work::new(session, BTreeSet::from(["/".to_owned()]), &[]);
+        let entry = work.persist(&item).expect("an entry");
+        assert_eq!((entry.verdict, entry.notes.len()), (Verdict::Created, 0), "{entry:?}");
+        drop(work);
+        let heard: Vec<String> = heard
+            .join()
+            .expect("ends")
+            .iter()
+            .map(|line| line.split(' ').next().unwrap_or_default().to_owned())
+            .collect();
+        assert_eq!(heard, ["GET", "POST", "GET", "GET", "GET", "POST"]);
+    }
+}

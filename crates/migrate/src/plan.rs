@@ -1,0 +1,198 @@
+//! `quorate plan`, `apply` and `drift`: keep a cluster as a directory of files describes it (ADR 36).
+//!
+//! All three run the [importer](crate::import) on a copy of the server's documents. `apply` then has the server commit
+//! what was written there.
+//!
+//! | step                                                        | where       |
+//! |-------------------------------------------------------------|-------------|
+//! | the objects of a realm are tried, removed ones are found    | `realm`     |
+//! | `--prune` deletes nothing unless all files are understood   | `prune`     |
+//! | two versions of an object become lines for a reviewer       | `diff`      |
+//! | results are printed, with the authors of changes by hand    | `report`    |
+
+mod diff;
+mod prune;
+mod realm;
+mod report;
+
+use crate::{
+    admin::{Admin, Session},
+    import::{
+        self, Stopped,
+        sources::{self, FileOptions},
+    },
+    transfer::{Item, Realm, Shape, SkippedObject, frodo::path_of_realm, realm_named},
+};
+use clap::Args;
+use quorate_app::app::trial::Purpose;
+use quorate_base::exit::Exit;
+use realm::{RealmFiles, Removal};
+use report::{RealmReport, RealmResult};
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeMap,
+    io::{self, Write},
+    path::PathBuf,
+};
+
+/// `quorate drift`, and what `plan` and `apply` have in common with it.
+#[derive(Clone, Debug, Args)]
+pub struct Directory {
+    /// Directory with files of `quorate export`, frodo or Amster, or one such file
+    #[arg(value_name = "DIR")]
+    pub path: PathBuf,
+    /// How to reach a node, and as whom.
+    #[command(flatten)]
+    pub admin: Admin,
+    /// Values that the files leave open.
+    #[command(flatten)]
+    pub options: FileOptions,
+    /// Leave out all other realms; may be repeated
+    #[arg(long, value_name = "REALM")]
+    pub only: Vec<String>,
+    /// Print the report as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// `quorate plan` and `quorate apply`
+#[derive(Clone, Debug, Args)]
+pub struct Plan {
+    /// The files.
+    #[command(flatten)]
+    pub directory: Directory,
+    /// Delete objects that were applied before and are no longer in the files
+    #[arg(long)]
+    pub prune: bool,
+    /// Leave such objects on the server for good
+    #[arg(long, conflicts_with = "prune")]
+    pub forget: bool,
+    /// Fail a realm unless everything in it can be exactly as in the files
+    #[arg(long)]
+    pub strict: bool,
+}
+
+/// One of the three commands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Mode {
+    Plan,
+    Apply,
+    Drift,
+}
+
+/// Choices of a run.
+#[derive(Clone, Copy, Debug)]
+struct Choices {
+    mode: Mode,
+    removal: Removal,
+    strict: bool,
+}
+
+impl Plan {
+    fn choices(&self, mode: Mode) -> Choices {
+        let removal = match (self.prune, self.forget) {
+            (true, _) => Removal::Prune,
+            (_, true) => Removal::Forget,
+            _ => Removal::Keep,
+        };
+        Choices { mode, removal, strict: self.strict }
+    }
+}
+
+/// Runs `quorate plan`.
+pub fn plan(plan: &Plan) -> Exit {
+    run(&plan.directory, plan.choices(Mode::Plan))
+}
+
+/// Runs `quorate apply`.
+pub fn apply(plan: &Plan) -> Exit {
+    run(&plan.directory, plan.choices(Mode::Apply))
+}
+
+/// Runs `quorate drift`.
+pub fn drift(directory: &Directory) -> Exit {
+    run(directory, Choices { mode: Mode::Drift, removal: Removal::Keep, strict: false })
+}
+
+fn run(directory: &Directory, choices: Choices) -> Exit {
+    // An apply continues even if standard output is closed.
+    let say = |text: String| drop(writeln!(io::stdout(), "{text}"));
+    let mut reports: Vec<RealmReport> = Vec::new();
+    let done = perform(directory, choices, &mut |report| {
+        if !directory.json {
+            say(report.to_text(choices.mode));
+        }
+        reports.push(report);
+    });
+    let has = |result| reports.iter().any(|report| report.result == result);
+    if directory.json {
+        let error = done.as_ref().err().map(ToString::to_string);
+        say(json!({"realms": Value::from_iter(reports.iter().map(RealmReport::to_json)), "error": error}).to_string());
+    }
+    match done {
+        Err(stopped) => {
+            eprintln!("quorate: {stopped}");
+            Exit::Failed
+        }
+        Ok(()) if has(RealmResult::Failed) || has(RealmResult::Unknown) => Exit::Failed,
+        Ok(()) if has(RealmResult::Differs) => Exit::Differs,
+        Ok(()) => Exit::Done,
+    }
+}
+
+/// Works through the realms, parents first, and calls `tell` with the result of each.
+fn perform(directory: &Directory, choices: Choices, tell: &mut dyn FnMut(RealmReport)) -> Result<(), Stopped> {
+    let found = sources::collect(std::slice::from_ref(&directory.path), &directory.options);
+    let found = found.map_err(Stopped::Unreadable)?;
+    let misplaced = (choices.removal == Removal::Prune).then(|| found.misplaced(&directory.path));
+    let (mut work, contents) = import::prepare(Session::start(&directory.admin)?, found, &directory.options.realm)?;
+    let skipped = misplaced.map(|misplaced| prune::Skipped::in_files(&contents, misplaced, &work)).transpose()?;
+    let realms = by_realm(directory, contents.items, contents.left).map_err(Stopped::Unreadable)?;
+    if choices.mode != Mode::Apply || skipped.is_some() {
+        work.session().try_out(Purpose::Plan)?;
+    }
+    let mut run = realm::Run::new(work, choices);
+    if let Some(skipped) = skipped {
+        let plans = realms.iter().map(|files| run.planned(files)).collect::<Result<Vec<_>, _>>()?;
+        skipped.check(&plans)?;
+        if choices.mode == Mode::Plan {
+            plans.into_iter().for_each(tell);
+            return Ok(());
+        }
+    }
+    for files in realms {
+        tell(run.realm(&files)?);
+    }
+    Ok(())
+}
+
+/// Divides the objects among their realms.
+///
+/// # Errors
+/// Files that cannot be read: nobody knows which realm would be incomplete without them.
+fn by_realm(directory: &Directory, items: Vec<Item>, left: Vec<SkippedObject>) -> Result<Vec<RealmFiles>, Vec<String>> {
+    let unreadable = left.iter().filter(|left| left.broken && left.what == "file");
+    let unreadable: Vec<String> = unreadable.map(|file| format!("{}: {}", file.id, file.why)).collect();
+    if !unreadable.is_empty() {
+        return Err(unreadable);
+    }
+    let mut realms: BTreeMap<Realm, RealmFiles> = BTreeMap::new();
+    for item in items {
+        let own = (item.kind.shape == Shape::Realm).then(|| path_of_realm(&Value::Object(item.body.clone())));
+        let realm = own.flatten().unwrap_or_else(|| item.realm.clone());
+        realms.entry(realm).or_default().items.push(item);
+    }
+    for left in left {
+        realms.entry(left.realm.clone()).or_default().left.push(left);
+    }
+    let only: Vec<Realm> = directory.only.iter().map(|realm| realm_named(realm)).collect();
+    let path = directory.path.display();
+    if let Some(absent) = only.iter().find(|realm| !realms.contains_key(*realm)) {
+        return Err(vec![format!("{path} has nothing of realm {absent}")]);
+    }
+    if realms.values().all(|files| files.items.is_empty() && files.left.iter().all(|left| !left.broken)) {
+        return Err(vec![format!("{path} has no objects: `quorate export --out DIR` writes a first set of files")]);
+    }
+    let chosen = realms.into_iter().filter(|(realm, _)| only.is_empty() || only.contains(realm));
+    Ok(chosen.map(|(realm, files)| RealmFiles { realm, ..files }).collect())
+}

@@ -1,0 +1,234 @@
+//! Results of `plan`, `apply` and `drift`, as text and as JSON.
+
+use super::{
+    Mode,
+    diff::{Line, Sign},
+};
+use crate::transfer::{
+    Realm,
+    report::{Entry, Verdict, printable},
+};
+use jiff::Timestamp;
+use quorate_app::state::applied::{Edit, EditedDocument, LastApply, Operation};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Step that makes an object match the files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Action {
+    Create,
+    Update,
+    Delete,
+    /// The object is no longer in the files, and stays.
+    Keep,
+    /// The object is no longer in the files, stays, and is not reported again.
+    Forget,
+    /// Somebody has changed the object, and the files ask for nothing else.
+    Edited,
+    Unsupported,
+    Failed,
+    Nothing,
+}
+
+impl Action {
+    const fn word(self, mode: Mode) -> &'static str {
+        match (self, mode) {
+            (Self::Create, Mode::Drift) => "missing",
+            (Self::Update, Mode::Drift) => "differs",
+            (Self::Keep, Mode::Drift) => "left over",
+            (Self::Create, _) => "create",
+            (Self::Update, _) => "update",
+            (Self::Delete, _) => "delete",
+            (Self::Keep, _) => "keep",
+            (Self::Forget, _) => "forget",
+            (Self::Edited, _) => "edited",
+            (Self::Unsupported, _) => "unsupported",
+            (Self::Failed, _) => "failed",
+            (Self::Nothing, _) => "unchanged",
+        }
+    }
+
+    const fn advice(self) -> Option<&'static str> {
+        match self {
+            Self::Keep => Some("it is no longer in the files: --prune deletes it, --forget leaves it for good"),
+            Self::Edited => Some("apply does not undo this"),
+            _ => None,
+        }
+    }
+}
+
+/// Result for a realm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum RealmResult {
+    /// The realm matches the files.
+    Matches,
+    /// The realm differs from the files, and was not changed.
+    Differs,
+    /// The realm was made to match the files.
+    Applied,
+    /// The realm cannot be made to match the files, and was not changed.
+    Failed,
+    /// The commit got no answer.
+    Unknown,
+}
+
+/// Result for an object.
+pub struct ObjectReport {
+    pub name: String,
+    pub action: Action,
+    /// Deviations from the files, or the reason for a failure.
+    pub notes: Vec<String>,
+    pub lines: Vec<Line>,
+    /// Names of the stored documents that change.
+    pub documents: Vec<String>,
+    /// Changes of those documents since the last apply.
+    pub edits: Vec<Edit>,
+}
+
+impl ObjectReport {
+    pub const fn new(name: String, action: Action) -> Self {
+        Self { name, action, notes: Vec::new(), lines: Vec::new(), documents: Vec::new(), edits: Vec::new() }
+    }
+
+    fn is_told(&self) -> bool {
+        self.action != Action::Nothing || !self.notes.is_empty()
+    }
+
+    /// Returns the lines below the name. A drift is shown from the files to the server, a plan the other way round.
+    fn details(&self, mode: Mode) -> impl Iterator<Item = String> {
+        let is_shown = mode != Mode::Drift || self.action != Action::Create;
+        let lines = self.lines.iter().filter(move |_| is_shown).map(move |Line { sign, place, value }| {
+            let sign = match (sign, mode) {
+                (Sign::Differs, _) => "~",
+                (Sign::Goes, Mode::Drift) => "server",
+                (Sign::Comes, Mode::Drift) => "files ",
+                (Sign::Goes, _) => "-",
+                (Sign::Comes, _) => "+",
+            };
+            format!("{sign} {place}: {value}")
+        });
+        let is_unexplained =
+            mode == Mode::Drift && self.edits.is_empty() && matches!(self.action, Action::Create | Action::Update);
+        let unexplained = is_unexplained.then(|| "no administrator has changed it since the last apply".to_owned());
+        let is_hidden = self.action == Action::Update && self.lines.is_empty();
+        let hidden = is_hidden.then(|| "its values stay, and are stored in the form of the files".to_owned());
+        let edits = hidden.into_iter().chain(self.edits.iter().map(edit_text)).chain(unexplained);
+        lines.chain(edits).chain(self.notes.iter().cloned()).chain(self.action.advice().map(str::to_owned))
+    }
+
+    fn to_json(&self) -> Value {
+        let lines = self.lines.iter().map(|Line { sign, place, value }| match sign {
+            Sign::Goes => json!({"place": place, "server": value}),
+            Sign::Comes => json!({"place": place, "files": value}),
+            Sign::Differs => json!({"place": place, "secret": true}),
+        });
+        let edits = self.edits.iter().map(|Edit { at, by, operation, members }| {
+            json!({"at": time(*at), "by": by, "operation": operation, "members": members})
+        });
+        json!({
+            "object": self.name, "action": self.action, "notes": self.notes,
+            "differences": Value::from_iter(lines), "edits": Value::from_iter(edits),
+        })
+    }
+}
+
+impl From<Entry> for ObjectReport {
+    fn from(entry: Entry) -> Self {
+        let action = match entry.verdict {
+            Verdict::Created => Action::Create,
+            Verdict::Updated => Action::Update,
+            Verdict::Unchanged => Action::Nothing,
+            Verdict::Unsupported => Action::Unsupported,
+            Verdict::Failed => Action::Failed,
+        };
+        Self { notes: entry.notes, ..Self::new(entry.object, action) }
+    }
+}
+
+/// Result for a realm and its objects.
+pub struct RealmReport {
+    pub realm: Realm,
+    last: Option<LastApply>,
+    pub objects: Vec<ObjectReport>,
+    pub result: RealmResult,
+    /// Reason for a failure that is not that of an object.
+    pub why: Option<String>,
+}
+
+fn time(secs: u64) -> String {
+    Timestamp::from_second(i64::try_from(secs).unwrap_or(i64::MAX)).unwrap_or_default().to_string()
+}
+
+fn edit_text(Edit { at, by, operation, members }: &Edit) -> String {
+    let done = match operation {
+        Operation::Created => "created",
+        Operation::Changed => "changed",
+        Operation::Deleted => "deleted",
+    };
+    let members = if members.is_empty() { String::new() } else { format!(": {}", members.join(", ")) };
+    format!("{done} at {} by {by}{members}", time(*at))
+}
+
+impl RealmReport {
+    /// Creates a report, with the `edited` documents beside the objects to which they belong.
+    pub fn new(
+        realm: Realm,
+        last: Option<LastApply>,
+        mut objects: Vec<ObjectReport>,
+        edited: Vec<EditedDocument>,
+    ) -> Self {
+        let mut edited: BTreeMap<String, Vec<Edit>> = edited.into_iter().map(|it| (it.document, it.edits)).collect();
+        for object in &mut objects {
+            object.edits = object.documents.iter().filter_map(|name| edited.remove(name)).flatten().collect();
+        }
+        let others =
+            edited.into_iter().map(|(name, edits)| ObjectReport { edits, ..ObjectReport::new(name, Action::Edited) });
+        objects.extend(others);
+        Self { realm, last, objects, result: RealmResult::Matches, why: None }
+    }
+
+    /// Returns the report for people.
+    pub fn to_text(&self, mode: Mode) -> String {
+        let mut lines = vec![match &self.last {
+            Some(last) => format!("realm {}, last applied at {} by {}", self.realm, time(last.at), last.by),
+            None => format!("realm {}, never applied", self.realm),
+        }];
+        let mut counts: BTreeMap<Action, usize> = BTreeMap::new();
+        for object in &self.objects {
+            *counts.entry(object.action).or_default() += 1;
+            if object.is_told() {
+                lines.push(format!("  {:<11} {}", object.action.word(mode), object.name));
+                lines.extend(object.details(mode).map(|detail| format!("{:14}{detail}", "")));
+            }
+        }
+        let result = match (self.result, mode) {
+            (RealmResult::Matches, Mode::Drift) => "has not drifted",
+            (RealmResult::Matches, _) => "needs no change",
+            (RealmResult::Differs, Mode::Drift) => "has drifted",
+            (RealmResult::Differs, _) => "would change",
+            (RealmResult::Applied, _) => "was applied",
+            (RealmResult::Failed, Mode::Apply) => "was not applied, and nothing in it has changed",
+            (RealmResult::Failed, _) => "cannot be applied",
+            (RealmResult::Unknown, _) => "was applied completely or not at all, which `quorate plan` tells",
+        };
+        let counts: Vec<String> =
+            counts.iter().map(|(action, count)| format!("{} {count}", action.word(mode))).collect();
+        lines.push(format!("realm {} {result}: {}", self.realm, counts.join(", ")));
+        lines.extend(self.why.iter().map(|why| format!("  {why}")));
+        lines.iter().map(|line| printable(line) + "\n").collect()
+    }
+
+    /// Returns the report for programs. Objects that match the files exactly are only counted.
+    pub fn to_json(&self) -> Value {
+        let told = self.objects.iter().filter(|object| object.is_told()).map(ObjectReport::to_json);
+        json!({
+            "realm": self.realm, "result": self.result, "why": self.why,
+            "lastApply": self.last.as_ref().map(|last| json!({"at": time(last.at), "by": last.by})),
+            "unchanged": self.objects.iter().filter(|object| object.action == Action::Nothing).count(),
+            "objects": Value::from_iter(told),
+        })
+    }
+}

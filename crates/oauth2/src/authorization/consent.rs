@@ -1,0 +1,207 @@
+//! The decision of the resource owner, and the pages of the authorization endpoint.
+//!
+//! | source          | requirement                                                | implemented in          |
+//! |-----------------|------------------------------------------------------------|-------------------------|
+//! | RFC 6749 §10.2  | the owner sees client and scope, and decides               | [`page`]                |
+//! | RFC 6749 §10.12 | the decision contains a token bound to session and request | [`csrf`]                |
+//! | AM              | the SSO token is also accepted as CSRF token               | [`is_authentic`]        |
+//! | RFC 6749 §10.13 | no frames of other origins                                 | [`pages`](quorate_pages) |
+//! | AM              | the error page and its `pageData`                          | [`error_page`]          |
+//! | RFC 9700 §4.12  | the browser does not send its form to the client           | [`leave`]               |
+
+use super::{authorization_details, login::MARKER, redirect::Target, remote_consent, request_uri, saved_consent};
+use crate::{
+    endpoints::userinfo,
+    error::{Error, Result},
+    request::{Endpoint, Request},
+    response::{self, push_query},
+    settings::{client::Client, provider::Provider},
+};
+use actix_web::{
+    HttpRequest, HttpResponse,
+    http::{Method, StatusCode},
+};
+use quorate_app::{
+    app::AppState,
+    identity::{
+        base_url::BaseUrl,
+        caller::{self, Caller},
+    },
+    state::attributes::canonical,
+};
+use quorate_base::text::locales::Locales;
+use quorate_crypto::secrets;
+use quorate_pages::{Frame, consent::Consent, csrf, error::Report, i18n::Text, redirect_page::onward};
+use quorate_raft::{RealmPath, TokenHash};
+use serde_json::Value;
+use std::sync::Arc;
+
+/// Parameters of the consent decision.
+pub const DECISION: [&str; 5] =
+    ["decision", "csrf", "save_consent", remote_consent::RESPONSE, remote_consent::REPOSTED];
+
+/// Longest link to a login as another user, bytes. A longer request offers none.
+const MAX_LINK_BYTES: usize = 8 << 10;
+
+/// Origin of a consent decision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// A client that holds the owner's SSO token and acts for the owner.
+    Headless,
+    /// The server's consent page in a browser.
+    Page,
+}
+
+/// Returns the origin of the decision if the `csrf` parameter proves that the owner of the session `token` sent it.
+pub fn is_authentic(request: &Request<'_>, token: Option<&str>) -> Option<Origin> {
+    let (csrf, token) = (request.params.get("csrf")?, token?);
+    if secrets::equal(csrf.as_bytes(), token.as_bytes()) {
+        return Some(Origin::Headless);
+    }
+    let session = caller::session(request.app, token)?.hash;
+    decision(&session, &asked(request)).is_proved(request.app, csrf).then_some(Origin::Page)
+}
+
+fn decision<'d>(session: &'d TokenHash, about: &'d str) -> csrf::Decision<'d> {
+    csrf::Decision { form: "authorize_csrf", session, about }
+}
+
+/// Returns the request's parameters as text, independent of their order.
+pub fn asked(request: &Request<'_>) -> String {
+    let mut asked: Vec<(&str, &str)> = fields(request).collect();
+    asked.sort_unstable();
+    let mut text = String::new();
+    for (name, value) in std::iter::once(("", request.realm.as_str())).chain(asked) {
+        push_query(&mut text, '&', name, value);
+    }
+    text
+}
+
+/// Returns the parameters of the authorization request itself.
+pub fn fields<'r>(request: &'r Request<'_>) -> impl Iterator<Item = (&'r str, &'r str)> {
+    request.params.iter().filter(|(name, _)| is_asked(name))
+}
+
+/// Whether a parameter belongs to the authorization request, and not to the consent decision or the login.
+pub fn is_asked(name: &str) -> bool {
+    !DECISION.contains(&name) && !["realm", MARKER].contains(&name)
+}
+
+/// Returns the languages that a request names.
+pub fn locale<'r>(request: &'r Request<'_>) -> Option<&'r str> {
+    ["ui_locales", "locale"].into_iter().find_map(|name| request.params.get(name))
+}
+
+/// Returns the page that asks the owner of `caller` to consent to `scope` and authorization `details` for `client`.
+///
+/// # Errors
+/// `server_error` if this node cannot sign.
+pub fn page(
+    request: &Request<'_>,
+    caller: &Caller,
+    (client_id, client): (&str, &Client),
+    provider: &Provider,
+    target: &Target,
+    (scope, details): (&[Arc<str>], &[Value]),
+) -> Result<HttpResponse> {
+    let csrf = decision(&caller.hash, &asked(request)).sign(request.app)?;
+    let locales = Locales::of(request.http.headers(), locale(request));
+    let mut shown = descriptions(client, provider, &locales, scope);
+    shown.extend(details.iter().map(authorization_details::described));
+    let origin = target.origin();
+    let repeated = fields(request).filter(|(_, value)| !value.is_empty());
+    let repeated = request_uri::repeated(request, repeated.map(|(name, value)| (name.into(), value.into())).collect())?;
+    let frame = frame(request).looking(request.app, &request.realm, Some(client_id));
+    let labels = [client.name(&locales, client_id).to_owned(), frame.say(Text::Privacy), frame.say(Text::Terms)];
+    let links =
+        labels.into_iter().zip(&client.links).filter_map(|(label, urls)| Some((label, urls.find("", &locales)?)));
+    let consent = Consent {
+        action: &request.path(Endpoint::Authorize),
+        fields: repeated.iter().map(|(name, value)| (&**name, &**value)).chain([("csrf", csrf.as_str())]).collect(),
+        client: client.name(&locales, client_id),
+        is_unknown: client.is_unknown,
+        // A client that nobody has checked could write anything there.
+        description: client.descriptions.find("", &locales).filter(|_| !client.is_unknown),
+        links: links.collect(),
+        owner: &owner_name(request.app, provider, caller),
+        other_owner: other_owner(request),
+        scopes: &shown,
+        back_to: origin.split_once("://").map(|(_, host)| host),
+        can_save: saved_consent::place(provider.openid.consent_attribute.as_deref(), client_id).is_some(),
+    };
+    Ok(consent.page(&frame))
+}
+
+/// Returns the name under which people see who is signed in. Anybody can choose any display name, so that of the
+/// account follows it.
+pub fn owner_name(app: &AppState, provider: &Provider, caller: &Caller) -> String {
+    let (user, account) = (app.views().entry(&caller.session.data.subject), caller.name());
+    let mut attributes = user.iter().filter_map(|user| user.json().as_object()).flatten();
+    let found = attributes.find(|(name, _)| name.eq_ignore_ascii_case(&provider.openid.display_name));
+    let found = found.filter(|(name, _)| canonical(name).is_some()).and_then(|(_, values)| values[0].as_str());
+    match found.filter(|name| !name.is_empty() && *name != account) {
+        Some(name) => format!("{name} ({account})"),
+        None => account.to_owned(),
+    }
+}
+
+/// Returns the descriptions of scopes in the reader's language, each with those of its claims. Scopes with an empty
+/// description are left out.
+pub fn descriptions(client: &Client, provider: &Provider, locales: &Locales, scope: &[Arc<str>]) -> Vec<String> {
+    let described = |scope: &Arc<str>| {
+        let said = description(client, provider, locales, scope).unwrap_or(scope);
+        let claims = userinfo::claim_names(provider).filter(|claim| userinfo::scope_of(claim) == Some(scope));
+        let texts = [&client.openid.claim_texts, &provider.openid.claim_texts];
+        let claims = claims.filter_map(|claim| texts.into_iter().find_map(|texts| texts.find(claim, locales)));
+        let claims: Vec<&str> = claims.filter(|text| !text.is_empty()).collect();
+        if said.is_empty() || claims.is_empty() { said.to_owned() } else { format!("{said} ({})", claims.join(", ")) }
+    };
+    scope.iter().map(described).filter(|text| !text.is_empty()).collect()
+}
+
+/// Returns the description of a scope in the reader's language, if it has one.
+pub fn description<'d>(client: &'d Client, provider: &'d Provider, locales: &Locales, scope: &str) -> Option<&'d str> {
+    [&client.scope_texts, &provider.scope_texts].into_iter().find_map(|texts| texts.find(scope, locales))
+}
+
+/// Returns what surrounds the pages of this endpoint.
+pub fn frame(request: &Request<'_>) -> Frame {
+    Frame::of(request.app, &request.realm, request.http, locale(request))
+}
+
+/// Returns the link to a login with a new session, which leads back to this request.
+fn other_owner(request: &Request<'_>) -> Option<String> {
+    let sent = fields(request).filter(|(name, _)| *name != "prompt");
+    let sent = request_uri::repeated(request, sent.map(|(name, value)| (name.into(), value.into())).collect()).ok()?;
+    let sent = sent.iter().map(|(name, value)| (&**name, &**value));
+    let goto = response::with_query(format!("{}/authorize", request.issuer()), sent);
+    let session = [("realm", request.realm.as_str()), ("arg", "newsession"), ("goto", &goto)];
+    let link = response::with_query(format!("{}/UI/Login", request.app.front().context_path), session);
+    (link.len() <= MAX_LINK_BYTES).then_some(link)
+}
+
+/// Sends the caller to the client. A browser that has sent the form of [`page`] gets a page that leads on; everybody
+/// else gets a redirect.
+pub fn leave(request: &Request<'_>, location: &str) -> HttpResponse {
+    let token = || caller::presented_token(request.app, request.http);
+    if request.http.method() == Method::POST && is_authentic(request, token().as_deref()) == Some(Origin::Page) {
+        return onward(&frame(request), location);
+    }
+    response::redirect(StatusCode::FOUND, location)
+}
+
+/// Returns the error page. It contains the object `pageData`, which AM's clients read.
+pub fn error_page(app: &AppState, http: &HttpRequest, realm: Option<&RealmPath>, error: &Error) -> HttpResponse {
+    let root = RealmPath::root();
+    let realm = realm.unwrap_or(&root);
+    let report = Report {
+        status: error.status(),
+        code: error.code().name(),
+        says: error.says(),
+        realm,
+        base_url: &format!("{}/XUI/", BaseUrl::of(app).deployment()),
+    };
+    let mut response = report.page(&Frame::of(app, realm, http, None));
+    error.amend(&mut response);
+    response
+}

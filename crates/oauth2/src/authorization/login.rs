@@ -1,0 +1,187 @@
+//! Redirects users to the login page, and recognizes their return.
+//!
+//! | rule                                                              | implemented in     |
+//! |-------------------------------------------------------------------|--------------------|
+//! | `{deployment}/UI/Login` with `realm`, `locale`, `service`, `goto` | [`redirect`]       |
+//! | another login page, if the provider names one                     | [`login_template`] |
+//! | `goto` lacks `prompt=login`, to avoid a redirect loop             | [`redirect`]       |
+//! | on return, the session must be newer than the request             | [`Marker`]         |
+//! | `max_age`; `max_age=0` means the same as `prompt=login`           | [`Freshness`]      |
+//! | `login_hint` reaches the login page in a cookie                   | `remember_hint`    |
+//!
+//! The marker is a signed JWT, so no node has to remember the request. It contains the log time of the login request. A
+//! session counts if it was created after that in log time, which does not depend on any node's clock (G6).
+
+use super::{consent, login_template, request_uri};
+use crate::{
+    error::{Code, Error, Result},
+    request::Request,
+    response,
+    settings::provider::Provider,
+    tokens::issue::now,
+};
+use actix_web::{HttpResponse, cookie::Cookie, http::StatusCode};
+use quorate_app::{app::AppState, identity::sessions::cookies};
+use quorate_crypto::keys::{self, Algorithm};
+use quorate_raft::{Session, Stamp};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+
+/// Name of the parameter that contains the marker.
+pub const MARKER: &str = "login_after";
+const TOKEN_NAME: &str = "authorize_login";
+/// Longest time that a login may take, seconds.
+const PATIENCE: u64 = 600;
+
+/// Requires a session that was created after `after`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Marker<'m> {
+    #[serde(rename = "tokenName")]
+    token_name: Cow<'m, str>,
+    /// Log time, milliseconds since the epoch.
+    after: u64,
+    exp: u64,
+}
+
+impl Marker<'_> {
+    fn sign(request: &Request<'_>) -> Result<String> {
+        let exp = now(request.app).secs().saturating_add(PATIENCE);
+        let marker = Marker { token_name: TOKEN_NAME.into(), after: request.app.views().log_time().0, exp };
+        let ring = request.app.ring()?;
+        Ok(keys::signing_key(&ring, Algorithm::HS256)?.sign(&marker)?)
+    }
+
+    /// Returns the log time of the login request, if this request is the return from the login page.
+    pub fn read(request: &Request<'_>) -> Option<Stamp> {
+        Self::open(request.app, request.params.get(MARKER)?)
+    }
+
+    /// Returns the log time in a marker, after which a session must have been created.
+    pub fn open(app: &AppState, jws: &str) -> Option<Stamp> {
+        let claims = keys::verify(&app.ring().ok()?, jws)?;
+        let marker = Marker::deserialize(&claims).ok()?;
+        let fits = marker.token_name == TOKEN_NAME && marker.exp > now(app).secs();
+        fits.then_some(Stamp(marker.after))
+    }
+}
+
+/// Required freshness of a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Freshness {
+    /// Any valid session is accepted.
+    Any,
+    /// Maximum age, seconds (`max_age`).
+    Within(u64),
+    /// Created after the first request (`prompt=login`, `max_age=0`).
+    New,
+}
+
+impl Freshness {
+    /// Whether `session` is recent enough. `after` is the time in the [`Marker`]; a session created later comes from
+    /// the login that this request asked for, and is always accepted.
+    pub fn accepts(self, session: &Session, after: Option<Stamp>, now: Stamp) -> bool {
+        let returned = after.is_some_and(|after| session.created > after);
+        match self {
+            Self::Any => true,
+            Self::New => returned,
+            Self::Within(seconds) => returned || now.secs().saturating_sub(session.created.secs()) < seconds,
+        }
+    }
+}
+
+/// Requirements for a login.
+#[derive(Clone, Copy, Debug)]
+pub struct Demand<'d> {
+    /// How recent the session has to be.
+    pub freshness: Freshness,
+    /// Journey that the login must use; `None` leaves it to the request and the realm.
+    pub journey: Option<&'d str>,
+}
+
+/// Redirects the browser to the login page, which then sends it back to this request.
+///
+/// # Errors
+/// `server_error` if the marker cannot be signed, or if the provider's template for the URL is wrong.
+pub fn redirect(request: &Request<'_>, provider: &Provider, demand: Demand<'_>) -> Result<HttpResponse> {
+    let without_login = |prompt: &str| prompt.split(' ').filter(|word| *word != "login").collect::<Vec<_>>().join(" ");
+    // Consent decisions and markers are valid for one round trip only. The realm is in the path.
+    let asked = request.params.iter().filter(|(name, _)| consent::is_asked(name));
+    let asked = asked.map(|(name, value)| match name {
+        "prompt" => (Cow::Borrowed(name), Cow::Owned(without_login(value))),
+        _ => (name.into(), value.into()),
+    });
+    let mut repeated: Vec<_> = asked.filter(|(_, value)| !value.is_empty()).collect();
+    // An existing session is not enough: either it is too old, or it was started by another journey. The login page sees
+    // the marker, too, and then ignores that session.
+    let is_new = demand.freshness != Freshness::Any || demand.journey.is_some();
+    if is_new {
+        repeated.push((MARKER.into(), Marker::sign(request)?.into()));
+    }
+    let repeated = request_uri::repeated(request, repeated)?;
+    let repeated = repeated.iter().map(|(name, value)| (&**name, &**value));
+    let goto = response::with_query(format!("{}/authorize", request.issuer()), repeated);
+    let sent = |name: &str| request.params.get(name);
+    let locale = sent("ui_locales").or_else(|| sent("locale"));
+    let journey = match demand.journey {
+        Some(journey) => Some(("service", journey)),
+        None => ["module", "service"].into_iter().find_map(|name| Some((name, sent(name)?))),
+    };
+    let location = match &provider.openid.login_url {
+        None => {
+            let chosen = locale.map(|locale| ("locale", locale)).into_iter().chain(journey);
+            let all = [("realm", request.realm.as_str())].into_iter().chain(chosen).chain([("goto", &*goto)]);
+            response::with_query(format!("{}/UI/Login", request.base_url().deployment()), all)
+        }
+        Some(template) => {
+            let chosen = |kind: &str| journey.filter(|(name, _)| *name == kind).map(|(_, value)| value);
+            let variables = [
+                ("goto", Some(&*goto)),
+                ("gotoUrl", Some(&*goto)),
+                ("acrValues", sent("acr_values")),
+                ("realm", Some(request.realm.as_str())),
+                ("module", chosen("module")),
+                ("service", chosen("service")),
+                ("locale", locale),
+            ];
+            let failed = || Error::new(Code::ServerError, "Failed to template custom login url");
+            login_template::render(template, &variables).ok_or_else(failed)?
+        }
+    };
+    if location.len() > MAX_LOCATION_BYTES {
+        return Err(Error::of(Code::InvalidRequest));
+    }
+    let mut response = response::redirect(StatusCode::FOUND, &location);
+    remember_hint(request, &mut response);
+    Ok(response)
+}
+
+/// Cookie with the name that the user will probably log in with.
+const HINT: &str = "oidcLoginHint";
+/// Longest `login_hint`, bytes.
+const MAX_HINT_BYTES: usize = 255;
+
+/// Hands `login_hint` to the login page.
+fn remember_hint(request: &Request<'_>, response: &mut HttpResponse) {
+    let Some(hint) = request.params.get("login_hint").filter(|hint| hint.len() <= MAX_HINT_BYTES) else { return };
+    let mut value = String::new();
+    response::percent(&mut value, hint);
+    // The value consists of characters that are legal in a cookie.
+    let _ = response.add_cookie(&cookie(request, value));
+}
+
+/// Deletes the cookie with the hint after the login.
+pub fn forget_hint(request: &Request<'_>, response: &mut HttpResponse) {
+    if request.http.cookie(HINT).is_some() {
+        let mut gone = cookie(request, String::new());
+        gone.make_removal();
+        let _ = response.add_cookie(&gone);
+    }
+}
+
+fn cookie(request: &Request<'_>, value: String) -> Cookie<'static> {
+    let secure = cookies::is_secure(request.app, request.http);
+    Cookie::build(HINT, value).path("/").http_only(true).secure(secure).finish()
+}
+
+/// Longest `Location` header, bytes: a size that browsers and proxies accept.
+const MAX_LOCATION_BYTES: usize = 16 << 10;

@@ -1,0 +1,207 @@
+//! The remote consent service of a realm or client: its agent, and the protection of the messages to and from it.
+
+use super::refused;
+use crate::{
+    client_auth::client_secret::Secrets,
+    endpoints::authorize::AuthorizeRequest,
+    error::{Code, Error, Result},
+    response,
+};
+use quorate_app::{
+    identity::{agents::TYPE, issuers::RealmIssuers, party_keys::PartyKeys},
+    state::{inheritance, settings::Attributes, views::Entry},
+};
+use quorate_crypto::{
+    jose::{
+        self, SignatureAlgorithm, Signed, decryption,
+        encryption::{Content, Encryption, Wrapping},
+    },
+    keys::Purpose,
+};
+use quorate_raft::Kind;
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+/// Choice of an algorithm: the agent makes it, among those that the provider lists.
+struct AlgorithmSetting {
+    of_agent: &'static str,
+    of_provider: &'static str,
+    in_metadata: &'static str,
+}
+
+/// Signature, key encryption and content encryption of one message.
+type Layers = [AlgorithmSetting; 3];
+
+const REQUEST: Layers = [
+    AlgorithmSetting {
+        of_agent: "remoteConsentRequestSigningAlgorithm",
+        of_provider: "supportedRcsRequestSigningAlgorithms",
+        in_metadata: "rcs_request_signing_alg_values_supported",
+    },
+    AlgorithmSetting {
+        of_agent: "remoteConsentRequestEncryptionAlgorithm",
+        of_provider: "supportedRcsRequestEncryptionAlgorithms",
+        in_metadata: "rcs_request_encryption_alg_values_supported",
+    },
+    AlgorithmSetting {
+        of_agent: "remoteConsentRequestEncryptionMethod",
+        of_provider: "supportedRcsRequestEncryptionMethods",
+        in_metadata: "rcs_request_encryption_enc_values_supported",
+    },
+];
+
+const RESPONSE: Layers = [
+    AlgorithmSetting {
+        of_agent: "remoteConsentResponseSigningAlg",
+        of_provider: "supportedRcsResponseSigningAlgorithms",
+        in_metadata: "rcs_response_signing_alg_values_supported",
+    },
+    AlgorithmSetting {
+        of_agent: "remoteConsentResponseEncryptionAlgorithm",
+        of_provider: "supportedRcsResponseEncryptionAlgorithms",
+        in_metadata: "rcs_response_encryption_alg_values_supported",
+    },
+    AlgorithmSetting {
+        of_agent: "remoteConsentResponseEncryptionMethod",
+        of_provider: "supportedRcsResponseEncryptionMethods",
+        in_metadata: "rcs_response_encryption_enc_values_supported",
+    },
+];
+
+/// Returns the id of the service that a provider's or a client's group names; `None` if remote consent is off.
+pub fn named(group: Attributes<'_>) -> Option<Arc<str>> {
+    group.flag("enableRemoteConsent", false).then(|| group.text("remoteConsentServiceId").unwrap_or_default().into())
+}
+
+/// Returns the algorithms that the document of an agent names.
+pub fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
+    REQUEST.into_iter().chain(RESPONSE).filter_map(|setting| Attributes::of(document).text(setting.of_agent))
+}
+
+/// Algorithms that a provider allows and this server has, by their member in metadata.
+#[derive(Clone, Debug)]
+pub struct ConsentAlgorithms(pub Vec<(&'static str, Vec<&'static str>)>);
+
+impl ConsentAlgorithms {
+    /// Reads the provider's group `consent`.
+    pub fn compile(group: Attributes<'_>) -> Self {
+        let signatures = SignatureAlgorithm::all().map(SignatureAlgorithm::name).collect();
+        let served: [Vec<_>; 3] = [signatures, Wrapping::NAMES.into(), Content::NAMES.into()];
+        let all = REQUEST.into_iter().chain(RESPONSE).zip(served.into_iter().cycle()).map(|(setting, mut names)| {
+            if let Some(listed) = group.list(setting.of_provider) {
+                names.retain(|name| listed.contains(name));
+            }
+            (setting.in_metadata, names)
+        });
+        Self(all.collect())
+    }
+
+    fn allows(&self, setting: &AlgorithmSetting, name: &str) -> bool {
+        self.0.iter().any(|(member, names)| *member == setting.in_metadata && names.contains(&name))
+    }
+}
+
+/// Service that asks for the consent to an authorization request.
+pub(super) struct ConsentService<'a> {
+    /// Id of its agent.
+    pub id: &'a str,
+    asked: &'a AuthorizeRequest<'a>,
+    /// The agent's document, with what it inherits.
+    agent: Value,
+    keys: Arc<PartyKeys>,
+}
+
+/// Returns the error for a service that cannot be used. The consent page never takes its place.
+fn misconfigured(asked: &AuthorizeRequest<'_>, advice: &str) -> Error {
+    let (realm, agent) = (&asked.request.realm, asked.settings.consent_service.as_deref());
+    tracing::warn!(%realm, agent, "remote consent cannot be asked: {advice}");
+    Error::new(Code::ServerError, "The remote consent service is not configured completely")
+}
+
+impl<'a> ConsentService<'a> {
+    pub fn of(asked: &'a AuthorizeRequest<'a>) -> Result<Self> {
+        let (views, id) = (asked.request.app.views(), asked.settings.consent_service.as_deref().unwrap_or_default());
+        let entry = views
+            .document(&asked.request.realm, Kind::Agent, id)
+            .filter(|entry| entry.json()[TYPE] == "RemoteConsentAgent")
+            .ok_or_else(|| misconfigured(asked, "name a remote consent agent in `remoteConsentServiceId`"))?;
+        let group = inheritance::group(views, &entry);
+        let agent = inheritance::merged(entry.json(), group.as_deref().map(Entry::json)).into_owned();
+        Ok(Self { id, asked, agent, keys: PartyKeys::of_agent(views, &entry) })
+    }
+
+    /// Returns the lifetime of consent requests, seconds.
+    pub fn time_limit(&self) -> u64 {
+        Attributes::of(&self.agent).number("requestTimeLimit").unwrap_or(180)
+    }
+
+    fn encrypts(&self) -> bool {
+        Attributes::of(&self.agent).flag("remoteConsentRequestEncryptionEnabled", true)
+    }
+
+    fn chosen(&self, setting: &AlgorithmSetting, usual: &'static str) -> Result<&str> {
+        let AlgorithmSetting { of_agent, of_provider, .. } = setting;
+        let name = Attributes::of(&self.agent).text(of_agent).unwrap_or(usual);
+        if self.asked.provider.consent_algorithms.allows(setting, name) {
+            return Ok(name);
+        }
+        Err(misconfigured(self.asked, &format!("choose a `{of_agent}` that is served and in `{of_provider}`")))
+    }
+
+    fn signature(&self, [signature, ..]: &Layers) -> Result<SignatureAlgorithm> {
+        SignatureAlgorithm::parse(self.chosen(signature, "RS256")?).ok_or(Error::of(Code::ServerError))
+    }
+
+    fn encryption(&self, [_, wrapping, content]: &Layers) -> Result<Encryption> {
+        let (wrapping, content) = (self.chosen(wrapping, "RSA-OAEP-256")?, self.chosen(content, "A128GCM")?);
+        Encryption::parse(Some(wrapping), Some(content)).ok_or(Error::of(Code::ServerError))
+    }
+
+    /// Returns the address that brings a consent request with these claims to the service.
+    pub async fn location(&self, claims: &Value) -> Result<String> {
+        let app = self.asked.request.app;
+        let lacks = |advice| misconfigured(self.asked, advice);
+        let url = Attributes::of(&self.agent).text("remoteConsentRedirectUrl");
+        let url = url.ok_or_else(|| lacks("set `remoteConsentRedirectUrl`"))?;
+        let secret = || Secrets::compile(&self.agent).current(app);
+        let mut jwt = match self.signature(&REQUEST)? {
+            SignatureAlgorithm::Key(algorithm) => {
+                let issuers = RealmIssuers::new(app, &self.asked.request.realm);
+                app.ring()?.signer(Purpose::OpenId, algorithm)?.sign_with(&issuers, algorithm, claims)?
+            }
+            SignatureAlgorithm::Secret(mac) => secret()
+                .and_then(|secret| jose::sign_with_secret(mac, &secret, "JWT", claims))
+                .ok_or_else(|| lacks("set a `userpassword` that is at least as long as the algorithm's hash"))?,
+        };
+        if self.encrypts() {
+            let recipient = match self.encryption(&REQUEST)? {
+                how if how.is_shared() => secret().and_then(|secret| how.recipient_with_secret(&secret)),
+                how => self.keys.recipient(app, how).await,
+            };
+            let recipient = recipient.ok_or_else(|| lacks("give the agent a key or secret for its encryption"))?;
+            jwt = recipient.encrypt(&jwt, Some("JWT"))?;
+        }
+        Ok(response::with_query(url.to_owned(), [("consent_request", &*jwt)]))
+    }
+
+    /// Returns the claims of a response that the service has signed. It may be unencrypted only if requests are.
+    pub async fn open(&self, sent: &str) -> Result<Map<String, Value>> {
+        let app = self.asked.request.app;
+        let secret = || Secrets::compile(&self.agent).current(app);
+        let decrypted = match Encryption::of_jwe(sent) {
+            None => (!self.encrypts()).then(|| sent.to_owned()),
+            Some(how) if how != self.encryption(&RESPONSE)? => None,
+            Some(how) if how.is_shared() => secret().and_then(|secret| decryption::decrypt_with_secret(&secret, sent)),
+            Some(_) => app.ring()?.decrypt(sent),
+        };
+        let unprotected = || refused("sign and encrypt it as the agent's profile says");
+        let algorithm = self.signature(&RESPONSE)?;
+        let signed = decrypted.as_deref().and_then(Signed::parse).filter(|signed| signed.algorithm == algorithm);
+        let signed = signed.ok_or_else(unprotected)?;
+        let claims = match algorithm {
+            SignatureAlgorithm::Key(algorithm) => signed.verify(&*self.keys.keys_for(app, &signed).await, &[algorithm]),
+            SignatureAlgorithm::Secret(_) => secret().and_then(|secret| signed.verify_with_secret(&secret)),
+        };
+        claims.cloned().ok_or_else(unprotected)
+    }
+}

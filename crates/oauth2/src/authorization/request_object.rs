@@ -1,0 +1,282 @@
+//! Request objects (OpenID Connect Core §6.1, RFC 9101): an authorization request in a JWT that the client has signed,
+//! so that the browser cannot change it.
+//!
+//! | source         | requirement                                                        | implemented in       |
+//! |----------------|--------------------------------------------------------------------|----------------------|
+//! | OIDC Core §6.2 | or at an address that the client has registered                    | `fetch`              |
+//! | RFC 9101 §6.1  | encrypted with a key of this server, if the client wants that      | [`resolve`]          |
+//! | RFC 9101 §6.2  | signed by a key of the client, with an algorithm that it may use   | [`resolve`]          |
+//! | RFC 9101 §4    | `iss` is the client, `aud` this realm; no object inside the object | `Object::check`      |
+//! | RFC 9101 §10.8 | it must not pass as a client assertion                             | `Object::check`      |
+//! | RFC 7519 §4.1  | `exp` and `nbf`; the provider may require and limit them           | `Rules::check_times` |
+//! | RFC 9101 §5    | mode `JAR`: nothing else counts                                    | `Object::params`     |
+//! | OIDC Core §6.1 | mode `OIDC`: what stands in the object wins                        | `Object::params`     |
+//! | OIDC Core §6.1 | mode `OIDC`: `response_type` is repeated outside, and the same     | `Object::check`      |
+
+use super::consent;
+use crate::{
+    client_auth,
+    error::{Code, Error, Result},
+    params::{Params, REPEATABLE},
+    request::Request,
+    settings::{algorithms::JwtKind, client::Client, provider::Provider, security_profile::Profile},
+    tokens::issue::now,
+};
+use quorate_app::{app::AppState, identity::base_url::BaseUrl, state::settings::Attributes};
+use quorate_crypto::jose::{
+    SignatureAlgorithm, Signed,
+    encryption::Encryption,
+    validity::{SKEW, Validity},
+};
+use reqwest::Url;
+use serde_json::{Map, Value};
+
+/// Largest object that is fetched, bytes.
+const MAX_BYTES: usize = 64 << 10;
+
+/// Longest time for which an object may be valid in FAPI 2.0 Message Signing (§5.3.1), seconds.
+const HOUR: u64 = 3600;
+
+/// Claims about the object itself, which are no parameters.
+const ABOUT: [&str; 7] = ["iss", "sub", "aud", "exp", "nbf", "iat", "jti"];
+
+/// Provider settings for request objects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rules {
+    /// Whether parameters beside the object are ignored: `requestObjectProcessing` is `JAR`.
+    pub is_alone: bool,
+    /// Algorithms with which clients may sign.
+    pub algorithms: Vec<SignatureAlgorithm>,
+    needs_audience: bool,
+    needs_begin: bool,
+    needs_end: bool,
+    /// Longest time since `nbf`, seconds.
+    max_age: Option<u64>,
+    /// Longest time between `nbf` and `exp`, seconds.
+    max_life: Option<u64>,
+}
+
+impl Rules {
+    /// Reads the provider's advanced groups for OAuth 2.0 and for OpenID Connect.
+    pub fn compile(advanced: Attributes<'_>, openid: Attributes<'_>) -> Self {
+        let minutes = |name| advanced.number(name).filter(|it| *it > 0).map(|it| it.saturating_mul(60));
+        let named = openid.list("supportedRequestParameterSigningAlgorithms");
+        Self {
+            is_alone: advanced.text("requestObjectProcessing").is_some_and(|mode| mode.eq_ignore_ascii_case("JAR")),
+            algorithms: match named {
+                Some(names) => names.into_iter().filter_map(SignatureAlgorithm::parse).collect(),
+                None => SignatureAlgorithm::all().collect(),
+            },
+            needs_audience: false,
+            needs_begin: advanced.flag("nbfClaimRequiredInRequestObject", false),
+            needs_end: advanced.flag("expClaimRequiredInRequestObject", false),
+            max_age: minutes("maxAgeOfRequestObjectNbfClaim"),
+            max_life: minutes("maxDifferenceBetweenRequestObjectNbfAndExp"),
+        }
+    }
+
+    /// Returns the rules for clients that have to follow `profile`.
+    fn under(&self, profile: Option<Profile>) -> Self {
+        let mut rules = self.clone();
+        if let Some(profile) = profile {
+            rules.algorithms.retain(|algorithm| profile.allows(*algorithm));
+        }
+        if profile == Some(Profile::MessageSigning) {
+            let most = |own: Option<u64>| Some(own.map_or(HOUR, |own| own.min(HOUR)));
+            (rules.max_age, rules.max_life) = (most(rules.max_age), most(rules.max_life));
+            (rules.is_alone, rules.needs_audience) = (true, true);
+        }
+        rules
+    }
+
+    /// Checks when the object is valid.
+    fn check_times(&self, claims: &Map<String, Value>, now: u64) -> Result<()> {
+        let validity = Validity::of(claims).ok_or_else(|| refused("its times are not numbers"))?;
+        let Validity { begin, end } = validity;
+        if begin.is_none() && (self.needs_begin || self.max_age.is_some() || self.max_life.is_some()) {
+            return Err(refused("nbf is missing"));
+        }
+        if end.is_none() && (self.needs_end || self.max_life.is_some()) {
+            return Err(refused("exp is missing"));
+        }
+        if validity.has_ended(now) {
+            return Err(refused("it has expired"));
+        }
+        if validity.is_to_come(now) {
+            return Err(refused("it is not valid yet"));
+        }
+        let is_too_old = self.max_age.zip(begin).is_some_and(|(most, begin)| begin + most + SKEW < now);
+        let life = begin.zip(end).map(|(begin, end)| end.saturating_sub(begin));
+        if is_too_old || self.max_life.zip(life).is_some_and(|(most, life)| life > most) {
+            return Err(refused("it is valid for too long"));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the error for an object that is not accepted. The reason helps the developer of the client.
+fn refused(reason: &str) -> Error {
+    Error::new(Code::InvalidRequestObject, format!("Invalid request object: {reason}"))
+}
+
+/// Returns the parameters of a request with a request object; `None` if it has none.
+///
+/// # Errors
+/// `invalid_client`; `request_not_supported` if it is not signed; `invalid_request_object` if it is not signed by the
+/// client, or not for this realm and this moment.
+pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
+    let Request { app, realm, params, .. } = request;
+    let (object, uri) = (params.get("request"), params.get("request_uri"));
+    if object.is_none() && uri.is_none() {
+        return Ok(None);
+    }
+    if object.is_some() && uri.is_some() {
+        return Err(Error::invalid_request("request and request_uri exclude each other"));
+    }
+    let client_id = params.get("client_id").ok_or_else(|| Error::invalid_request("Missing parameter, client_id"))?;
+    let client = client_auth::find(app, realm, client_id);
+    let (client, _) = client.ok_or_else(|| Error::unauthenticated(realm, false))?;
+    let provider = Provider::of(app, realm);
+    let rules = provider.request_objects.under(Profile::of(&provider, &client));
+    let fetched = match uri {
+        Some(uri) => Some(fetch(app, &client, uri).await?),
+        None => None,
+    };
+    let object = object.or(fetched.as_deref()).unwrap_or_default();
+    provider.algorithms.check(JwtKind::RequestObject, None, Encryption::of_jwe(object))?;
+    let decrypted = app.ring()?.decrypt(object).or_else(|| client.secrets.decrypt(app, object));
+    let signed = Signed::parse(decrypted.as_deref().unwrap_or(object)).ok_or(Error::of(Code::RequestNotSupported))?;
+    let claims = verify(request, &client, &rules, &signed).await?;
+    let object = Object { request, client_id, claims, rules: &rules };
+    object.check()?;
+    rules.check_times(claims, now(app).unix_secs())?;
+    object.params().map(Some)
+}
+
+/// Fetches an object from an address that the client has registered.
+async fn fetch(app: &AppState, client: &Client, uri: &str) -> Result<String> {
+    // A fragment can contain a hash of the object, so that a browser does not cache it (OpenID Connect Core §6.2).
+    let document = |uri: &str| uri.split('#').next().unwrap_or_default().to_owned();
+    let is_registered = client.request_uris.iter().any(|known| document(known) == document(uri));
+    let is_secure = app.front().may_call(uri);
+    if !is_registered || !is_secure {
+        return Err(Error::new(Code::InvalidRequestUri, "The client has not registered this request_uri."));
+    }
+    let fetched =
+        app.web_client().fetch(&document(uri), "application/oauth-authz-req+jwt, application/jwt", MAX_BYTES).await;
+    let object = fetched.map(|object| String::from_utf8_lossy(&object).trim().to_owned());
+    object.map_err(|cause| {
+        let host = Url::parse(uri).ok().and_then(|url| url.host_str().map(str::to_owned));
+        tracing::warn!(
+            host,
+            cause,
+            "an authorization request cannot be fetched: look at the `requestUris` of the client"
+        );
+        Error::new(Code::InvalidRequestUri, "The request_uri cannot be fetched.")
+    })
+}
+
+async fn verify<'s>(
+    request: &Request<'_>,
+    client: &Client,
+    rules: &Rules,
+    signed: &'s Signed<'_>,
+) -> Result<&'s Map<String, Value>> {
+    if !rules.algorithms.contains(&signed.algorithm) || !client.request_algorithms.contains(&signed.algorithm) {
+        return Err(refused("the client may not sign with this algorithm"));
+    }
+    let claims = client.verify(request.app, signed, &client.request_algorithms).await;
+    claims.ok_or_else(|| refused("no key of the client has signed it"))
+}
+
+/// Request object that the client has signed.
+struct Object<'o> {
+    request: &'o Request<'o>,
+    client_id: &'o str,
+    claims: &'o Map<String, Value>,
+    rules: &'o Rules,
+}
+
+impl Object<'_> {
+    fn check(&self) -> Result<()> {
+        let Self { request, client_id, claims, rules } = *self;
+        let is = |name: &str, expected: &str| claims.get(name).is_none_or(|value| *value == *expected);
+        if !is("iss", client_id) || !is("client_id", client_id) {
+            return Err(refused("it is from another client"));
+        }
+        if claims.get("sub").is_some_and(|subject| *subject == *client_id) {
+            return Err(refused("sub must not be the client, or whoever sees it could authenticate with it"));
+        }
+        let is_ours =
+            |name: &Value| name.as_str().is_some_and(|it| BaseUrl::has_issued(request.app, &request.realm, it));
+        let is_for_us = match claims.get("aud") {
+            Some(Value::Array(several)) => several.iter().any(is_ours),
+            Some(one) => is_ours(one),
+            None => !rules.needs_audience,
+        };
+        if !is_for_us {
+            return Err(refused("aud is not the issuer"));
+        }
+        if ["request", "request_uri"].iter().any(|name| claims.contains_key(*name)) {
+            return Err(refused("it refers to another one"));
+        }
+        let response_type = request.params.get("response_type");
+        // A pushed object needs no parameters beside it (RFC 9126 §3).
+        if rules.is_alone || response_type.is_none() && request.reference.is_some_and(|it| it.is_pushed()) {
+            return Ok(());
+        }
+        let response_type = response_type.ok_or_else(|| Error::invalid_request("Missing parameter, response_type"))?;
+        if is("response_type", response_type) {
+            Ok(())
+        } else {
+            Err(refused("response_type differs from the parameter"))
+        }
+    }
+
+    /// Returns the parameters that count. The user's decision stands outside.
+    fn params(&self) -> Result<Params<'static>> {
+        let Self { request, client_id, claims, rules } = *self;
+        let mut params = claimed(client_id, claims).ok_or_else(|| refused("a parameter is null"))?;
+        let counts = |name: &str| match name {
+            "client_id" | "request" | "request_uri" => false,
+            _ if consent::is_asked(name) => !rules.is_alone && !claims.contains_key(name),
+            _ => true,
+        };
+        for (name, value) in request.params.iter().filter(|(name, _)| counts(name)) {
+            params.push(name.to_owned(), value.to_owned());
+        }
+        Ok(params)
+    }
+}
+
+/// Returns the parameters among the claims that a client has signed; `None` if one is null.
+pub fn claimed(client_id: &str, claims: &Map<String, Value>) -> Option<Params<'static>> {
+    let mut params = Params::default();
+    params.push("client_id", client_id.to_owned());
+    let is_param = |name: &str| consent::is_asked(name) && !ABOUT.contains(&name) && name != "client_id";
+    for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
+        // AM's clients may write the scope as a list.
+        let words = value.as_array().filter(|_| name == "scope");
+        if let Some(words) = words.and_then(|words| words.iter().map(Value::as_str).collect::<Option<Vec<_>>>()) {
+            params.push(name.clone(), words.join(" "));
+            continue;
+        }
+        let values = match value {
+            Value::Array(values) if REPEATABLE.contains(&&**name) => values.iter().collect(),
+            value => vec![value],
+        };
+        for value in values {
+            params.push(name.clone(), text(value)?);
+        }
+    }
+    Some(params)
+}
+
+/// Returns a claim as the parameter would be written. Objects, such as `claims`, are JSON.
+fn text(value: &Value) -> Option<String> {
+    match value {
+        Value::Null => None,
+        Value::String(text) => Some(text.clone()),
+        other => Some(other.to_string()),
+    }
+}

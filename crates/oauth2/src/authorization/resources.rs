@@ -1,0 +1,79 @@
+//! Resource indicators (RFC 8707): a client says where it will use a token, and the token names these services in `aud`.
+//!
+//! | RFC       | requirement                                                  | implemented in |
+//! |-----------|--------------------------------------------------------------|----------------|
+//! | 8707 §2   | only those that the client may name, else `invalid_target`   | [`named`]      |
+//! | 8707 §2.1 | those of the authorization request are stored with the grant | `artifacts`    |
+//! | 8707 §2.2 | a token request names a part of them                         | [`of_token`]   |
+//! | 8693 §2.1 | an exchange also names them by `audience`                    | [`Parameter`]  |
+
+use crate::{
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result},
+    exchange::Exchanged,
+    params::Params,
+    settings::{client::Client, provider::TokenSettings},
+};
+use std::sync::Arc;
+
+/// Parameter with which a client names the addressees of a token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Parameter {
+    /// `audience`
+    Audience,
+    /// `resource`
+    Resource,
+}
+
+impl Parameter {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Audience => "audience",
+            Self::Resource => "resource",
+        }
+    }
+
+    fn refusal(self) -> Error {
+        match self {
+            Self::Audience => Error::invalid_request("Invalid audience requested."),
+            Self::Resource => Error::new(Code::InvalidTarget, "Invalid resource requested."),
+        }
+    }
+}
+
+/// Returns the addressees that a request names, beside the client itself.
+///
+/// # Errors
+/// `invalid_target` for a resource, and `invalid_request` for an audience, that the client may not name.
+pub fn named(
+    params: &Params<'_>,
+    client: &Client,
+    settings: &TokenSettings,
+    by: &[Parameter],
+) -> Result<Vec<Arc<str>>> {
+    let mut named: Vec<Arc<str>> = Vec::new();
+    for parameter in by.iter().filter(|_| !settings.ignores_audience) {
+        for value in params.all(parameter.name()) {
+            let known = client.exchange.audiences.iter().find(|known| ***known == *value);
+            named.push(known.ok_or_else(|| parameter.refusal())?.clone());
+        }
+    }
+    Ok(named)
+}
+
+/// Returns the addressees of an access token for a grant that was `authorized` for some, or for any: those that the
+/// token request names, or all that the client may still name.
+///
+/// # Errors
+/// `invalid_target` for a resource that the client may not name, or that the grant is not for.
+pub fn of_token(asked: &TokenRequest<'_>, authorized: Option<&Exchanged>) -> Result<Vec<Arc<str>>> {
+    let client = &asked.client.client;
+    let authorized = authorized.map_or(&[][..], |exchanged| &exchanged.audience);
+    let named = named(asked.http.params, client, &asked.settings, &[Parameter::Resource])?;
+    if named.is_empty() {
+        let may_name = |name: &&Arc<str>| !asked.settings.ignores_audience && client.exchange.audiences.contains(name);
+        return Ok(authorized.iter().filter(may_name).cloned().collect());
+    }
+    let is_covered = authorized.is_empty() || named.iter().all(|name| authorized.contains(name));
+    if is_covered { Ok(named) } else { Err(Parameter::Resource.refusal()) }
+}

@@ -1,0 +1,425 @@
+//! The OpenID AuthZEN Authorization API 1.0, mapped to policy sets. An extension: AM has no such API.
+//!
+//! | specification               | requirement                                                   | implemented in     |
+//! |-----------------------------|---------------------------------------------------------------|--------------------|
+//! | Access Evaluation API       | `subject`, `action`, `resource` required, `context` optional  | `Evaluation`       |
+//! | Access Evaluations API      | defaults at the top; without `evaluations` a single one       | `evaluations`      |
+//! | evaluations semantics       | `execute_all`, `deny_on_first_deny`, `permit_on_first_permit` | [`Semantic`]       |
+//! | errors of one evaluation    | `decision: false`, `context.error`                            | `Failure::to_json` |
+//! | errors of a request         | an HTTP status and a text                                     | `fail`             |
+//! | unknown members are ignored |                                                               | `Evaluation`       |
+//! | `X-Request-ID` is echoed    |                                                               | `identified`       |
+//! | metadata, per tenant        | `/.well-known/authzen-configuration{/path}`                   | `metadata`         |
+//!
+//! | AuthZEN                             | here                                                                         |
+//! |-------------------------------------|------------------------------------------------------------------------------|
+//! | PDP (tenant)                        | realm: `{context}/realms/root/realms/alpha`; top level: `{context}` or empty |
+//! | `resource.type`, `resource.id`      | policy set, resource; an unknown set permits nothing                         |
+//! | `action.name`                       | action                                                                       |
+//! | `subject` of type `session`         | owner of the session whose token is `id`                                     |
+//! | `subject` of any other type         | claims `sub` and `subject` (both the id), `type`                             |
+//! | `properties` of the subject         | claims                                                                       |
+//! | `context`                           | `environment`; [`Properties`] converts JSON values to texts                  |
+//! | `properties` of resource and action | `environment`, as `resource.owner` and `action.method`                       |
+//! | `decision`                          | whether the action is allowed; `context`: attributes, advices, ttl, if any   |
+//!
+//! The API is open to agents and administrators with their session token, in the cookie's header or as bearer token.
+//! Clients need an access token of the realm with the scope [`EVALUATE`].
+
+use crate::{bearer, settings::client::EVALUATE, tokens::proof_of_possession};
+use actix_web::{
+    HttpRequest, HttpResponse, HttpResponseBuilder,
+    http::{Method, StatusCode, header},
+    web,
+};
+use quorate_app::{
+    app::AppState,
+    audit::Purpose,
+    decisions::{DecisionSubject, NoDecision, Question},
+    identity::{
+        base_url::BaseUrl,
+        caller,
+        realms::{self, Addressed, InPath},
+    },
+    state::{
+        consensus::Unavailable,
+        privileges::{Endpoint, Right},
+    },
+};
+use quorate_base::text::web::reading;
+use quorate_crest::{
+    self as crest, Object,
+    body::{self, parse},
+    revision,
+};
+use quorate_policy::{circumstances::Environment, condition::TTL_MAX, properties::Properties, subject::Claims};
+use quorate_raft::RealmPath;
+use serde_json::{Value, json};
+
+/// Largest number of evaluations in one request.
+pub const MAX_EVALUATIONS: usize = 1000;
+/// Longest request id that is echoed, bytes.
+const MAX_REQUEST_ID: usize = 256;
+/// Path of the metadata.
+pub const WELL_KNOWN: &str = "/.well-known/authzen-configuration";
+
+/// Order of evaluation: when a request with several evaluations stops.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Semantic {
+    /// All evaluations are made.
+    ExecuteAll,
+    /// Stops after the first denial.
+    DenyOnFirstDeny,
+    /// Stops after the first permission.
+    PermitOnFirstPermit,
+}
+
+impl Semantic {
+    fn of(body: &Object) -> Result<Self, Failure> {
+        let options = match body.get("options") {
+            None | Some(Value::Null) => return Ok(Self::ExecuteAll),
+            Some(options) => options.as_object().ok_or_else(|| Failure::bad("options must be an object"))?,
+        };
+        match options.get("evaluations_semantic") {
+            None | Some(Value::Null) => Ok(Self::ExecuteAll),
+            Some(Value::String(word)) if word == "execute_all" => Ok(Self::ExecuteAll),
+            Some(Value::String(word)) if word == "deny_on_first_deny" => Ok(Self::DenyOnFirstDeny),
+            Some(Value::String(word)) if word == "permit_on_first_permit" => Ok(Self::PermitOnFirstPermit),
+            Some(_) => Err(Failure::bad("options.evaluations_semantic is none of the three")),
+        }
+    }
+
+    fn ends_with(self, permitted: bool) -> bool {
+        match self {
+            Self::ExecuteAll => false,
+            Self::DenyOnFirstDeny => !permitted,
+            Self::PermitOnFirstPermit => permitted,
+        }
+    }
+}
+
+/// Error of a request or of one evaluation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub status: u16,
+    message: String,
+    retry_after: Option<u32>,
+}
+
+impl Failure {
+    fn new(status: u16, message: impl Into<String>) -> Self {
+        Self { status, message: message.into(), retry_after: None }
+    }
+
+    fn bad(message: impl Into<String>) -> Self {
+        Self::new(400, message)
+    }
+
+    /// Returns the error as the decision of one evaluation, which denies access.
+    fn to_json(&self) -> Value {
+        json!({"decision": false, "context": {"error": {"status": self.status, "message": self.message}}})
+    }
+}
+
+impl From<crest::Error> for Failure {
+    fn from(error: crest::Error) -> Self {
+        Self { retry_after: error.retry_after(), ..Self::new(error.code(), error.message()) }
+    }
+}
+
+impl From<Unavailable> for Failure {
+    fn from(unavailable: Unavailable) -> Self {
+        crest::Error::from(unavailable).into()
+    }
+}
+
+/// One valid evaluation request.
+pub struct Evaluation<'b> {
+    subject_type: &'b str,
+    subject_id: &'b str,
+    /// Properties of the subject.
+    claims: Claims,
+    action: &'b str,
+    set: &'b str,
+    resource: &'b str,
+    pub environment: Environment,
+}
+
+impl<'b> Evaluation<'b> {
+    /// Parses an evaluation. Missing members are taken from `defaults`.
+    pub fn of(own: &'b Object, defaults: &'b Object) -> Result<Self, Failure> {
+        let member = |name: &str| own.get(name).or_else(|| defaults.get(name)).filter(|value| !value.is_null());
+        let entity = |name: &'static str| {
+            let value = member(name).ok_or_else(|| Failure::bad(format!("{name} is missing")))?;
+            value.as_object().ok_or_else(|| Failure::bad(format!("{name} must be an object")))
+        };
+        let text = |object: &'b Object, of: &str, name: &str| {
+            let value = object.get(name).and_then(Value::as_str);
+            value.ok_or_else(|| Failure::bad(format!("{of}.{name} must be a string")))
+        };
+        let (subject, action, resource) = (entity("subject")?, entity("action")?, entity("resource")?);
+        let mut claims = properties("subject.properties", "", subject.get("properties"))?.into_claims();
+        // A property cannot replace the subject's id or type.
+        for name in ["sub", "subject", "type"] {
+            if let Some(value) = claims.remove(name) {
+                claims.insert(format!("properties.{name}"), value);
+            }
+        }
+        let context = member("context").or_else(|| defaults.get("context"));
+        let mut environment = properties("context", "", context)?.into_environment();
+        for (member, prefix, entity) in
+            [("resource.properties", "resource.", resource), ("action.properties", "action.", action)]
+        {
+            environment.extend(properties(member, prefix, entity.get("properties"))?.into_environment());
+        }
+        Ok(Self {
+            subject_type: text(subject, "subject", "type")?,
+            subject_id: text(subject, "subject", "id")?,
+            claims,
+            action: text(action, "action", "name")?,
+            set: text(resource, "resource", "type")?,
+            resource: text(resource, "resource", "id")?,
+            environment,
+        })
+    }
+
+    fn who(&self, app: &AppState) -> Result<DecisionSubject, Failure> {
+        if self.subject_type == "session" {
+            let owner = caller::session(app, self.subject_id);
+            let owner = owner.ok_or_else(|| Failure::bad("subject is no live session"))?;
+            let claims = (!self.claims.is_empty()).then(|| self.claims.clone());
+            return Ok(DecisionSubject::session(app, &owner, None).and_claims(claims));
+        }
+        let mut claims = self.claims.clone();
+        for (name, value) in [("sub", self.subject_id), ("subject", self.subject_id), ("type", self.subject_type)] {
+            claims.insert(name.to_owned(), value.into());
+        }
+        Ok(DecisionSubject::claims(claims))
+    }
+
+    /// Returns the decision as JSON, and whether it permits the action.
+    async fn decide(&self, app: &AppState, http: &HttpRequest, realm: &RealmPath) -> Result<(Value, bool), Failure> {
+        let Some(set) = app.policy_set(realm, self.set) else {
+            return Ok((json!({"decision": false}), false));
+        };
+        let question = Question {
+            app,
+            http,
+            realm,
+            name: self.set,
+            set: &set,
+            who: &self.who(app)?,
+            environment: &self.environment,
+            purpose: Purpose::AuthZen,
+        };
+        let decisions = question.decide(&[self.resource.to_owned()]).await.map_err(|error| match error {
+            NoDecision::Refused(refused) => Failure::new(refused.status(), refused.message()),
+            NoDecision::Unrecorded(_) => Unavailable::Overloaded.into(),
+            NoDecision::Unavailable(unavailable) => unavailable.into(),
+        })?;
+        let Some(row) = decisions.first() else {
+            return Ok((json!({"decision": false}), false));
+        };
+        let permitted = row.allows(self.action);
+        let mut context = Object::new();
+        for (name, values) in [("attributes", &row.attributes), ("advices", &row.advices)] {
+            if !values.is_empty() {
+                context.insert(name.to_owned(), json!(values));
+            }
+        }
+        if row.ttl != TTL_MAX {
+            context.insert("ttl".to_owned(), json!(row.ttl));
+        }
+        let mut decision = json!({"decision": permitted});
+        if !context.is_empty() {
+            decision["context"] = Value::Object(context);
+        }
+        Ok((decision, permitted))
+    }
+}
+
+/// Reads `value`, the optional object `member` of a request. The names of its properties begin with `prefix`.
+fn properties(member: &str, prefix: &str, value: Option<&Value>) -> Result<Properties, Failure> {
+    match value {
+        None | Some(Value::Null) => Ok(Properties::default()),
+        Some(Value::Object(object)) => {
+            Properties::of(prefix, object).map_err(|unusable| Failure::bad(format!("{member}: {unusable}")))
+        }
+        Some(_) => Err(Failure::bad(format!("{member} must be an object"))),
+    }
+}
+
+/// Handles a request to the Access Evaluations API.
+pub async fn evaluations(
+    app: &AppState,
+    http: &HttpRequest,
+    realm: &RealmPath,
+    body: &Object,
+) -> Result<Value, Failure> {
+    let all = match body.get("evaluations") {
+        None | Some(Value::Null) => return single(app, http, realm, body).await,
+        Some(Value::Array(all)) if all.is_empty() => return single(app, http, realm, body).await,
+        Some(Value::Array(all)) if all.len() <= MAX_EVALUATIONS => all,
+        Some(Value::Array(_)) => return Err(Failure::bad(format!("more than {MAX_EVALUATIONS} evaluations"))),
+        Some(_) => return Err(Failure::bad("evaluations must be an array")),
+    };
+    let semantic = Semantic::of(body)?;
+    let mut decisions = Vec::with_capacity(all.len());
+    for evaluation in all {
+        let own = evaluation.as_object().ok_or_else(|| Failure::bad("an evaluation must be an object"))?;
+        let decided = match Evaluation::of(own, body) {
+            Ok(evaluation) => evaluation.decide(app, http, realm).await,
+            Err(failure) => Err(failure),
+        };
+        let (decision, permitted) = match decided {
+            Ok(decided) => decided,
+            // Without a decision, the other evaluations would fail as well.
+            Err(failure) if failure.status == 503 => return Err(failure),
+            Err(failure) => (failure.to_json(), false),
+        };
+        decisions.push(decision);
+        if semantic.ends_with(permitted) {
+            break;
+        }
+    }
+    Ok(json!({"evaluations": decisions}))
+}
+
+/// Handles a request to the Access Evaluation API.
+async fn single(app: &AppState, http: &HttpRequest, realm: &RealmPath, body: &Object) -> Result<Value, Failure> {
+    let none = Object::new();
+    Evaluation::of(body, &none)?.decide(app, http, realm).await.map(|(decision, _)| decision)
+}
+
+/// Checks that the caller may evaluate policies of the realm.
+async fn authorize(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> Result<(), Failure> {
+    let unknown = || Failure::new(401, "Access Denied");
+    let header = request.headers().get(app.front().cookie_name.as_str()).and_then(|value| value.to_str().ok());
+    let presented = header.or_else(|| bearer::from_header(request)).ok_or_else(unknown)?;
+    let forbidden = || Failure::new(403, "The user has insufficient privileges");
+    if let Some(caller) = caller::of_token(app, presented) {
+        let may = caller.may(Endpoint::Policies, Right::Evaluate, realm);
+        return may.then_some(()).ok_or_else(forbidden);
+    }
+    let token = proof_of_possession::find(app, request, presented)
+        .await
+        .map_err(|_| Failure::new(500, "Internal Server Error"))?;
+    let token = token.ok_or_else(unknown)?;
+    let facts = token.facts();
+    if facts.realm != realm.as_str() {
+        return Err(unknown());
+    }
+    facts.scope.iter().any(|scope| **scope == *EVALUATE).then_some(()).ok_or_else(forbidden)
+}
+
+/// Returns the realm that a path names, if it exists. The caller has passed the read barrier.
+pub fn realm(app: &AppState, levels: Option<&str>) -> Result<RealmPath, Failure> {
+    let named = match levels {
+        None => Some(RealmPath::root()),
+        Some(levels) => match realms::address(&format!("realms/{levels}"), |_| false) {
+            Some(Addressed { realm: InPath::Absolute(realm), rest: "" }) => app.views().realms.path(realm.as_str()),
+            _ => None,
+        },
+    };
+    named.ok_or_else(|| Failure::new(404, "Not Found"))
+}
+
+pub async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload) -> Result<Value, Failure> {
+    let several = match request.match_info().query("api") {
+        "evaluation" => false,
+        "evaluations" => true,
+        _ => return Err(Failure::new(404, "Not Found")),
+    };
+    if request.method() != Method::POST {
+        return Err(Failure::new(405, "Method Not Allowed"));
+    }
+    let media_type = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let essence = media_type.unwrap_or_default().split(';').next().unwrap_or_default().trim();
+    if !essence.eq_ignore_ascii_case("application/json") {
+        return Err(Failure::bad("Content-Type must be application/json"));
+    }
+    let body = body::read(payload).await?;
+    app.barrier().await?;
+    let realm = realm(app, request.match_info().get("levels"))?;
+    authorize(app, &realm, request).await?;
+    revision::at_least(app, request).await?;
+    let Some(Value::Object(body)) = parse(&body)? else {
+        return Err(Failure::bad("the body must be a JSON object"));
+    };
+    if several { evaluations(app, request, &realm, &body).await } else { single(app, request, &realm, &body).await }
+}
+
+/// Echoes the request id of the caller, unless it is too long, and sets the standard headers.
+pub fn identified(request: &HttpRequest, mut response: HttpResponseBuilder) -> HttpResponseBuilder {
+    if let Some(id) = request.headers().get("X-Request-ID").filter(|id| id.len() <= MAX_REQUEST_ID) {
+        response.insert_header(("X-Request-ID", id.clone()));
+    }
+    crest::response::headers(&mut response, "no-store");
+    response
+}
+
+fn fail(request: &HttpRequest, failure: &Failure) -> HttpResponse {
+    let status = StatusCode::from_u16(failure.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    let mut response = identified(request, HttpResponse::build(status));
+    if let Some(seconds) = failure.retry_after {
+        response.insert_header((header::RETRY_AFTER, seconds.to_string()));
+    }
+    match failure.status {
+        401 => drop(response.insert_header((header::WWW_AUTHENTICATE, "Bearer"))),
+        405 => drop(response.insert_header((header::ALLOW, "POST"))),
+        _ => {}
+    }
+    response.insert_header((header::CONTENT_TYPE, "text/plain; charset=utf-8")).body(failure.message.clone())
+}
+
+async fn serve(app: web::Data<AppState>, request: HttpRequest, payload: web::Payload) -> HttpResponse {
+    match answer(&app, &request, payload).await {
+        Ok(answer) => identified(&request, HttpResponse::Ok()).json(answer),
+        Err(failure) => fail(&request, &failure),
+    }
+}
+
+/// Returns the metadata of a Policy Decision Point. It is public. The path after the well-known name is the path of the
+/// PDP.
+async fn metadata(app: web::Data<AppState>, request: HttpRequest) -> HttpResponse {
+    let path = request.match_info().get("pdp").unwrap_or_default().trim_end_matches('/').to_owned();
+    let found = async {
+        app.barrier().await?;
+        let context = app.front().context_path.as_str();
+        let below = match path.strip_prefix(context) {
+            Some(below) if below.is_empty() || below.starts_with('/') => below,
+            _ if path.is_empty() => "",
+            _ => return Err(Failure::new(404, "Not Found")),
+        };
+        let levels = match below {
+            "" => None,
+            below => Some(below.strip_prefix("/realms/").ok_or_else(|| Failure::new(404, "Not Found"))?),
+        };
+        realm(&app, levels)
+    };
+    let realm = match found.await {
+        Ok(realm) => realm,
+        Err(failure) => return fail(&request, &failure),
+    };
+    let pdp = format!("{}{path}", BaseUrl::in_realm(&app, &realm, &request).origin());
+    let document = json!({
+        "policy_decision_point": pdp,
+        "access_evaluation_endpoint": format!("{pdp}/access/v1/evaluation"),
+        "access_evaluations_endpoint": format!("{pdp}/access/v1/evaluations"),
+    });
+    identified(&request, HttpResponse::Ok()).json(document)
+}
+
+/// Mounts the API of all realms below the context path. The caller provides the scope, and [`AppState`] as `web::Data`.
+pub fn configure(config: &mut web::ServiceConfig) {
+    config
+        .service(web::resource("/access/v1/{api}").to(serve))
+        .service(web::resource("/realms/{levels:.+}/access/v1/{api}").to(serve));
+}
+
+/// Mounts the routes at the root of the host: the API of the top-level realm, and the metadata of all realms.
+pub fn configure_root(config: &mut web::ServiceConfig) {
+    config
+        .service(web::resource("/access/v1/{api}").to(serve))
+        .service(web::resource(format!("{WELL_KNOWN}{{pdp:(/.*)?}}")).route(reading().to(metadata)));
+}

@@ -1,0 +1,359 @@
+//! Client authentication.
+//!
+//! | RFC             | requirement                                                      | implemented in             |
+//! |-----------------|------------------------------------------------------------------|----------------------------|
+//! | 6749 §2.3       | no more than one method in a request                             | [`presented`]              |
+//! | 7523 §3         | assertions that the client has signed                            | [`assertion`]              |
+//! | 8705 §2         | TLS certificates of the client                                   | [`certificate`]            |
+//! | 6749 §3.2.1     | a public client only sends its id                                | [`authenticate`]           |
+//! | 6749 §5.2       | the same error for every reason                                  | [`Error::unauthenticated`] |
+//! | 7591 §2         | the client must use its registered method                        | `is_registered`            |
+//! | 6819 §5.1.4.2.3 | wrong secrets are counted; too many block the client temporarily | [`attempts::guarded`]      |
+//! | AM              | an unknown client takes as long as a wrong secret                | [`authenticate`]           |
+
+pub mod assertion;
+pub mod certificate;
+pub mod client_secret;
+pub mod presented;
+
+use crate::{
+    authorization::redirect::Target,
+    endpoints::backchannel::stored::BackchannelRequest,
+    error::{Code, Error, Result},
+    params::Params,
+    request::{Reads, Request},
+    settings::client::{AuthMethod, Client},
+    single_use,
+    tokens::active::Active,
+};
+use actix_web::HttpRequest;
+use presented::{Presented, Proof};
+use quorate_app::{
+    app::AppState,
+    audit::{
+        authentication::{Authentication, EventKind, FailureReason, Progress},
+        context, redact,
+    },
+    identity::{caller::Caller, origin},
+};
+use quorate_authn::attempts::{self, Attempt};
+use quorate_base::telemetry::log::LogLimiter;
+use quorate_raft::{ClientId, DocumentKey, Kind, RealmPath, Seq, blacklist::Spend};
+use std::{
+    ops::Deref,
+    sync::{Arc, LazyLock},
+};
+
+/// Lets clients with a secret send it in the header or in the body, whichever of the two methods is registered. OpenID
+/// clients must use the registered method. AM also checks the method of OpenID clients only, and published examples post
+/// the secret of clients that have the default method. Both methods prove the same thing.
+const SECRET_METHODS_INTERCHANGE: bool = true;
+
+/// Client that has authenticated in this request, or a public client that has sent its id. Only [`authenticate`] and the
+/// functions below create values of this type, so holding one is the proof.
+#[derive(Clone, Debug)]
+pub struct AuthenticatedClient(ClientData);
+
+impl Deref for AuthenticatedClient {
+    type Target = ClientData;
+
+    fn deref(&self) -> &ClientData {
+        &self.0
+    }
+}
+
+/// Id and configuration of an [`AuthenticatedClient`].
+#[derive(Clone, Debug)]
+pub struct ClientData {
+    /// Client id.
+    pub id: ClientId,
+    /// Client configuration.
+    pub client: Arc<Client>,
+    /// Fence that is stored in everything issued to the client.
+    pub fence: Seq,
+}
+
+impl AuthenticatedClient {
+    /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches no
+    /// other client; this takes the place of a secret (RFC 6749 §4.2).
+    pub fn at_redirection(id: &str, client: Arc<Client>, fence: Seq, _registered: &Target) -> Self {
+        Self(ClientData { id: id.into(), client, fence })
+    }
+
+    /// Returns the client that gets the result of a backchannel request. It has authenticated to make the request.
+    pub fn of_backchannel(app: &AppState, request: &BackchannelRequest) -> Option<Self> {
+        let (client, fence) = (request.client(app)?, request.record.request.client_fence);
+        Some(Self(ClientData { id: request.client_id().into(), client, fence }))
+    }
+
+    /// Returns the client that gets the tokens of things. The thing has signed in, and its realm has chosen the client.
+    pub fn of_things(app: &AppState, realm: &RealmPath, id: &str, _thing: &Caller) -> Option<Self> {
+        let (client, fence) = find(app, realm, id)?;
+        Some(Self(ClientData { id: id.into(), client, fence }))
+    }
+
+    /// Returns the client that calls with a valid token of its own: only the client has got to see it. `None` for the
+    /// token of a user.
+    pub fn by_token(app: &AppState, token: &Active) -> Option<Self> {
+        let facts = token.facts();
+        let (client, fence) = find(app, &facts.realm.into(), facts.client)?;
+        (!facts.is_user && facts.owner == facts.client)
+            .then(|| Self(ClientData { id: facts.client.into(), client, fence }))
+    }
+}
+
+/// Reason why client authentication failed. The client cannot tell the reasons apart, except for `OtherMethod` (RFC
+/// 6749 §5.2). The log and the audit record name the reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum RejectionReason {
+    Unknown,
+    Inactive,
+    NoSecret,
+    WrongSecret,
+    NotSigned,
+    AgainstProfile,
+    Used,
+    NoCertificate,
+    OtherCertificate,
+    UntrustedCertificate,
+    RevokedCertificate,
+    UnknownRevocation,
+    OtherMethod,
+}
+
+impl RejectionReason {
+    const fn text(self) -> &'static str {
+        match self {
+            Self::Unknown => "no client of this realm has this id",
+            Self::Inactive => "the client is inactive",
+            Self::NoSecret => "the client sent no secret, and is not public",
+            Self::WrongSecret => "the secret is wrong",
+            Self::NotSigned => {
+                "neither key nor secret of the client has signed the assertion with the registered algorithm"
+            }
+            Self::AgainstProfile => {
+                "FAPI 2.0 Security Profile: assertions are signed with PS256, ES256 or EdDSA, and their `aud` is the issuer"
+            }
+            Self::Used => "the assertion was used before",
+            Self::NoCertificate => {
+                "no client certificate has reached this server: see tls.client_certificate_hosts and trusted_proxies"
+            }
+            Self::OtherCertificate => "the client certificate is not the one that the client has registered",
+            Self::UntrustedCertificate => {
+                "the client certificate has expired, or is from none of the CAs in tls.client_ca"
+            }
+            Self::RevokedCertificate => "the client certificate is revoked",
+            Self::UnknownRevocation => {
+                "the client certificate may be revoked: tls.client_crl needs a current list of each CA in its chain"
+            }
+            Self::OtherMethod => "the client is registered for another authentication method",
+        }
+    }
+
+    fn reason(self) -> FailureReason {
+        match self {
+            Self::Unknown => FailureReason::UserNotFound,
+            Self::Inactive => FailureReason::UserInactive,
+            Self::WrongSecret
+            | Self::NotSigned
+            | Self::OtherCertificate
+            | Self::UntrustedCertificate
+            | Self::RevokedCertificate
+            | Self::UnknownRevocation => FailureReason::InvalidPassword,
+            Self::Used | Self::AgainstProfile | Self::NoSecret | Self::NoCertificate | Self::OtherMethod => {
+                FailureReason::LoginFailed
+            }
+        }
+    }
+}
+
+/// Writes an audit record about the failed authentication of `client`, and a log message. Repeated log messages are
+/// suppressed.
+pub fn report(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    client: &str,
+    (reason, cause): (FailureReason, &'static str),
+) {
+    static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
+    let address = origin::address(app, http);
+    if let Some(more) = TOLD.is_due((realm.as_str(), client, address, cause)) {
+        let (client, address) = (redact::bounded(client), address.map(tracing::field::display));
+        let more = (more > 0).then_some(more);
+        tracing::warn!(%realm, client, address, more, "an OAuth 2.0 client was turned away: {cause}");
+    }
+    app.audit().authentication(Authentication {
+        happened: EventKind::LoginCompleted,
+        progress: Progress::Failed(reason),
+        realm: realm.as_str().into(),
+        principal: Some(client.to_owned()),
+        user_id: None,
+        tracking_id: None,
+        address,
+        info: vec![("authIndex", "OAuth2Client".to_owned()), ("cause", cause.to_owned())],
+    });
+}
+
+/// Returns an active client and its fence without authentication, for `/authorize`.
+pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Client>, Seq)> {
+    let entry = app.document(realm, Kind::OAuth2Client, id)?;
+    let (client, fence) = Client::of(app.views(), realm, &entry);
+    client.active.then_some((client, fence))
+}
+
+/// Authenticates the client of this request. The caller passes [`AppState::barrier`] first, or confirms afterwards that
+/// the data was up to date (`reads`).
+///
+/// # Errors
+/// `invalid_client` with the same text for an unknown or inactive client and a wrong or missing secret;
+/// `invalid_request` for two methods at once; 429 while the client is blocked after too many failures; 503 if too many
+/// secrets wait to be checked.
+pub async fn authenticate(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    params: &Params<'_>,
+    reads: Reads,
+) -> Result<AuthenticatedClient> {
+    let (client, assertion) = check(app, realm, http, params, reads).await?;
+    if let Some(Spend { hash, until }) = assertion
+        && !single_use::use_up(app, http, hash, until).await?
+    {
+        return Err(rejected(app, realm, http, (client.id.as_str(), false), RejectionReason::Used, reads));
+    }
+    context::client(realm, &client.id.0);
+    Ok(client)
+}
+
+/// Like [`authenticate`] before the barrier, but the client's assertion is not used up yet. The caller must give the client
+/// nothing until the log has accepted the command that is returned, and can propose it together with the token.
+///
+/// # Errors
+/// As [`authenticate`].
+pub async fn authenticate_for_token(request: &Request<'_>) -> Result<(AuthenticatedClient, Option<Spend>)> {
+    let checked = check(request.app, &request.realm, request.http, request.params, Reads::ToBeConfirmed).await?;
+    context::client(&request.realm, &checked.0.id.0);
+    Ok(checked)
+}
+
+/// Returns the error for a client that has not proved itself, and reports it.
+fn rejected(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    (client, is_in_header): (&str, bool),
+    doubt: RejectionReason,
+    reads: Reads,
+) -> Error {
+    // The data may have been stale. In that case the request is handled again, and only that result is reported.
+    if reads == Reads::Confirmed {
+        report(app, realm, http, client, (doubt.reason(), doubt.text()));
+    }
+    match doubt {
+        RejectionReason::OtherMethod => Error::other_method(realm, is_in_header),
+        _ => Error::unauthenticated(realm, is_in_header),
+    }
+}
+
+/// Checks the proof of a client. Returns the client, and the command that uses up its assertion.
+async fn check(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    params: &Params<'_>,
+    reads: Reads,
+) -> Result<(AuthenticatedClient, Option<Spend>)> {
+    let presented = Presented::of(realm, http, params)?;
+    let doubted = |doubt| rejected(app, realm, http, (&presented.id, presented.proof.is_in_header()), doubt, reads);
+    let assertion = match &presented.proof {
+        Proof::Assertion(assertion) => {
+            let accepted = assertion.check(app, realm).map_err(|says| {
+                if reads == Reads::Confirmed {
+                    report(app, realm, http, &presented.id, (FailureReason::LoginFailed, says));
+                }
+                Error::new(Code::InvalidClient, says)
+            })?;
+            Some((assertion, accepted))
+        }
+        _ => None,
+    };
+    let key = DocumentKey::new(realm, Kind::OAuth2Client, &presented.id);
+    let entry = app.views().entry(&key);
+    let client = entry.as_deref().map(|entry| Client::of(app.views(), realm, entry));
+    if presented.proof.can_be_guessed() {
+        let revision = entry.as_ref().map_or(Seq(0), |entry| entry.document.revision);
+        let attempt = Attempt::new(key.clone(), origin::address(app, http));
+        // The correct secret of an inactive client must not count as success: it would reset the failure counter.
+        let active = client.as_ref().is_some_and(|(client, _)| client.active);
+        let verify = async {
+            let known = client.as_ref().map(|(client, _)| client);
+            let fits = match (&assertion, presented.proof.secret()) {
+                (Some((assertion, _)), _) => match known {
+                    Some(client) => assertion.verify(app, realm, client).await.is_ok(),
+                    None => false,
+                },
+                // Checking takes as long if there is no such client.
+                (None, secret) => {
+                    let secrets = known.map(|client| client.secrets.clone()).unwrap_or_default();
+                    secrets.fit(app, &key, revision, secret.unwrap_or_default()).await?
+                }
+            };
+            Ok(fits && active)
+        };
+        let proved = match reads {
+            Reads::Confirmed => attempts::guarded(app, &attempt, verify).await?,
+            // If this fails, the request is handled again after the barrier, and the failure is counted then. The same
+            // happens if the client gets blocked before the success is recorded.
+            Reads::ToBeConfirmed => {
+                attempts::blocked(app, &attempt).is_none()
+                    && verify.await?
+                    && attempts::succeeded(app, &attempt).await.is_ok()
+            }
+        };
+        if !proved {
+            return Err(doubted(match &client {
+                None => RejectionReason::Unknown,
+                Some((client, _)) if !client.active => RejectionReason::Inactive,
+                Some(_) => RejectionReason::WrongSecret,
+            }));
+        }
+    }
+    let Some((client, fence)) = client else {
+        return Err(doubted(RejectionReason::Unknown));
+    };
+    if !client.active {
+        return Err(doubted(RejectionReason::Inactive));
+    }
+    if let Some((assertion, _)) = &assertion {
+        assertion.verify(app, realm, &client).await.map_err(doubted)?;
+    } else if is_certified(&client, &presented.proof) {
+        certificate::verify(app, realm, http, (&key.id, &client)).await.map_err(doubted)?;
+    } else if !client.public && presented.proof.secret().is_none() {
+        return Err(doubted(RejectionReason::NoSecret));
+    }
+    if !is_registered(&client, &presented.proof) {
+        return Err(doubted(RejectionReason::OtherMethod));
+    }
+    let spend = assertion.map(|(assertion, accepted)| assertion.spend(&accepted, realm));
+    Ok((AuthenticatedClient(ClientData { id: ClientId(key.id), client, fence }), spend))
+}
+
+/// Whether the certificate of a request has to prove that it comes from the client.
+fn is_certified(client: &Client, proof: &Proof<'_>) -> bool {
+    !client.public && certificate::is_method(client.auth_method) && matches!(proof, Proof::Nothing)
+}
+
+/// Whether the client used the method it is registered with. The method of a public client does not matter.
+fn is_registered(client: &Client, proof: &Proof<'_>) -> bool {
+    let used = match proof {
+        _ if client.public || is_certified(client, proof) => return true,
+        Proof::InHeader(_) => AuthMethod::Basic,
+        Proof::InBody(_) | Proof::Nothing => AuthMethod::Post,
+        Proof::Assertion(assertion) if assertion.is_by_secret() => AuthMethod::SecretJwt,
+        Proof::Assertion(_) => AuthMethod::PrivateKey,
+    };
+    let are_secrets = [used, client.auth_method].iter().all(|it| matches!(it, AuthMethod::Basic | AuthMethod::Post));
+    let interchange = SECRET_METHODS_INTERCHANGE && are_secrets && client.scope("openid").is_none();
+    client.auth_method == used || interchange
+}

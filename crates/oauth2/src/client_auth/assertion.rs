@@ -1,0 +1,95 @@
+//! Client assertions (RFC 7523 §2.2): `private_key_jwt`, `client_secret_jwt`.
+//!
+//! | requirement                                                                | implemented in        |
+//! |----------------------------------------------------------------------------|-----------------------|
+//! | issuer and subject are the client                                          | [`Assertion::parse`]  |
+//! | addressee and times                                                        | [`Assertion::check`]  |
+//! | signed with the client's key or secret, and with the registered algorithm  | `Assertion::verify`   |
+//! | one use in the whole cluster                                               | [`Assertion::spend`]  |
+//!
+//! Faults of an assertion itself are reported, because that helps the developer and says nothing about clients.
+
+use super::RejectionReason;
+use crate::{
+    external_jwt::{Accepted, Rules},
+    params::Params,
+    settings::{client::Client, provider::Provider, security_profile::Profile},
+};
+use quorate_app::{app::AppState, identity::base_url::BaseUrl};
+use quorate_crypto::jose::{SignatureAlgorithm, Signed};
+use quorate_raft::{RealmPath, blacklist::Spend};
+
+/// Value of `client_assertion_type`.
+const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+
+/// Assertion of a client about itself.
+pub struct Assertion<'p> {
+    signed: Signed<'p>,
+    client: Box<str>,
+    whole: &'p str,
+}
+
+/// Returns the algorithms with which a client signs: the `named` one, or all that fit its method.
+pub fn algorithms(named: Option<&str>, by_secret: bool) -> Vec<SignatureAlgorithm> {
+    let fits = |algorithm: &SignatureAlgorithm| algorithm.of_key().is_none() == by_secret;
+    match named.map(SignatureAlgorithm::parse) {
+        Some(Some(one)) if fits(&one) => vec![one],
+        // The usual value of the attribute is RS256, also for clients that sign with their secret.
+        Some(_) if !by_secret => Vec::new(),
+        _ => SignatureAlgorithm::all().filter(fits).collect(),
+    }
+}
+
+impl<'p> Assertion<'p> {
+    /// Reads the assertion in a request; `None` if there is none of this type, or it does not name one client.
+    pub fn parse(params: &'p Params<'_>) -> Option<Self> {
+        params.get("client_assertion_type").filter(|kind| kind.eq_ignore_ascii_case(TYPE))?;
+        let whole = params.get("client_assertion")?;
+        let signed = Signed::parse(whole)?;
+        let client = signed.says("sub").filter(|client| !client.is_empty() && signed.says("iss") == Some(client))?;
+        let client = client.into();
+        Some(Self { signed, client, whole })
+    }
+
+    /// Returns the id of the client that the assertion is about.
+    pub fn client(&self) -> &str {
+        &self.client
+    }
+
+    /// Whether it is signed with a secret, which could be guessed.
+    pub fn is_by_secret(&self) -> bool {
+        self.signed.algorithm.of_key().is_none()
+    }
+
+    /// Checks the claims.
+    ///
+    /// # Errors
+    /// A message for the developer of the client.
+    pub fn check(&self, app: &AppState, realm: &RealmPath) -> Result<Accepted, &'static str> {
+        if !Provider::of(app, realm).assertion_algorithms.contains(&self.signed.algorithm) {
+            return Err("JWT signing algorithm is not supported");
+        }
+        Rules::of(app, realm).check(app, realm, self.signed.unverified(), self.whole)
+    }
+
+    /// Checks the signature.
+    pub(super) async fn verify(
+        &self,
+        app: &AppState,
+        realm: &RealmPath,
+        client: &Client,
+    ) -> Result<(), RejectionReason> {
+        let is_issuer = |audience: &str| BaseUrl::has_issued(app, realm, audience);
+        if let Some(profile) = Profile::of(&Provider::of(app, realm), client)
+            && !profile.accepts(self.signed.algorithm, self.signed.says("aud"), is_issuer)
+        {
+            return Err(RejectionReason::AgainstProfile);
+        }
+        client.verify(app, &self.signed, &client.assertion_algorithms).await.map(drop).ok_or(RejectionReason::NotSigned)
+    }
+
+    /// Returns the command that uses up the assertion.
+    pub fn spend(&self, accepted: &Accepted, realm: &RealmPath) -> Spend {
+        accepted.spend(realm, "authenticate", &self.client)
+    }
+}

@@ -1,0 +1,154 @@
+//! Clients that authenticate with their TLS certificate (RFC 8705).
+//!
+//! | source      | requirement                                                              | implemented in |
+//! |-------------|--------------------------------------------------------------------------|----------------|
+//! | 8705 §2.1   | `tls_client_auth`: a trusted CA has issued it, to the registered subject | `verify`       |
+//! | 8705 §2.1.2 | subject alternative names that the client has registered                 | `Alternative`  |
+//! | AM          | `mTLSSubjectDN`; without it, `CN=` and the client's id                   | `verify`       |
+//! | AM          | `tlsCertificateRevocationCheckingEnabled`: known not to be revoked       | `verify`       |
+//! | 8705 §2.2   | `self_signed_tls_client_auth`: it is one that the client has registered  | `verify`       |
+//! | AM          | registered in `mTLSTrustedCert`, or as `x5c` of its keys                 | `verify`       |
+//! | 8705 §6.5   | from a proxy only if that is trusted                                     | [`presented`]  |
+
+use super::RejectionReason;
+use crate::{
+    settings::{
+        client::{AuthMethod, Client},
+        provider::Provider,
+    },
+    tokens::issue::now,
+};
+use actix_web::HttpRequest;
+use quorate_app::{
+    app::AppState,
+    identity::origin::certificate::{self, Certificate},
+    state::settings::Attributes,
+};
+use quorate_crypto::{
+    distinguished_name::DistinguishedName, jose, revocation::RevocationStatus, thumbprint::Thumbprint,
+};
+use quorate_raft::RealmPath;
+use rustls_pki_types::UnixTime;
+use std::{net::IpAddr, time::Duration};
+use x509_parser::{extensions::GeneralName, parse_x509_certificate, time::ASN1Time};
+
+/// Returns the client certificate of a request, if the caller has proved to have its key.
+pub fn presented(app: &AppState, realm: &RealmPath, http: &HttpRequest) -> Option<Certificate> {
+    certificate::of(app, http, Provider::of(app, realm).forwarding.as_ref())
+}
+
+/// Registered properties of a client's certificate.
+#[derive(Clone, Debug, Default)]
+pub struct Registered {
+    /// Whether its tokens are bound to its certificate.
+    pub binds_tokens: bool,
+    subject: Option<Box<str>>,
+    alternatives: Vec<(Alternative, Box<str>)>,
+    own: Option<Thumbprint>,
+}
+
+impl Registered {
+    /// Reads the client's group for signing and encryption.
+    pub fn compile(signing: Attributes<'_>) -> Self {
+        Self {
+            binds_tokens: signing.flag("mTLSCertificateBoundAccessTokens", false),
+            subject: signing.text("mTLSSubjectDN").map(Into::into),
+            alternatives: {
+                let said = Alternative::ALL.into_iter().map(|(name, kind)| Some((kind, signing.text(name)?.into())));
+                said.flatten().collect()
+            },
+            own: signing.text("mTLSTrustedCert").and_then(jose::pem).map(|der| Thumbprint::of(&der)),
+        }
+    }
+}
+
+/// Kind of a subject alternative name (RFC 8705 §2.1.2).
+#[derive(Clone, Copy, Debug)]
+enum Alternative {
+    Dns,
+    Uri,
+    Ip,
+    Email,
+}
+
+impl Alternative {
+    /// Attributes that hold a name of each kind.
+    const ALL: [(&str, Self); 4] = [
+        ("tls_client_auth_san_dns", Self::Dns),
+        ("tls_client_auth_san_uri", Self::Uri),
+        ("tls_client_auth_san_ip", Self::Ip),
+        ("tls_client_auth_san_email", Self::Email),
+    ];
+
+    /// Whether `found`, which stands in a certificate, is the `registered` name.
+    fn is(self, registered: &str, found: &GeneralName<'_>) -> bool {
+        match (self, found) {
+            (Self::Dns, GeneralName::DNSName(name)) => name.eq_ignore_ascii_case(registered),
+            (Self::Uri, GeneralName::URI(name)) | (Self::Email, GeneralName::RFC822Name(name)) => *name == registered,
+            (Self::Ip, GeneralName::IPAddress(bytes)) => match registered.parse() {
+                Ok(IpAddr::V4(address)) => address.octets() == **bytes,
+                Ok(IpAddr::V6(address)) => address.octets() == **bytes,
+                Err(_) => false,
+            },
+            _ => false,
+        }
+    }
+}
+
+/// Returns the names of the methods for which certificates can reach this server.
+pub fn methods(app: &AppState, provider: &Provider) -> Vec<&'static str> {
+    let certificates = &app.guard().certificates;
+    let any = !certificates.hosts.is_empty() || provider.forwarding.is_some();
+    let all = [("tls_client_auth", certificates.authorities.is_some()), ("self_signed_tls_client_auth", any)];
+    all.into_iter().filter(|(_, works)| *works).map(|(name, _)| name).collect()
+}
+
+/// Whether the client authenticates with a certificate, and not with a secret or a signature.
+pub fn is_method(method: AuthMethod) -> bool {
+    matches!(method, AuthMethod::Certificate | AuthMethod::OwnCertificate)
+}
+
+/// Checks that a request has the certificate of the client `id`.
+pub(super) async fn verify(
+    app: &AppState,
+    realm: &RealmPath,
+    http: &HttpRequest,
+    (id, client): (&str, &Client),
+) -> Result<(), RejectionReason> {
+    let presented = presented(app, realm, http).ok_or(RejectionReason::NoCertificate)?;
+    let now = now(app).unix_secs();
+    let (_, parsed) = parse_x509_certificate(presented.der()).map_err(|_| RejectionReason::OtherCertificate)?;
+    let Registered { subject, own, alternatives, .. } = &client.certificate;
+    if client.auth_method == AuthMethod::OwnCertificate {
+        let thumbprint = presented.thumbprint();
+        let time = i64::try_from(now).ok().and_then(|now| ASN1Time::from_timestamp(now).ok());
+        let is_own = *own == Some(thumbprint) || client.keys.certify(app, &thumbprint).await;
+        return match time.is_some_and(|now| parsed.validity().is_valid_at(now)) {
+            _ if !is_own => Err(RejectionReason::OtherCertificate),
+            true => Ok(()),
+            false => Err(RejectionReason::UntrustedCertificate),
+        };
+    }
+    let authorities = app.guard().certificates.authorities.as_ref().ok_or(RejectionReason::UntrustedCertificate)?;
+    let (leaf, intermediates) = presented.chain().split_first().ok_or(RejectionReason::NoCertificate)?;
+    let now = UnixTime::since_unix_epoch(Duration::from_secs(now));
+    authorities.verify_client_cert(leaf, intermediates, now).map_err(|_| RejectionReason::UntrustedCertificate)?;
+    if Provider::of(app, realm).checks_revocation {
+        match app.guard().certificates.revoked.load_full().map(|lists| lists.status(leaf, intermediates, now)) {
+            Some(RevocationStatus::Good) => {}
+            Some(RevocationStatus::Revoked) => return Err(RejectionReason::RevokedCertificate),
+            Some(RevocationStatus::Unknown) | None => return Err(RejectionReason::UnknownRevocation),
+        }
+    }
+    let is_subject = |expected: Option<DistinguishedName>| {
+        expected.is_some() && expected == DistinguishedName::of_certificate(parsed.subject())
+    };
+    let has_subject = match subject {
+        Some(subject) => is_subject(DistinguishedName::parse(subject)),
+        None => !alternatives.is_empty() || is_subject(Some(DistinguishedName::common(id))),
+    };
+    let names = parsed.subject_alternative_name().ok().flatten().map(|names| &names.value.general_names);
+    let has = |kind: Alternative, name: &str| names.is_some_and(|names| names.iter().any(|found| kind.is(name, found)));
+    let has_all = alternatives.iter().all(|(kind, name)| has(*kind, name));
+    (has_subject && has_all).then_some(()).ok_or(RejectionReason::OtherCertificate)
+}

@@ -1,0 +1,170 @@
+//! The backchannel authentication endpoint (OpenID Connect CIBA Core 1.0): a client names a user, who decides on another
+//! device (ADR 32).
+//!
+//! | CIBA Core    | requirement                                          | implemented in                          |
+//! |--------------|------------------------------------------------------|-----------------------------------------|
+//! | §4           | settings of provider and client                      | [`settings`]                            |
+//! | §7.1, §7.3   | the client authenticates; parameters; the response   | [`answer`]                              |
+//! | §7.1.1       | signed requests                                      | `signed`                                |
+//! | §7.2         | exactly one hint                                     | `hint`                                  |
+//! | §8           | the user decides, once                               | [`approval`], [`stored`], `journey`     |
+//! | §10.1, §11   | the client polls                                     | [`grants`](crate::grants::backchannel)  |
+//! | §10.2, §10.3 | the client is pinged, or gets its tokens pushed      | `notification`                          |
+//! |              | the leader runs journeys and sends notifications     | [`worker`]                              |
+//!
+//! A request for a user who does not exist is answered like any other, and expires. So clients do not learn who has an
+//! account.
+
+pub mod approval;
+mod hint;
+mod journey;
+mod notification;
+pub mod settings;
+mod signed;
+pub mod stored;
+pub mod worker;
+
+use super::token;
+use crate::{
+    authorization::{
+        authorization_details,
+        resources::{self, Parameter},
+    },
+    client_auth::{AuthenticatedClient, authenticate},
+    error::{Code, Error, Result},
+    oidc::{
+        acr::{RequestedClasses, Verdict},
+        signer::Signer,
+    },
+    params::Params,
+    request::Request,
+    response as http_answer, scope,
+    scripts::scope::Purpose,
+    settings::{client::Client, grant_type::GrantType, provider::Provider, security_profile::Profile},
+};
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_app::identity::caller;
+use quorate_authn::journey::unattended::Reaches;
+use quorate_raft::{FormatLevel, Span};
+use serde_json::json;
+use settings::DeliveryMode;
+use stored::{BackchannelRequest, Contents};
+
+/// Longest `binding_message`, characters.
+const MAX_MESSAGE_CHARS: usize = 100;
+/// Longest `client_notification_token`, bytes (CIBA Core §7.1).
+const MAX_TOKEN_BYTES: usize = 1024;
+
+/// Handles an authentication request.
+///
+/// # Errors
+/// See CIBA Core §13.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    let (app, realm) = (request.app, &request.realm);
+    let provider = Provider::of(app, realm);
+    let client = admit(request, &provider).await.map_err(|error| {
+        let is_unauthorized = error.code() == Code::InvalidClient;
+        error.challenged(realm, is_unauthorized)
+    })?;
+    let signed = signed::params(request, &provider, &client).await?;
+    let request = Request { params: signed.as_ref().unwrap_or(request.params), realm: realm.clone(), ..*request };
+    let (ttl, interval) = (lifetime(request.params, provider.backchannel.ttl)?, provider.backchannel.interval);
+    let contents = contents(&request, &provider, &client).await?;
+    let polls = contents.mode != DeliveryMode::Push;
+    let id = BackchannelRequest::open(app, realm, &client, contents, (ttl, interval)).await?;
+    let mut answer = json!({ "auth_req_id": id, "expires_in": ttl.0 / 1000 });
+    if polls {
+        answer["interval"] = json!(interval.0 / 1000);
+    }
+    Ok(http_answer::json(StatusCode::OK, &answer))
+}
+
+/// Returns the client, if it can get tokens in this way. Nobody should be asked for a request that must fail later.
+async fn admit(request: &Request<'_>, provider: &Provider) -> Result<AuthenticatedClient> {
+    let app = request.app;
+    let authenticated = authenticate(app, &request.realm, request.http, request.params, request.reads).await?;
+    let client = &*authenticated.client;
+    token::check_grant_type(provider, client, GrantType::Backchannel, None)?;
+    let profile = Profile::of(provider, client);
+    if let Some(profile) = profile {
+        profile.check_client(client)?;
+    }
+    settings::check(client, profile, app.front()).map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
+    Signer::of_id_tokens(app, &request.realm, provider, client).await?;
+    client.subject(provider, "")?;
+    if app.format_level() < FormatLevel::L2 {
+        return Err(Error::upgrading());
+    }
+    Ok(authenticated)
+}
+
+/// Checks the parameters.
+async fn contents(request: &Request<'_>, provider: &Provider, asker: &AuthenticatedClient) -> Result<Contents> {
+    let (app, params, client) = (request.app, request.params, &*asker.client);
+    let settings = provider.settings(client);
+    params.get("scope").ok_or_else(|| Error::invalid_request("Missing parameter, 'scope'"))?;
+    let scope = scope::requested(request, (asker.id.as_str(), client), &settings, Purpose::Backchannel).await?;
+    if !scope.iter().any(|scope| **scope == *"openid") {
+        return Err(Error::new(Code::InvalidScope, "The scope must include openid"));
+    }
+    let user = hint::user(request, provider, asker).await?;
+    let standing = app.views().entry(&user).map(|entry| caller::standing(app.views(), &user, &entry));
+    let (acr, journey) = class(params, client, provider);
+    Ok(Contents {
+        user: user.id.to_string(),
+        user_fence: standing.filter(|standing| standing.active).map(|standing| standing.fence),
+        scope,
+        details: authorization_details::requested(params, provider, client)?,
+        audience: resources::named(params, client, &settings, &[Parameter::Resource])?,
+        message: binding_message(params)?,
+        acr,
+        journey: journey.map(|name| (Reaches::of(app, &request.realm, &name), name)),
+        issuer: request.issuer().into(),
+        mode: client.backchannel.mode,
+        notification_token: notification_token(params, client.backchannel.mode)?,
+        auth_req_id: None,
+    })
+}
+
+/// Returns the claim `acr`, and the journey that has to succeed for it.
+fn class(params: &Params<'_>, client: &Client, provider: &Provider) -> (Option<String>, Option<String>) {
+    let Some(wanted) = RequestedClasses::of(None, params.get("acr_values"), client, provider) else {
+        return (None, None);
+    };
+    match wanted.judge(provider, None) {
+        Verdict::Reached(class) => (Some(class), None),
+        Verdict::LogIn(_) | Verdict::Impossible => {
+            wanted.mapped(provider).map(|(class, journey)| (class.clone(), journey.to_owned())).unzip()
+        }
+    }
+}
+
+/// Returns the lifetime of the request. Clients can only shorten it.
+fn lifetime(params: &Params<'_>, longest: Span) -> Result<Span> {
+    match params.get("requested_expiry").map(str::parse::<u64>) {
+        None => Ok(longest),
+        Some(Ok(seconds @ 1..)) => Ok(Span(seconds.saturating_mul(1000)).min(longest)),
+        Some(_) => Err(Error::invalid_request("requested_expiry must be a positive number of seconds")),
+    }
+}
+
+fn binding_message(params: &Params<'_>) -> Result<Option<String>> {
+    let Some(message) = params.get("binding_message") else { return Ok(None) };
+    // Line separators and overrides of the writing direction would let a message look like another one.
+    let misleads = |c: char| c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let is_too_long = message.chars().count() > MAX_MESSAGE_CHARS;
+    if is_too_long || message.starts_with(char::is_whitespace) || message.contains(misleads) {
+        return Err(Error::of(Code::InvalidBindingMessage));
+    }
+    Ok(Some(message.to_owned()))
+}
+
+fn notification_token(params: &Params<'_>, mode: DeliveryMode) -> Result<Option<String>> {
+    // RFC 6750 §2.1
+    let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(&byte);
+    match params.get("client_notification_token") {
+        _ if mode == DeliveryMode::Poll => Ok(None),
+        Some(token) if token.len() <= MAX_TOKEN_BYTES && token.bytes().all(is_legal) => Ok(Some(token.to_owned())),
+        _ => Err(Error::invalid_request("client_notification_token must be a bearer token of at most 1024 characters")),
+    }
+}

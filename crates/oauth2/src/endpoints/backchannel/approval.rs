@@ -1,0 +1,140 @@
+//! The user's decision on a backchannel request (CIBA Core §8).
+//!
+//! | the request names          | a user who is signed in allows it                             |
+//! |----------------------------|---------------------------------------------------------------|
+//! | no journey                 | at once                                                       |
+//! | a journey with push nodes  | by answering these; the journey decides                       |
+//! | another journey            | after signing in with that journey, later than the request    |
+//!
+//! Every session of the user can deny it.
+
+use super::stored::{BackchannelRequest, Milestone};
+use crate::{
+    endpoints::authorize::journey,
+    error::Result,
+    exchange::Exchanged,
+    grants::basis::{self, Basis},
+    oidc::logout_token,
+    scope::scope_policy::{self, PolicySubject},
+    settings::{client::Client, provider::Provider},
+    tokens::details::Details,
+};
+use actix_web::HttpRequest;
+use quorate_app::{
+    app::AppState,
+    decisions::tokens::Login,
+    identity::{caller::Caller, origin},
+};
+use quorate_authn::journey::unattended::Reaches;
+use quorate_crypto::secrets::new_grant_id;
+use quorate_raft::{Kind, OwnerId, Stamp, grant_sets::Authorization};
+use std::sync::Arc;
+
+/// Request that waits for a user who is signed in.
+pub struct Approval<'a> {
+    /// The request.
+    pub request: BackchannelRequest,
+    /// Its client.
+    pub client: Arc<Client>,
+    caller: &'a Caller,
+}
+
+impl<'a> Approval<'a> {
+    /// Returns the requests that wait for the caller, the oldest first. Call [`AppState::barrier`] first.
+    pub fn all(app: &AppState, caller: &'a Caller) -> Vec<Self> {
+        let session = &caller.session.data;
+        let mut all = BackchannelRequest::pending(app, &session.subject);
+        all.retain(|request| {
+            let is_own = session.subject.kind == Kind::User && request.contents.user_fence == Some(session.fence);
+            is_own && !request.has_reached(app, Milestone::Approved)
+        });
+        all.sort_by_key(|request| request.record.opened);
+        all.into_iter().filter_map(|request| Some(Self { client: request.client(app)?, request, caller })).collect()
+    }
+
+    /// Returns the journey with which the caller has to sign in before allowing the request.
+    pub fn needs_login(&self) -> Option<&str> {
+        let (reaches, name) = self.request.contents.journey.as_ref()?;
+        let has_passed = journey(self.caller) == name && self.caller.session.created > self.request.record.opened;
+        (*reaches != Reaches::OnAccountPage && !has_passed).then_some(name)
+    }
+
+    /// Allows the request. Returns false if it no longer waits, or if the caller has to sign in first.
+    ///
+    /// # Errors
+    /// Without a decision.
+    pub async fn allow(&self, app: &AppState, http: &HttpRequest) -> Result<bool> {
+        let Self { request, client, caller } = self;
+        if self.needs_login().is_some() {
+            return Ok(false);
+        }
+        if matches!(request.contents.journey, Some((Reaches::OnAccountPage, _))) {
+            return request.reach(app, Milestone::Approved).await.map(|()| true);
+        }
+        let address = client.openid.backchannel.as_ref();
+        logout_token::remember(app, caller, request.client_id(), address, &request.contents.issuer).await?;
+        let (level, at) = (caller.session.data.auth_level, caller.session.created);
+        Approver { name: caller.name(), level, at, session: Some(caller) }.allow(app, http, request).await
+    }
+}
+
+/// User who allows a request.
+pub(super) struct Approver<'a> {
+    pub name: &'a str,
+    /// Authentication level.
+    pub level: i32,
+    /// Time of the authentication.
+    pub at: Stamp,
+    /// Session; `None` if the server has run the journey.
+    pub session: Option<&'a Caller>,
+}
+
+impl Approver<'_> {
+    /// Allows as much of the request as the policies do. Returns false if it no longer waits.
+    pub async fn allow(&self, app: &AppState, http: &HttpRequest, request: &BackchannelRequest) -> Result<bool> {
+        let (realm, id, contents) = (request.realm(), request.client_id(), &request.contents);
+        let (Some(client), Some(owner_fence)) = (request.client(app), contents.user_fence) else { return Ok(false) };
+        let provider = Provider::of(app, realm);
+        let settings = provider.settings(&client);
+        let (asker, approval, login) = match self.session {
+            Some(caller) => {
+                let address = origin::address(app, http);
+                (PolicySubject::Owner(caller, address), basis::Approval::Consent, Login::of(caller, address))
+            }
+            None => {
+                let journey = contents.journey.as_ref().map(|(_, name)| name.as_str());
+                let login = Login { journey, ..Login::new(self.level, self.at.unix_secs()) };
+                (PolicySubject::User(self.name, login), basis::Approval::Journey, login)
+            }
+        };
+        let (scope, actions) = (contents.scope.clone(), contents.details.clone());
+        let scope = scope_policy::put(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
+        let mut details = match self.session {
+            Some(caller) => Details::by(&provider, caller, &scope),
+            None => Details { amr: provider.openid.methods_of(login.journey.as_slice()), ..Details::default() },
+        };
+        details.basis = Basis::new(app, (&client, &settings), approval, login, &scope);
+        details.authorized = scope_policy::put_details(app, http, realm, id, &settings, actions, asker).await?.allowed;
+        details.exchanged = Exchanged::addressed(contents.audience.clone()).map(Box::new);
+        let client_fence = request.record.request.client_fence;
+        let authorization = Authorization {
+            realm: realm.clone(),
+            client: id.into(),
+            client_fence,
+            owner: OwnerId::from(self.name),
+            owner_fence,
+            scope,
+            issuer: contents.issuer.clone(),
+            grant: new_grant_id(client_fence),
+            redirect_uri: "".into(),
+            redirect_uri_sent: false,
+            challenge: None,
+            nonce: None,
+            details: details.to_text()?,
+            acr: contents.acr.as_deref().map(Into::into),
+            auth_level: self.level,
+            auth_time: self.at.unix_secs(),
+        };
+        request.decide(app, Some(authorization)).await
+    }
+}

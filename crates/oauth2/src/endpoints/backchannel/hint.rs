@@ -1,0 +1,67 @@
+//! Hints, with which a client names the user (CIBA Core §7.1).
+//!
+//! | parameter          | content                                                               |
+//! |--------------------|-----------------------------------------------------------------------|
+//! | `login_hint`       | the user's name                                                       |
+//! | `id_token_hint`    | an ID token that this realm issued to the client; it may have expired |
+//! | `login_hint_token` | a JWT that the client has signed, with the name in `sub`, and `exp`   |
+
+use crate::{
+    client_auth::AuthenticatedClient,
+    error::{Code, Error, Result},
+    exchange::behind::{self, IdTokenGrant},
+    oidc::id_token,
+    request::Request,
+    settings::provider::Provider,
+    tokens::issue::now,
+};
+use quorate_app::state::principal::resolve_user;
+use quorate_crypto::jose::{Signed, validity::Validity};
+use quorate_raft::DocumentKey;
+
+/// Longest name, bytes.
+const MAX_BYTES: usize = 512;
+
+/// Returns the key of the user whom the request names. The user need not exist.
+///
+/// # Errors
+/// `invalid_request`, `expired_login_hint_token`.
+pub async fn user(request: &Request<'_>, provider: &Provider, asker: &AuthenticatedClient) -> Result<DocumentKey> {
+    let name = match ["login_hint", "id_token_hint", "login_hint_token"].map(|name| request.params.get(name)) {
+        [Some(name), None, None] => name.to_owned(),
+        [None, Some(token), None] => of_id_token(request, asker, token)
+            .ok_or_else(|| Error::invalid_request("id_token_hint must be an ID token that was issued to the client"))?,
+        [None, None, Some(token)] => of_hint_token(request, provider, asker, token).await?,
+        _ => return Err(Error::invalid_request("Send exactly one of login_hint, id_token_hint and login_hint_token")),
+    };
+    let user = resolve_user(request.app.views(), &request.realm, &name).filter(|user| user.id.len() <= MAX_BYTES);
+    user.ok_or_else(|| Error::invalid_request("The hint must be a user name"))
+}
+
+fn of_id_token(request: &Request<'_>, asker: &AuthenticatedClient, token: &str) -> Option<String> {
+    let claims = id_token::verified(request.app, &request.realm, token)?;
+    let text = |name: &str| claims.get(name)?.as_str();
+    text("aud").filter(|client| *client == asker.id.as_str())?;
+    // A pairwise subject does not lead back to its user.
+    match text(behind::CLAIM).and_then(|sealed| IdTokenGrant::open(&*request.app.ring().ok()?, sealed)) {
+        Some(behind) => Some(behind.owner.as_str().to_owned()),
+        None => text("sub").map(str::to_owned),
+    }
+}
+
+async fn of_hint_token(
+    request: &Request<'_>,
+    provider: &Provider,
+    asker: &AuthenticatedClient,
+    token: &str,
+) -> Result<String> {
+    let invalid = || Error::invalid_request("login_hint_token must be a JWT with sub and exp, signed by the client");
+    let signed = Signed::parse(token).ok_or_else(invalid)?;
+    let claims = asker.client.verify(request.app, &signed, &provider.backchannel.algorithms).await;
+    let now = now(request.app).unix_secs();
+    let validity = claims.and_then(Validity::of).filter(|it| it.end.is_some() && !it.is_to_come(now));
+    if validity.ok_or_else(invalid)?.has_ended(now) {
+        return Err(Error::of(Code::ExpiredLoginHintToken));
+    }
+    signed.says("sub").map(str::to_owned).ok_or_else(invalid)
+}

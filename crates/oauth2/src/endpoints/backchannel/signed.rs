@@ -1,0 +1,88 @@
+//! Signed authentication requests.
+//!
+//! | source           | requirement                                                        |
+//! |------------------|--------------------------------------------------------------------|
+//! | CIBA Core §7.1.1 | signed with a key of the client; parameters beside it do not count |
+//! | CIBA Core §7.1.1 | `iss` is the client; `aud` contains the issuer                     |
+//! | AM               | only `exp` is required; `aud` may be the top-level realm's issuer  |
+//! | FAPI-CIBA §5.2.2 | `iat`, `nbf` and `jti` too; valid for an hour at most              |
+//! | G4               | a `jti` counts once in the cluster                                 |
+
+use crate::{
+    authorization::request_object,
+    client_auth::AuthenticatedClient,
+    error::{Error, Result},
+    external_jwt::Rules,
+    params::Params,
+    request::Request,
+    settings::{provider::Provider, security_profile::Profile},
+};
+use quorate_app::identity::base_url::BaseUrl;
+use quorate_crypto::jose::{Signed, validity::Validity};
+use quorate_raft::RealmPath;
+use serde_json::{Map, Value};
+
+/// Longest time from `nbf` to `exp` under a security profile, seconds.
+const MAX_LIFE: u64 = 3600;
+
+/// Returns the parameters in the signed request; `None` if the client has sent plain ones, and may.
+///
+/// # Errors
+/// `invalid_request` with the fault.
+pub async fn params(
+    request: &Request<'_>,
+    provider: &Provider,
+    asker: &AuthenticatedClient,
+) -> Result<Option<Params<'static>>> {
+    let (app, realm, client) = (request.app, &request.realm, &*asker.client);
+    let profile = Profile::of(provider, client);
+    let whole = match request.params.get("request") {
+        None if client.backchannel.may_send_unsigned && profile.is_none() => return Ok(None),
+        sent => sent.unwrap_or_default(),
+    };
+    let says = "Request must have a 'request' parameter the value of which must be a signed jwt";
+    let signed = Signed::parse(whole).ok_or_else(|| Error::invalid_request(says))?;
+    if !provider.backchannel.algorithms.contains(&signed.algorithm)
+        || client.backchannel.algorithm.is_some_and(|own| own != signed.algorithm)
+        || profile.is_some_and(|profile| !profile.allows(signed.algorithm))
+    {
+        return Err(Error::invalid_request("JWT signing algorithm is not supported"));
+    }
+    let claims = client.verify(app, &signed, &[signed.algorithm]).await;
+    let mut claims = claims.ok_or_else(|| Error::invalid_request("JWT signature is invalid"))?.clone();
+    if signed.says("iss") != Some(asker.id.as_str()) {
+        return Err(Error::invalid_request("iss must be the id of the client"));
+    }
+    // The request authenticates nobody, so further addressees could do nothing with it.
+    if names_this_server(request, &claims) {
+        claims.insert("aud".into(), request.issuer().into());
+    }
+    let accepted = Rules::of(app, realm).check(app, realm, &claims, whole).map_err(Error::invalid_request)?;
+    if profile.is_some() && !follows_profile(&claims) {
+        let says = "FAPI-CIBA: requests have iat, nbf and jti, and are valid for an hour at most (5.2.2)";
+        return Err(Error::invalid_request(says));
+    }
+    if claims.contains_key("jti")
+        && !accepted.use_up((app, request.http), realm, "backchannel", asker.id.as_str()).await?
+    {
+        return Err(Error::invalid_request("JWT was used before"));
+    }
+    let params = request_object::claimed(asker.id.as_str(), &claims);
+    params.map(Some).ok_or_else(|| Error::invalid_request("A parameter of the request is null"))
+}
+
+fn names_this_server(request: &Request<'_>, claims: &Map<String, Value>) -> bool {
+    let is_ours = |name: &Value| {
+        let name = name.as_str().unwrap_or_default();
+        [&request.realm, &RealmPath::root()].into_iter().any(|realm| BaseUrl::has_issued(request.app, realm, name))
+    };
+    match claims.get("aud") {
+        Some(Value::Array(several)) => several.iter().any(is_ours),
+        one => one.is_some_and(is_ours),
+    }
+}
+
+fn follows_profile(claims: &Map<String, Value>) -> bool {
+    let life = Validity::of(claims).and_then(|validity| Some(validity.end?.saturating_sub(validity.begin?)));
+    life.is_some_and(|life| life <= MAX_LIFE) && claims.contains_key("iat") && claims.contains_key("jti")
+}

@@ -1,0 +1,93 @@
+//! Work on backchannel requests that no HTTP request drives: journeys and notifications. The leader does it, and finds
+//! all of it in replicated state (ADR 32).
+
+use super::{journey, notification, stored::BackchannelRequest};
+use crate::error::{Error, Result};
+use actix_service::{IntoServiceFactory, Service, ServiceFactory};
+use actix_web::{App, HttpRequest, dev::AppConfig, rt::time::sleep, web};
+use quorate_app::{app::AppState, scripts::http::HttpClient};
+use quorate_raft::TokenHash;
+use std::{collections::HashSet, rc::Rc, time::Duration};
+use tokio::task::JoinSet;
+
+/// Time between two looks at the views.
+const TICK: Duration = Duration::from_millis(200);
+/// Time before a job that was interrupted starts again.
+const RETRY: Duration = Duration::from_secs(2);
+/// Most jobs at once. Further requests wait.
+const MAX_JOBS: usize = 10_000;
+
+/// Work on one request.
+pub(super) struct Job {
+    pub app: AppState,
+    /// Request for journeys and scripts. It has no address, headers or cookies: the client's are not the user's.
+    pub http: HttpRequest,
+    leads: Rc<dyn Fn() -> bool>,
+}
+
+/// Works whenever this node `leads`, until the future is dropped. `scripts` sends the requests of scripts.
+pub async fn run(app: AppState, scripts: Option<HttpClient>, leads: Rc<dyn Fn() -> bool>) {
+    // Only an application makes an `HttpRequest`. This one has no routes, and the data that scripts look for.
+    let mut blank = App::new().app_data(web::Data::new(app.clone()));
+    if let Some(scripts) = scripts {
+        blank = blank.app_data(scripts);
+    }
+    let Ok(blank) = blank.into_factory().new_service(AppConfig::default()).await else { return };
+    let (mut jobs, mut started) = (JoinSet::new(), HashSet::new());
+    loop {
+        sleep(TICK).await;
+        while let Some(ended) = jobs.try_join_next() {
+            if let Ok(Some(interrupted)) = ended {
+                started.remove(&interrupted);
+            }
+        }
+        started.retain(|hash| app.views().devices.get(hash).is_some());
+        if !leads() {
+            continue;
+        }
+        for hash in app.views().devices.with_work() {
+            if jobs.len() < MAX_JOBS
+                && started.insert(hash)
+                && let Ok(answered) = blank.call(actix_http::Request::new()).await
+            {
+                let job = Job { app: app.clone(), http: answered.request().clone(), leads: leads.clone() };
+                jobs.spawn_local(async move {
+                    let error = Box::pin(job.work(hash)).await.err()?;
+                    tracing::debug!(cause = error.says(), "the work on a backchannel request was interrupted");
+                    sleep(RETRY).await;
+                    Some(hash)
+                });
+            }
+        }
+    }
+}
+
+impl Job {
+    async fn work(&self, hash: TokenHash) -> Result<()> {
+        self.confirm_lead().await?;
+        let Some(request) = BackchannelRequest::find(&self.app, hash) else { return Ok(()) };
+        journey::run(self, &request).await?;
+        notification::deliver(self, &request).await
+    }
+
+    /// Waits while `condition` holds. Afterwards, the views are up to date.
+    ///
+    /// # Errors
+    /// Without quorum, or if this node no longer leads.
+    pub async fn wait_while(&self, condition: impl Fn() -> bool) -> Result<()> {
+        while condition() {
+            self.check_lead()?;
+            sleep(TICK).await;
+        }
+        self.confirm_lead().await
+    }
+
+    async fn confirm_lead(&self) -> Result<()> {
+        self.app.barrier().await?;
+        self.check_lead()
+    }
+
+    fn check_lead(&self) -> Result<()> {
+        if (self.leads)() { Ok(()) } else { Err(Error::undecided(503, None)) }
+    }
+}

@@ -1,0 +1,74 @@
+//! Session management: lets a page of a client notice that the user has logged out or in (OpenID Connect Session
+//! Management 1.0). The client loads the page [`frame`] in a frame, and asks it with messages.
+//!
+//! | source                  | requirement                                                   | implemented in |
+//! |-------------------------|---------------------------------------------------------------|----------------|
+//! | Session Management §2   | `session_state` in authorization responses                    | [`state`]      |
+//! | Session Management §3.2 | the frame answers `changed`, `unchanged` or `error`           | [`frame`]      |
+//! | Session Management §4.1 | the value depends on client, origin, browser state and a salt | `hash`         |
+//! | AM                      | only for clients that name the origin of their pages          | [`state`]      |
+//!
+//! The frame compares hashes and knows nothing else, so that any page may load it.
+
+use crate::settings::client::Client;
+use actix_web::{
+    HttpResponse,
+    http::header::{self, HeaderValue},
+};
+use base64::{
+    Engine,
+    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
+};
+use quorate_app::identity::{caller::Caller, sessions::browser_state};
+use quorate_base::host;
+use quorate_crypto::secrets;
+
+/// Script of the frame.
+const SCRIPT: &str = include_str!("check_session.js");
+
+/// Returns the parameter `session_state` for a client that observes the session.
+pub fn state(client_id: &str, client: &Client, owner: &Caller) -> Option<String> {
+    let origin = client.openid.session_origin.as_deref()?;
+    let salt = URL_SAFE_NO_PAD.encode(host::random::<12>());
+    Some(format!("{}.{salt}", hash(client_id, origin, &browser_state::value(&owner.hash), &salt)))
+}
+
+fn hash(client_id: &str, origin: &str, browser_state: &str, salt: &str) -> String {
+    let text = format!("{client_id} {origin} {browser_state} {salt}");
+    URL_SAFE_NO_PAD.encode(secrets::sha256(text.as_bytes()))
+}
+
+/// Returns the page for the client's frame.
+pub fn frame() -> HttpResponse {
+    let script = STANDARD.encode(secrets::sha256(SCRIPT.as_bytes()));
+    HttpResponse::Ok()
+        .insert_header((header::CONTENT_TYPE, HeaderValue::from_static("text/html;charset=UTF-8")))
+        .insert_header((header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=300")))
+        .insert_header((header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")))
+        .insert_header((header::CONTENT_SECURITY_POLICY, format!("default-src 'none'; script-src 'sha256-{script}'")))
+        .body(format!("<!doctype html><html lang=\"en\"><title>Session</title><script>{SCRIPT}</script></html>"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_state_differs_between_clients_origins_and_sessions() {
+        let state = hash("c", "https://rp.example", "s", "salt");
+        assert_eq!(state.len(), 43);
+        for (client, origin, session, salt) in [
+            ("d", "https://rp.example", "s", "salt"),
+            ("c", "https://rp.example:8443", "s", "salt"),
+            ("c", "https://rp.example", "", "salt"),
+            ("c", "https://rp.example", "s", "other"),
+        ] {
+            assert_ne!(hash(client, origin, session, salt), state);
+        }
+    }
+
+    #[test]
+    fn the_script_cannot_end_early() {
+        assert!(!SCRIPT.contains('<') && SCRIPT.contains(browser_state::COOKIE));
+    }
+}

@@ -1,0 +1,259 @@
+//! The device authorization endpoint (RFC 8628): a device without keyboard or browser asks for a code, and a person enters
+//! it elsewhere.
+//!
+//! | source    | requirement                                        | implemented in                        |
+//! |-----------|----------------------------------------------------|---------------------------------------|
+//! | 8628 §3.1 | the client authenticates; `scope` OPTIONAL         | [`answer`]                            |
+//! | 8628 §3.2 | the response; `verification_url` for older devices | `Answer`                              |
+//! | 8628 §6.1 | user codes without letters that look alike         | [`Rules`]                             |
+//! | 8628 §5.1 | few attempts to guess a user code                  | [`verification`](super::device_verification) |
+//! | 7636 §4.3 | a `code_challenge` binds the device code           | [`answer`]                            |
+
+use super::token;
+use crate::{
+    authorization::pkce,
+    client_auth::authenticate,
+    error::{Code, Error, Result, unexpected},
+    request::{Endpoint, Request},
+    response as http_answer, scope,
+    scripts::scope::Purpose,
+    settings::{grant_type::GrantType, provider::Provider},
+};
+use actix_web::{HttpResponse, http::StatusCode};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::{app::AppState, state::settings::Attributes};
+use quorate_base::host;
+use quorate_crypto::secrets::{self, HandleKind, Minted};
+use quorate_raft::{
+    Challenge, Command, FormatLevel, Outcome, Refusal, Span, TokenHash,
+    grant_sets::{
+        Authorization,
+        devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
+    },
+    limits::MAX_CODE_SECS,
+};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Default characters of user codes.
+const CHARACTERS: &str = "234567ACDEFGHJKLMNPQRSTWXYZabcdefhijkmnopqrstwxyz";
+/// Shortest and longest user code, in characters.
+const LENGTHS: std::ops::RangeInclusive<usize> = 6..=64;
+/// Attempts to find a user code that no other device shows.
+const TRIES: usize = 10;
+/// Longest `nonce`, bytes.
+const MAX_NONCE_BYTES: usize = 2048;
+
+/// Rules for the codes of devices: the provider's `deviceCodeConfig`.
+#[derive(Clone, Debug)]
+pub struct Rules {
+    /// Length of user codes.
+    length: usize,
+    /// Characters of user codes.
+    characters: Box<[char]>,
+    /// Lifetime of both codes.
+    ttl: Span,
+    /// Shortest time between two polls.
+    interval: Span,
+    /// Address that the device shows; `None` for this server's own.
+    verification_url: Option<Box<str>>,
+    /// Address to which people are sent at the end.
+    pub completion_url: Option<Box<str>>,
+}
+
+impl Rules {
+    /// Reads the settings. A set of characters that is too small to be safe is ignored.
+    pub fn compile(group: Attributes<'_>) -> Self {
+        let mut characters: Vec<char> =
+            group.text("deviceUserCodeCharacterSet").unwrap_or(CHARACTERS).chars().collect();
+        characters.retain(|c| c.is_ascii_alphanumeric());
+        characters.sort_unstable();
+        characters.dedup();
+        if characters.len() < 8 {
+            characters = CHARACTERS.chars().collect();
+        }
+        let length = group.number("deviceUserCodeLength").and_then(|length| usize::try_from(length).ok()).unwrap_or(8);
+        Self {
+            length: length.clamp(*LENGTHS.start(), *LENGTHS.end()),
+            characters: characters.into(),
+            ttl: Span::from_secs(group.number("deviceCodeLifetime").unwrap_or(300).clamp(1, MAX_CODE_SECS)),
+            interval: Span::from_secs(group.number("devicePollInterval").unwrap_or(5).min(60)),
+            verification_url: group.text("verificationUrl").map(Into::into),
+            completion_url: group.text("completionUrl").map(Into::into),
+        }
+    }
+
+    /// Returns a random user code. All are equally likely.
+    fn user_code(&self) -> String {
+        let count = self.characters.len();
+        let fair = 256 - 256 % count;
+        let random = std::iter::repeat_with(host::random::<32>).flatten().map(usize::from);
+        random
+            .filter(|byte| *byte < fair)
+            .filter_map(|byte| self.characters.get(byte % count))
+            .take(self.length)
+            .collect()
+    }
+
+    /// Returns what a person has typed in the form in which codes are shown: without spaces and dashes, and in the case
+    /// of the characters if they have only one.
+    pub fn normal(&self, typed: &str) -> String {
+        let typed: String = typed.chars().filter(|c| !c.is_whitespace() && !matches!(c, '-' | '_' | '.')).collect();
+        let has = |is: fn(&char) -> bool| self.characters.iter().any(is);
+        match (has(char::is_ascii_lowercase), has(char::is_ascii_uppercase)) {
+            (false, true) => typed.to_uppercase(),
+            (true, false) => typed.to_lowercase(),
+            _ => typed,
+        }
+    }
+}
+
+/// Parameters of a device's request that matter when a person allows it. Stored as JSON.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct DeviceParameters {
+    /// Requested scope.
+    pub scope: Vec<Arc<str>>,
+    /// OpenID Connect `nonce`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub nonce: Option<String>,
+    /// PKCE challenge in its stored form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    challenge: Option<String>,
+    /// Issuer, in the form in which the device names the realm.
+    pub issuer: Arc<str>,
+}
+
+impl DeviceParameters {
+    /// Reads the stored form.
+    pub fn of(request: &DeviceRequest) -> Self {
+        serde_json::from_str(&request.details).unwrap_or_default()
+    }
+
+    /// Returns the PKCE challenge.
+    pub fn challenge(&self) -> Option<Challenge> {
+        let bytes = URL_SAFE_NO_PAD.decode(self.challenge.as_ref()?).ok()?;
+        Some(Challenge(bytes.try_into().ok()?))
+    }
+}
+
+/// Response (RFC 8628 §3.2).
+#[derive(Serialize)]
+struct Answer<'a> {
+    device_code: String,
+    user_code: &'a str,
+    verification_uri: &'a str,
+    verification_url: &'a str,
+    verification_uri_complete: String,
+    expires_in: u64,
+    interval: u64,
+}
+
+/// Handles the request of a device.
+///
+/// # Errors
+/// See RFC 8628 §3.2.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    let (app, realm, params) = (request.app, &request.realm, request.params);
+    let client = authenticate(app, realm, request.http, params, request.reads).await?;
+    let provider = Provider::of(app, realm);
+    token::check_grant_type(&provider, &client.client, GrantType::Device, None)?;
+    if app.format_level() < FormatLevel::L2 {
+        return Err(Error::upgrading());
+    }
+    let nonce = params.get("nonce");
+    if nonce.is_some_and(|nonce| nonce.len() > MAX_NONCE_BYTES) {
+        return Err(Error::invalid_request("Invalid parameter: nonce"));
+    }
+    let challenge = match params.get("code_challenge") {
+        Some(_) => pkce::challenge(params, provider.pkce, &client.client, app.front().compat)?,
+        None => None,
+    };
+    let (profile, settings) = ((client.id.as_str(), &*client.client), provider.settings(&client.client));
+    let wishes = DeviceParameters {
+        scope: scope::requested(request, profile, &settings, Purpose::Authorization).await?,
+        nonce: nonce.map(str::to_owned),
+        challenge: challenge.map(|challenge| URL_SAFE_NO_PAD.encode(challenge.0)),
+        issuer: request.issuer().into(),
+    };
+    let rules = &provider.device;
+    let stored = Arc::new(DeviceRequest {
+        realm: realm.clone(),
+        client: client.id.clone(),
+        client_fence: client.fence,
+        details: serde_json::to_string(&wishes).map_err(|_| Error::of(Code::ServerError))?.into(),
+        interval: rules.interval,
+        ttl: rules.ttl,
+    });
+    for _ in 0..TRIES {
+        let user_code = rules.user_code();
+        let hash = secrets::hash(HandleKind::UserCode, &user_code);
+        let code = Minted::new(HandleKind::Device, hint(&hash));
+        let step = DeviceStep::Open(hash, stored.clone());
+        match app.propose(Command::Device(Device { hint: code.hint(), hash: code.hash(), step })).await? {
+            Outcome::Issued { .. } => {
+                let own = || format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path());
+                let address = rules.verification_url.as_deref().map_or_else(own, str::to_owned);
+                let answer = Answer {
+                    device_code: code.reveal(),
+                    user_code: &user_code,
+                    verification_uri: &address,
+                    verification_url: &address,
+                    verification_uri_complete: http_answer::with_query(address.clone(), [("user_code", &*user_code)]),
+                    expires_in: rules.ttl.0 / 1000,
+                    interval: rules.interval.0 / 1000,
+                };
+                return Ok(http_answer::json(StatusCode::OK, &answer));
+            }
+            Outcome::Refused(Refusal::Replayed) => {} // another device shows this code
+            Outcome::Refused(refusal) => return Err(refusal.into()),
+            Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
+        }
+    }
+    Err(Error::new(Code::ServerError, "Could not generate a unique user code"))
+}
+
+/// Allows a request, or denies it (`None`). Returns false if it was decided before, or has expired.
+///
+/// # Errors
+/// Without a decision.
+pub async fn decide(
+    app: &AppState,
+    hash: TokenHash,
+    stored: &StoredDevice,
+    authorization: Option<Authorization>,
+) -> Result<bool> {
+    let step = DeviceStep::Decide(authorization.map(Arc::new));
+    match app.propose(Command::Device(Device { hint: hint(&stored.user_code), hash, step })).await? {
+        Outcome::Done => Ok(true),
+        Outcome::Refused(Refusal::Replayed | Refusal::Expired | Refusal::UnknownCode) => Ok(false),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
+    }
+}
+
+/// Returns the shard of a request: it follows from the user code, so that no two shards have the same one.
+pub fn hint(user_code: &TokenHash) -> u8 {
+    user_code.0.first().copied().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn codes_are_shown_and_typed_in_one_form() {
+        let rules = |config: serde_json::Value| Rules::compile(Attributes::of(&config));
+        let standard = rules(json!({}));
+        let code = standard.user_code();
+        assert!(code.len() == 8 && code.chars().all(|c| CHARACTERS.contains(c)), "{code}");
+        assert_eq!(standard.normal(" abC-2 3"), "abC23");
+        let capitals =
+            rules(json!({ "deviceUserCodeCharacterSet": "BCDFGHJKLMNPQRSTVWXZ", "deviceUserCodeLength": 9 }));
+        assert_eq!(capitals.normal("wdjb-mjht"), "WDJBMJHT");
+        assert_eq!(capitals.user_code().len(), 9);
+        let careless = rules(json!({ "deviceUserCodeCharacterSet": "aab", "deviceUserCodeLength": 1 }));
+        assert_eq!(careless.user_code().len(), 6);
+        assert!(careless.characters.len() > 20);
+    }
+}

@@ -1,0 +1,210 @@
+//! The page at which a person connects a device (RFC 8628 §3.3): sign in, enter the code, see who asks for what, decide.
+//!
+//! | source      | requirement                                                   | implemented in |
+//! |-------------|---------------------------------------------------------------|----------------|
+//! | 8628 §3.3   | the person signs in, and sees client and code before deciding | [`answer`]     |
+//! | 8628 §5.1   | wrong codes are counted, too many block further ones          | `find`         |
+//! | 8628 §5.4   | a link with the code never connects a device by itself        | [`answer`]     |
+//! | 6749 §10.12 | the decision comes from a page of this server                 | `is_authentic` |
+//! | AM          | callers that hold the SSO token may decide without a page     | `is_authentic` |
+
+use super::device::{self, DeviceParameters};
+use crate::{
+    authorization::consent,
+    client_auth,
+    error::{Code, Error, Result},
+    grants::basis::{Approval, Basis},
+    oidc::logout_token,
+    request::{Endpoint, Request},
+    response as http_answer,
+    scope::scope_policy,
+    settings::provider::Provider,
+    tokens::details::Details,
+};
+use actix_web::{
+    HttpResponse,
+    http::{Method, StatusCode},
+};
+use quorate_app::{
+    decisions::tokens::Login,
+    identity::{
+        caller::{self, Caller},
+        origin,
+    },
+    state::layers::{Layers, PROVIDER},
+};
+use quorate_authn::attempts::{self, Attempt, Stopped};
+use quorate_base::text::locales::Locales;
+use quorate_crypto::secrets::{self, HandleKind};
+use quorate_pages::{
+    Frame, csrf,
+    device::{self as page, Problem, Waiting},
+    redirect_page::onward,
+};
+use quorate_raft::{
+    DocumentKey, Kind, OwnerId, TokenHash,
+    grant_sets::{
+        Authorization,
+        devices::{Decision, StoredDevice},
+    },
+};
+use std::sync::Arc;
+
+/// Shows the next page, or records the decision.
+///
+/// # Errors
+/// Errors to show on a page.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    let (app, params) = (request.app, request.params);
+    let token = caller::presented_token(app, request.http);
+    let Some(caller) =
+        token.as_deref().and_then(|token| caller::session(app, token)).filter(|it| is_owner(request, it))
+    else {
+        if params.get("user_code").is_none() && asks_for_code_first(request) {
+            return Ok(page::enter(&consent::frame(request), &request.path(Endpoint::DeviceUser), "", None));
+        }
+        return Ok(login(request));
+    };
+    caller::touch(app, &caller);
+    let provider = Provider::of(app, &request.realm);
+    let locale = params.get("ui_locales").or_else(|| params.get("locale"));
+    let frame = Frame::of(app, &request.realm, request.http, locale);
+    let action = request.path(Endpoint::DeviceUser);
+    let Some(typed) = params.get("user_code") else {
+        return Ok(page::enter(&frame, &action, "", None));
+    };
+    let code = provider.device.normal(typed);
+    let (hash, device) = match find(request, &caller, &code).await {
+        Ok(Some(found)) => found,
+        Ok(None) => return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown))),
+        Err(Stopped::Paused(pause)) => {
+            let minutes = pause.0.div_ceil(60_000).max(1);
+            return Ok(page::enter(&frame, &action, "", Some(Problem::Paused(minutes))));
+        }
+        Err(Stopped::Unavailable(unavailable)) => return Err(unavailable.into()),
+    };
+    let client_id = device.request.client.as_str();
+    let client = client_auth::find(app, &request.realm, client_id);
+    let Some((client, _)) = client.filter(|(_, fence)| *fence == device.request.client_fence) else {
+        return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
+    };
+    let wishes = DeviceParameters::of(&device.request);
+    let address = origin::address(app, request.http);
+    let asker = scope_policy::PolicySubject::Owner(&caller, address);
+    let settings = provider.settings(&client);
+    let (named, scope) = ((client_id, &*client), wishes.scope.clone());
+    let verdict = scope_policy::put(app, request.http, &request.realm, named, &settings, scope, asker).await?;
+
+    let proof = csrf::Decision { form: "device", session: &caller.hash, about: &code };
+    // A GET changes nothing, whatever it contains.
+    let decision = params.get("decision").filter(|_| request.http.method() == Method::POST);
+    let Some(decision) = decision else {
+        let csrf = proof.sign(app)?;
+        let locales = Locales::of(request.http.headers(), locale);
+        let scopes = consent::descriptions(&client, &provider, &locales, &verdict.to_ask());
+        let ask = Waiting {
+            action: &action,
+            fields: vec![("user_code", &code), ("csrf", &csrf)],
+            client: client.name(&locales, client_id),
+            code: &code,
+            owner: &consent::owner_name(app, &provider, &caller),
+            scopes: &scopes,
+        };
+        return Ok(page::confirm(&frame, &ask));
+    };
+    if !is_authentic(request, token.as_deref(), &proof) {
+        return Err(Error::of(Code::BadRequest));
+    }
+    let allows = decision.eq_ignore_ascii_case("allow");
+    let scope = verdict.with_owner();
+    let basis = Basis::new(app, (&client, &settings), Approval::Consent, Login::of(&caller, address), &scope);
+    let details = Details { basis, ..Details::by(&provider, &caller, &scope) }.to_text()?;
+    if allows && scope.iter().any(|scope| **scope == *"openid") {
+        logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
+    }
+    let authorization = allows.then(|| authorize(&caller, &device, wishes, scope, details));
+    if !device::decide(app, hash, &device, authorization).await? {
+        return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
+    }
+    match &provider.device.completion_url {
+        Some(url) if allows => Ok(onward(&frame, url)),
+        _ => Ok(page::done(&frame, allows)),
+    }
+}
+
+/// Whether people enter the code before they sign in. It is looked up only afterwards, so strangers cannot try codes.
+fn asks_for_code_first(request: &Request<'_>) -> bool {
+    let settings = Layers::of(request.app.views(), &request.realm, PROVIDER);
+    let own = settings.value("deviceCodeConfig", "realmAllowUnauthorisedAccessToUserCodeForm");
+    own.or_else(|| settings.value("", "allowUnauthorisedAccessToUserCodeForm")).is_some_and(|allowed| allowed == true)
+}
+
+fn is_owner(request: &Request<'_>, caller: &Caller) -> bool {
+    let subject = &caller.session.data.subject;
+    subject.kind == Kind::User && subject.realm == request.realm
+}
+
+/// Returns the device that waits with this code. Wrong codes are counted for the user and the address.
+async fn find(
+    request: &Request<'_>,
+    caller: &Caller,
+    code: &str,
+) -> std::result::Result<Option<(TokenHash, Arc<StoredDevice>)>, Stopped> {
+    let app = request.app;
+    let found = app.views().devices.of_user_code(&secrets::hash(HandleKind::UserCode, code));
+    let found = found.filter(|(_, device)| {
+        let is_pending = device.decision == Decision::Pending && device.expires > app.views().now();
+        is_pending && device.request.realm == request.realm
+    });
+    let subject = &caller.session.data.subject;
+    let account = DocumentKey::new(&subject.realm, subject.kind, &format!("{}\ndevice code", subject.id));
+    let attempt = Attempt::new(account, origin::address(app, request.http));
+    let is_right = found.is_some();
+    attempts::guarded(app, &attempt, async move { Ok(is_right) }).await?;
+    Ok(found)
+}
+
+/// Whether the decision comes from the page that this server showed in this session for this code, or from a caller that
+/// holds the SSO token.
+fn is_authentic(request: &Request<'_>, token: Option<&str>, proof: &csrf::Decision<'_>) -> bool {
+    let (Some(sent), Some(token)) = (request.params.get("csrf"), token) else { return false };
+    secrets::equal(sent.as_bytes(), token.as_bytes()) || proof.is_proved(request.app, sent)
+}
+
+fn authorize(
+    caller: &Caller,
+    device: &StoredDevice,
+    wishes: DeviceParameters,
+    scope: Vec<Arc<str>>,
+    details: Option<Arc<str>>,
+) -> Authorization {
+    let challenge = wishes.challenge();
+    let request = &device.request;
+    Authorization {
+        realm: request.realm.clone(),
+        client: request.client.clone(),
+        client_fence: request.client_fence,
+        owner: OwnerId::from(caller.name()),
+        owner_fence: caller.session.data.fence,
+        scope,
+        issuer: wishes.issuer,
+        grant: secrets::new_grant_id(request.client_fence),
+        redirect_uri: "".into(),
+        redirect_uri_sent: false,
+        challenge,
+        nonce: wishes.nonce.map(Into::into),
+        details,
+        acr: None,
+        auth_level: caller.session.data.auth_level,
+        auth_time: caller.session.created.unix_secs(),
+    }
+}
+
+/// Redirects to the login page, which leads back here with the same code.
+fn login(request: &Request<'_>) -> HttpResponse {
+    let code = request.params.get("user_code").map(|code| ("user_code", code));
+    let goto = http_answer::with_query(format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path()), code);
+    let login = format!("{}/UI/Login", request.base_url().deployment());
+    let location = http_answer::with_query(login, [("realm", request.realm.as_str()), ("goto", &goto)]);
+    http_answer::redirect(StatusCode::FOUND, &location)
+}

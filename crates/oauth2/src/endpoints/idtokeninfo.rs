@@ -1,0 +1,51 @@
+//! The `idtokeninfo` endpoint: lets a client check an ID token without a JWT library. AM has it, too.
+//!
+//! | source        | requirement                                                   | implemented in |
+//! |---------------|---------------------------------------------------------------|----------------|
+//! | AM            | `id_token`, and in `claims` the names of the claims to return | [`answer`]     |
+//! | AM            | the client authenticates, unless the provider turns this off  | [`answer`]     |
+//! | RFC 8725 §3.9 | a client learns nothing about the tokens of others            | [`answer`]     |
+//! | AM            | signature, issuer and time are checked, revocation is not     | [`answer`]     |
+
+use crate::{
+    client_auth::{authenticate, find},
+    error::{Code, Error, Result},
+    oidc::id_token,
+    request::Request,
+    response as http_answer,
+    settings::provider::Provider,
+    tokens::issue::now,
+};
+use actix_web::{HttpResponse, http::StatusCode};
+use serde_json::Value;
+
+/// Returns the claims of a valid ID token.
+///
+/// # Errors
+/// `bad_request` for a token that is not valid, `invalid_client` if the caller is not its audience.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    let (app, params) = (request.app, request.params);
+    let bad = |says: &'static str| Error::new(Code::BadRequest, says);
+    let token = params.get("id_token").ok_or_else(|| bad("no id_token in request"))?;
+    let caller = match Provider::of(app, &request.realm).openid.guards_token_info {
+        true => Some(authenticate(app, &request.realm, request.http, params, request.reads).await?),
+        false => None,
+    };
+    let mut claims = id_token::verified(app, &request.realm, token).ok_or_else(|| bad("invalid id_token"))?;
+    let audience = claims.get("aud").and_then(Value::as_str).unwrap_or_default();
+    let is_audience = match &caller {
+        Some(caller) => caller.id.as_str() == audience,
+        None => find(app, &request.realm, audience).is_some(),
+    };
+    if !is_audience {
+        return Err(Error::new(Code::InvalidClient, "no registered client matches audience of id_token"));
+    }
+    if claims.get("exp").and_then(Value::as_u64).is_none_or(|exp| exp <= now(app).unix_secs()) {
+        return Err(bad("id_token has expired"));
+    }
+    if let Some(names) = params.get("claims") {
+        let names: Vec<&str> = names.split(',').map(str::trim).collect();
+        claims.retain(|name, _| names.contains(&name.as_str()));
+    }
+    Ok(http_answer::json(StatusCode::OK, &claims))
+}

@@ -1,0 +1,250 @@
+//! Token introspection (RFC 7662).
+//!
+//! | source    | requirement                                                 | implemented in   |
+//! |-----------|-------------------------------------------------------------|------------------|
+//! | 7662 §2.1 | `token` REQUIRED; the caller authenticates                  | [`answer`]       |
+//! |           | public clients cannot introspect                            | [`answer`]       |
+//! | 7662 §2.2 | inactive: only `{"active":false}`                           | `Inactive`       |
+//! | 7662 §4   | allowed: the clients in `aud`, the requesting client,       | `may_introspect` |
+//! |           | clients with a special scope in their profile               |                  |
+//! | AM        | a JWT in AM's form belongs to its `aud`, which is reported  | `in_form_of_am`  |
+//! |           | as `client_id`                                              |                  |
+//! | 7662 §4   | for all others, the token looks inactive                    | [`answer`]       |
+//! | 9701      | the response as a signed or encrypted JWT                   | `respond`        |
+
+use crate::{
+    client_auth::{AuthenticatedClient, authenticate},
+    error::{Error, Result},
+    oidc::protected::Protection,
+    request::Request,
+    response as http_answer, scope,
+    settings::{
+        algorithms::JwtKind,
+        client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
+        provider::Provider,
+    },
+    tokens::{
+        active::{self, Active},
+        audience_claim::Addressees,
+        caveats::Caveats,
+        client_based::AccessClaims,
+        confirmation::Confirmation,
+        issue::now,
+        macaroon::{self, Unwrapped},
+        refresh,
+    },
+    uma::rpt,
+};
+use actix_web::{
+    HttpResponse,
+    http::{StatusCode, header},
+};
+use quorate_crypto::secrets;
+use quorate_raft::{RealmPath, grant_sets::refresh::StoredRefresh};
+use serde::Serialize;
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+#[derive(Serialize)]
+struct Inactive {
+    active: bool,
+}
+
+/// Members of a response for an active token, in AM's order.
+#[derive(Serialize)]
+pub struct Answer<'t> {
+    active: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<String>,
+    realm: &'t str,
+    client_id: &'t str,
+    user_id: &'t str,
+    username: &'t str,
+    token_type: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exp: Option<u64>,
+    sub: &'t str,
+    iss: &'t str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subname: Option<&'t str>,
+    /// Authentication level of the user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    auth_level: Option<i32>,
+    #[serde(rename = "authGrantId")]
+    auth_grant_id: String,
+    #[serde(rename = "auditTrackingId", skip_serializing_if = "Option::is_none")]
+    audit_tracking_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    aud: Option<Addressees>,
+    /// Who acts for the subject (RFC 8693 §4.1).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    act: Option<Value>,
+    /// Key to which the token is bound (RFC 8705 §3.2).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cnf: Option<Confirmation>,
+    #[serde(rename = "policyResult", skip_serializing_if = "Option::is_none")]
+    policy_result: Option<bool>,
+    /// Fields that a script has added.
+    #[serde(flatten)]
+    fields: Map<String, Value>,
+}
+
+/// Handles an introspection request (RFC 7662 §2).
+///
+/// # Errors
+/// `invalid_client`, a missing `token`, or 503. An invalid token is not an error.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    if let Some(of_rpt) = rpt::introspect(request).await? {
+        return Ok(of_rpt);
+    }
+    let app = request.app;
+    let client = authenticate(app, &request.realm, request.http, request.params, request.reads).await?;
+    if client.client.public {
+        return Err(Error::unauthenticated(&request.realm, false));
+    }
+    let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
+    let provider = Provider::of(app, &request.realm);
+    if let Some((refresh, caveats)) = refresh_token(request, &client, token)? {
+        return respond(request, &provider, &client, &of_refresh_token(&refresh, caveats, &provider)).await;
+    }
+    let found =
+        active::find(app, request.http, token)?.filter(|token| may_introspect(request, &provider, &client, token));
+    match found {
+        Some(token) => respond(request, &provider, &client, &of_access_token(&provider, &token)).await,
+        None => respond(request, &provider, &client, &Inactive { active: false }).await,
+    }
+}
+
+/// Response as a JWT (RFC 9701 §5).
+#[derive(Serialize)]
+struct Statement<'s, T> {
+    iss: String,
+    aud: &'s str,
+    iat: u64,
+    token_introspection: &'s T,
+}
+
+/// Returns the response in the form that the client has registered, or as the JWT that it accepts (RFC 9701 §4).
+async fn respond(
+    request: &Request<'_>,
+    provider: &Provider,
+    client: &AuthenticatedClient,
+    told: &impl Serialize,
+) -> Result<HttpResponse> {
+    const TYPE: &str = "token-introspection+jwt";
+    let accepted = request.http.headers().get(header::ACCEPT).and_then(|accepted| accepted.to_str().ok());
+    let asks = accepted.is_some_and(|accepted| accepted.to_ascii_lowercase().contains(TYPE));
+    let on_demand = client.client.introspection_algorithm.map_or(Protection::Unknown, Protection::Signed);
+    let form = client.client.introspection.or(asks.then_some(on_demand));
+    let Some(form) = form else { return Ok(http_answer::json(StatusCode::OK, told)) };
+    let statement = Statement {
+        iss: request.issuer(),
+        aud: client.id.as_str(),
+        iat: now(request.app).unix_secs(),
+        token_introspection: told,
+    };
+    let jwt = form
+        .apply(request.app, &request.realm, provider, &client.client, (JwtKind::Introspection, TYPE), &statement)
+        .await?;
+    let mut builder = http_answer::builder(StatusCode::OK);
+    Ok(builder.insert_header((header::CONTENT_TYPE, format!("application/{TYPE}"))).body(jwt))
+}
+
+/// Returns what is told about an active access token.
+pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t> {
+    let (facts, modification, of_am) = (token.facts(), token.modification(), in_form_of_am(token));
+    Answer {
+        active: true,
+        scope: scope::joined(facts.scope),
+        realm: facts.realm,
+        client_id: of_am.map_or(facts.client, |claims| claims.issued_aud.as_ref().unwrap_or(&claims.aud).first()),
+        user_id: facts.owner,
+        username: facts.owner,
+        token_type: Confirmation::token_type(modification.cnf.as_ref()),
+        exp: Some(facts.expires.unix_secs()),
+        sub: facts.owner,
+        iss: facts.issuer,
+        subname: provider.subname.then_some(facts.owner),
+        // As in AM's published answers, a client-based token has it among its own claims only.
+        auth_level: match token {
+            Active::Opaque(_) if facts.is_user => Some(modification.auth_level.unwrap_or_default()),
+            _ => None,
+        },
+        auth_grant_id: token.auth_grant_id(),
+        audit_tracking_id: Some(token.audit_tracking_id()),
+        // AM leaves it out if `client_id` has the same value.
+        aud: modification.aud.filter(|aud| of_am.is_none_or(|claims| aud.are_several() || claims.issued_aud.is_some())),
+        act: modification.act,
+        cnf: modification.cnf,
+        policy_result: modification.policy_result,
+        fields: modification.fields,
+    }
+}
+
+/// Returns the stored form of a refresh token that is valid now, and that `client` may see. A token that was replaced is
+/// not valid, even in its grace period.
+fn refresh_token(
+    request: &Request<'_>,
+    client: &AuthenticatedClient,
+    token: &str,
+) -> Result<Option<(Arc<StoredRefresh>, Caveats)>> {
+    let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(request.app, request.http, token)? else {
+        return Ok(None);
+    };
+    let Some(token) = refresh::parse(request.app, &token)? else { return Ok(None) };
+    let stored = request.app.views().refresh(&token.handle().hash);
+    let valid = stored.filter(|stored| {
+        let authorization = &stored.authorization;
+        let visible = may_see(client, &request.realm, &authorization.realm, authorization.client == client.id);
+        visible && stored.token == token.hash() && active::is_authorized(request.app, authorization)
+    });
+    Ok(valid.map(|stored| (stored, caveats)))
+}
+
+fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &Provider) -> Answer<'t> {
+    let authorization = &stored.authorization;
+    let owner = authorization.owner.as_str();
+    Answer {
+        active: true,
+        scope: scope::joined(&caveats.scope(&authorization.scope)),
+        realm: authorization.realm.as_str(),
+        client_id: authorization.client.as_str(),
+        user_id: owner,
+        username: owner,
+        token_type: "Bearer",
+        exp: stored.expires.map(|expires| caveats.expires(expires).unix_secs()).or(caveats.exp),
+        sub: owner,
+        iss: &authorization.issuer,
+        subname: provider.subname.then_some(owner),
+        auth_grant_id: secrets::grant_text(&authorization.grant),
+        auth_level: Some(authorization.auth_level),
+        audit_tracking_id: None,
+        aud: None,
+        act: None,
+        cnf: caveats.cnf,
+        policy_result: None,
+        fields: Map::new(),
+    }
+}
+
+/// Returns the claims of a JWT in AM's form; `None` for an opaque token and for a JWT in the form of RFC 9068.
+fn in_form_of_am(token: &Active) -> Option<&AccessClaims<'static>> {
+    match token {
+        Active::ClientBased(claims) if !claims.is_standard => Some(claims),
+        Active::ClientBased(_) | Active::Opaque(_) => None,
+    }
+}
+
+/// Whether `client` may see an access token: it requested the token, is in its `aud`, or has a special scope. As in AM,
+/// requesting a JWT in AM's form counts only with `includeClientIdClaimInStatelessTokens`.
+fn may_introspect(request: &Request<'_>, provider: &Provider, client: &AuthenticatedClient, token: &Active) -> bool {
+    let (id, facts) = (client.id.as_str(), token.facts());
+    let is_requester = facts.client == id && (provider.client_id_owns || in_form_of_am(token).is_none());
+    may_see(client, &request.realm, &RealmPath::from(facts.realm), is_requester || token.is_addressed_to(id))
+}
+
+/// Whether `client`, which asks in the realm `here`, may see a token of the realm `there`.
+fn may_see(client: &AuthenticatedClient, here: &RealmPath, there: &RealmPath, owns: bool) -> bool {
+    let has = |scope: &str| client.client.scope(scope).is_some();
+    has(INTROSPECT_ANY_REALM) || (here == there && (owns || has(INTROSPECT_ALL)))
+}

@@ -1,0 +1,100 @@
+//! The pushed authorization request endpoint (RFC 9126): a client sends its authorization request directly, and the
+//! browser only carries a reference to it.
+//!
+//! | RFC       | requirement                                         | implemented in                      |
+//! |-----------|-----------------------------------------------------|-------------------------------------|
+//! | 9126 §2   | the client authenticates as at the token endpoint   | [`authenticate`]                    |
+//! | 9126 §2.1 | `request_uri` is refused                            | [`answer`]                          |
+//! | 9126 §2.1 | the checks of the authorization endpoint            | [`authorize::examine`]              |
+//! | 9126 §3   | a signed request; in mode `JAR`, nothing beside it  | [`request_object`], [`answer`]      |
+//! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                          |
+//! | 9126 §2.3 | errors are JSON, and never a redirect               | `oauth2::serve_path`                |
+//! | 9126 §4   | the reference at the authorization endpoint         | [`request_uri`](crate::authorization::request_uri) |
+//! | 9126 §5   | provider or client require that requests are pushed | [`Rules`], `authorize::AuthorizeRequest::of`   |
+
+use super::authorize;
+use crate::{
+    authorization::{consent, request_object, request_uri::Reference},
+    client_auth::authenticate,
+    error::{Code, Error, Result},
+    params::Params,
+    request::Request,
+    response as http_answer,
+    settings::provider::Provider,
+    tokens::{dpop::Proof, issue::now},
+};
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_app::{audit::redact, state::settings::Attributes};
+use quorate_raft::{FormatLevel, Span};
+use serde_json::json;
+
+/// Default lifetime of a reference, seconds.
+const LIFETIME: u64 = 90;
+/// Longest lifetime, seconds.
+const MAX_LIFETIME: u64 = 3600;
+
+/// Credentials of the client, which are not part of the authorization request.
+const CREDENTIALS: [&str; 3] = ["client_secret", "client_assertion", "client_assertion_type"];
+
+/// Provider settings for pushed requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Rules {
+    /// Whether all requests have to be pushed.
+    pub is_required: bool,
+    /// Time within which the browser has to present the reference, seconds.
+    pub lifetime: u64,
+}
+
+impl Rules {
+    /// Reads the provider's advanced group.
+    pub fn compile(advanced: Attributes<'_>) -> Self {
+        let lifetime = advanced.number("parRequestUriLifetime").filter(|seconds| *seconds > 0);
+        Self {
+            is_required: advanced.flag("requirePushedAuthorizationRequests", false),
+            lifetime: lifetime.unwrap_or(LIFETIME).min(MAX_LIFETIME),
+        }
+    }
+}
+
+/// Takes an authorization request, and returns the reference to it.
+///
+/// # Errors
+/// Those of client authentication, and those with which the authorization endpoint would answer the request.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    let Request { app, realm, http, params, reads, .. } = request;
+    let client = authenticate(app, realm, http, params, *reads).await?;
+    if app.format_level() < FormatLevel::L2 {
+        // They would not know the reference.
+        return Err(Error::upgrading());
+    }
+    if params.get("request_uri").is_some() {
+        return Err(Error::invalid_request("Invalid parameter: request_uri"));
+    }
+    let is_asked = |name: &str| name != "client_id" && consent::is_asked(name) && !CREDENTIALS.contains(&name);
+    let sent = params.iter().filter(|(name, value)| is_asked(name) && !value.is_empty());
+    // A client that authenticates in the header need not repeat its id.
+    let pushed = [("client_id", client.id.as_str())].into_iter().chain(sent);
+    let pushed = Params::of(pushed.map(|(name, value)| (name.into(), value.into())).collect());
+    let provider = Provider::of(app, realm);
+    let beside = pushed.iter().map(|(name, _)| name).find(|name| !["client_id", "request"].contains(name));
+    if let Some(name) = beside.filter(|_| pushed.get("request").is_some() && provider.request_objects.is_alone) {
+        return Err(Error::invalid_request(format!("Invalid parameter {}", redact::bounded(name))));
+    }
+    let lifetime = provider.pushed.lifetime;
+    let reference = Reference::pushed(app, Span::from_secs(lifetime), pushed.get("request").is_some());
+    let signed = request_object::resolve(&request.with(&pushed, &reference)).await?;
+    let mut asked = signed.unwrap_or(pushed);
+    // A proof binds the code to its key (RFC 9449 §10.1).
+    if let Some(proof) = Proof::present(app, realm, http, None, client.client.proofs_need_nonce).await? {
+        let key = String::from(proof.key());
+        match asked.get("dpop_jkt") {
+            None => asked.push("dpop_jkt", key),
+            Some(named) if named == key => {}
+            Some(_) => return Err(Error::new(Code::InvalidDpopProof, "The proof is for another key than dpop_jkt.")),
+        }
+    }
+    authorize::examine(&request.with(&asked, &reference)).await?;
+    let until = now(app) + Span::from_secs(lifetime);
+    let request_uri = reference.seal(request, client.id.as_str(), until, asked.iter())?;
+    Ok(http_answer::json(StatusCode::CREATED, &json!({ "request_uri": request_uri, "expires_in": lifetime })))
+}

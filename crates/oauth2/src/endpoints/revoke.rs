@@ -1,0 +1,163 @@
+//! Token revocation (RFC 7009).
+//!
+//! | source    | requirement                                            | implemented in                           |
+//! |-----------|--------------------------------------------------------|------------------------------------------|
+//! | 7009 §2.1 | `token` REQUIRED                                       | [`answer`]                               |
+//! | 7009 §2.1 | the client authenticates; a public client sends its id | [`answer`]                               |
+//! | 7009 §2.1 | only the client to which the token was issued          | `revoke_access` (raft), [`client_based`] |
+//! | 7009 §2.2 | unknown or expired: 200                                | `opaque`, `jws`                          |
+//! | AM        | bodies and texts; codes and ID tokens are rejected     | `opaque`, `jws`                          |
+//! | 7009 §2.1 | a refresh token takes the access tokens with it        | `grant`                                  |
+//! | AM        | a JWT is on the blacklist until it has expired         | `jws`                                    |
+//! | AM        | the JWT of a user takes its refresh token with it      | `jws`                                    |
+//! | G3        | the response follows the decision of the cluster       | `AppState::propose`                      |
+
+use crate::{
+    client_auth::{AuthenticatedClient, authenticate},
+    error::{Code, Error, Result, unexpected},
+    exchange::behind,
+    params::Params,
+    request::{Reads, Request},
+    response as http_answer,
+    tokens::{
+        client_based::{self, Read},
+        issue::now,
+        macaroon,
+        refresh::{self, REFRESH_TOKEN},
+    },
+};
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_app::app::AppState;
+use quorate_crypto::{
+    refresh::RefreshToken,
+    secrets::{HandleKind, Presented, grant_set_hint},
+};
+use quorate_raft::{
+    ClientId, Command, GrantId, Outcome, OwnerId, Refusal, Span, Stamp,
+    blacklist::BlacklistJti,
+    events::{Event, Fact, Revocation, TokenName},
+    grant_sets::{RevokeAccess, RevokeGrant},
+};
+use serde::Serialize;
+
+/// Time that a revoked JWT stays on the blacklist after its expiry: AM's `blacklistPurgeDelay`, one minute.
+const PURGE_DELAY: Span = Span::from_secs(60);
+
+#[derive(Serialize)]
+struct Empty {}
+
+/// Handles a revocation request (RFC 7009 §2).
+///
+/// # Errors
+/// `invalid_client`, a missing `token`, a token of another client, another kind of token, or 503.
+pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+    let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
+    let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
+    let token = &*macaroon::to_revoke(request.app, token)?;
+    if let Some(token) = RefreshToken::parse(token) {
+        refresh_token(request, &client, &token).await?;
+    } else if client_based::looks_like_jwt(token) {
+        jws(request, &client, token).await?;
+    } else {
+        opaque(request, &client, token).await?;
+    }
+    Ok(http_answer::json(StatusCode::OK, &Empty {}))
+}
+
+/// Whether a request names an opaque access token that this node knows. Only such requests may come without the barrier.
+pub fn is_for_stored_token(app: &AppState, params: &Params<'_>) -> bool {
+    let presented = params.get("token").and_then(|token| Presented::parse(HandleKind::Access, token));
+    presented.is_some_and(|presented| app.views().access(&presented.hash).is_some())
+}
+
+fn of_another_client() -> Error {
+    Error::new(Code::InvalidGrant, "The provided token belongs to different access grant.")
+}
+
+fn no_access_token(name: &str) -> Error {
+    Error::invalid_request(format!("Invalid token name: {name}"))
+}
+
+async fn opaque(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -> Result<()> {
+    let views = request.app.views();
+    let Some(Presented { hash, hint }) = Presented::parse(HandleKind::Access, token) else {
+        return Ok(());
+    };
+    if request.reads == Reads::Confirmed && views.access(&hash).is_none() {
+        let code = Presented::parse(HandleKind::Code, token).and_then(|code| views.code(&code.hash));
+        let own = code
+            .is_some_and(|code| code.authorization.client == client.id && code.authorization.realm == request.realm);
+        return if own { Err(no_access_token("access_code")) } else { Ok(()) };
+    }
+    let revoke = RevokeAccess { hint, hash, client: client.id.clone(), realm: request.realm.clone() };
+    match request.app.propose(Command::RevokeAccess(revoke)).await? {
+        Outcome::Done | Outcome::Refused(Refusal::UnknownToken) => Ok(()),
+        Outcome::Refused(Refusal::OtherClient) => Err(of_another_client()),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
+    }
+}
+
+/// Revokes a refresh token, and with it all tokens of its grant. Any token of the grant will do, also one that was
+/// replaced.
+async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, token: &RefreshToken) -> Result<()> {
+    let handle = token.handle();
+    let Some(stored) = request.app.views().refresh(&handle.hash) else { return Ok(()) };
+    let authorization = &stored.authorization;
+    if authorization.client != client.id || authorization.realm != request.realm {
+        return Err(of_another_client());
+    }
+    grant(request, (&client.id, &authorization.owner), (handle.hint, authorization.grant), stored.access_until).await
+}
+
+/// Revokes all tokens of a client's grant. `until` is the time at which the last of its client-based access tokens
+/// expires.
+pub(crate) async fn grant(
+    request: &Request<'_>,
+    (client, user): (&ClientId, &OwnerId),
+    (hint, grant): (u8, GrantId),
+    until: Stamp,
+) -> Result<()> {
+    let until = behind::remembered(request.app, &request.realm, client.as_str(), until);
+    let fact = Fact::TokenRevoked { client: client.clone(), user: Some(user.clone()), grant, token: None };
+    decide(request, Revocation::Grant(RevokeGrant { hint, grant, until }), fact).await
+}
+
+async fn decide(request: &Request<'_>, revocation: Revocation, fact: Fact) -> Result<()> {
+    match request.app.revoke(revocation, Event { realm: request.realm.clone(), fact }).await? {
+        Outcome::Done => Ok(()),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
+    }
+}
+
+async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -> Result<()> {
+    let claims = match client_based::read(request.app, token)? {
+        Some(Read::Access(claims)) => claims,
+        Some(Read::Other(name)) if name == REFRESH_TOKEN => {
+            return match refresh::parse(request.app, token)? {
+                Some(token) => refresh_token(request, client, &token).await,
+                None => Ok(()),
+            };
+        }
+        Some(Read::Other(name)) => return Err(no_access_token(&name)),
+        None => return Ok(()),
+    };
+    // RFC 7009 §2.1 means the client to which the token was issued; AM uses the audience. Either may revoke the token.
+    let id = client.id.as_str();
+    if claims.realm != request.realm.as_str() || (!claims.aud.has(id) && claims.client_id != id) {
+        return Err(of_another_client());
+    }
+    // Without a grant, it was never active.
+    let Some(id) = claims.grant().filter(|_| claims.expires() > now(request.app)) else { return Ok(()) };
+    let until = claims.expires() + PURGE_DELAY;
+    let client = ClientId::from(&*claims.client_id);
+    if claims.owner_fence().is_some() {
+        let owner = OwnerId::from(&*claims.sub);
+        let hint = grant_set_hint(&request.realm, &client, &owner);
+        return grant(request, (&client, &owner), (hint, id), until).await;
+    }
+    let token = Some(TokenName::Jwt { issuer: (&*claims.iss).into(), id: (&*claims.jti).into() });
+    let fact = Fact::TokenRevoked { client, user: None, grant: id, token };
+    decide(request, Revocation::Jti(BlacklistJti { jti: claims.jti_hash(), until }), fact).await
+}

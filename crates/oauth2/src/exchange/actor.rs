@@ -1,0 +1,43 @@
+//! The one who acts in an exchange, and the names that mean it in `may_act` and in `allowedActors`.
+
+use super::presented::Presented;
+use crate::tokens::issue::Owner;
+use quorate_app::{app::AppState, state::principal::user_id};
+use quorate_raft::{Kind, RealmPath};
+
+/// User or client that acts for the subject.
+#[derive(Clone, Copy)]
+pub struct Actor<'a> {
+    /// Name of the user, or id of the client.
+    pub name: &'a str,
+    /// Whether it is a user, and not a client.
+    pub is_user: bool,
+    app: &'a AppState,
+    realm: &'a RealmPath,
+}
+
+impl<'a> Actor<'a> {
+    /// Returns the owner of the actor's `token`, or else the `client` that asks for the exchange.
+    pub fn of(app: &'a AppState, realm: &'a RealmPath, token: Option<&'a Presented>, client: &'a str) -> Self {
+        let is_user = token.is_some_and(|token| matches!(token.owner, Owner::User(..)));
+        Self::named(app, realm, token.map_or(client, |token| &token.sub), is_user)
+    }
+
+    /// Returns the user or client `name`.
+    pub const fn named(app: &'a AppState, realm: &'a RealmPath, name: &'a str, is_user: bool) -> Self {
+        Self { name, is_user, app, realm }
+    }
+
+    /// Whether `name` means this actor. AM's forms `(usr!bob)` and `(age!orders)` tell users from clients. A plain name
+    /// means the client if the realm has one, because the name of a user may differ from it in letter case alone.
+    pub fn is_called(&self, name: &str) -> bool {
+        let unwrapped = |start: &str| name.strip_prefix(start).and_then(|name| name.strip_suffix(')'));
+        let is_own = |name: &str| user_id(name) == user_id(self.name);
+        match (unwrapped("(usr!"), unwrapped("(age!")) {
+            (Some(user), _) => self.is_user && is_own(user),
+            (_, Some(client)) => !self.is_user && client == self.name,
+            _ if self.is_user => is_own(name) && self.app.document(self.realm, Kind::OAuth2Client, name).is_none(),
+            _ => name == self.name,
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Decision on an exchange at the token endpoint. Nothing is issued here, so an explanation takes the same steps.
+//!
+//! | source      | requirement                                                      | implemented in        |
+//! |-------------|------------------------------------------------------------------|-----------------------|
+//! | 8693 §2.1   | `subject_token` and its type REQUIRED                            | `presented`           |
+//! | 8693 §2.1   | without `actor_token`, the service itself stands for the subject | [`may_act::allows`]   |
+//! | 8693 §4.4   | the subject's token says who may act, or a policy does           | `permitted`           |
+//! | 8693 §2.1   | `audience`, `resource`: only those that the client may name      | [`resources::named`]  |
+//! |             | scope: at most the one of the subject's token                    | `scope`               |
+//! | G3          | what comes of a token ends with it                               | [`Exchanged`]         |
+//! | RFC 8705 §3 | a client proves the key of a token of its own                    | [`Presented::key_of`] |
+
+use super::{
+    Exchanged, TokenType,
+    actor::Actor,
+    may_act::{self, Permission},
+    presented::Presented,
+    record::ExchangeRecord,
+};
+use crate::{
+    authorization::resources::{self, Parameter},
+    error::{Code, Error, Result},
+    grants::basis::Approval,
+    request::Request,
+    scope::{
+        self as scopes,
+        scope_policy::{self, Acting},
+    },
+    scripts::scope::Purpose,
+    settings::{
+        client::Client,
+        provider::{Provider, TokenSettings},
+    },
+    tokens::{issue::Owner, proof_of_possession},
+};
+use std::sync::Arc;
+
+/// Request for an exchange.
+pub struct ExchangeRequest<'e> {
+    /// The HTTP request.
+    pub request: &'e Request<'e>,
+    /// Id and profile of the client.
+    pub client: (&'e str, &'e Client),
+    /// The realm's provider.
+    pub provider: &'e Provider,
+    /// Settings that apply to the client.
+    pub settings: &'e TokenSettings,
+    /// Takes the reasons.
+    pub record: &'e ExchangeRecord,
+}
+
+/// Exchange that is allowed.
+pub struct AllowedExchange {
+    /// Kind of the new token.
+    pub wanted: TokenType,
+    /// The subject's token.
+    pub subject: Presented,
+    /// The actor's token.
+    pub actor: Option<Presented>,
+    /// Scope of the new token.
+    pub scope: Vec<Arc<str>>,
+    /// Way in which the scope was approved.
+    pub approval: Approval,
+    /// Its other properties.
+    pub exchanged: Exchanged,
+}
+
+impl ExchangeRequest<'_> {
+    /// Decides on the request.
+    ///
+    /// # Errors
+    /// See RFC 8693 §2.2.2.
+    pub async fn decide(&self) -> Result<AllowedExchange> {
+        let Self { request, client: (id, client), provider, settings, record } = *self;
+        if client.public {
+            return Err(Error::new(Code::UnauthorizedClient, "Public clients can't exchange tokens."));
+        }
+        let wanted = request.params.get("requested_token_type").map_or(Some(TokenType::Access), TokenType::parse);
+        let wanted = wanted.ok_or_else(|| record.refuse("it asked for a kind of token that is unknown"))?;
+        let subject = self.presented(["subject_token", "subject_token_type"])?;
+        let (kind, subject) = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
+        if !provider.conversions.allow(kind, wanted) {
+            return Err(record.refuse("the provider does not exchange this kind of token for the one requested"));
+        }
+        let actor = self.presented(["actor_token", "actor_token_type"])?.map(|(_, actor)| actor);
+        record.parties(&subject, actor.as_ref());
+        let by = Acting {
+            subject: subject.subject().with_level(client.exchange.level_for(&subject)),
+            actor: Actor::of(request.app, &request.realm, actor.as_ref(), id),
+            needs_permission: self.permitted(&subject, actor.as_ref())?,
+            trail: &record.trail,
+        };
+        let (name, is_user) = (by.actor.name.into(), by.actor.is_user);
+        let approval = Approval::Exchange { actor: name, is_user, needs_permission: by.needs_permission };
+        let scope = self.scope(&subject).await?;
+        // Without any scope, no policy has given its permission.
+        let needs_scope = !scope.is_empty() || by.needs_permission;
+        let Request { app, http, realm, .. } = request;
+        let scope = scope_policy::for_another(app, http, realm, self.client, settings, scope, by).await?;
+        if needs_scope && scope.is_empty() {
+            return Err(record.refuse("no policy lets it have any of the scope"));
+        }
+        let exchanged = Exchanged::of(&subject, actor.as_ref());
+        let mut exchanged =
+            exchanged.ok_or_else(|| record.refuse("too many exchanges stand behind the subject's token"))?;
+        let by = [Parameter::Audience, Parameter::Resource];
+        exchanged.audience = resources::named(request.params, client, settings, &by)?;
+        if client.exchange.outlives_subject {
+            (exchanged.origins, exchanged.until) = (Vec::new(), None);
+        }
+        if wanted == TokenType::Id && !matches!(subject.owner, Owner::User(..)) {
+            return Err(record.refuse("it asked for an ID token about a client"));
+        }
+        Ok(AllowedExchange { wanted, subject, actor, scope, approval, exchanged })
+    }
+
+    /// Reads one of the tokens that the client presents, by the names of its parameters; `None` if it presents none.
+    fn presented(&self, [name, kind]: [&'static str; 2]) -> Result<Option<(TokenType, Presented)>> {
+        let Self { request, client: (id, _), record, .. } = *self;
+        let missing = |name: &str| Error::invalid_request(format!("Missing parameter, '{name}'"));
+        let (token, kind) = match (request.params.get(name), request.params.get(kind)) {
+            (None, None) => return Ok(None),
+            (None, Some(_)) => return Err(missing(name)),
+            (Some(_), None) => return Err(missing(kind)),
+            (Some(token), Some(kind)) => (token, kind),
+        };
+        let kind = TokenType::parse(kind).ok_or_else(|| record.refuse("it sent a kind of token that is unknown"))?;
+        let token = Presented::read(request, kind, token)?.map_err(|cause| record.refuse(cause))?;
+        // An administrator who asks for an explanation does not have the client's key.
+        let key = token.key_of(id).filter(|_| !record.trail.is_dry_run());
+        if key.is_some_and(|key| !proof_of_possession::proves(request.app, &request.realm, request.http, key)) {
+            return Err(
+                record.refuse("it sent a token of its own without proof of the key to which the token is bound")
+            );
+        }
+        Ok(Some((kind, token)))
+    }
+
+    /// Checks that the client may act for the subject. Returns whether a policy still has to say so.
+    fn permitted(&self, subject: &Presented, actor: Option<&Presented>) -> Result<bool> {
+        let Self { request, client: (id, client), settings, record, .. } = *self;
+        if let Some(actor) = actor {
+            if actor.act.is_some() {
+                return Err(record.refuse("the actor's token is itself used by somebody else"));
+            }
+            // Otherwise whoever gets to see a token could act in its owner's name.
+            let names_client = |may_act| may_act::allows(may_act, id, None, true).is_ok();
+            if !actor.aud.has(id) && !actor.may_act.as_ref().is_some_and(names_client) {
+                return Err(record.refuse("the actor's token is for another client"));
+            }
+        }
+        let rules = &client.exchange;
+        let said = match &subject.may_act {
+            Some(claim) => {
+                record.trail.note(may_act::CLAIM);
+                let actor = actor.map(|token| Actor::of(request.app, &request.realm, Some(token), id));
+                may_act::allows(claim, id, actor, rules.needs_no_actor)
+            }
+            None => Ok(Permission::ByPolicy),
+        };
+        match said.map_err(|cause| record.refuse(cause))? {
+            Permission::Given => Ok(false),
+            Permission::ByPolicy if settings.scope_policy_set.is_some() => Ok(true),
+            Permission::ByPolicy => {
+                Err(record.refuse("neither the subject's token (`may_act`) nor a policy for scopes lets it act"))
+            }
+        }
+    }
+
+    /// Returns the scope that the client may get, before policies decide on it.
+    async fn scope(&self, subject: &Presented) -> Result<Vec<Arc<str>>> {
+        let Self { request, client: (id, profile), settings, record, .. } = *self;
+        let has_requested = request.params.get("scope").is_some();
+        let is_simple = settings.validate_scope.script(request).is_none() && profile.default_scopes.is_empty();
+        let mut scope =
+            match !has_requested && is_simple {
+                true => profile.scopes.clone(),
+                false => scopes::requested(request, (id, profile), settings, Purpose::AccessToken).await.map_err(
+                    |error| match error.code() {
+                        Code::InvalidScope => record.refuse("it asked for scope that it may not have"),
+                        _ => error,
+                    },
+                )?,
+            };
+        // Without a request, the client's whole profile would be more than anybody has asked for.
+        if !profile.exchange.widens_scope || (!has_requested && is_simple) {
+            let asked_for = scope.len();
+            scope.retain(|scope| subject.scope.contains(scope));
+            if scope.is_empty() || (has_requested && scope.len() < asked_for) {
+                return Err(record.refuse("the subject's token does not have the scope"));
+            }
+        }
+        Ok(scope)
+    }
+}

@@ -1,0 +1,243 @@
+//! Tokens that a client presents to have them exchanged: the subject's, and the actor's.
+
+use super::{
+    TokenType,
+    behind::{self, IdTokenGrant},
+    origin::{self, Origin, Revocable},
+};
+use crate::{
+    error::Result,
+    oidc::{id_token, session_reference::SessionReference},
+    request::Request,
+    tokens::{
+        active::{self, Active},
+        audience_claim::Addressees,
+        confirmation::Confirmation,
+        issue::{Owner, now},
+        token_subject::TokenSubject,
+    },
+};
+use quorate_app::{decisions::tokens::Login, identity::caller::Caller};
+use quorate_crypto::secrets::grant_fence;
+use quorate_raft::{ClientId, Stamp};
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+/// Content of a valid token, as far as an exchange needs it.
+#[derive(Clone, Debug)]
+pub struct Presented {
+    /// Whose token it is.
+    pub owner: Owner,
+    /// Name of the owner, also if the token has a pairwise subject in its place.
+    pub sub: String,
+    /// Scope that belongs to it.
+    pub scope: Vec<Arc<str>>,
+    /// Addressees.
+    pub aud: Addressees,
+    /// Time at which it expires.
+    pub expires: Stamp,
+    /// Time of the owner's login, seconds since the epoch.
+    pub auth_time: u64,
+    /// Authentication level of the owner's session.
+    pub auth_level: i32,
+    /// Authentication context class of the login.
+    pub acr: Option<Arc<str>>,
+    /// Who may act for the owner.
+    pub may_act: Option<Value>,
+    /// Who acts for the owner now.
+    pub act: Option<Value>,
+    /// Key to which it is bound.
+    pub cnf: Option<Confirmation>,
+    /// Session whose end ends the token.
+    pub session: Option<SessionReference>,
+    /// This token, and those that it came from.
+    pub origins: Vec<Origin>,
+}
+
+/// Reason why a token cannot be exchanged, for audit and log.
+type Cause = &'static str;
+
+const ENDED: Cause = "the token does not exist, has expired or is revoked";
+const NOT_OURS: Cause = "the token is no ID token of this realm, or has expired";
+const OF_OTHER_REALM: Cause = "the token was issued in another realm";
+const TOO_OLD: Cause = "the ID token says nothing about its authorization: it is older than this function";
+
+impl Presented {
+    /// Reads and checks a token of the kind that the client says it is.
+    ///
+    /// # Errors
+    /// `server_error` if this node cannot verify signatures. The inner error is the reason for a refusal.
+    pub fn read(request: &Request<'_>, kind: TokenType, token: &str) -> Result<std::result::Result<Self, Cause>> {
+        Ok(match kind {
+            TokenType::Access => match active::find(request.app, request.http, token)? {
+                Some(token) => Self::of_access_token(request, &token),
+                None => Err(ENDED),
+            },
+            TokenType::Id => match id_token::verified(request.app, &request.realm, token) {
+                Some(claims) => Self::of_id_token(request, claims),
+                None => Err(NOT_OURS),
+            },
+        })
+    }
+
+    /// Reads an access token that is active.
+    ///
+    /// # Errors
+    /// The reason why it cannot be exchanged here.
+    pub fn of_access_token(request: &Request<'_>, token: &Active) -> std::result::Result<Self, Cause> {
+        let facts = token.facts();
+        if facts.realm != request.realm.as_str() {
+            return Err(OF_OTHER_REALM);
+        }
+        let mut modification = token.modification();
+        if let Active::ClientBased(claims) = token {
+            let hidden = request.app.ring().ok().and_then(|ring| claims.hidden(&ring));
+            (modification.session, modification.origins) = hidden.ok_or(ENDED)?;
+        }
+        let own = Origin { session: modification.session, ..Origin::of(token).ok_or(ENDED)? };
+        let mut origins = modification.origins;
+        origins.push(own.clone());
+        let auth_time = match token {
+            Active::Opaque(token) => token.auth_time,
+            Active::ClientBased(claims) => claims.auth_time,
+        };
+        Ok(Self {
+            owner: match own.owner {
+                Some((name, fence)) => Owner::User(name, fence),
+                None => Owner::OtherClient(facts.owner.into()),
+            },
+            sub: facts.owner.to_owned(),
+            scope: facts.scope.to_vec(),
+            aud: modification.aud.unwrap_or_else(|| Addressees::one(facts.client)),
+            expires: facts.expires,
+            auth_time,
+            auth_level: modification.auth_level.unwrap_or_default(),
+            acr: None,
+            may_act: modification.fields.remove(super::may_act::CLAIM),
+            act: modification.act,
+            cnf: modification.cnf,
+            session: modification.session,
+            origins,
+        })
+    }
+
+    /// Reads the session of a user, which has no scope, and lets nobody act.
+    pub fn of_session(caller: &Caller) -> Self {
+        let data = &caller.session.data;
+        let client = Addressees::one(data.realm.as_str());
+        let (owner, session) = (Some((caller.name().into(), data.fence)), Some(SessionReference::of(caller)));
+        Self {
+            owner: Owner::User(caller.name().into(), data.fence),
+            sub: caller.name().to_owned(),
+            scope: Vec::new(),
+            aud: client,
+            expires: caller.session.created + data.max_life,
+            auth_time: caller.session.created.unix_secs(),
+            auth_level: data.auth_level,
+            acr: None,
+            may_act: None,
+            act: None,
+            cnf: None,
+            session,
+            origins: vec![Origin { token: Revocable::Session, client: None, owner, session, is_of_actor: false }],
+        }
+    }
+
+    /// Reads the verified claims of an ID token, and checks that neither it nor its authorization has ended.
+    ///
+    /// # Errors
+    /// The reason why it cannot be exchanged.
+    pub fn of_id_token(request: &Request<'_>, mut claims: Map<String, Value>) -> std::result::Result<Self, Cause> {
+        let app = request.app;
+        let text = |name: &str| claims.get(name).and_then(Value::as_str);
+        let number = |name: &str| claims.get(name).and_then(Value::as_u64);
+        let now = now(app);
+        let client = ClientId::from(text("aud").ok_or(NOT_OURS)?);
+        let life = number("iat").zip(number("exp")).ok_or(NOT_OURS)?;
+        let expires = behind::counts_until(app, &request.realm, client.as_str(), life);
+        if expires <= now.unix_secs() {
+            return Err(NOT_OURS);
+        }
+        let behind = text(behind::CLAIM).ok_or(TOO_OLD)?;
+        let behind = IdTokenGrant::open(&*app.ring().map_err(|_| NOT_OURS)?, behind).ok_or(TOO_OLD)?;
+        let grant = behind.grant().ok_or(TOO_OLD)?;
+        let own = Origin {
+            token: Revocable::Id(grant),
+            client: Some((client.clone(), grant_fence(&grant))),
+            owner: Some((behind.owner.clone(), behind.owner_fence)),
+            session: behind.session,
+            is_of_actor: false,
+        };
+        let mut origins = behind.origins;
+        origins.push(own);
+        if !origin::are_live(&origins, app, &request.realm) {
+            return Err(ENDED);
+        }
+        Ok(Self {
+            sub: behind.owner.as_str().to_owned(),
+            auth_time: number("auth_time").unwrap_or_else(|| now.unix_secs()),
+            acr: text("acr").map(Into::into),
+            owner: Owner::User(behind.owner, behind.owner_fence),
+            scope: behind.scope,
+            aud: Addressees::one(client.as_str()),
+            expires: Stamp::from_unix_secs(expires, now.era()),
+            auth_level: behind.auth_level,
+            may_act: claims.remove(super::may_act::CLAIM),
+            act: claims.remove("act"),
+            cnf: None,
+            session: behind.session,
+            origins,
+        })
+    }
+
+    /// Returns the owner as the subject of a new token.
+    pub fn subject(&self) -> TokenSubject<'_> {
+        match self.owner {
+            Owner::User(..) => TokenSubject::User(&self.sub, self.login()),
+            Owner::Client | Owner::OtherClient(_) => TokenSubject::Client(&self.sub),
+        }
+    }
+
+    /// Returns what the token says about the owner's login.
+    pub const fn login(&self) -> Login<'static> {
+        Login::new(self.auth_level, self.auth_time)
+    }
+
+    /// Returns the key to which it is bound, if it was issued to `client`, which then has to prove that it holds it. The
+    /// token of another client has come with a request that `client` served: the proof was part of that.
+    pub fn key_of(&self, client: &str) -> Option<&Confirmation> {
+        let (issued_to, _) = self.origins.last()?.client.as_ref()?;
+        self.cnf.as_ref().filter(|_| issued_to.as_str() == client)
+    }
+
+    /// Whether it is an access token, and not a session or an ID token.
+    pub fn is_access_token(&self) -> bool {
+        let own = self.origins.last().map(|origin| &origin.token);
+        matches!(own, Some(Revocable::Opaque(_) | Revocable::ClientBased(..)))
+    }
+
+    /// Number of exchanges behind the token.
+    pub fn exchanges(&self) -> usize {
+        self.origins.iter().filter(|origin| !origin.is_of_actor).count()
+    }
+
+    /// Creates the token of a user.
+    #[cfg(test)]
+    pub(super) fn user(name: &str) -> Self {
+        Self {
+            owner: Owner::User(name.into(), quorate_raft::Seq(1)),
+            sub: name.to_owned(),
+            scope: Vec::new(),
+            aud: Addressees::one("app"),
+            expires: Stamp(1),
+            auth_time: 0,
+            auth_level: 0,
+            acr: None,
+            may_act: None,
+            act: None,
+            cnf: None,
+            session: None,
+            origins: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Rules for JWTs that others have issued to prove something here: client assertions, authorization grants, statements.
+//!
+//! | source          | requirement                                                                                   | implemented in       |
+//! |-----------------|-----------------------------------------------------------------------------------------------|----------------------|
+//! | RFC 7523 §3     | `iss`, `sub`, `aud` and `exp` are there                                                       | [`Rules::check`]     |
+//! | RFC 7523 §3     | `aud` is this realm's issuer or token endpoint, and nobody else                               | `Rules::is_for`      |
+//! | RFC 7523 §3     | not expired, not from the future, not valid for too long                                      | [`Rules::check`]     |
+//! | RFC 7523 §3, §5 | used once in the whole cluster: the log decides (G4)                                          | [`Accepted::use_up`] |
+//! | AM              | `jwtTokenUnreasonableLifetime`, `jwtTokenLifetimeValidationEnabled`, `jwtTokenRequiredClaims` | [`Rules::of`]        |
+
+use crate::{error::Result, settings::provider::Provider, single_use};
+use actix_web::HttpRequest;
+use quorate_app::{
+    app::AppState,
+    identity::base_url::BaseUrl,
+    state::{layers::PROVIDER, settings::Attributes, views::Entry},
+};
+use quorate_crypto::{
+    jose::validity::time,
+    secrets::{HandleKind, hash},
+};
+use quorate_raft::{Kind, RealmPath, Span, Stamp, blacklist::Spend};
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+pub use quorate_crypto::jose::validity::{SKEW, Validity};
+
+/// Longest time that a JWT may be valid, seconds, unless the configuration says otherwise.
+const LIFETIME: u64 = 1800;
+
+/// Longest time that the configuration may allow, seconds: used JWTs are remembered for so long.
+pub const MAX_LIFETIME: u64 = 86_400;
+
+/// Rules of this server for the contents of such JWTs.
+pub struct Rules {
+    lifetime: u64,
+    checks_lifetime: bool,
+    required: Vec<Box<str>>,
+    provider: Arc<Provider>,
+}
+
+/// Assertion whose claims are in order.
+pub struct Accepted {
+    /// Time at which nobody accepts it any more.
+    until: Stamp,
+    /// Id among the JWTs of its issuer.
+    id: String,
+}
+
+impl Rules {
+    /// Reads the rules from the global settings of the provider, and from those of the realm.
+    pub fn of(app: &AppState, realm: &RealmPath) -> Self {
+        let entry = app.document(&RealmPath::root(), Kind::GlobalService, PROVIDER);
+        let said = Attributes::of(entry.as_deref().map_or(&Value::Null, Entry::json));
+        Self {
+            lifetime: said.number("jwtTokenUnreasonableLifetime").unwrap_or(LIFETIME).min(MAX_LIFETIME),
+            checks_lifetime: said.flag("jwtTokenLifetimeValidationEnabled", true),
+            required: said.list("jwtTokenRequiredClaims").unwrap_or_default().into_iter().map(Into::into).collect(),
+            provider: Provider::of(app, realm),
+        }
+    }
+
+    /// Checks everything but the signature. `whole` is the JWT itself, which tells it from others if it has no `jti`.
+    ///
+    /// # Errors
+    /// A text for whoever sent it. It says nothing about what is registered here.
+    pub fn check(
+        &self,
+        app: &AppState,
+        realm: &RealmPath,
+        claims: &Map<String, Value>,
+        whole: &str,
+    ) -> std::result::Result<Accepted, &'static str> {
+        const WRONG: &str = "JWT is not valid";
+        let log_time = app.views().now();
+        let now = log_time.unix_secs();
+        let validity = Validity::of(claims).ok_or(WRONG)?;
+        let (expires, issued) = (validity.end.ok_or(WRONG)?, time(claims, "iat").ok_or(WRONG)?);
+        let is_there = |name: &str| claims.get(name).is_some_and(|value| !value.is_null());
+        if !self.required.iter().all(|name| is_there(name)) {
+            return Err(WRONG);
+        }
+        if validity.has_ended(now) {
+            return Err("JWT has expired");
+        }
+        if validity.is_to_come(now) || issued.is_some_and(|issued| issued > now + SKEW) {
+            return Err("JWT is not valid yet");
+        }
+        // Used JWTs are remembered until they expire, so there is a limit in any case.
+        let most = if self.checks_lifetime { self.lifetime } else { MAX_LIFETIME };
+        let is_too_old = issued.is_some_and(|issued| issued + self.lifetime + SKEW < now);
+        if expires > now + most + SKEW || self.checks_lifetime && is_too_old {
+            return Err("JWT expiration time is unreasonable");
+        }
+        if !self.is_for(app, realm, claims.get("aud")) {
+            return Err("Audience validation failed");
+        }
+        let id = match claims.get("jti") {
+            // The signature is left out, because anybody can turn one of ECDSA into another that is valid, too.
+            None => whole.rsplit_once('.').map_or(whole, |(signed, _)| signed).to_owned(),
+            Some(Value::String(id)) if !id.is_empty() && id.len() <= 1024 => id.clone(),
+            Some(_) => return Err(WRONG),
+        };
+        Ok(Accepted::new(id, expires, log_time))
+    }
+
+    /// Whether an addressee is this realm: its issuer, one of its endpoints, or a name that it has chosen.
+    pub fn is_ours(&self, app: &AppState, realm: &RealmPath, url: &str) -> bool {
+        const ENDPOINTS: [&str; 6] =
+            ["access_token", "introspect", "token/revoke", "par", "device/code", "bc-authorize"];
+        let issuer = ENDPOINTS.iter().find_map(|path| url.strip_suffix(path)?.strip_suffix('/')).unwrap_or(url);
+        // Endpoints of the top-level realm have a second path, which its issuer does not have.
+        let issuer = issuer.strip_suffix("/realms/root").filter(|_| *realm == RealmPath::root()).unwrap_or(issuer);
+        self.provider.audiences.iter().any(|audience| **audience == *url) || BaseUrl::has_issued(app, realm, issuer)
+    }
+
+    /// Whether all addressees are this realm.
+    fn is_for(&self, app: &AppState, realm: &RealmPath, audience: Option<&Value>) -> bool {
+        let is_ours = |value: &Value| value.as_str().is_some_and(|url| self.is_ours(app, realm, url));
+        match audience {
+            Some(Value::Array(several)) => !several.is_empty() && several.iter().all(is_ours),
+            Some(one) => is_ours(one),
+            None => false,
+        }
+    }
+}
+
+impl Accepted {
+    /// Accepts the assertion `id`, which `expires` in seconds since the epoch.
+    pub fn new(id: String, expires: u64, now: Stamp) -> Self {
+        Self { until: now + Span::from_secs((expires + SKEW).saturating_sub(now.unix_secs())), id }
+    }
+
+    /// Uses up the assertion of `issuer` for `purpose`. Returns false if it was used before, wherever in the cluster.
+    ///
+    /// # Errors
+    /// Without a decision.
+    pub async fn use_up(
+        &self,
+        request: (&AppState, &HttpRequest),
+        realm: &RealmPath,
+        purpose: &str,
+        issuer: &str,
+    ) -> Result<bool> {
+        let Spend { hash, until } = self.spend(realm, purpose, issuer);
+        Ok(single_use::use_up(request.0, request.1, hash, until).await?)
+    }
+
+    /// Returns the command that [`use_up`](Self::use_up) proposes.
+    pub fn spend(&self, realm: &RealmPath, purpose: &str, issuer: &str) -> Spend {
+        // The lengths keep the parts apart.
+        let text = format!("{purpose} {} {} {realm} {issuer} {}", realm.as_str().len(), issuer.len(), self.id);
+        Spend { hash: hash(HandleKind::ForeignJwt, &text), until: self.until }
+    }
+}

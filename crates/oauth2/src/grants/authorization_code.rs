@@ -1,0 +1,131 @@
+//! Authorization code grant, at the token endpoint.
+//!
+//! | RFC           | requirement                                     | implemented in                    |
+//! |---------------|-------------------------------------------------|-----------------------------------|
+//! | 6749 §4.1.3   | `code` REQUIRED                                 | [`grant`]                         |
+//! | AM            | `scope` is rejected; `redirect_uri` REQUIRED    | [`grant`]                         |
+//! | 6749 §4.1.3   | issued to this client                           | `peek`, `redeem_code` (raft)      |
+//! | 6749 §4.1.3   | `redirect_uri` identical to the one sent before | `redeem_code` (raft)              |
+//! | 7636 §4.5-4.6 | `code_verifier` transforms to the challenge     | [`pkce::verifier`], `redeem_code` |
+//! | 6749 §4.1.2   | usable once; a second use revokes the tokens    | `redeem_code` (raft)              |
+//! | G3            | the owner is still active                       | [`user_tokens::owner`]            |
+//! | 6749 §5.1     | a refresh token, if the client gets one         | [`refresh::offer`]                |
+
+use crate::{
+    authorization::{pkce, redirect},
+    client_auth,
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result, unexpected},
+    grants::redeem,
+    request::Request,
+    settings::security_profile::Profile,
+    tokens::{
+        details::Details,
+        dpop::Proof,
+        issue::TokenResponse,
+        refresh,
+        user_tokens::{self, UserTokens},
+    },
+};
+use quorate_app::audit::authentication::FailureReason;
+use quorate_crypto::secrets::{HandleKind, Presented};
+use quorate_raft::{
+    Outcome, RealmPath, Refusal, TokenHash,
+    grant_sets::{Authorization, RedeemCode, redemption::Redemption},
+};
+use std::sync::Arc;
+
+/// Exchanges a code for tokens (RFC 6749 §4.1.3, RFC 7636 §4.5).
+///
+/// # Errors
+/// See RFC 6749 §5.2.
+pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
+    let TokenRequest { http: request, client, .. } = asked;
+    let (app, params) = (request.app, request.params);
+    if params.get("scope").is_some() {
+        return Err(Error::invalid_request(
+            "Scope parameter is not supported on an authorization code access_token exchange request. \
+             Scope parameter should be supplied to the authorize request.",
+        ));
+    }
+    let code = params.get("code").ok_or_else(|| Error::invalid_request("Missing parameter, 'code'"))?;
+    let redirect_uri =
+        params.get("redirect_uri").ok_or_else(|| Error::invalid_request("Missing parameter, 'redirect_uri'"))?;
+    if !redirect::is_registered(&client.client, redirect_uri, app.front().compat) {
+        return Err(Error::of(Code::RedirectUriMismatch));
+    }
+    let presented = Presented::parse(HandleKind::Code, code).ok_or_else(|| refused(asked, UNKNOWN))?;
+    let authorization = peek(asked, &request.realm, &presented.hash)?;
+    let expected = Details::of(&authorization).dpop_jkt;
+    if expected.is_some() && expected != Proof::of(request.http).map(Proof::key) {
+        return Err(refused(asked, "it did not prove the key that the authorization request named"));
+    }
+    let user = user_tokens::owner(asked, &authorization).map_err(|cause| refused(asked, cause))?;
+    let scope = authorization.scope.clone();
+    let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+    let redeem = RedeemCode {
+        hint: presented.hint,
+        code: presented.hash,
+        realm: request.realm.clone(),
+        client: client.id.clone(),
+        redirect_uri: Some(redirect_uri.into()),
+        verifier: params.get("code_verifier").map(pkce::verifier),
+        purchase: tokens.purchase(),
+    };
+    let refresh_token = tokens.refresh_token(presented.hint)?;
+    let refresh = refresh_token.as_ref().map(|token| refresh::stored(token, &asked.settings));
+    let issued = match redeem::propose(request, &authorization, Redemption::Code(redeem, refresh)).await? {
+        Outcome::Issued { issued, expires } => (issued, expires),
+        Outcome::Refused(refusal) => {
+            if let Some(cause) = cause(&refusal) {
+                refused(asked, cause);
+            }
+            // AM tells a missing verifier from a wrong one, FAPI 2.0 does not (RFC 7636 §4.6).
+            if refusal == Refusal::MissingVerifier && Profile::of(&asked.provider, &client.client).is_some() {
+                return Err(Error::of(Code::InvalidGrant));
+            }
+            return Err(refusal.into());
+        }
+        Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
+    };
+    let refresh_token = refresh_token.map(|token| refresh::text(app, &asked.settings, token)).transpose()?;
+    tokens.finish(issued, Some(code), refresh_token)
+}
+
+/// Returns the authorization behind a code, as this node's views show it. This is enough to prepare the tokens; the log
+/// decides whether the code is valid. Codes of another client or realm fail here, so that no client can use up or revoke
+/// another's code.
+fn peek(asked: &TokenRequest<'_>, realm: &RealmPath, hash: &TokenHash) -> Result<Arc<Authorization>> {
+    let stored = asked.http.app.views().code(hash).ok_or_else(|| refused(asked, UNKNOWN))?;
+    let authorization = &stored.authorization;
+    if authorization.client != asked.client.id || authorization.realm != *realm {
+        return Err(refused(asked, OF_OTHERS));
+    }
+    Ok(authorization.clone())
+}
+
+const UNKNOWN: &str = "it sent a code that does not exist or has expired";
+const OF_OTHERS: &str = "it sent a code that was issued to another client";
+
+/// Returns the reason for a refusal, for audit and log; `None` if the client did nothing wrong.
+const fn cause(refusal: &Refusal) -> Option<&'static str> {
+    Some(match refusal {
+        Refusal::UnknownCode | Refusal::Expired => UNKNOWN,
+        Refusal::OtherClient => OF_OTHERS,
+        Refusal::Replayed => {
+            "it sent a code a second time, or one that is revoked: what the code bought is revoked, too"
+        }
+        Refusal::OtherRedirect => "it sent a code with another redirect_uri than it was issued for",
+        Refusal::MissingVerifier | Refusal::WrongVerifier => {
+            "it sent a code without the code_verifier that belongs to it"
+        }
+        _ => return None,
+    })
+}
+
+/// Reports why a code was refused. The client gets the same error for every reason.
+fn refused(asked: &TokenRequest<'_>, cause: &'static str) -> Error {
+    let Request { app, http, realm, .. } = asked.http;
+    client_auth::report(app, realm, http, asked.client.id.as_str(), (FailureReason::LoginFailed, cause));
+    Error::of(Code::InvalidGrant)
+}

@@ -1,0 +1,98 @@
+//! The basis on which the scope of an authorization was granted. It is stored with the authorization, so that later
+//! token requests can repeat the decision.
+
+use crate::settings::{client::Client, plugins::Plugin, provider::TokenSettings};
+use quorate_app::{app::AppState, decisions::tokens::Login};
+use quorate_raft::{Kind, RealmPath, Seq, grant_sets::Authorization};
+use serde::{Deserialize, Serialize};
+use std::{net::IpAddr, sync::Arc};
+
+/// Way in which scope was approved.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Approval {
+    /// The user consented in a session.
+    #[default]
+    Consent,
+    /// The user consented in a journey that the server ran, without a session.
+    Journey,
+    /// The user was not asked.
+    Direct,
+    /// The user was not asked: a token was exchanged.
+    Exchange {
+        /// Name of the actor.
+        actor: Box<str>,
+        /// Whether the actor is a user, and not a client.
+        is_user: bool,
+        /// Whether only a policy allowed the exchange.
+        needs_permission: bool,
+    },
+}
+
+/// Basis of an authorization. The default also stands for authorizations of releases that did not store one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Basis {
+    /// Way in which the scope was approved.
+    pub approval: Approval,
+    /// Address of the user, if policies decide for the client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    address: Option<IpAddr>,
+    /// Journey of the login, if policies decide for the client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    journey: Option<Box<str>>,
+    /// Scopes that were not in the client's profile, if a script validated the scope.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by_script: Option<Vec<Arc<str>>>,
+    /// Policy set that decided on the scope with the user's session, and the log position at that time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decided_by: Option<(Box<str>, Seq)>,
+}
+
+impl Basis {
+    /// Creates the basis of an authorization of `client` for `scope`. It has only what the client's settings need.
+    pub fn new(
+        app: &AppState,
+        (client, settings): (&Client, &TokenSettings),
+        approval: Approval,
+        login: Login<'_>,
+        scope: &[Arc<str>],
+    ) -> Self {
+        let has_policies = settings.scope_policy_set.is_some()
+            || settings.modify_access == Plugin::Policy
+            || client.exchange.may_act_policy_set.is_some();
+        let unlisted = || scope.iter().filter(|scope| client.scope(scope).is_none()).cloned().collect();
+        let set = settings.scope_policy_set.as_deref().filter(|_| approval == Approval::Consent);
+        Self {
+            decided_by: set.map(|set| (set.into(), app.views().applied())),
+            approval,
+            address: login.address.filter(|_| has_policies),
+            journey: login.journey.filter(|_| has_policies).map(Into::into),
+            by_script: matches!(settings.validate_scope, Plugin::Script(_)).then(unlisted),
+        }
+    }
+
+    /// Whether there is nothing to store.
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Returns the login that the authorization goes back to.
+    pub fn login(&self, authorization: &Authorization) -> Login<'_> {
+        let (level, time) = (authorization.auth_level, authorization.auth_time);
+        Login { level, time, address: self.address, journey: self.journey.as_deref() }
+    }
+
+    /// Whether the policy `name` of `set`, as it is now, was evaluated with the user's session when the user consented.
+    pub fn has_evaluated(&self, app: &AppState, realm: &RealmPath, set: &str, name: &str) -> bool {
+        let Some((_, position)) = self.decided_by.as_ref().filter(|(decided, _)| **decided == *set) else {
+            return false;
+        };
+        app.document(realm, Kind::Policy, name).is_some_and(|policy| policy.document.revision <= *position)
+    }
+
+    /// Whether a script may have granted `scope` although the client's profile did not have it.
+    pub fn may_be_by_script(&self, scope: &Arc<str>) -> bool {
+        self.by_script.as_ref().is_none_or(|unlisted| unlisted.contains(scope))
+    }
+}

@@ -1,0 +1,80 @@
+//! JWT bearer grant (RFC 7523 §2.1): a trusted issuer says who a user is, and what the user has consented to.
+//!
+//! | source        | requirement                                                | implemented in  |
+//! |---------------|------------------------------------------------------------|-----------------|
+//! | 7523 §3       | the realm trusts the issuer, for this user and this scope  | `TrustedIssuer` |
+//! | 7523 §3       | signature, addressee, times; each assertion is used once   | [`external_jwt`] |
+//! | RFC 7521 §4.1 | no refresh token: the client gets a new assertion          | [`grant`]       |
+
+use crate::{
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result},
+    external_jwt,
+    grants::trusted_issuer::{TrustedIssuer, Vouched},
+    tokens::{issue::TokenResponse, user_tokens::UserTokens},
+};
+use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller, state::views::Entry};
+use quorate_crypto::{jose::Signed, keys::Algorithm, secrets::new_grant_id};
+use quorate_raft::{DocumentKey, OwnerId, grant_sets::Authorization};
+use std::sync::Arc;
+
+/// Issues tokens for an assertion of a trusted issuer.
+///
+/// # Errors
+/// `invalid_grant` with what is wrong with the assertion. See also RFC 6749 §5.2.
+pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
+    let request = asked.http;
+    let (app, realm) = (request.app, &request.realm);
+    let whole =
+        request.params.get("assertion").ok_or_else(|| Error::invalid_request("Missing parameter, 'assertion'"))?;
+    let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
+    let signed = Signed::parse(whole).ok_or_else(|| invalid("JWT is not valid"))?;
+    let name = signed.says("iss").unwrap_or_default();
+    let issuer = TrustedIssuer::of_jwt(request, name).await?.ok_or_else(|| invalid("Unknown JWT issuer"))?;
+    let keys = issuer.keys.keys_for(app, &signed).await;
+    let claims = signed.verify(&keys, &Algorithm::ASYMMETRIC).ok_or_else(|| invalid("JWT signature is invalid"))?;
+    let accepted = external_jwt::Rules::of(app, realm).check(app, realm, claims, whole).map_err(invalid)?;
+    let Vouched { key, entry, scope } = issuer.vouches(asked, claims).await?;
+    if !accepted.use_up((app, request.http), realm, "grant", name).await? {
+        return Err(invalid("JWT was used before"));
+    }
+    issue(asked, (&key, entry), scope).await
+}
+
+/// Returns the login that an assertion stands for: it happens now, and has no authentication level.
+pub fn login(app: &AppState) -> Login<'static> {
+    Login::new(0, app.views().now().unix_secs())
+}
+
+/// Issues tokens for `scope`, to which the user has consented in some other way. There is no refresh token.
+///
+/// # Errors
+/// `server_error` if tokens cannot be issued in the configured form.
+pub async fn issue(
+    asked: &TokenRequest<'_>,
+    (key, entry): (&DocumentKey, Arc<Entry>),
+    scope: Vec<Arc<str>>,
+) -> Result<TokenResponse> {
+    let TokenRequest { http: request, client, .. } = asked;
+    let app = request.app;
+    let (name, login) = (entry.user_name(&key.id), login(app));
+    let authorization = Arc::new(Authorization {
+        realm: request.realm.clone(),
+        client: client.id.clone(),
+        client_fence: client.fence,
+        owner: OwnerId::from(name),
+        owner_fence: caller::standing(app.views(), key, &entry).fence,
+        scope: scope.clone(),
+        issuer: request.issuer().into(),
+        grant: new_grant_id(client.fence),
+        redirect_uri: "".into(),
+        redirect_uri_sent: false,
+        challenge: None,
+        nonce: None,
+        details: None,
+        acr: None,
+        auth_level: login.level,
+        auth_time: login.time,
+    });
+    UserTokens::prepare(asked, authorization, entry, scope).await?.issue().await
+}

@@ -1,0 +1,106 @@
+//! Resource owner password credentials grant (RFC 6749 §4.3). RFC 9700 §2.4 forbids it, so provider and client have to
+//! list it.
+//!
+//! | source      | requirement                                             | implemented in       |
+//! |-------------|---------------------------------------------------------|----------------------|
+//! | 6749 §4.3.2 | `username` and `password` REQUIRED, `scope` OPTIONAL    | [`grant`]            |
+//! | 6749 §4.3.2 | protected against brute force                           | the journey          |
+//! | AM          | `passwordGrantAuthService`, else the realm's default    | [`direct::identify`] |
+//! | AM          | another `auth_chain` needs `compat.auth_chain_any`      | `service`            |
+//! | AM          | a journey that asks for more than a password is a fault | [`grant`]            |
+
+use crate::{
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result},
+    grants::basis::{Approval, Basis},
+    scope::{self, scope_policy},
+    scripts::scope::Purpose,
+    tokens::{details::Details, issue::TokenResponse, user_tokens::UserTokens},
+};
+use quorate_app::{decisions::tokens::Login, identity::caller};
+use quorate_authn::{
+    journey::{
+        direct::{self, Identified},
+        failure::Failure,
+    },
+    settings::AuthenticationSettings,
+};
+use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
+use quorate_raft::{FormatLevel, OwnerId, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
+use std::sync::Arc;
+
+/// Issues tokens for a user's name and password.
+///
+/// # Errors
+/// See RFC 6749 §5.2.
+pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
+    let TokenRequest { http: request, client, provider, settings, .. } = asked;
+    let (app, realm, params) = (request.app, &request.realm, request.params);
+    let required =
+        |name: &str| params.get(name).ok_or_else(|| Error::invalid_request(format!("Missing parameter, '{name}'")));
+    let credentials = (required("username")?, required("password")?);
+    let service = service(asked)?;
+    if app.format_level() < FormatLevel::L2 {
+        return Err(Error::upgrading());
+    }
+    let profile = (client.id.as_str(), &*client.client);
+    let scope = scope::requested(request, profile, settings, Purpose::AccessToken).await?;
+    let identified = direct::identify(app, realm, request.http, service, credentials).await;
+    let Identified { key, entry, level } = identified
+        .map_err(|failure| failed(&failure, provider.password_messages))?
+        .ok_or_else(|| Error::new(Code::ServerError, "The journey asks for more than a user name and a password"))?;
+    let name = entry.user_name(&key.id);
+    let login = Login::new(level, app.views().now().unix_secs());
+    let asker = scope_policy::PolicySubject::User(name, login);
+    let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
+
+    let basis = Basis::new(app, (&client.client, settings), Approval::Direct, login, &scope);
+    let owner = OwnerId::from(name);
+    let hint = grant_set_hint(realm, &client.id, &owner);
+    let authorization = Arc::new(Authorization {
+        realm: realm.clone(),
+        client: client.id.clone(),
+        client_fence: client.fence,
+        owner,
+        owner_fence: caller::standing(app.views(), &key, &entry).fence,
+        scope: scope.clone(),
+        issuer: request.issuer().into(),
+        grant: new_grant_id(client.fence),
+        redirect_uri: "".into(),
+        redirect_uri_sent: false,
+        challenge: None,
+        nonce: None,
+        details: Details { basis, ..Details::default() }.to_text()?,
+        acr: None,
+        auth_level: level,
+        auth_time: login.time,
+    });
+    let tokens = UserTokens::prepare(asked, authorization.clone(), entry, scope).await?;
+    tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(DRAFT_WINDOW_MS)).await
+}
+
+/// Returns the tree or chain that authenticates; `None` for the realm's default. Clients do not choose another one,
+/// because they could choose the weakest.
+fn service<'r>(asked: &'r TokenRequest<'_>) -> Result<Option<&'r str>> {
+    let (app, configured) = (asked.http.app, asked.provider.password_service.as_deref());
+    let Some(named) = asked.http.params.get("auth_chain") else { return Ok(configured) };
+    let is_usual = match configured {
+        Some(configured) => named == configured,
+        None => named == AuthenticationSettings::of(app, &asked.http.realm).core.org_config,
+    };
+    if is_usual || app.front().compat.auth_chain_any {
+        return Ok(Some(named));
+    }
+    Err(Error::invalid_request(
+        "auth_chain must be the one that the realm is configured with, unless the server has the setting compat.auth_chain_any",
+    ))
+}
+
+/// Returns the error for a failed journey: one text for all reasons, unless the provider reveals the journey's message.
+fn failed(failure: &Failure, reveals: bool) -> Error {
+    match &failure.instead {
+        Some(error) => Error::undecided(error.code(), error.retry_after()),
+        None if reveals => Error::new(Code::InvalidGrant, failure.message.clone()),
+        None => Error::of(Code::InvalidGrant),
+    }
+}

@@ -1,0 +1,36 @@
+//! Redemption of authorization codes and refresh tokens in the log.
+//!
+//! A replay revokes the grant. The revocation must outlast the grant's ID tokens, because those can be exchanged (G3).
+
+use crate::{endpoints::revoke, error::Result, exchange::behind, request::Request};
+use quorate_crypto::secrets::grant_set_hint;
+use quorate_raft::{
+    Command, FormatLevel, Outcome, Refusal,
+    grant_sets::{
+        Authorization,
+        redemption::{Redeem, Redemption},
+    },
+};
+
+/// Redeems a code or refresh token of `authorization`.
+///
+/// # Errors
+/// 503 if the cluster reaches no decision. A rejection is an outcome.
+pub async fn propose(request: &Request<'_>, authorization: &Authorization, redemption: Redemption) -> Result<Outcome> {
+    let (app, Authorization { realm, client, owner, scope, grant, .. }) = (request.app, authorization);
+    if !scope.iter().any(|scope| **scope == *"openid") {
+        return Ok(app.propose(redemption.into()).await?);
+    }
+    if app.format_level() >= FormatLevel::L3 {
+        let revoke_for = behind::retention(app, realm, client.as_str());
+        return Ok(app.propose(Command::Redeem(Box::new(Redeem { redemption, revoke_for }))).await?);
+    }
+    // Until an upgrade is finalized, a second entry has to extend the revocation.
+    let outcome = app.propose(redemption.into()).await?;
+    let revoked_until = app.views().revoked.pin().get(grant).copied();
+    if let (Outcome::Refused(Refusal::Replayed), Some(until)) = (&outcome, revoked_until) {
+        let hint = grant_set_hint(realm, client, owner);
+        Box::pin(revoke::grant(request, (client, owner), (hint, *grant), until)).await?;
+    }
+    Ok(outcome)
+}

@@ -1,0 +1,137 @@
+//! Refreshing an access token (RFC 6749 §6).
+//!
+//! | source           | requirement                                                   | implemented in              |
+//! |------------------|---------------------------------------------------------------|-----------------------------|
+//! | 6749 §6          | `refresh_token` REQUIRED                                      | [`grant`]                   |
+//! | 6749 §6          | issued to this client                                         | [`grant`], `Refresh` (raft) |
+//! | 6749 §6          | scope: at most the one that the user authorized               | `scope_of`, `narrowed`      |
+//! | RFC 6749 §3.3    | and nothing that would be rejected today                      | [`UserTokens::prepare`]     |
+//! | AM               | a script may validate the scope                               | `scope_of`                  |
+//! | RFC 9700 §4.14.2 | each use replaces the token; use of an old one ends the grant | `Refresh` (raft)            |
+//! | AM               | the new refresh token has the whole scope again               | [`grant`]                   |
+//! | G3               | the owner is still active                                     | [`user_tokens::owner`]      |
+//! | RFC 8705 §4      | the key of a public client                                    | [`Binding::refreshed`]      |
+
+use crate::{
+    client_auth,
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result, unexpected},
+    grants::redeem,
+    request::Request,
+    scope,
+    scripts::scope::Purpose,
+    tokens::{
+        issue::TokenResponse,
+        macaroon::{self, Unwrapped},
+        proof_of_possession::{self, Binding},
+        refresh,
+        user_tokens::{self, UserTokens},
+    },
+};
+use quorate_app::audit::authentication::FailureReason;
+use quorate_raft::{
+    Outcome, Refusal,
+    grant_sets::{redemption::Redemption, refresh::Refresh},
+};
+use std::sync::Arc;
+
+/// Issues an access token for a refresh token.
+///
+/// # Errors
+/// See RFC 6749 §5.2.
+pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
+    let (request, client) = (asked.http, asked.client.clone());
+    let app = request.app;
+    let text = request.params.get("refresh_token");
+    let text = text.ok_or_else(|| Error::invalid_request("Missing parameter, 'refresh_token'"))?;
+    let unwrapped = macaroon::unwrap(app, request.http, text)?;
+    let Unwrapped { token, caveats, heirs } = unwrapped.ok_or_else(|| refused(asked, UNKNOWN))?;
+    if caveats.cnf.as_ref().is_some_and(|key| !proof_of_possession::proves(app, &request.realm, request.http, key)) {
+        return Err(refused(asked, UNPROVED));
+    }
+    let is_restricted = heirs.is_some();
+    asked.settings.macaroons = heirs.or(asked.settings.macaroons.take());
+    let token = refresh::parse(app, &token)?.ok_or_else(|| refused(asked, UNKNOWN))?;
+    let binding = Binding::refreshed(request, &client.client, asked.binding.take(), token.note());
+    asked.binding = binding.ok_or_else(|| refused(asked, UNPROVED))?;
+    let asked = &*asked;
+    let settings = &asked.settings;
+    let handle = token.handle();
+    let stored = app.views().refresh(&handle.hash).ok_or_else(|| refused(asked, UNKNOWN))?;
+    let authorization = &stored.authorization;
+    if authorization.realm != request.realm {
+        return Err(refused(asked, UNKNOWN));
+    }
+    if authorization.client != client.id {
+        refused(asked, OF_OTHERS);
+        return Err(of_another_client());
+    }
+    let user = user_tokens::owner(asked, authorization).map_err(|cause| refused(asked, cause))?;
+    let scope = scope_of(asked, &caveats.scope(&authorization.scope)).await?;
+    let mut tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+    tokens.add_claims_of(&token)?;
+
+    let next = if settings.refresh.replaced { Some(token.next(app.ring()?.as_ref())?) } else { None };
+    let command = Refresh {
+        hint: handle.hint,
+        handle: handle.hash,
+        token: token.hash(),
+        realm: request.realm.clone(),
+        client: client.id.clone(),
+        next: next.as_ref().map(|next| (next.hash(), settings.refresh.ttl)),
+        grace: settings.refresh.grace,
+        purchase: tokens.purchase(),
+    };
+    let issued = match redeem::propose(request, authorization, Redemption::Refresh(command)).await? {
+        Outcome::Issued { issued, expires } => (issued, expires),
+        Outcome::Refused(Refusal::Replayed) => return Err(refused(asked, REUSED)),
+        Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
+        Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
+        Outcome::Refused(refusal) => return Err(refusal.into()),
+        Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
+    };
+    let refresh_token = next.map(|next| refresh::text(app, settings, next)).transpose()?;
+    let mut response = tokens.finish(issued, None, refresh_token)?;
+    response.expires_in = caveats.expires(issued.1).secs().saturating_sub(issued.0.secs());
+    // An ID token has no caveats, and could be exchanged for the whole scope.
+    response.id_token.take_if(|_| is_restricted);
+    Ok(response)
+}
+
+/// Returns the scope of the new access token. A script that validates scope sees what would be granted without it.
+async fn scope_of(asked: &TokenRequest<'_>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
+    let TokenRequest { http: request, client, settings, .. } = asked;
+    let scope = narrowed(request.params.get("scope"), authorized)?;
+    let profile = (client.id.as_str(), &*client.client);
+    scope::validated(request, profile, settings, Purpose::RefreshToken, scope, authorized).await
+}
+
+/// Returns the requested part of the authorized scope, or all of it.
+fn narrowed(requested: Option<&str>, authorized: &[Arc<str>]) -> Result<Vec<Arc<str>>> {
+    let Some(requested) = requested else { return Ok(authorized.to_vec()) };
+    let mut granted = Vec::new();
+    let mut unknown = Vec::new();
+    for value in scope::parse(requested)? {
+        match authorized.iter().find(|scope| ***scope == *value) {
+            Some(scope) => granted.push(scope.clone()),
+            None => unknown.push(value),
+        }
+    }
+    if unknown.is_empty() { Ok(granted) } else { Err(scope::refused(&unknown)) }
+}
+
+const UNKNOWN: &str = "it sent a refresh token that does not exist, has expired or is revoked";
+const OF_OTHERS: &str = "it sent a refresh token that was issued to another client";
+const UNPROVED: &str = "it sent a refresh token without proof of the key to which the token is bound";
+const REUSED: &str = "it sent a refresh token that was replaced before: all tokens of the grant are revoked";
+
+fn of_another_client() -> Error {
+    Error::new(Code::InvalidGrant, "Token was issued to a different client")
+}
+
+/// Reports why a token was refused. The client gets the same error for every reason.
+fn refused(asked: &TokenRequest<'_>, cause: &'static str) -> Error {
+    let Request { app, http, realm, .. } = asked.http;
+    client_auth::report(app, realm, http, asked.client.id.as_str(), (FailureReason::LoginFailed, cause));
+    Error::new(Code::InvalidGrant, "grant is invalid")
+}

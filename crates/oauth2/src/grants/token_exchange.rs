@@ -1,0 +1,240 @@
+//! Token exchange (RFC 8693): a service exchanges the token of a person, or of another service, for one that it can use
+//! itself.
+//!
+//! | source      | requirement                                                | implemented in              |
+//! |-------------|------------------------------------------------------------|-----------------------------|
+//! | 8693 §2.1   | the request, and what it may get                           | [`ExchangeRequest::decide`] |
+//! | AM          | one answer for all refusals; the log has the reason        | [`ExchangeRecord`]          |
+//! | 8693 §2.2.1 | `issued_token_type`; an ID token is no access token: `N_A` | `answer`, `id_token_alone`  |
+
+use crate::{
+    authorization::authorization_details,
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result},
+    exchange::{
+        Exchanged, TokenType,
+        decision::{AllowedExchange, ExchangeRequest},
+        presented::Presented,
+        record::ExchangeRecord,
+    },
+    grants::basis::{Approval, Basis},
+    oidc::{
+        id_token::{self, IdToken},
+        signer::Signer,
+    },
+    request::Reads,
+    settings::grant_type::GrantType,
+    tokens::{
+        details::Details,
+        issue::{self, Grant, Owner, TokenResponse},
+        modification::Draft,
+        proof_of_possession::Binding,
+        user_tokens::{self, UserTokens},
+    },
+};
+use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
+use quorate_raft::{FormatLevel, GrantId, OwnerId, Seq, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
+use serde_json::Map;
+use std::sync::Arc;
+
+/// Issues a token in exchange for another.
+///
+/// # Errors
+/// See RFC 8693 §2.2.2.
+pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
+    let request = asked.http;
+    if request.app.format_level() < FormatLevel::L2 {
+        // They would not notice the end of the subject's token.
+        return Err(Error::upgrading());
+    }
+    if request.reads == Reads::ToBeConfirmed && request.params.get("requested_token_type") == Some(TokenType::Id.name())
+    {
+        // No log entry follows that would confirm what was read.
+        return Err(Error::of(Code::ServerError));
+    }
+    let record = ExchangeRecord::default();
+    let answered = answer(&mut asked, &record).await;
+    record.write(request, asked.client.id.as_str(), answered.as_ref().err());
+    answered
+}
+
+async fn answer(asked: &mut TokenRequest<'_>, record: &ExchangeRecord) -> Result<TokenResponse> {
+    let (request, client) = (asked.http, (asked.client.id.as_str(), &*asked.client.client));
+    let exchange = ExchangeRequest { request, client, provider: &asked.provider, settings: &asked.settings, record };
+    let AllowedExchange { wanted, subject, actor, scope, approval, exchanged } = exchange.decide().await?;
+    if let Some(key) = subject.key_of(client.0).filter(|_| asked.binding.is_none()) {
+        // A token does not lose its key on the way.
+        asked.binding = Some(Binding::Proved(key.clone()));
+    }
+    let mut response = Exchange { asked, wanted, subject: &subject, approval, record }.issue(scope, exchanged).await?;
+    let mut origins = actor.iter().flat_map(|actor| &actor.origins).chain(&subject.origins);
+    if request.reads == Reads::ToBeConfirmed && origins.any(|origin| origin.is_revoked(request.app)) {
+        // The token has ended before the log entry: the caller handles the request again, and refuses it. It also
+        // does so after any change of a client or user.
+        return Err(Error::of(Code::ServerError));
+    }
+    response.issued_token_type = Some(wanted.name());
+    Ok(response)
+}
+
+/// An exchange that is allowed.
+struct Exchange<'e> {
+    asked: &'e TokenRequest<'e>,
+    wanted: TokenType,
+    subject: &'e Presented,
+    approval: Approval,
+    record: &'e ExchangeRecord,
+}
+
+impl Exchange<'_> {
+    async fn issue(&self, scope: Vec<Arc<str>>, exchanged: Exchanged) -> Result<TokenResponse> {
+        let client = &self.asked.client;
+        let id = new_grant_id(client.fence);
+        let gets_id_token = self.wanted == TokenType::Id || scope.iter().any(|scope| **scope == *"openid");
+        match &self.subject.owner {
+            Owner::User(name, fence) if gets_id_token || client.client.exchange.outlives_subject => {
+                Box::pin(self.with_authorization((name, *fence), id, scope, exchanged)).await
+            }
+            _ => self.access_token_alone(id, scope, exchanged).await,
+        }
+    }
+
+    /// Issues tokens among which is an ID token or a refresh token: these refer to an authorization.
+    async fn with_authorization(
+        &self,
+        (owner, owner_fence): (&OwnerId, Seq),
+        grant: GrantId,
+        scope: Vec<Arc<str>>,
+        exchanged: Exchanged,
+    ) -> Result<TokenResponse> {
+        let Self { asked, wanted, subject, .. } = *self;
+        let TokenRequest { http: request, client, .. } = asked;
+        let details = Details {
+            basis: Basis::new(
+                asked.http.app,
+                (&client.client, &asked.settings),
+                self.approval.clone(),
+                subject.login(),
+                &scope,
+            ),
+            ends_with: subject.session.filter(|_| exchanged.until.is_some()),
+            exchanged: Some(Box::new(exchanged)),
+            ..Details::default()
+        };
+        let authorization = Arc::new(Authorization {
+            realm: request.realm.clone(),
+            client: client.id.clone(),
+            client_fence: client.fence,
+            owner: owner.clone(),
+            owner_fence,
+            scope: scope.clone(),
+            issuer: request.issuer().into(),
+            grant,
+            redirect_uri: "".into(),
+            redirect_uri_sent: false,
+            challenge: None,
+            nonce: None,
+            details: details.to_text()?,
+            acr: subject.acr.clone(),
+            auth_level: self.auth_level(),
+            auth_time: subject.auth_time,
+        });
+        let user = user_tokens::owner(asked, &authorization).map_err(|cause| self.record.refuse(cause))?;
+        if wanted == TokenType::Id {
+            return id_token_alone(asked, &authorization, user.json()).await;
+        }
+        let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
+        if !client.client.exchange.outlives_subject {
+            return tokens.issue().await;
+        }
+        let hint = grant_set_hint(&request.realm, &client.id, &authorization.owner);
+        tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(DRAFT_WINDOW_MS)).await
+    }
+
+    async fn access_token_alone(
+        &self,
+        id: GrantId,
+        scope: Vec<Arc<str>>,
+        exchanged: Exchanged,
+    ) -> Result<TokenResponse> {
+        let Self { asked, subject, .. } = *self;
+        let TokenRequest { http: request, client, provider, settings, .. } = asked;
+        authorization_details::narrow(request.params, provider, &client.client, &[])?;
+        let draft = Draft {
+            request,
+            client: (client.id.as_str(), &*client.client),
+            settings,
+            subject: subject.subject().with_level(self.auth_level()),
+            grant_type: GrantType::TokenExchange,
+            grant: id,
+            scope,
+            auth_time: Some(subject.auth_time),
+            auth_level: self.auth_level(),
+        };
+        let mut content = draft.modify().await?;
+        content.modification.session = subject.session;
+        let content = exchanged.shape(content, client.id.as_str(), issue::now(request.app));
+        let grant = Grant {
+            app: request.app,
+            realm: &request.realm,
+            provider,
+            client,
+            settings,
+            owner: subject.owner.clone(),
+            admission: asked.admission(),
+            id,
+            content,
+            issuer: request.issuer().into(),
+            auth_time: Some(subject.auth_time),
+            auth_level: Some(self.auth_level()),
+        };
+        Ok(grant.issue(request.reads).await?.0)
+    }
+
+    /// Returns the authentication level of the new token.
+    fn auth_level(&self) -> i32 {
+        self.asked.client.client.exchange.level_for(self.subject)
+    }
+}
+
+/// Issues an ID token, and nothing else.
+async fn id_token_alone(
+    asked: &TokenRequest<'_>,
+    authorization: &Authorization,
+    profile: &serde_json::Value,
+) -> Result<TokenResponse> {
+    let TokenRequest { http: request, client, provider, settings, .. } = asked;
+    let signer = Signer::of_id_tokens(request.app, &request.realm, provider, &client.client).await?;
+    let draft = id_token::Draft {
+        request,
+        provider,
+        client: (client.id.as_str(), &*client.client),
+        settings,
+        authorization,
+        profile,
+        is_all_it_gets: true,
+    };
+    let issued = issue::now(request.app);
+    let id_token = IdToken {
+        app: request.app,
+        realm: &request.realm,
+        provider,
+        client,
+        settings,
+        authorization,
+        claims: draft.claims().await?,
+        code: None,
+        access_token: "",
+        issued,
+    };
+    Ok(TokenResponse {
+        access_token: id_token.sign(&signer)?,
+        refresh_token: None,
+        scope: None,
+        id_token: None,
+        issued_token_type: None,
+        token_type: "N_A",
+        expires_in: id_token.expires().saturating_sub(issued.unix_secs()),
+        more: Map::new(),
+    })
+}

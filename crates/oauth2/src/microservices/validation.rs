@@ -1,0 +1,64 @@
+//! `service/introspect`: what a token says (RFC 7662 in shape). Resource servers ask with a token of their own.
+
+use super::{authorized, settings::MicroserviceSettings};
+use crate::{
+    endpoints::introspect,
+    error::{Error, Result},
+    exchange::presented::Presented,
+    oidc::id_token,
+    request::Request,
+    response as http_answer,
+    settings::provider::Provider,
+    tokens::{
+        active::{self, Active},
+        client_based,
+    },
+};
+use actix_web::{HttpResponse, http::StatusCode};
+use quorate_app::identity::caller;
+use serde_json::{Value, json};
+
+/// Answers what the token says, if it is active. The hint is not needed: every token shows what it is.
+///
+/// # Errors
+/// See RFC 6750 §3.1, and a missing `token`.
+pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
+    authorized(request, &settings.introspect_scope).await?;
+    let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
+    let told = told(request, token)?.unwrap_or_else(|| json!({"active": false}));
+    Ok(http_answer::json(StatusCode::OK, &told))
+}
+
+fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
+    let (app, realm) = (request.app, &request.realm);
+    let with_active = |claims: Option<Value>| {
+        claims.map(|mut claims| {
+            claims["active"] = json!(true);
+            claims
+        })
+    };
+    if let Some(found) = active::find(app, request.http, token)? {
+        if found.facts().realm != realm.as_str() {
+            return Ok(None);
+        }
+        return Ok(match &found {
+            // As they stand in the token: lists stay lists.
+            Active::ClientBased(claims) => with_active(serde_json::to_value(claims).ok()),
+            Active::Opaque(_) => {
+                let body = introspect::of_access_token(&Provider::of(app, realm), &found);
+                serde_json::to_value(body).ok()
+            }
+        });
+    }
+    if client_based::looks_like_jwt(token) {
+        let claims = id_token::verified(app, realm, token);
+        let valid = claims.filter(|claims| Presented::of_id_token(request, claims.clone()).is_ok());
+        return Ok(with_active(valid.map(Value::Object)));
+    }
+    let caller = caller::session(app, token).filter(|caller| caller.session.data.realm == *realm);
+    Ok(caller.map(|caller| {
+        let data = &caller.session.data;
+        let uid = data.properties.get("AMCtxId").map_or("", |id| &**id);
+        json!({"active": true, "sessionUid": uid, "uid": caller.name(), "realm": data.realm.as_str()})
+    }))
+}

@@ -1,0 +1,9 @@
+//! OpenID Connect: ID tokens, claims, logout tokens and signed responses.
+
+pub mod acr;
+pub mod claims;
+pub mod id_token;
+pub mod logout_token;
+pub mod protected;
+pub mod session_reference;
+pub mod signer;

@@ -1,0 +1,292 @@
+//! The provider's endpoints, and a request as they see it.
+
+use crate::settings::provider;
+use crate::{
+    authorization::request_uri::Reference,
+    error::{Code, Error, Result},
+    params::Params,
+};
+use actix_web::{HttpRequest, error::PayloadError, http::header, web};
+use quorate_app::{
+    app::AppState,
+    identity::{
+        base_url::{BaseUrl, RealmForm},
+        realms::{self, InPath},
+    },
+};
+use quorate_crest::body;
+use quorate_raft::RealmPath;
+
+/// An endpoint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Endpoint {
+    /// `access_token`
+    AccessToken,
+    /// `authorize`
+    Authorize,
+    /// `par`
+    PushedRequest,
+    /// `device/code`
+    DeviceCode,
+    /// `device/user`
+    DeviceUser,
+    /// `bc-authorize`
+    Backchannel,
+    /// `introspect`
+    Introspect,
+    /// `token/revoke`
+    Revoke,
+    /// `tokeninfo`
+    TokenInfo,
+    /// `userinfo`
+    UserInfo,
+    /// `idtokeninfo`
+    IdTokenInfo,
+    /// `connect/endSession`
+    EndSession,
+    /// `connect/checkSession`
+    CheckSession,
+    /// `register`
+    Register,
+    /// `connect/jwk_uri`
+    Jwks,
+    /// `consent_agents/jwk_uri`
+    ConsentJwks,
+    /// `.well-known/openid-configuration`
+    OpenIdConfiguration,
+    /// `.well-known/oauth-authorization-server`
+    AuthorizationServer,
+}
+
+/// Source of an endpoint's parameters. All endpoints read `realm` from the query string.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// Body of a POST; the query string is ignored.
+    Form,
+    /// Query string and POST body, merged.
+    QueryAndForm,
+    /// The query string.
+    Query,
+}
+
+impl Endpoint {
+    /// All endpoints.
+    pub const ALL: [Self; 18] = [
+        Self::AccessToken,
+        Self::Authorize,
+        Self::PushedRequest,
+        Self::DeviceCode,
+        Self::DeviceUser,
+        Self::Backchannel,
+        Self::Introspect,
+        Self::Revoke,
+        Self::TokenInfo,
+        Self::UserInfo,
+        Self::IdTokenInfo,
+        Self::EndSession,
+        Self::CheckSession,
+        Self::Register,
+        Self::Jwks,
+        Self::ConsentJwks,
+        Self::OpenIdConfiguration,
+        Self::AuthorizationServer,
+    ];
+
+    /// Path below the realm.
+    pub const fn path(self) -> &'static str {
+        match self {
+            Self::AccessToken => "access_token",
+            Self::Authorize => "authorize",
+            Self::PushedRequest => "par",
+            Self::DeviceCode => "device/code",
+            Self::DeviceUser => "device/user",
+            Self::Backchannel => "bc-authorize",
+            Self::Introspect => "introspect",
+            Self::Revoke => "token/revoke",
+            Self::TokenInfo => "tokeninfo",
+            Self::UserInfo => "userinfo",
+            Self::IdTokenInfo => "idtokeninfo",
+            Self::EndSession => "connect/endSession",
+            Self::CheckSession => "connect/checkSession",
+            Self::Register => "register",
+            Self::Jwks => "connect/jwk_uri",
+            Self::ConsentJwks => "consent_agents/jwk_uri",
+            Self::OpenIdConfiguration => ".well-known/openid-configuration",
+            Self::AuthorizationServer => ".well-known/oauth-authorization-server",
+        }
+    }
+
+    fn parse(path: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|endpoint| endpoint.path() == path)
+    }
+
+    /// Allowed methods, as text for the error message and for the `Allow` header.
+    pub(crate) const fn methods(self) -> (&'static str, &'static str) {
+        match self {
+            Self::AccessToken
+            | Self::PushedRequest
+            | Self::DeviceCode
+            | Self::Backchannel
+            | Self::Introspect
+            | Self::Revoke
+            | Self::IdTokenInfo => ("POST", "POST"),
+            Self::Authorize | Self::DeviceUser | Self::UserInfo | Self::EndSession => ("GET or POST", "GET, POST"),
+            Self::TokenInfo => ("GET", "GET"),
+            Self::Register => ("GET, POST, PUT or DELETE", "GET, POST, PUT, DELETE"),
+            Self::CheckSession
+            | Self::Jwks
+            | Self::ConsentJwks
+            | Self::OpenIdConfiguration
+            | Self::AuthorizationServer => ("GET", "GET, HEAD"),
+        }
+    }
+
+    pub(crate) const fn source(self) -> Source {
+        match self {
+            Self::Authorize | Self::DeviceUser | Self::EndSession => Source::QueryAndForm,
+            Self::TokenInfo | Self::Register => Source::Query,
+            _ => Source::Form,
+        }
+    }
+
+    /// Whether browsers only navigate to the endpoint. Scripts of other origins then have no reason to call it (RFC 9700
+    /// §2.6). The end of a session is also requested by scripts, AM's SDK for one.
+    pub const fn is_visited(self) -> bool {
+        matches!(self, Self::Authorize | Self::DeviceUser | Self::CheckSession)
+    }
+
+    /// Whether the endpoint serves public metadata, which involves no security decision.
+    pub(crate) const fn is_metadata(self) -> bool {
+        matches!(
+            self,
+            Self::CheckSession | Self::Jwks | Self::ConsentJwks | Self::OpenIdConfiguration | Self::AuthorizationServer
+        )
+    }
+}
+
+/// Request as endpoints see it. Method, media type, size limits, read barrier and realm are already checked.
+pub struct Request<'r> {
+    /// Shared application state.
+    pub app: &'r AppState,
+    /// HTTP request without its body.
+    pub http: &'r HttpRequest,
+    /// Realm; it exists.
+    pub realm: RealmPath,
+    /// Form in which the path names the realm.
+    pub form: RealmForm,
+    /// Parameters; none is repeated.
+    pub params: &'r Params<'r>,
+    /// Reference by which the browser carries the parameters, if it does.
+    pub reference: Option<&'r Reference>,
+    /// Whether the read barrier has been passed.
+    pub reads: Reads,
+}
+
+impl<'r> Request<'r> {
+    /// Returns the same request with the parameters to which it refers.
+    pub fn with(&self, params: &'r Params<'r>, reference: &'r Reference) -> Self {
+        Self { params, reference: Some(reference), realm: self.realm.clone(), ..*self }
+    }
+
+    /// Base URL of the realm as this request addresses it; used for issuer and links.
+    pub fn base_url(&self) -> BaseUrl {
+        BaseUrl::in_realm(self.app, &self.realm, self.http)
+    }
+
+    /// Issuer of the realm, in the form in which the request names the realm.
+    pub fn issuer(&self) -> String {
+        self.base_url().issuer(&self.realm, self.form)
+    }
+
+    /// URL of an endpoint of another service, such as `uma`, in the form in which the request names the realm.
+    pub fn url_at(&self, service: &str, endpoint: &str) -> String {
+        let (deployment, issuer) = (self.base_url().deployment(), self.issuer());
+        let realm = issuer.strip_prefix(&format!("{deployment}/oauth2")).unwrap_or_default();
+        format!("{deployment}/{service}{realm}/{endpoint}")
+    }
+
+    /// Path of an endpoint of the realm on this server, for forms.
+    pub fn path(&self, endpoint: Endpoint) -> String {
+        let base_url = self.base_url();
+        let issuer = base_url.issuer(&self.realm, self.form);
+        let below = issuer.strip_prefix(&base_url.deployment()).unwrap_or("/oauth2");
+        format!("{}{below}/{}", self.app.front().context_path, endpoint.path())
+    }
+}
+
+/// Freshness of the data behind an answer (G2).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reads {
+    /// The barrier was passed: views are up to date.
+    Confirmed,
+    /// The barrier was not passed, so views may be stale. The endpoint must commit a log entry or pass the barrier.
+    /// After that, the caller checks that nothing it read has changed (ADR 8).
+    ToBeConfirmed,
+}
+
+/// Returns the part of an issuer's path that names the realm; `None` if no issuer has such a path.
+pub fn realm_in_issuer<'p>(app: &AppState, path: &'p str) -> Option<&'p str> {
+    let realm = path.strip_prefix(app.front().context_path.as_str())?.strip_prefix("/oauth2")?;
+    (realm.is_empty() || realm.starts_with('/')).then(|| realm.trim_end_matches('/'))
+}
+
+/// Returns the endpoint at `path` (relative to the mount point) and the realm that the path names.
+pub fn addressed(path: &str) -> Option<(Endpoint, InPath)> {
+    let addressed = realms::address(path, |rest| Endpoint::parse(rest).is_some())?;
+    // Below `oauth2`, `realms/` is always followed by `root` first.
+    let fits = !matches!(addressed.realm, InPath::Relative(_));
+    fits.then_some((Endpoint::parse(addressed.rest)?, addressed.realm))
+}
+
+/// Returns the body of a request.
+///
+/// # Errors
+/// `invalid_request`, with 413 if the body is too large.
+pub async fn receive_body(payload: web::Payload) -> Result<web::Bytes> {
+    body::receive(payload).await.map_err(|error| match error {
+        PayloadError::Overflow => Error::body_too_large(),
+        _ => Error::of(Code::InvalidRequest),
+    })
+}
+
+/// Whether the body of a request is said to be a form.
+pub fn is_form(http: &HttpRequest) -> bool {
+    let media_type = http.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let essence = media_type.split(';').next().unwrap_or_default();
+    essence.trim().eq_ignore_ascii_case("application/x-www-form-urlencoded")
+}
+
+/// Returns the realm that the request names, if it exists. Order of precedence: path, query, host, top-level realm.
+/// Passes the read barrier; metadata endpoints need it only before they answer that a realm does not exist.
+pub(crate) async fn realm_of(
+    app: &AppState,
+    endpoint: Endpoint,
+    in_path: InPath,
+    http: &HttpRequest,
+) -> Result<RealmPath> {
+    let query = http.query_string();
+    let read = match in_path {
+        InPath::Nothing if !query.is_empty() => Some(Params::parse(&[query.as_bytes()])?),
+        _ => None,
+    };
+    let parameter = read.as_ref().and_then(|params| params.get("realm"));
+    let is_named = in_path != InPath::Nothing || parameter.is_some();
+    if endpoint.is_metadata()
+        && (is_named || realms::is_certain(app, http, &in_path, parameter))
+        && let Ok(realm) = realms::find(app, http, &in_path, parameter)
+    {
+        return Ok(realm);
+    }
+    app.barrier().await?;
+    realms::find(app, http, &in_path, parameter).map_err(Error::from)
+}
+
+/// Rejects requests to a realm that is inactive or has no provider. Metadata needs the barrier only before a rejection.
+pub(crate) async fn check_provider(app: &AppState, endpoint: Endpoint, realm: &RealmPath) -> Result<()> {
+    let checked = provider::check(app.views(), realm);
+    if checked.is_ok() || !endpoint.is_metadata() {
+        return checked;
+    }
+    app.barrier().await?;
+    provider::check(app.views(), realm)
+}

@@ -1,0 +1,226 @@
+//! Routes of the provider. `serve_path` handles every request, and calls the endpoint.
+//!
+//! | rule for all endpoints                | source          | implemented in |
+//! |---------------------------------------|-----------------|----------------|
+//! | three realm forms and `?realm=`       | AM              | `realm_of`     |
+//! | method, media type, limits            | AM              | `serve_path`   |
+//! | secrets in the URI are ignored        | RFC 6749 §2.3.1 | [`Source`]     |
+//! | a security decision follows a barrier | G2              | `serve_path`   |
+//! | no decision without quorum            | G7              | [`Error`]      |
+
+use crate::request::{check_provider, realm_of};
+use crate::{
+    authorization::consent,
+    endpoints::{
+        authorize, backchannel, check_session, device, device_verification, discovery, end_session, idtokeninfo,
+        introspect, par, revoke, token, tokeninfo, userinfo, webfinger,
+    },
+    error::{Code, Error, Result},
+    params::Params,
+    request::{Endpoint, Reads, Request, Source, addressed, is_form, realm_in_issuer, receive_body},
+    settings::{grant_type::GrantType, provider},
+};
+use actix_web::{HttpRequest, HttpResponse, http::Method, web};
+use futures_util::future::LocalBoxFuture;
+use quorate_app::{
+    app::AppState,
+    audit::context,
+    identity::{
+        base_url::RealmForm,
+        realms::{self, InPath},
+    },
+};
+use quorate_base::text::web::{answered_as, reading};
+use quorate_raft::RealmPath;
+
+/// Handler of dynamic client registration. It writes clients through their REST resource, so the caller provides it.
+pub type RegistrationHandler = for<'r> fn(&'r Request<'r>, &'r [u8]) -> LocalBoxFuture<'r, Result<HttpResponse>>;
+
+/// Mounts the service. The caller provides the scope `{context}/oauth2` and [`AppState`] as `web::Data`.
+pub fn configure(register: RegistrationHandler) -> impl FnOnce(&mut web::ServiceConfig) {
+    move |config| {
+        config.default_service(web::to(move |app, http, payload| serve(app, http, payload, register)));
+    }
+}
+
+/// Mounts WebFinger below `{context}`, where AM has it. The caller provides that scope and [`AppState`] as `web::Data`.
+pub fn configure_webfinger(config: &mut web::ServiceConfig) {
+    config.route("/.well-known/webfinger", reading().to(webfinger::serve));
+}
+
+/// Mounts routes at the root of the host: metadata under the path that RFC 8414 §3.1 derives from an issuer, with the
+/// well-known name between host and path, and WebFinger under that of RFC 7033 §4.
+pub fn configure_root(config: &mut web::ServiceConfig) {
+    configure_webfinger(config);
+    config.service(web::resource("/.well-known/oauth-authorization-server{issuer:/.*}").to(serve_inserted));
+}
+
+async fn serve(
+    app: web::Data<AppState>,
+    http: HttpRequest,
+    payload: web::Payload,
+    register: RegistrationHandler,
+) -> HttpResponse {
+    let path = http.match_info().unprocessed();
+    serve_path(&app, &http, payload, path.strip_prefix('/').unwrap_or(path), Some(register)).await
+}
+
+async fn serve_inserted(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
+    match realm_in_issuer(&app, http.match_info().query("issuer")) {
+        Some(realm) => {
+            let path = format!("{realm}/{}", Endpoint::AuthorizationServer.path());
+            serve_path(&app, &http, payload, &path, None).await
+        }
+        None => Error::of(Code::NotFound).response(None),
+    }
+}
+
+/// Handles every request; `path` is relative to the mount point.
+async fn serve_path(
+    app: &AppState,
+    http: &HttpRequest,
+    payload: web::Payload,
+    path: &str,
+    register: Option<RegistrationHandler>,
+) -> HttpResponse {
+    let Some((endpoint, realm)) = addressed(path) else {
+        return Error::of(Code::NotFound).response(None);
+    };
+    let body = match receive(endpoint, http, payload).await {
+        Ok(body) => body,
+        Err(error) => return fail(endpoint, app, http, None, &error, None),
+    };
+    let sources: &[&[u8]] = match endpoint.source() {
+        Source::Form => &[&body],
+        Source::Query => &[http.query_string().as_bytes()],
+        Source::QueryAndForm => &[http.query_string().as_bytes(), &body],
+    };
+    let params = match Params::parse(sources) {
+        Ok(params) => params,
+        Err(error) => return fail(endpoint, app, http, None, &error, None),
+    };
+    context::asked(|name| params.get(name));
+    if writes_anyway(app, endpoint, &params)
+        && let Some(answer) = Box::pin(answer_at_once(app, endpoint, http, &realm, &params)).await
+    {
+        return answer;
+    }
+    let form = RealmForm::of(&realm);
+    let realm = match realm_of(app, endpoint, realm, http).await {
+        Ok(realm) => realm,
+        Err(error) => return fail(endpoint, app, http, None, &error, None),
+    };
+    context::in_realm(&realm);
+    if let Err(error) = check_provider(app, endpoint, &realm).await {
+        return fail(endpoint, app, http, Some(&realm), &error, None);
+    }
+    let request = Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
+    // Boxed, because a future is as large as its largest branch, and every request copies it.
+    let answer = match endpoint {
+        Endpoint::AccessToken => Box::pin(token::answer(&request)).await,
+        Endpoint::Authorize => Box::pin(authorize::answer(&request)).await,
+        Endpoint::PushedRequest => Box::pin(par::answer(&request)).await,
+        Endpoint::DeviceCode => Box::pin(device::answer(&request)).await,
+        Endpoint::DeviceUser => Box::pin(device_verification::answer(&request)).await,
+        Endpoint::Backchannel => Box::pin(backchannel::answer(&request)).await,
+        Endpoint::Introspect => introspect::answer(&request).await,
+        Endpoint::Revoke => Box::pin(revoke::answer(&request)).await,
+        Endpoint::TokenInfo => Box::pin(tokeninfo::answer(&request)).await,
+        Endpoint::UserInfo => Box::pin(userinfo::answer(&request)).await,
+        Endpoint::IdTokenInfo => Box::pin(idtokeninfo::answer(&request)).await,
+        Endpoint::EndSession => Box::pin(end_session::answer(&request)).await,
+        Endpoint::CheckSession => Ok(check_session::frame()),
+        Endpoint::Register => match register {
+            Some(register) => register(&request, &body).await,
+            None => Err(Error::of(Code::NotFound)),
+        },
+        Endpoint::Jwks | Endpoint::ConsentJwks => discovery::keys(&request),
+        Endpoint::OpenIdConfiguration | Endpoint::AuthorizationServer => Ok(discovery::metadata(&request)),
+    };
+    // The token endpoint echoes `state` in errors.
+    let state = if endpoint == Endpoint::AccessToken { params.get("state") } else { None };
+    answer.unwrap_or_else(|error| fail(endpoint, app, http, Some(&request.realm), &error, state))
+}
+
+/// Whether a request, if it succeeds, writes an entry that can confirm its reads, and can be handled twice without harm.
+fn writes_anyway(app: &AppState, endpoint: Endpoint, params: &Params<'_>) -> bool {
+    let is_grant = |grant: GrantType| params.get("grant_type") == Some(grant.name());
+    match endpoint {
+        Endpoint::AccessToken => is_grant(GrantType::ClientCredentials) || is_grant(GrantType::TokenExchange),
+        Endpoint::Revoke => revoke::is_for_stored_token(app, params),
+        _ => false,
+    }
+}
+
+/// Issues or revokes a token without waiting for the read barrier first.
+///
+/// The log entry that does it comes after everything that was acknowledged before the request. If no document has
+/// changed by the time this node has applied the entry, then client, provider and policies were read as they were at
+/// that entry (ADR 8). Returns `None` if a document has changed, or if the request would be refused: the caller then
+/// handles the request again, after the barrier.
+async fn answer_at_once(
+    app: &AppState,
+    endpoint: Endpoint,
+    http: &HttpRequest,
+    in_path: &InPath,
+    params: &Params<'_>,
+) -> Option<HttpResponse> {
+    if *in_path == InPath::Nothing && !http.query_string().is_empty() {
+        return None;
+    }
+    let epoch = app.views().documents_epoch();
+    let realm = realms::find(app, http, in_path, None).ok()?;
+    provider::check(app.views(), &realm).ok()?;
+    context::in_realm(&realm);
+    let (form, reads) = (RealmForm::of(in_path), Reads::ToBeConfirmed);
+    let request = Request { app, http, realm, form, params, reference: None, reads };
+    let (answer, state) = match endpoint {
+        Endpoint::Revoke => (revoke::answer(&request).await, None),
+        _ => (token::answer(&request).await, params.get("state")),
+    };
+    match answer {
+        Ok(answer) if app.views().documents_epoch() == epoch => Some(answer),
+        // Without quorum, a second attempt would only delay the same error.
+        Err(error) if error.is_unavailable() => Some(error.response(state)),
+        Ok(_) | Err(_) => None,
+    }
+}
+
+fn fail(
+    endpoint: Endpoint,
+    app: &AppState,
+    http: &HttpRequest,
+    realm: Option<&RealmPath>,
+    error: &Error,
+    state: Option<&str>,
+) -> HttpResponse {
+    let is_for_people = match endpoint {
+        Endpoint::Authorize | Endpoint::DeviceUser => true,
+        Endpoint::EndSession => end_session::wants_page(http),
+        _ => false,
+    };
+    if is_for_people { consent::error_page(app, http, realm, error) } else { error.response(state) }
+}
+
+/// Checks method and media type, and reads the body of a form.
+async fn receive(endpoint: Endpoint, http: &HttpRequest, payload: web::Payload) -> Result<web::Bytes> {
+    let (required, allow) = endpoint.methods();
+    let method = http.method();
+    let allowed = allow.split(", ").any(|name| answered_as(http) == name);
+    if !allowed {
+        let found: String = method.as_str().chars().take(20).collect();
+        return Err(Error::method(required, allow, &found));
+    }
+    // Clients register with JSON. Some name no media type, or another one.
+    if endpoint == Endpoint::Register {
+        return receive_body(payload).await;
+    }
+    if method != Method::POST {
+        return Ok(web::Bytes::new());
+    }
+    let body = receive_body(payload).await?;
+    if !body.is_empty() && !is_form(http) {
+        return Err(Error::invalid_request("Invalid Content Type"));
+    }
+    Ok(body)
+}

@@ -1,0 +1,226 @@
+//! Turns the requested scope into the scope that may be granted.
+//!
+//! | source             | requirement                                   | implemented in                             |
+//! |--------------------|-----------------------------------------------|--------------------------------------------|
+//! | RFC 6749 §3.3, A.4 | `scope-token *( SP scope-token )`             | [`parse`]                                  |
+//! | RFC 6749 §3.3      | unknown scope: the request is refused         | [`resolve`]                                |
+//! | AM                 | default scope, allowed scope, error texts     | [`resolve`]                                |
+//! | extension          | audience scopes are decided by policies later | [`resolve`], [`audience`](audience) |
+
+pub mod audience;
+pub mod scope_policy;
+
+use crate::{
+    error::{Code, Error, Result},
+    request::Request,
+    scripts::{self, scope::Purpose},
+    settings::{client::Client, plugins::Plugin, provider::TokenSettings},
+};
+use std::sync::Arc;
+
+/// Largest number of scopes in one request.
+pub const MAX_SCOPES: usize = 256;
+/// Longest scope parameter, bytes. It is stored with every code.
+const MAX_SCOPE_BYTES: usize = 8 << 10;
+/// Longest scope list that an error message repeats, bytes. Error messages are also sent in redirects.
+const MAX_ECHO_BYTES: usize = 1 << 10;
+
+/// Returns the scopes in `text`, in order and without duplicates (RFC 6749 A.4). The grammar matters for security,
+/// because scopes end up in resource names and documents.
+///
+/// # Errors
+/// `invalid_scope`, without repeating the invalid value.
+pub fn parse(text: &str) -> Result<Vec<&str>> {
+    let mut values: Vec<&str> = Vec::new();
+    if text.len() > MAX_SCOPE_BYTES {
+        return Err(Error::new(Code::InvalidScope, format!("The scope has at most {MAX_SCOPE_BYTES} bytes")));
+    }
+    for value in text.split(' ') {
+        if values.len() >= MAX_SCOPES {
+            return Err(Error::new(Code::InvalidScope, format!("The scope has at most {MAX_SCOPES} values")));
+        }
+        if !is_scope(value) {
+            return Err(Error::of(Code::InvalidScope));
+        }
+        if !values.contains(&value) {
+            values.push(value);
+        }
+    }
+    Ok(values)
+}
+
+/// Whether `value` is a scope token.
+pub fn is_scope(value: &str) -> bool {
+    let is_allowed = |byte: u8| matches!(byte, 0x21 | 0x23..=0x5B | 0x5D..=0x7E);
+    !value.is_empty() && value.len() <= MAX_SCOPE_BYTES && value.bytes().all(is_allowed)
+}
+
+/// Returns the scope that may be granted for a request of `client`: a script decides if one is configured, else
+/// [`resolve`].
+///
+/// # Errors
+/// `invalid_scope`; `server_error` if the client is configured with a validator that fails or is not supported.
+pub async fn requested(
+    request: &Request<'_>,
+    client: (&str, &Client),
+    settings: &TokenSettings,
+    purpose: Purpose,
+) -> Result<Vec<Arc<str>>> {
+    let requested = request.params.get("scope");
+    match settings.validate_scope.script(request) {
+        Some(script) => {
+            let requested = requested.map(parse).transpose()?.unwrap_or_default();
+            scripts::scope::validate(request, client, script, purpose, &requested, &client.1.scopes).await
+        }
+        None => resolve(requested, client.1, settings),
+    }
+}
+
+/// Lets the client's script, if it has one, narrow a `scope` that does not come from the request.
+///
+/// # Errors
+/// As [`requested`].
+pub async fn validated(
+    request: &Request<'_>,
+    client: (&str, &Client),
+    settings: &TokenSettings,
+    purpose: Purpose,
+    scope: Vec<Arc<str>>,
+    allowed: &[Arc<str>],
+) -> Result<Vec<Arc<str>>> {
+    check_validator(settings)?;
+    let Some(script) = settings.validate_scope.script(request).filter(|_| !scope.is_empty()) else { return Ok(scope) };
+    let wanted: Vec<&str> = scope.iter().map(|scope| &**scope).collect();
+    Box::pin(scripts::scope::validate(request, client, script, purpose, &wanted, allowed)).await
+}
+
+fn check_validator(settings: &TokenSettings) -> Result<()> {
+    if settings.validate_scope == Plugin::Unsupported { Err(scripts::scope::failed()) } else { Ok(()) }
+}
+
+/// Whether the client may request `scope` without a script: its profile has it, or the policies of an audience decide.
+pub fn may_request(client: &Client, settings: &TokenSettings, scope: &str) -> bool {
+    // Audience scopes need both plugins. Without the policy decision at issue time, accepting a scope would grant it.
+    let by_policy = settings.validate_scope == Plugin::Policy && settings.modify_access == Plugin::Policy;
+    client.scope(scope).is_some() || (by_policy && quorate_policy::audience::parse(scope).is_some())
+}
+
+/// Returns the scope that may be granted for `requested`, before policies decide on audience scopes.
+///
+/// # Errors
+/// `invalid_scope`; `server_error` if the client is configured with a validator that is not supported.
+pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSettings) -> Result<Vec<Arc<str>>> {
+    check_validator(settings)?;
+    let Some(requested) = requested else {
+        if client.default_scopes.is_empty() {
+            return Err(Error::new(Code::InvalidScope, "No scope requested and no default scope configured"));
+        }
+        return Ok(client.default_scopes.clone());
+    };
+    let mut granted = Vec::new();
+    let mut unknown = Vec::new();
+    for value in parse(requested)? {
+        match client.scope(value) {
+            Some(scope) => granted.push(scope.clone()),
+            None if may_request(client, settings, value) => granted.push(value.into()),
+            None => unknown.push(value),
+        }
+    }
+    if unknown.is_empty() { Ok(granted) } else { Err(refused(&unknown)) }
+}
+
+/// Returns the error for scope that cannot be granted.
+pub fn refused(unknown: &[&str]) -> Error {
+    let list = unknown.join(", ");
+    if list.len() > MAX_ECHO_BYTES {
+        return Error::of(Code::InvalidScope);
+    }
+    Error::new(Code::InvalidScope, format!("Unknown/invalid scope(s): [{list}]"))
+}
+
+/// Joins the scopes into one parameter value (RFC 6749 §3.3); `None` if there are none.
+pub fn joined(scope: &[Arc<str>]) -> Option<String> {
+    let (first, rest) = scope.split_first()?;
+    let mut text = String::with_capacity(scope.iter().map(|value| value.len() + 1).sum());
+    text.push_str(first);
+    for value in rest {
+        text.push(' ');
+        text.push_str(value);
+    }
+    Some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::provider::Provider;
+    use serde_json::{Value, json};
+
+    fn resolved(requested: Option<&str>, overrides: Value) -> std::result::Result<String, String> {
+        let client = Client::compile(&json!({
+            "coreOAuth2ClientConfig": { "scopes": ["read|en|Read", "write"], "defaultScopes": ["basic"] },
+            "overrideOAuth2ClientConfig": overrides,
+        }));
+        let settings = Provider::compile(&Value::Null).settings(&client);
+        match resolve(requested, &client, &settings) {
+            Ok(scope) => Ok(joined(&scope).unwrap_or_default()),
+            Err(error) => Err(format!("{}: {}", error.code().name(), error.says())),
+        }
+    }
+
+    #[test]
+    fn nothing_beyond_the_profile_is_granted() {
+        for (requested, expected) in [
+            (None, Ok("basic")),
+            (Some("read"), Ok("read")),
+            (Some("write read write basic"), Ok("write read basic")),
+            (Some("read x y"), Err("invalid_scope: Unknown/invalid scope(s): [x, y]")),
+            (Some("api://svc/read"), Err("invalid_scope: Unknown/invalid scope(s): [api://svc/read]")),
+            (
+                Some("am-introspect-all-tokens"),
+                Err("invalid_scope: Unknown/invalid scope(s): [am-introspect-all-tokens]"),
+            ),
+            (Some("rea\"d"), Err("invalid_scope: Unknown/invalid scope(s)")),
+            (Some("rea\\d"), Err("invalid_scope: Unknown/invalid scope(s)")),
+            (Some("réad"), Err("invalid_scope: Unknown/invalid scope(s)")),
+            (Some("read  write"), Err("invalid_scope: Unknown/invalid scope(s)")),
+            (Some(" "), Err("invalid_scope: Unknown/invalid scope(s)")),
+        ] {
+            let expected = expected.map(str::to_owned).map_err(str::to_owned);
+            assert_eq!(resolved(requested, json!({})), expected, "{requested:?}");
+        }
+    }
+
+    #[test]
+    fn audience_scopes_need_validator_and_modifier() {
+        let both = json!({ "providerOverridesEnabled": true,
+            "validateScopePluginType": "POLICY", "accessTokenModificationPluginType": "POLICY" });
+        assert_eq!(resolved(Some("api://svc/read read"), both.clone()), Ok("api://svc/read read".into()));
+        for not_one in ["api:///read", "api://svc/", "api://svc", "apis://svc/read"] {
+            assert!(resolved(Some(not_one), both.clone()).is_err(), "{not_one}");
+        }
+        for half in [
+            json!({ "providerOverridesEnabled": true, "validateScopePluginType": "POLICY" }),
+            json!({ "validateScopePluginType": "POLICY", "accessTokenModificationPluginType": "POLICY" }),
+        ] {
+            assert!(resolved(Some("api://svc/read"), half).is_err());
+        }
+        let class = json!({ "providerOverridesEnabled": true, "validateScopePluginType": "JAVA",
+            "validateScopeClass": "com.example.Validator" });
+        assert_eq!(
+            resolved(Some("read"), class),
+            Err("server_error: Error while running validate scope script".into())
+        );
+    }
+
+    #[test]
+    fn scope_is_bounded() {
+        let many = (0..300).map(|n| format!("s{n}")).collect::<Vec<_>>().join(" ");
+        assert_eq!(resolved(Some(&many), json!({})), Err("invalid_scope: The scope has at most 256 values".into()));
+        assert_eq!(
+            resolved(Some(&"x".repeat(9000)), json!({})),
+            Err("invalid_scope: The scope has at most 8192 bytes".into())
+        );
+        assert_eq!(resolved(Some(&"x".repeat(2000)), json!({})), Err("invalid_scope: Unknown/invalid scope(s)".into()));
+    }
+}

@@ -1,0 +1,125 @@
+//! Claims about a user that a script computes, for userinfo responses and ID tokens.
+//!
+//! | requirement                                                             | implemented in |
+//! |-------------------------------------------------------------------------|----------------|
+//! | the script gets the scope, and the claims that the client asks for      | [`compute`]    |
+//! | it cannot replace claims that say who, for whom, from whom and how long | `FIXED`        |
+//! | AM: `InvalidRequestException` refuses the request                       | [`compute`]    |
+
+use super::{REFUSAL, input, refused, run};
+use crate::{
+    endpoints::userinfo::{self, UserClaims},
+    error::{Code, Error, Result},
+    settings::openid::SubjectType,
+};
+use quorate_app::{scripts::NoResult, state::settings::Attributes};
+use quorate_js::Failure;
+use serde_json::{Map, Value, json};
+
+/// Contexts of scripts for this purpose.
+pub const CONTEXTS: [&str; 2] = ["OIDC_CLAIMS", "OIDC_CLAIMS_NEXT_GEN"];
+
+/// Claims that say who, for whom, from whom and how long, or on which the server relies when a token comes back.
+const FIXED: [&str; 17] = [
+    "act",
+    "at_hash",
+    "aud",
+    "authGrant",
+    "c_hash",
+    "cnf",
+    "exp",
+    "iat",
+    "iss",
+    "nonce",
+    "org.forgerock.openidconnect.ops",
+    "realm",
+    "s_hash",
+    "sid",
+    "sub",
+    "tokenName",
+    "tokenType",
+];
+
+/// Other claims of the server. Scripts may set those that are listed in [`OVERRIDES`].
+const OVERRIDABLE: [&str; 9] =
+    ["acr", "amr", "auditTrackingId", "auth_time", "azp", "jti", "may_act", "nbf", "subname"];
+
+/// Attribute of providers and clients.
+pub const OVERRIDES: &str = "overrideableOIDCClaims";
+
+/// Whether no script can set a claim, whatever the settings say.
+pub fn is_fixed(claim: &str) -> bool {
+    FIXED.contains(&claim)
+}
+
+/// Claims of the server that a script may set.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct OverridableClaims([bool; OVERRIDABLE.len()]);
+
+impl OverridableClaims {
+    /// Reads a client's override group or the provider's `coreOIDCConfig`.
+    pub fn compile(group: Attributes<'_>) -> Self {
+        let listed = group.list(OVERRIDES).unwrap_or_default();
+        Self(OVERRIDABLE.map(|claim| listed.contains(&claim)))
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(self) -> bool {
+        !self.0.contains(&true)
+    }
+
+    /// Whether `claim` is one of them.
+    pub fn contains(self, claim: &str) -> bool {
+        OVERRIDABLE.into_iter().zip(self.0).any(|entry| entry == (claim, true))
+    }
+}
+
+/// Runs the script `id`, and returns the claims that it computes.
+///
+/// # Errors
+/// `invalid_request` if the script refuses; `server_error` if it fails.
+pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Value>> {
+    let UserClaims { request, provider, client, owner, scope, requested, .. } = wanted;
+    let mut own = Map::from_iter([("sub".to_owned(), client.1.subject(provider, owner)?.into())]);
+    // The name would show whom a pairwise subject stands for.
+    if provider.subname && client.1.openid.subject_type == SubjectType::Public {
+        own.insert("subname".into(), (*owner).into());
+    }
+    let updated_at = userinfo::claims(provider, wanted.profile, scope, requested).remove(userinfo::UPDATED_AT);
+    own.extend(updated_at.map(|at| (userinfo::UPDATED_AT.to_owned(), at)));
+
+    let mut input = input(request, client.0, Some(owner));
+    let named = requested
+        .claims()
+        .map(|(name, values, essential)| json!({"name": name, "values": values, "essential": essential}));
+    let locales = request.params.get("claims_locales").unwrap_or_default();
+    input.insert("scopes".into(), scope.iter().map(|scope| &**scope).collect());
+    input.insert("claims".into(), own.clone().into());
+    input.insert("requested".into(), named.collect());
+    input.insert("locales".into(), locales.split(' ').filter(|locale| !locale.is_empty()).collect());
+    let result = run(request, *client, &CONTEXTS, id, input).await.map_err(|error| match &error {
+        NoResult::Failed(Failure::Threw { error }) if error.class == REFUSAL => {
+            Error::invalid_request(error.message.clone())
+        }
+        error => refused(error, failed()),
+    })?;
+
+    let Value::Object(mut claims) = result else { return Err(failed()) };
+    let mut ignored = Vec::new();
+    claims.retain(|name, value| {
+        let is_protected =
+            is_fixed(name) || (OVERRIDABLE.contains(&name.as_str()) && !wanted.settings.overridable.contains(name));
+        if is_protected && own.get(name) != Some(&*value) {
+            ignored.push(name.clone());
+        }
+        !is_protected && !value.is_null()
+    });
+    if !ignored.is_empty() {
+        tracing::warn!(target: "scripts", script = id, realm = %request.realm, ?ignored, "a script cannot set these");
+    }
+    Ok(claims)
+}
+
+fn failed() -> Error {
+    Error::new(Code::ServerError, "Error running OIDC claims plugin")
+}

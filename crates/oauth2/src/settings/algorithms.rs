@@ -1,0 +1,161 @@
+//! The provider's lists of algorithms for JWTs that clients get or send: for metadata, for registrations, and whenever
+//! such a JWT is made or read.
+//!
+//! A list with AM's default entries restricts nothing. Every stored provider has these lists, and they lack algorithms
+//! that clients use: EdDSA for ID tokens, PS256 for userinfo.
+
+use crate::{
+    error::{Code, Error, Result, invalid_metadata},
+    settings::provider_schema::SCHEMA,
+};
+use quorate_app::state::settings::Attributes;
+use quorate_crypto::jose::{SignatureAlgorithm, encryption::Encryption};
+use serde_json::{Map, Value};
+use std::{collections::BTreeSet, sync::LazyLock};
+
+/// Kind of JWT.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum JwtKind {
+    /// ID token.
+    IdToken,
+    /// Userinfo response.
+    UserInfo,
+    /// Introspection response (RFC 9701).
+    Introspection,
+    /// Authorization response (JARM).
+    Authorization,
+    /// Request object (RFC 9101).
+    RequestObject,
+}
+
+/// Choice that a list restricts.
+#[derive(Clone, Copy, Debug)]
+enum Header {
+    Signature,
+    Wrapping,
+    Content,
+}
+
+/// Attributes with the lists. Signatures of request objects are among [their rules](crate::authorization::request_object::Rules).
+const LISTS: [(JwtKind, Header, &str); 14] = [
+    (JwtKind::IdToken, Header::Signature, "supportedIDTokenSigningAlgorithms"),
+    (JwtKind::IdToken, Header::Wrapping, "supportedIDTokenEncryptionAlgorithms"),
+    (JwtKind::IdToken, Header::Content, "supportedIDTokenEncryptionMethods"),
+    (JwtKind::UserInfo, Header::Signature, "supportedUserInfoSigningAlgorithms"),
+    (JwtKind::UserInfo, Header::Wrapping, "supportedUserInfoEncryptionAlgorithms"),
+    (JwtKind::UserInfo, Header::Content, "supportedUserInfoEncryptionEnc"),
+    (JwtKind::Introspection, Header::Signature, "supportedTokenIntrospectionResponseSigningAlgorithms"),
+    (JwtKind::Introspection, Header::Wrapping, "supportedTokenIntrospectionResponseEncryptionAlgorithms"),
+    (JwtKind::Introspection, Header::Content, "supportedTokenIntrospectionResponseEncryptionEnc"),
+    (JwtKind::Authorization, Header::Signature, "supportedAuthorizationResponseSigningAlgorithms"),
+    (JwtKind::Authorization, Header::Wrapping, "supportedAuthorizationResponseEncryptionAlgorithms"),
+    (JwtKind::Authorization, Header::Content, "supportedAuthorizationResponseEncryptionEnc"),
+    (JwtKind::RequestObject, Header::Wrapping, "supportedRequestParameterEncryptionAlgorithms"),
+    (JwtKind::RequestObject, Header::Content, "supportedRequestParameterEncryptionEnc"),
+];
+
+/// List that an administrator has changed.
+#[derive(Clone, Debug)]
+struct Restriction {
+    kind: JwtKind,
+    header: Header,
+    attribute: &'static str,
+    allowed: BTreeSet<Box<str>>,
+}
+
+impl Restriction {
+    /// Returns the names of its members in the provider's metadata and in a client's.
+    fn members(&self) -> (String, String) {
+        let kind = match self.kind {
+            JwtKind::IdToken => "id_token",
+            JwtKind::UserInfo => "userinfo",
+            JwtKind::Introspection => "introspection",
+            JwtKind::Authorization => "authorization",
+            JwtKind::RequestObject => "request_object",
+        };
+        let (header, of_response) = match self.header {
+            Header::Signature => ("signing_alg", "signed_response_alg"),
+            Header::Wrapping => ("encryption_alg", "encrypted_response_alg"),
+            Header::Content => ("encryption_enc", "encrypted_response_enc"),
+        };
+        let of_client = if self.kind == JwtKind::RequestObject { header } else { of_response };
+        (format!("{kind}_{header}_values_supported"), format!("{kind}_{of_client}"))
+    }
+
+    fn forbids(&self, name: Option<&str>) -> bool {
+        name.is_some_and(|name| !self.allowed.contains(name))
+    }
+}
+
+/// Algorithms that a provider allows.
+#[derive(Clone, Debug)]
+pub struct AllowedAlgorithms(Vec<Restriction>);
+
+impl AllowedAlgorithms {
+    /// Compiles the provider's document.
+    pub fn compile(document: &Value) -> Self {
+        static DEFAULTS: LazyLock<Value> = LazyLock::new(|| SCHEMA.template().into());
+        let changed = LISTS.into_iter().filter_map(|(kind, header, attribute)| {
+            let group = if kind == JwtKind::IdToken { "coreOIDCConfig" } else { "advancedOIDCConfig" };
+            let list = |document| -> Option<BTreeSet<Box<str>>> {
+                Some(Attributes::group(document, group).list(attribute)?.into_iter().map(Into::into).collect())
+            };
+            let allowed = list(document).filter(|own| Some(own) != list(&DEFAULTS).as_ref())?;
+            Some(Restriction { kind, header, attribute, allowed })
+        });
+        Self(changed.collect())
+    }
+
+    /// Checks how a JWT is signed and encrypted.
+    ///
+    /// # Errors
+    /// `invalid_client`, or `invalid_request_object`, with the list that lacks an algorithm.
+    pub fn check(
+        &self,
+        kind: JwtKind,
+        signed: Option<SignatureAlgorithm>,
+        encrypted: Option<Encryption>,
+    ) -> Result<()> {
+        for list in self.0.iter().filter(|list| list.kind == kind) {
+            let used = match list.header {
+                Header::Signature => signed.map(SignatureAlgorithm::name),
+                Header::Wrapping => encrypted.map(|how| how.names()[0]),
+                Header::Content => encrypted.map(|how| how.names()[1]),
+            };
+            if list.forbids(used) {
+                let code =
+                    if kind == JwtKind::RequestObject { Code::InvalidRequestObject } else { Code::InvalidClient };
+                let (used, attribute) = (used.unwrap_or_default(), list.attribute);
+                return Err(Error::new(
+                    code,
+                    format!("The client uses {used}: choose one of the provider's {attribute}."),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the members of a registration that differ from the `former` ones.
+    ///
+    /// # Errors
+    /// `invalid_client_metadata`.
+    pub fn check_registration(&self, given: &Map<String, Value>, former: &Map<String, Value>) -> Result<()> {
+        for list in &self.0 {
+            let (_, member) = list.members();
+            let changed = given.get(&member).filter(|value| former.get(&member) != Some(value));
+            if list.forbids(changed.and_then(Value::as_str)) {
+                return Err(invalid_metadata(&member));
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes the algorithms that are not allowed from the provider's metadata.
+    pub fn restrict(&self, metadata: &mut Map<String, Value>) {
+        for list in &self.0 {
+            if let Some(Value::Array(names)) = metadata.get_mut(&list.members().0) {
+                names.retain(|name| !list.forbids(name.as_str()));
+            }
+        }
+    }
+}

@@ -1,0 +1,231 @@
+//! Settings of provider and client that concern OpenID Connect only.
+
+use super::{client::scope_names, provider::Provider};
+use crate::{
+    authorization::texts::Texts,
+    error::{Code, Error, Result},
+    oidc::logout_token::Address,
+};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_app::state::settings::Attributes;
+use quorate_crypto::secrets;
+use serde_json::Value;
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+
+/// Salt of AM's default configuration. Subjects made with it can be computed by anybody.
+const WELL_KNOWN_SALT: &str = "changeme";
+
+/// OpenID Connect settings of a provider.
+#[derive(Clone, Debug)]
+pub struct OpenIdProvider {
+    /// Authentication context classes, each with the journey that reaches it.
+    pub classes: Vec<(Box<str>, Box<str>)>,
+    /// Classes that apply if neither the request nor the client names any.
+    pub default_classes: Vec<Box<str>>,
+    /// Authentication methods (`amr`), each with the journey, type of node or module that uses it.
+    pub methods: Vec<(Box<str>, Box<str>)>,
+    /// Whether the parameter `claims` is supported.
+    pub claims_parameter: bool,
+    /// Whether ID tokens refer to the session: `sid` and `org.forgerock.openidconnect.ops`.
+    pub refers_to_session: bool,
+    /// Whether callers of `idtokeninfo` authenticate.
+    pub guards_token_info: bool,
+    /// Whether WebFinger is served.
+    pub discovery: bool,
+    /// Whether the key set repeats an RSA key for each of its algorithms.
+    pub all_key_algorithms: bool,
+    /// Address of the keys in metadata, if it is not this server's.
+    pub keys_url: Option<String>,
+    /// Claims that metadata lists beside those of the server.
+    pub claims: Vec<Arc<str>>,
+    /// Names of claims on the consent page, unless the client has its own.
+    pub claim_texts: Texts,
+    /// Attribute of users with the name that the consent page shows.
+    pub display_name: Box<str>,
+    /// Template for the URL of the login page.
+    pub login_url: Option<Box<str>>,
+    /// Attribute of users that holds saved consent.
+    pub consent_attribute: Option<Box<str>>,
+    /// Attributes of users that hold the times of the last change and of the creation. Empty unless both are named.
+    pub timestamps: Vec<Box<str>>,
+    /// Supported subject types.
+    pub subject_types: BTreeSet<SubjectType>,
+    /// Salt of pairwise subjects.
+    salt: Option<Box<str>>,
+}
+
+/// Type of a client's subjects (OpenID Connect Core §8).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SubjectType {
+    /// The same subject for all clients.
+    #[default]
+    Public,
+    /// A different one for each client or group of clients.
+    Pairwise,
+}
+
+impl SubjectType {
+    /// Name in metadata.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Public => "public",
+            Self::Pairwise => "pairwise",
+        }
+    }
+
+    fn parse(name: &str) -> Option<Self> {
+        [Self::Public, Self::Pairwise].into_iter().find(|kind| kind.name().eq_ignore_ascii_case(name))
+    }
+}
+
+/// OpenID Connect settings of a client.
+#[derive(Clone, Debug, Default)]
+pub struct OpenIdClient {
+    /// Type of its subjects.
+    pub subject_type: SubjectType,
+    /// Authentication context classes that apply if the request names none.
+    pub default_classes: Vec<Box<str>>,
+    /// Names of claims on the consent page.
+    pub claim_texts: Texts,
+    /// URIs to which a logout may lead.
+    pub logout_uris: Vec<Box<str>>,
+    /// Origin whose pages ask for changes of the session.
+    pub session_origin: Option<Box<str>>,
+    /// Address that learns of the end of sessions.
+    pub backchannel: Option<Address>,
+    /// Document that lists the redirection URIs of clients with the same subjects.
+    sector: Option<Box<str>>,
+}
+
+fn owned(list: Option<Vec<&str>>) -> Vec<Box<str>> {
+    list.unwrap_or_default().into_iter().filter(|text| !text.is_empty()).map(Into::into).collect()
+}
+
+impl OpenIdProvider {
+    /// Compiles the provider's document.
+    pub fn compile(document: &Value) -> Self {
+        let advanced = Attributes::group(document, "advancedOAuth2Config");
+        let core = Attributes::group(document, "coreOIDCConfig");
+        let openid = Attributes::group(document, "advancedOIDCConfig");
+        let types = advanced.list("supportedSubjectTypes").unwrap_or_else(|| vec!["public", "pairwise"]);
+        Self {
+            classes: openid.pairs("loaMapping"),
+            default_classes: owned(openid.list("defaultACR")),
+            methods: openid.pairs("amrMappings"),
+            claims_parameter: openid.flag("claimsParameterSupported", false),
+            refers_to_session: openid.flag("storeOpsTokens", true),
+            guards_token_info: openid.flag("idTokenInfoClientAuthenticationEnabled", true),
+            discovery: core.flag("oidcDiscoveryEndpointEnabled", false),
+            all_key_algorithms: openid.flag("includeAllKtyAlgCombinationsInJwksUri", false),
+            keys_url: openid.text("jkwsURI").map(Into::into),
+            claims: scope_names(core.list("supportedClaims")),
+            claim_texts: Texts::of_scopes(&core.list("supportedClaims").unwrap_or_default()),
+            display_name: advanced.text("displayNameAttribute").unwrap_or("cn").into(),
+            login_url: advanced.text("customLoginUrlTemplate").map(Into::into),
+            consent_attribute: Attributes::group(document, "consent").text("savedConsentAttribute").map(Into::into),
+            timestamps: {
+                let names = ["modifiedTimestampAttribute", "createdTimestampAttribute"].map(|name| advanced.text(name));
+                names.into_iter().collect::<Option<Vec<_>>>().map(|names| owned(Some(names))).unwrap_or_default()
+            },
+            subject_types: types.into_iter().filter_map(SubjectType::parse).collect(),
+            salt: advanced.text("hashSalt").map(Into::into),
+        }
+    }
+
+    /// Returns the `amr` values of a session: those whose journey, type of node or module is in `used`.
+    pub fn methods_of(&self, used: &[&str]) -> Vec<Box<str>> {
+        self.methods.iter().filter(|(_, by)| used.contains(&&**by)).map(|(method, _)| method.clone()).collect()
+    }
+}
+
+impl OpenIdClient {
+    /// Compiles the client's document.
+    pub fn compile(document: &Value) -> Self {
+        let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
+        let openid = Attributes::group(document, "coreOpenIDClientConfig");
+        Self {
+            subject_type: advanced.text("subjectType").and_then(SubjectType::parse).unwrap_or_default(),
+            default_classes: owned(openid.list("defaultAcrValues")),
+            claim_texts: Texts::of_scopes(&openid.list("claims").unwrap_or_default()),
+            logout_uris: owned(openid.list("postLogoutRedirectUri")),
+            session_origin: openid.text("clientSessionUri").and_then(origin_of).map(Into::into),
+            backchannel: openid.text("backchannel_logout_uri").map(|url| Address {
+                url: url.into(),
+                wants_session: openid.flag("backchannel_logout_session_required", false),
+            }),
+            sector: advanced.text("sectorIdentifierUri").map(Into::into),
+        }
+    }
+
+    /// Returns the subject by which the client knows `owner`, in ID tokens and userinfo.
+    ///
+    /// A pairwise subject is `BASE64(SHA-256(sector host ‖ owner ‖ salt))`, as in AM, so that subjects stay the same
+    /// when a realm moves here.
+    ///
+    /// # Errors
+    /// `server_error` if pairwise subjects are not configured completely.
+    pub fn subject<'o>(&self, provider: &Provider, redirect_uris: &[Box<str>], owner: &'o str) -> Result<Cow<'o, str>> {
+        if self.subject_type == SubjectType::Public {
+            return Ok(Cow::Borrowed(owner));
+        }
+        let openid = &provider.openid;
+        let misconfigured = |says: &'static str| {
+            tracing::warn!("no pairwise subject can be issued: {says}");
+            Error::new(Code::ServerError, says)
+        };
+        if !openid.subject_types.contains(&SubjectType::Pairwise) {
+            return Err(misconfigured("The provider does not support the client's subject type"));
+        }
+        let salt = openid.salt.as_deref().filter(|salt| *salt != WELL_KNOWN_SALT);
+        let salt = salt.ok_or_else(|| misconfigured("The provider has no salt of its own for pairwise subjects"))?;
+        let host = self.sector_host(redirect_uris);
+        let host = host.ok_or_else(|| misconfigured("The client needs a sector identifier URI"))?;
+        Ok(Cow::Owned(STANDARD.encode(secrets::sha256(format!("{host}{owner}{salt}").as_bytes()))))
+    }
+
+    /// Returns the host of the sector identifier URI, or the one that all redirection URIs have.
+    fn sector_host(&self, redirect_uris: &[Box<str>]) -> Option<String> {
+        let host = |uri: &str| reqwest::Url::parse(uri).ok()?.host_str().map(str::to_owned);
+        if let Some(sector) = &self.sector {
+            return host(sector);
+        }
+        let (first, others) = redirect_uris.split_first()?;
+        let first = host(first)?;
+        others.iter().all(|uri| host(uri).as_deref() == Some(&*first)).then_some(first)
+    }
+}
+
+/// Returns the origin of a web URL as browsers write it.
+pub fn origin_of(url: &str) -> Option<String> {
+    let url = reqwest::Url::parse(url).ok()?;
+    let origin = url.origin();
+    origin.is_tuple().then(|| origin.ascii_serialization())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn subject(client: Value, uris: &[&str], salt: &str) -> std::result::Result<String, String> {
+        let provider = Provider::compile(&json!({ "advancedOAuth2Config": { "hashSalt": salt } }));
+        let uris: Vec<Box<str>> = uris.iter().map(|uri| Box::from(*uri)).collect();
+        let client = OpenIdClient::compile(&json!({ "advancedOAuth2ClientConfig": client }));
+        let subject = client.subject(&provider, &uris, "demo").map(Cow::into_owned);
+        subject.map_err(|error| error.says().to_owned())
+    }
+
+    #[test]
+    fn pairwise_subjects_are_those_of_the_reference() {
+        let expected = Ok("cy0xNn1uB81ZVSTLL5RF13ZbFV8DArGaftZBT4o9t5g=".to_owned());
+        let pairwise = json!({ "subjectType": "Pairwise" });
+        let uris = ["https://rp.example.com/a", "https://rp.example.com:8443/b"];
+        assert_eq!(subject(pairwise.clone(), &uris, "s3cr3t-salt"), expected);
+        let sector = json!({ "subjectType": "pairwise", "sectorIdentifierUri": "https://rp.example.com/uris.json" });
+        assert_eq!(subject(sector, &["https://a.example/", "https://b.example/"], "s3cr3t-salt"), expected);
+        assert_eq!(subject(json!({}), &uris, "changeme"), Ok("demo".to_owned()));
+        for (uris, salt) in [(&uris[..], "changeme"), (&uris, ""), (&[], "x"), (&["https://a/", "https://b/"], "x")] {
+            assert!(subject(pairwise.clone(), uris, salt).is_err(), "{uris:?} {salt}");
+        }
+    }
+}

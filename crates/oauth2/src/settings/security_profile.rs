@@ -1,0 +1,169 @@
+//! FAPI 2.0, for realms and clients whose attribute `securityProfile` names a profile. It refuses what the profile
+//! forbids, whatever else is configured, and names the rule.
+//!
+//! | Security Profile | rule                                                             | implemented in               |
+//! |------------------|------------------------------------------------------------------|------------------------------|
+//! | §5.3.2.1         | clients prove themselves with a key or a certificate             | [`Profile::check_client`]    |
+//! | §5.3.2.1         | `aud` of their assertions is the issuer, as a string             | [`Profile::accepts`]         |
+//! | §5.3.2.1         | no password grant; no bearer tokens                              | [`Profile::check_token`]     |
+//! | §5.3.2.1         | codes live for a minute at most; refresh tokens are not replaced | [`Profile::limit`]           |
+//! | §5.3.2.2         | pushed requests with `code`, `redirect_uri` and S256             | [`Profile::check_request`]   |
+//! | §5.3.2.2         | responses go to https, or to an app on the same device           | [`Profile::check_request`]   |
+//! | §5.4.1           | everybody signs with PS256, ES256 or EdDSA                       | [`Profile::allows`]          |
+//!
+//! | Message Signing  | rule                                                             | implemented in               |
+//! |------------------|------------------------------------------------------------------|------------------------------|
+//! | §5.3.1           | requests are signed, for this issuer, and for an hour at most    | `request_object::Rules`      |
+//! | §5.4.1           | responses are signed                                             | [`Profile::check_request`]   |
+//! | §5.5.1           | introspection responses are signed for those who ask             | `introspect`                 |
+//!
+//! Discovery, `iss` in responses and codes bound to DPoP keys are there for everybody.
+
+use super::{
+    client::{AuthMethod, Client},
+    grant_type::GrantType,
+    provider::{Provider, TokenSettings},
+};
+use crate::{
+    authorization::{redirect, request_uri::Reference},
+    endpoints::authorize::AuthorizeRequest,
+    error::{Code, Error, Result},
+};
+use quorate_app::state::settings::Attributes;
+use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
+use quorate_raft::Span;
+
+/// Longest lifetime of a code.
+const CODE: Span = Span::from_secs(60);
+
+/// Algorithms with which everybody signs.
+const ALGORITHMS: [Algorithm; 3] = [Algorithm::PS256, Algorithm::ES256, Algorithm::EdDSA];
+
+/// Profile that a client has to follow. Only [`Profile::of`] finds out whether there is one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Profile {
+    /// FAPI-CIBA: the Security Profile, but assertions may name an endpoint as their audience (CIBA Core §7.1).
+    Backchannel,
+    /// Security Profile.
+    Security,
+    /// Message Signing. It contains the Security Profile.
+    MessageSigning,
+}
+
+fn refused(code: Code, says: &str) -> Error {
+    Error::new(code, format!("FAPI 2.0 Security Profile: {says}"))
+}
+
+impl Profile {
+    /// Values of the attribute `securityProfile`.
+    pub const NAMES: [&str; 3] = ["fapi2-security", "fapi2-message-signing", "fapi-ciba"];
+
+    /// Reads the attribute `securityProfile` of a provider or client.
+    pub fn compile(advanced: Attributes<'_>) -> Option<Self> {
+        let name = advanced.text("securityProfile")?;
+        [Self::Security, Self::MessageSigning, Self::Backchannel]
+            .into_iter()
+            .zip(Self::NAMES)
+            .find(|(_, known)| *known == name)
+            .map(|(it, _)| it)
+    }
+
+    /// Returns the profile for a client of a realm: the stricter one of both.
+    pub fn of(provider: &Provider, client: &Client) -> Option<Self> {
+        provider.security_profile.max(client.security_profile)
+    }
+
+    /// Whether JWTs may be signed in this way, by whomever.
+    pub fn allows(self, algorithm: SignatureAlgorithm) -> bool {
+        algorithm.of_key().is_some_and(|algorithm| ALGORITHMS.contains(&algorithm))
+    }
+
+    /// Checks the algorithm with which this server signs for a client.
+    ///
+    /// # Errors
+    /// `invalid_client` with the rule.
+    pub fn check_signature(self, algorithm: SignatureAlgorithm) -> Result<()> {
+        match self.allows(algorithm) {
+            true => Ok(()),
+            false => Err(refused(
+                Code::InvalidClient,
+                "clients register PS256, ES256 or EdDSA for what they get signed (5.4.1)",
+            )),
+        }
+    }
+
+    /// Checks how a client proves who it is.
+    ///
+    /// # Errors
+    /// `invalid_client` with the rule.
+    pub fn check_client(self, client: &Client) -> Result<()> {
+        let is_strong = match client.auth_method {
+            AuthMethod::PrivateKey | AuthMethod::Certificate | AuthMethod::OwnCertificate => true,
+            AuthMethod::Basic | AuthMethod::Post | AuthMethod::SecretJwt | AuthMethod::None | AuthMethod::Other => {
+                false
+            }
+        };
+        if client.public || !is_strong {
+            return Err(refused(Code::InvalidClient, "clients authenticate with a key or a certificate (5.3.2.1)"));
+        }
+        let signs = client.auth_method == AuthMethod::PrivateKey;
+        if signs && !client.assertion_algorithms.iter().any(|algorithm| self.allows(*algorithm)) {
+            return Err(refused(Code::InvalidClient, "clients sign with PS256, ES256 or EdDSA (5.4.1)"));
+        }
+        Ok(())
+    }
+
+    /// Whether an assertion that a client has signed in this way counts.
+    pub fn accepts(
+        self,
+        algorithm: SignatureAlgorithm,
+        audience: Option<&str>,
+        is_issuer: impl Fn(&str) -> bool,
+    ) -> bool {
+        self.allows(algorithm) && (self == Self::Backchannel || audience.is_some_and(is_issuer))
+    }
+
+    /// Checks an authorization request.
+    ///
+    /// # Errors
+    /// With the rule that it breaks.
+    pub fn check_request(self, asked: &AuthorizeRequest<'_>) -> Result<()> {
+        let (params, reference) = (asked.request.params, asked.request.reference);
+        let uri = asked.target.uri.to_ascii_lowercase();
+        // A name could lead elsewhere, even `localhost`.
+        let is_here = redirect::loopback(&uri).is_some_and(|(host, _)| host != "localhost");
+        let rule = match () {
+            () if !reference.is_some_and(Reference::is_pushed) => "authorization requests are pushed (5.3.2.2)",
+            () if params.get("response_type") != Some("code") => "the response type is code (5.3.2.2)",
+            () if params.get("redirect_uri").is_none() => "requests contain redirect_uri (5.3.2.2)",
+            () if uri.starts_with("http://") && !is_here => "responses go to https addresses (5.3.2.2)",
+            () if params.get("code_challenge_method") != Some("S256") => "requests contain an S256 challenge (5.3.2.2)",
+            () if self < Self::MessageSigning => return Ok(()),
+            () if !reference.is_some_and(Reference::is_signed) => "requests are signed (Message Signing 5.3.1)",
+            () if !asked.has_signed_response() => "responses are signed: response_mode is jwt (Message Signing 5.4.1)",
+            () => return Ok(()),
+        };
+        Err(refused(Code::InvalidRequest, rule))
+    }
+
+    /// Checks a token request.
+    ///
+    /// # Errors
+    /// With the rule that it breaks.
+    pub fn check_token(self, grant_type: GrantType, is_bound: bool) -> Result<()> {
+        if grant_type == GrantType::Password {
+            return Err(refused(Code::UnauthorizedClient, "there is no password grant (5.3.2.1)"));
+        }
+        if !is_bound {
+            let rule = "tokens are bound to a key or a certificate that the client proves (5.3.2.1)";
+            return Err(refused(Code::InvalidRequest, rule));
+        }
+        Ok(())
+    }
+
+    /// Limits the settings of a client to what the profile allows.
+    pub fn limit(self, settings: &mut TokenSettings) {
+        settings.code_ttl = settings.code_ttl.min(CODE);
+        settings.refresh.replaced = false;
+    }
+}

@@ -1,0 +1,17 @@
+//! Access and refresh tokens: their formats, issuance and validation.
+
+pub mod active;
+pub mod audience_claim;
+pub mod caveats;
+pub mod client_based;
+pub mod confirmation;
+pub mod details;
+pub mod dpop;
+pub mod issue;
+pub mod macaroon;
+pub mod modification;
+pub mod persistent_claims;
+pub mod proof_of_possession;
+pub mod refresh;
+pub mod token_subject;
+pub mod user_tokens;

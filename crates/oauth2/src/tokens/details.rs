@@ -1,0 +1,127 @@
+//! Data about an authorization that later ID tokens need. It is stored as JSON with the code and with refresh tokens,
+//! so that each node can issue the tokens, and without the session.
+
+use super::modification::{Content, Modification};
+use crate::{
+    authorization::authorization_details,
+    endpoints::authorize::journey,
+    error::{Error, Result},
+    exchange::{Exchanged, origin},
+    grants::basis::Basis,
+    oidc::{claims::Requested, session_reference::SessionReference},
+    settings::provider::Provider,
+};
+use quorate_app::{
+    app::AppState,
+    identity::{caller::Caller, sessions::properties::AUTH_TYPE},
+};
+use quorate_crypto::thumbprint::Thumbprint;
+use quorate_raft::{RealmPath, Stamp, grant_sets::Authorization};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::sync::Arc;
+
+/// Largest size, bytes.
+const MAX_BYTES: usize = 8 << 10;
+
+/// Details of an authorization. All members are optional: authorizations of other releases may lack them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Details {
+    /// The owner's session.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub session: Option<SessionReference>,
+    /// Session whose end ends the tokens, if the realm says so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ends_with: Option<SessionReference>,
+    /// Authentication methods: the claim `amr`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub amr: Vec<Box<str>>,
+    /// Hash of the parameter `state`: the claim `s_hash`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub s_hash: Option<String>,
+    /// Properties that the tokens have from those that were exchanged for them, and further addressees.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exchanged: Option<Box<Exchanged>>,
+    /// Exact actions that the client may take (RFC 9396).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub authorized: Vec<Value>,
+    /// Key that the client has to prove to get tokens for the code (RFC 9449 §10).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dpop_jkt: Option<Thumbprint>,
+    /// User claims requested for ID tokens.
+    #[serde(skip_serializing_if = "Requested::is_empty")]
+    pub id_token: Requested,
+    /// User claims requested for userinfo responses.
+    #[serde(skip_serializing_if = "Requested::is_empty")]
+    pub userinfo: Requested,
+    /// Basis on which the scope was granted.
+    #[serde(skip_serializing_if = "Basis::is_default")]
+    pub basis: Basis,
+}
+
+impl Details {
+    /// Creates the details of an authorization for `scope` by `owner`, who is signed in.
+    pub fn by(provider: &Provider, owner: &Caller, scope: &[Arc<str>]) -> Self {
+        let has = |name: &str| scope.iter().any(|scope| **scope == *name);
+        let session = Some(SessionReference::of(owner));
+        let property = |name: &str| owner.session.data.properties.get(name).map_or("", |value| &**value);
+        let used = property(AUTH_TYPE).split('|').chain([journey(owner)]).filter(|name| !name.is_empty());
+        Self {
+            session: session.filter(|_| has("openid")),
+            ends_with: session.filter(|_| provider.tokens_end_with_session && !has("offline_access")),
+            amr: if has("openid") { provider.openid.methods_of(&used.collect::<Vec<_>>()) } else { Vec::new() },
+            ..Self::default()
+        }
+    }
+
+    /// Whether something has ended that the tokens of this authorization depend on: a session, or a token that was
+    /// exchanged.
+    pub fn has_ended(&self, app: &AppState, realm: &RealmPath) -> bool {
+        let origins = self.exchanged.as_ref().map_or(&[][..], |exchanged| &exchanged.origins);
+        self.ends_with.is_some_and(|session| !session.is_live(app)) || !origin::are_live(origins, app, realm)
+    }
+
+    /// Reads the details of an authorization.
+    pub fn of(authorization: &Authorization) -> Self {
+        let text = authorization.details.as_deref();
+        text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
+    }
+
+    /// Returns the text to store; `None` if there are no details.
+    ///
+    /// # Errors
+    /// `invalid_request` if the request asks for more than is stored.
+    pub fn to_text(&self) -> Result<Option<Arc<str>>> {
+        if *self == Self::default() {
+            return Ok(None);
+        }
+        let text = serde_json::to_string(self).unwrap_or_default();
+        if text.len() > MAX_BYTES {
+            return Err(Error::invalid_request("Invalid parameter: claims"));
+        }
+        Ok(Some(text.into()))
+    }
+}
+
+/// Adds what access tokens need of an authorization to their content. `audience` replaces the addressees that were
+/// authorized beside the client.
+pub fn for_access_token(
+    authorization: &Authorization,
+    details: Details,
+    audience: Option<Vec<Arc<str>>>,
+    mut content: Content,
+    now: Stamp,
+) -> Content {
+    let Details { userinfo, ends_with, mut exchanged, authorized, .. } = details;
+    authorization_details::add(&mut content, authorized);
+    if let Some(audience) = audience {
+        exchanged.get_or_insert_default().audience = audience;
+    }
+    let modification = Modification { userinfo, session: ends_with, ..content.modification };
+    let content = Content { modification, ..content };
+    match exchanged {
+        Some(exchanged) => exchanged.shape(content, authorization.client.as_str(), now),
+        None => content,
+    }
+}

@@ -1,0 +1,336 @@
+//! Issues access tokens, opaque or client-based, and builds the token response.
+//!
+//! | RFC         | requirement                                        | implemented in     |
+//! |-------------|----------------------------------------------------|--------------------|
+//! | 6749 §5.1   | the response                                       | [`TokenResponse`]  |
+//! | 6749 §3.3   | `scope` contains the granted scope                 | [`TokenResponse`]  |
+//! | 6749 §10.10 | 160 random bits; the log contains only hashes (G5) | [`Grant::prepare`] |
+//! | AM          | the claims of a JWT                                | [`Grant::finish`]  |
+
+use super::{
+    audience_claim::Addressees,
+    client_based::{self, AccessClaims},
+    confirmation::Confirmation,
+    macaroon,
+    modification::{Content, Modification},
+};
+use crate::{
+    client_auth::AuthenticatedClient,
+    endpoints::token::Admission,
+    error::{Code, Error, Result, unexpected},
+    exchange::origin,
+    request::{Reads, Request},
+    scope,
+    settings::provider::{Format, Provider, TokenSettings},
+    single_use,
+};
+use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
+use quorate_crypto::{
+    keys::{Algorithm, Purpose, Ring},
+    secrets::{self, HandleKind, Minted},
+};
+use quorate_raft::{
+    Command, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
+    blacklist::Spend,
+    grant_sets::{IssueAccess, NewAccess, NewToken, Template},
+};
+use serde::Serialize;
+use serde_json::{Map, Value};
+use std::{borrow::Cow, sync::Arc};
+
+/// Resource owner of a token.
+#[derive(Clone, Debug)]
+pub enum Owner {
+    /// The client itself.
+    Client,
+    /// Another client, whose token was exchanged.
+    OtherClient(OwnerId),
+    /// A user: canonical name and fence of the user's document.
+    User(OwnerId, Seq),
+}
+
+/// Everything about a token that is known before it is stored or signed.
+pub struct Grant<'g> {
+    /// Shared application state.
+    pub app: &'g AppState,
+    /// The realm.
+    pub realm: &'g RealmPath,
+    /// Its provider.
+    pub provider: &'g Provider,
+    /// Client that gets the token.
+    pub client: &'g AuthenticatedClient,
+    /// Settings that apply to the client.
+    pub settings: &'g TokenSettings,
+    /// Resource owner.
+    pub owner: Owner,
+    /// Admission of the request, with grant type and key.
+    pub admission: Admission,
+    /// Grant id.
+    pub id: GrantId,
+    /// Scope, lifetime, and fields that differ from the usual ones.
+    pub content: Content,
+    /// Issuer at the time of the grant.
+    pub issuer: Arc<str>,
+    /// Time of the owner's login, seconds since the epoch; `None` means now.
+    pub auth_time: Option<u64>,
+    /// Authentication level of the owner's session.
+    pub auth_level: Option<i32>,
+}
+
+/// Token whose secret exists, but which is not yet stored or signed.
+pub enum Prepared {
+    /// To be stored in replicated state.
+    Opaque(Minted, NewAccess),
+    /// To be signed.
+    ClientBased(Minted, Arc<Ring>, Algorithm),
+}
+
+impl Prepared {
+    /// Returns the token data for the command that redeems an authorization code.
+    pub fn purchase(&self, ttl: Span) -> NewToken {
+        match self {
+            Self::Opaque(_, access) => NewToken::Opaque(access.clone()),
+            Self::ClientBased(jti, ..) => NewToken::ClientBased { jti: jti.hash(), ttl },
+        }
+    }
+}
+
+/// Current time for checks that are made outside the log. It never precedes log time, so a slow clock cannot make an
+/// expired token valid again.
+pub fn now(app: &AppState) -> Stamp {
+    app.views().now()
+}
+
+/// Returns when the token that `command` issues was issued and when it expires.
+///
+/// # Errors
+/// The log's refusal, or `server_error` if the cluster does not answer.
+pub async fn commit(app: &AppState, command: Command) -> Result<(Stamp, Stamp)> {
+    match app.propose(command).await? {
+        Outcome::Issued { issued, expires } => Ok((issued, expires)),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Done | Outcome::Written(_) => Err(unexpected()),
+    }
+}
+
+impl Grant<'_> {
+    /// Issues a token that needs no code and no refresh token. Returns it with the time of issue.
+    ///
+    /// # Errors
+    /// `server_error` if no token can be issued in the configured format, or as [`commit`].
+    pub async fn issue(&self, reads: Reads) -> Result<(TokenResponse, Stamp)> {
+        let prepared = self.prepare()?;
+        let (issued, expires) = self.store(&prepared, reads).await?;
+        Ok((self.finish(prepared, issued, expires)?, issued))
+    }
+
+    /// Issues a token for an assertion that counts once. One entry decides both, if the token is stored (G4).
+    ///
+    /// # Errors
+    /// If the assertion was used before, or as [`Self::issue`].
+    pub async fn issue_once(&self, request: &Request<'_>, assertion: Spend) -> Result<TokenResponse> {
+        let (prepared, Spend { hash, until }) = (self.prepare()?, assertion);
+        let (issued, expires) = match &prepared {
+            Prepared::Opaque(minted, access) if self.app.format_level() >= FormatLevel::L2 => {
+                let stored =
+                    commit(self.app, Command::IssueOnce(Spend { hash, until }, self.command(minted, access))).await?;
+                single_use::note(request.http, hash);
+                stored
+            }
+            _ if single_use::use_up(self.app, request.http, hash, until).await? => {
+                self.store(&prepared, request.reads).await?
+            }
+            _ => return Err(Error::unauthenticated(self.realm, false)),
+        };
+        self.finish(prepared, issued, expires)
+    }
+
+    fn command(&self, minted: &Minted, access: &NewAccess) -> IssueAccess {
+        IssueAccess { hint: minted.hint(), grant: self.id, access: access.clone() }
+    }
+
+    /// Stores a token that needs no code and no refresh token, if it has to be stored. Returns when it was issued, and
+    /// when it expires.
+    ///
+    /// # Errors
+    /// As [`commit`].
+    pub async fn store(&self, prepared: &Prepared, reads: Reads) -> Result<(Stamp, Stamp)> {
+        match prepared {
+            Prepared::Opaque(minted, access) => {
+                commit(self.app, Command::IssueAccess(self.command(minted, access))).await
+            }
+            // A client-based token is not stored; only its revocation would be.
+            Prepared::ClientBased(..) => {
+                if reads == Reads::ToBeConfirmed {
+                    self.app.barrier().await?;
+                }
+                let issued = now(self.app);
+                Ok((issued, issued + self.content.ttl))
+            }
+        }
+    }
+
+    /// Returns the owner's name, as in the claim `sub`.
+    pub fn owner_id(&self) -> OwnerId {
+        match &self.owner {
+            Owner::Client => OwnerId(self.client.id.0.clone()),
+            Owner::User(name, _) | Owner::OtherClient(name) => name.clone(),
+        }
+    }
+
+    fn hint(&self) -> u8 {
+        secrets::grant_set_hint(self.realm, &self.client.id, &self.owner_id())
+    }
+
+    /// Creates the secret and selects the signing key. Doing it now means that nothing can fail after the log has
+    /// decided.
+    ///
+    /// # Errors
+    /// `server_error` if no token can be issued in the configured format.
+    pub fn prepare(&self) -> Result<Prepared> {
+        match self.settings.format {
+            Format::Opaque => {
+                let minted = Minted::new(HandleKind::Access, self.hint());
+                let (audit_process, audit_counter) = self.app.next_audit();
+                let access = NewAccess {
+                    hash: minted.hash(),
+                    template: Arc::new(self.template(audit_process)),
+                    auth_time: self.auth_time.unwrap_or_else(|| now(self.app).unix_secs()),
+                    audit_counter,
+                    ttl: self.content.ttl,
+                };
+                Ok(Prepared::Opaque(minted, access))
+            }
+            Format::ClientBased(None) => Err(Error::new(Code::ServerError, "Unknown Signing Algorithm")),
+            Format::ClientBased(Some(algorithm)) => {
+                let ring = self.app.ring()?;
+                ring.signer(Purpose::ClientBasedTokens, algorithm)?;
+                Ok(Prepared::ClientBased(Minted::new(HandleKind::Jti, self.hint()), ring, algorithm))
+            }
+        }
+    }
+
+    fn template(&self, audit_process: u128) -> Template {
+        Template {
+            realm: self.realm.clone(),
+            client: self.client.id.clone(),
+            client_fence: self.client.fence,
+            owner: self.owner_id(),
+            owner_fence: match self.owner {
+                Owner::Client | Owner::OtherClient(_) => None,
+                Owner::User(_, fence) => Some(fence),
+            },
+            scope: self.content.scope.clone(),
+            grant_type: self.admission.grant_type().name().into(),
+            issuer: self.issuer.clone(),
+            audit_process,
+            extra: {
+                let auth_level = self.auth_level.filter(|level| *level != 0);
+                let cnf = self.admission.confirmation().cloned();
+                Modification { auth_level, cnf, ..self.content.modification.clone() }.to_text().into()
+            },
+        }
+    }
+
+    /// Returns the token response, valid from `issued` until `expires`.
+    ///
+    /// # Errors
+    /// `server_error` if signing fails.
+    pub fn finish(&self, prepared: Prepared, issued: Stamp, expires: Stamp) -> Result<TokenResponse> {
+        let access_token = match prepared {
+            Prepared::Opaque(minted, _) => minted.reveal(),
+            Prepared::ClientBased(jti, ring, algorithm) => {
+                let key = ring.signer(Purpose::ClientBasedTokens, algorithm)?;
+                let mut claims = self.claims(jti, issued, expires);
+                claims.session = self.content.modification.session.map(|session| session.seal(&ring)).transpose()?;
+                claims.origins = origin::seal(&ring, &self.content.modification.origins)?;
+                let issuers = RealmIssuers::new(self.app, self.realm);
+                let signed = match self.settings.has_standard_tokens {
+                    true => key.sign_as(&issuers, "at+jwt", algorithm, &claims.standard())?,
+                    false => client_based::sign(&issuers, key, algorithm, self.settings, &claims)?,
+                };
+                if self.settings.encrypted { client_based::encrypt(&ring, signed)? } else { signed }
+            }
+        };
+        Ok(TokenResponse {
+            access_token: macaroon::wrap(self.app, self.settings.macaroons.as_ref(), access_token)?,
+            refresh_token: None,
+            scope: scope::joined(&self.content.scope),
+            id_token: None,
+            issued_token_type: None,
+            token_type: Confirmation::token_type(self.admission.confirmation()),
+            expires_in: expires.secs().saturating_sub(issued.secs()),
+            more: self.content.response.clone(),
+        })
+    }
+
+    fn claims(&self, jti: Minted, issued: Stamp, expires: Stamp) -> AccessClaims<'_> {
+        let (iat, exp) = (issued.unix_secs(), expires.unix_secs());
+        let sub = match &self.owner {
+            Owner::Client => self.client.id.as_str(),
+            Owner::User(name, _) | Owner::OtherClient(name) => name.as_str(),
+        };
+        AccessClaims {
+            sub: sub.into(),
+            cts: client_based::CTS.into(),
+            auth_level: self.auth_level,
+            audit_tracking_id: client_based::audit_tracking_id(self.app.next_audit()),
+            subname: self.provider.subname.then(|| sub.into()),
+            iss: (&*self.issuer).into(),
+            token_name: client_based::ACCESS_TOKEN.into(),
+            token_type: "Bearer".into(),
+            auth_grant_id: secrets::grant_text(&self.id),
+            aud: self.content.modification.aud.clone().unwrap_or_else(|| Addressees::one(self.client.id.0.clone())),
+            issued_aud: None,
+            is_standard: self.settings.has_standard_tokens,
+            nbf: iat,
+            grant_type: self.admission.grant_type().name().into(),
+            scope: Cow::Borrowed(&self.content.scope),
+            auth_time: self.auth_time.unwrap_or(iat),
+            realm: self.realm.as_str().into(),
+            exp,
+            era: expires.era(),
+            iat,
+            expires_in: exp.saturating_sub(iat),
+            jti: jti.reveal().into(),
+            client_id: self.client.id.as_str().into(),
+            sub_fence: match self.owner {
+                Owner::Client | Owner::OtherClient(_) => None,
+                Owner::User(_, fence) => Some(fence.0),
+            },
+            policy_result: self.content.modification.policy_result,
+            session: None,
+            userinfo: self.content.modification.userinfo.clone(),
+            act: self.content.modification.act.clone(),
+            cnf: self.admission.confirmation().cloned(),
+            origins: None,
+            fields: self.content.modification.fields.clone(),
+        }
+    }
+}
+
+/// Token response (RFC 6749 §5.1).
+#[derive(Debug, Serialize)]
+pub struct TokenResponse {
+    /// The token.
+    pub access_token: String,
+    /// Refresh token, if the client gets one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refresh_token: Option<String>,
+    /// Granted scope, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
+    /// ID token (OpenID Connect Core §3.1.3.3).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id_token: Option<String>,
+    /// Kind of token that was asked for in an exchange (RFC 8693 §2.2.1).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issued_token_type: Option<&'static str>,
+    /// `Bearer`, `DPoP`, or `N_A` for what is no access token.
+    pub token_type: &'static str,
+    /// Lifetime, seconds.
+    pub expires_in: u64,
+    /// Members that a script has added.
+    #[serde(flatten)]
+    pub more: Map<String, Value>,
+}

@@ -1,0 +1,109 @@
+//! Access and refresh tokens as macaroons.
+//!
+//! The macaroon's root key is the usual token, opaque or client-based, and its identifier is that token encrypted for the
+//! cluster. So the holder never sees a token without the caveats, and expiry and revocation work as for any other.
+
+use super::{caveats::Caveats, issue::now};
+use crate::error::{Error, Result};
+use actix_web::HttpRequest;
+use quorate_app::{app::AppState, state::settings::Attributes};
+use quorate_crypto::{
+    keys::sealing,
+    macaroon::{Macaroon, MacaroonFormat, VerifiedCaveat},
+};
+use std::{borrow::Cow, fmt};
+
+/// Label of the key that encrypts identifiers.
+const LABEL: &str = "tokens in macaroons";
+
+/// Header with discharges. It may be repeated, and may be a list.
+const DISCHARGE: &str = "x-discharge-macaroon";
+
+/// Maximum number of discharges that are read from a request.
+const MAX_DISCHARGES: usize = 8;
+
+/// Form of the macaroons that a client gets.
+#[derive(Clone)]
+pub struct MacaroonTemplate {
+    format: MacaroonFormat,
+    /// Caveats of the refresh token for which they are issued.
+    caveats: Vec<VerifiedCaveat>,
+}
+
+impl fmt::Debug for MacaroonTemplate {
+    /// Omits the caveats, because they may contain keys.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("MacaroonTemplate").field("format", &self.format).finish_non_exhaustive()
+    }
+}
+
+impl MacaroonTemplate {
+    /// Reads the provider's groups; `None` if it issues no macaroons.
+    pub fn compile(core: Attributes<'_>, advanced: Attributes<'_>) -> Option<Self> {
+        let format = match advanced.text("macaroonTokenFormat") {
+            Some("V1") => MacaroonFormat::V1,
+            _ => MacaroonFormat::V2,
+        };
+        core.flag("macaroonTokensEnabled", false).then_some(Self { format, caveats: Vec::new() })
+    }
+}
+
+/// Returns a token as the client gets it: in a macaroon, if there is a template.
+///
+/// # Errors
+/// `server_error` if this node has no usable keys; `invalid_request` if the macaroon would be too large.
+pub fn wrap(app: &AppState, template: Option<&MacaroonTemplate>, token: String) -> Result<String> {
+    let Some(MacaroonTemplate { format, caveats }) = template else { return Ok(token) };
+    let identifier = sealing::seal(&app.ring()?, LABEL, token.as_bytes())?;
+    let mut macaroon = Macaroon::new(*format, token.as_bytes(), identifier.as_bytes());
+    caveats.iter().for_each(|caveat| macaroon.add(caveat.clone()));
+    macaroon
+        .encode()
+        .ok_or_else(|| Error::invalid_request("The macaroon would be too large: use fewer claims or caveats."))
+}
+
+/// Token that a request presents, taken out of its macaroon if it is in one.
+pub struct Unwrapped<'t> {
+    /// The opaque or client-based token.
+    pub token: Cow<'t, str>,
+    /// Restrictions by the macaroon and its discharges.
+    pub caveats: Caveats,
+    /// Template for tokens that inherit the macaroon's caveats; `None` if there are none.
+    pub heirs: Option<MacaroonTemplate>,
+}
+
+/// Returns the token and the caveats of a macaroon that this cluster has issued.
+fn verified(app: &AppState, macaroon: &Macaroon) -> Result<Option<(String, Vec<VerifiedCaveat>)>> {
+    let token = sealing::open(&app.ring()?, LABEL, &String::from_utf8_lossy(&macaroon.identifier));
+    let token = token.and_then(|token| String::from_utf8(token).ok());
+    let caveats = token.as_ref().and_then(|token| macaroon.verify(token.as_bytes()));
+    Ok(token.zip(caveats))
+}
+
+/// Reads a token of any form. Returns `None` for a macaroon that is forged, has expired by a caveat, lacks a discharge, or
+/// has a caveat that cannot be enforced.
+///
+/// # Errors
+/// `server_error` if this node has no usable keys.
+pub fn unwrap<'t>(app: &AppState, http: &HttpRequest, text: &'t str) -> Result<Option<Unwrapped<'t>>> {
+    let Some(macaroon) = Macaroon::parse(text) else {
+        return Ok(Some(Unwrapped { token: text.into(), caveats: Caveats::default(), heirs: None }));
+    };
+    let Some((token, own)) = verified(app, &macaroon)? else { return Ok(None) };
+    let sent = http.headers().get_all(DISCHARGE).filter_map(|value| value.to_str().ok());
+    let sent = sent.flat_map(|list| list.split(',')).take(MAX_DISCHARGES);
+    let conditions = macaroon.conditions(own.clone(), sent.filter_map(|text| Macaroon::parse(text.trim())).collect());
+    let caveats = conditions.and_then(|conditions| Caveats::parse(&conditions));
+    let heirs = (!own.is_empty()).then_some(MacaroonTemplate { format: macaroon.format, caveats: own });
+    let caveats = caveats.filter(|caveats| caveats.exp.is_none_or(|exp| exp > now(app).unix_secs()));
+    Ok(caveats.map(|caveats| Unwrapped { token: token.into(), caveats, heirs }))
+}
+
+/// Returns the token that the revocation of `text` ends. Caveats do not matter for that.
+///
+/// # Errors
+/// `server_error` if this node has no usable keys.
+pub fn to_revoke<'t>(app: &AppState, text: &'t str) -> Result<Cow<'t, str>> {
+    let inner = Macaroon::parse(text).map(|macaroon| verified(app, &macaroon)).transpose()?.flatten();
+    Ok(inner.map_or(text.into(), |(token, _)| token.into()))
+}

@@ -1,0 +1,57 @@
+//! `persistentClaims`: fields that a script gave the first access token of a grant stay in those that a refresh issues,
+//! unless the script sets them again. They travel in the refresh token, so they need no room in the log, which refuses
+//! a token that was changed.
+
+use crate::{
+    authorization::authorization_details,
+    error::{Code, Error, Result},
+    exchange::may_act,
+    scripts::access_token::is_protected,
+};
+use quorate_app::state::settings::Attributes;
+use quorate_crypto::refresh::RefreshToken;
+use serde_json::{Map, Value};
+
+/// Largest size of the claims as JSON, bytes.
+const MAX_BYTES: usize = 2048;
+
+/// Names of the claims that outlast a refresh.
+#[derive(Clone, Debug)]
+pub struct PersistentClaims(Vec<String>);
+
+impl PersistentClaims {
+    /// Reads the provider's advanced group. Permissions are decided for each token anew.
+    pub fn compile(advanced: Attributes<'_>) -> Self {
+        let is_custom =
+            |name: &&str| !is_protected(name) && ![may_act::CLAIM, authorization_details::NAME].contains(name);
+        let names = advanced.list("persistentClaims").unwrap_or_default();
+        Self(names.into_iter().filter(is_custom).map(Into::into).collect())
+    }
+
+    fn among(&self, fields: &Map<String, Value>) -> Map<String, Value> {
+        self.0.iter().filter_map(|name| Some((name.clone(), fields.get(name)?.clone()))).collect()
+    }
+
+    /// Adds the persistent ones among the `fields` of an access token to a new refresh token.
+    ///
+    /// # Errors
+    /// `server_error` if they are too large.
+    pub fn save(&self, fields: &Map<String, Value>, token: RefreshToken) -> Result<RefreshToken> {
+        let claims = self.among(fields);
+        if claims.is_empty() {
+            return Ok(token);
+        }
+        let text = Value::Object(claims).to_string();
+        if text.len() > MAX_BYTES {
+            let says = format!("The provider's persistentClaims have more than {MAX_BYTES} bytes: list fewer of them");
+            return Err(Error::new(Code::ServerError, says));
+        }
+        Ok(token.with_claims(text.as_bytes()))
+    }
+
+    /// Returns the claims in a refresh token that the provider still lists.
+    pub fn read(&self, token: &RefreshToken) -> Map<String, Value> {
+        let text = token.claims().filter(|text| text.len() <= MAX_BYTES);
+        self.among(&text.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
+    }
+}

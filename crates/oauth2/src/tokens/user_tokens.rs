@@ -1,0 +1,256 @@
+//! Tokens of grants in which a user authorized the client: code, refresh token, password, device.
+//!
+//! | source             | requirement                                               | implemented in          |
+//! |--------------------|-----------------------------------------------------------|-------------------------|
+//! | G3                 | client and user are still the ones that the grant is from | [`owner`]               |
+//! | RFC 6749 §3.3      | nothing that would be rejected today                      | `reassess`              |
+//! | AM                 | policies decide on audience scopes for each token anew    | [`UserTokens::prepare`] |
+//! | RFC 8707 §2.2      | the services that the client names                        | [`resources::of_token`] |
+//! | OIDC Core §3.1.3.3 | an ID token if `openid` was authorized                    | [`UserTokens::finish`]  |
+//! | RFC 6749 §5.1      | a refresh token, if the client gets one                   | [`refresh::offer`]      |
+
+use super::{
+    details::{self, Details},
+    issue::{self, Grant, Owner, Prepared, TokenResponse},
+    modification::Draft,
+    refresh,
+    token_subject::TokenSubject,
+};
+use crate::{
+    authorization::{authorization_details, resources},
+    endpoints::token::TokenRequest,
+    error::Result,
+    grants::reassessment::reassess,
+    oidc::{
+        id_token::{self, IdToken},
+        signer::Signer,
+    },
+    settings::grant_type::GrantType,
+};
+use quorate_app::{
+    identity::caller,
+    state::{inheritance::Standing, principal::user_key, views::Entry},
+};
+use quorate_crypto::{refresh::RefreshToken, secrets::grant_set_hint};
+use quorate_raft::{
+    Command, Span, Stamp, TokenHash,
+    grant_sets::{Authorization, NewToken, StartGrant},
+};
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+/// Returns the document of the user who authorized the client.
+///
+/// # Errors
+/// The reason why the authorization is no longer valid, for audit and log.
+pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::result::Result<Arc<Entry>, &'static str> {
+    if authorization.client_fence != asked.client.fence {
+        return Err("the client was changed after the user authorized it");
+    }
+    let app = asked.http.app;
+    let views = app.views();
+    if Details::of(authorization).has_ended(app, &authorization.realm) {
+        return Err("the user has signed out, and the tokens of the realm end with the session");
+    }
+    let key = user_key(views, &authorization.realm, authorization.owner.as_str());
+    let expected = Standing { active: true, fence: authorization.owner_fence };
+    let user = views.entry(&key).filter(|user| caller::standing(views, &key, user) == expected);
+    user.ok_or("the user who authorized the client is gone, inactive or has a new password")
+}
+
+/// Tokens whose secrets exist, but which are not yet stored or signed.
+pub struct UserTokens<'t> {
+    asked: &'t TokenRequest<'t>,
+    /// The authorization as the log stores it.
+    stored: Arc<Authorization>,
+    /// The part of it that is still allowed.
+    authorization: Arc<Authorization>,
+    grant: Grant<'t>,
+    prepared: Prepared,
+    /// Key of the ID token, and claims that scripts may have computed.
+    id_token: Option<(Signer, Map<String, Value>)>,
+    /// `auth_req_id`, if the tokens are pushed to the client.
+    pushed_for: Option<&'t str>,
+}
+
+impl<'t> UserTokens<'t> {
+    /// Prepares tokens for `scope`, which is the authorized scope or a part of it. Nothing can fail after the log has
+    /// decided, except signing.
+    ///
+    /// # Errors
+    /// `server_error` if tokens cannot be issued in the configured form; `invalid_grant` or `invalid_scope` if none of
+    /// the scope is allowed any more.
+    pub async fn prepare(
+        asked: &'t TokenRequest<'t>,
+        stored: Arc<Authorization>,
+        user: Arc<Entry>,
+        scope: Vec<Arc<str>>,
+    ) -> Result<Self> {
+        let TokenRequest { http: request, client, provider, settings, .. } = asked;
+        let profile = (client.id.as_str(), &*client.client);
+        let grant_type = asked.grant_type();
+        let (authorization, scope) = match grant_type {
+            // This request has decided on the scope.
+            GrantType::Password | GrantType::JwtBearer | GrantType::Saml2Bearer | GrantType::TokenExchange => {
+                (stored.clone(), scope)
+            }
+            _ => Box::pin(reassess(asked, &stored, scope)).await?,
+        };
+        let id_token = match scope.iter().any(|scope| **scope == *"openid") {
+            true => {
+                let signer =
+                    Box::pin(Signer::of_id_tokens(request.app, &request.realm, provider, &client.client)).await?;
+                let draft = id_token::Draft {
+                    request,
+                    provider,
+                    client: profile,
+                    settings,
+                    authorization: &authorization,
+                    profile: user.json(),
+                    is_all_it_gets: false,
+                };
+                Some((signer, Box::pin(draft.claims()).await?))
+            }
+            false => None,
+        };
+        let mut details = Details::of(&authorization);
+        let draft = Draft {
+            request,
+            client: profile,
+            settings,
+            subject: TokenSubject::of(&authorization, &details.basis),
+            grant_type,
+            grant: authorization.grant,
+            scope,
+            auth_time: Some(authorization.auth_time),
+            auth_level: authorization.auth_level,
+        };
+        let audience = match grant_type {
+            // The exchange has already named them.
+            GrantType::TokenExchange => None,
+            _ => Some(resources::of_token(asked, details.exchanged.as_deref())?),
+        };
+        let wanted = authorization_details::narrow(request.params, provider, &client.client, &details.authorized)?;
+        details.authorized = wanted;
+        let content = draft.modify().await?;
+        let content = details::for_access_token(&authorization, details, audience, content, issue::now(request.app));
+        let grant = Grant {
+            app: request.app,
+            realm: &request.realm,
+            provider,
+            client,
+            settings,
+            owner: Owner::User(authorization.owner.clone(), authorization.owner_fence),
+            admission: asked.admission(),
+            id: authorization.grant,
+            content,
+            issuer: authorization.issuer.clone(),
+            auth_time: Some(authorization.auth_time),
+            auth_level: Some(authorization.auth_level),
+        };
+        let prepared = grant.prepare()?;
+        Ok(Self { asked, stored, authorization, grant, prepared, id_token, pushed_for: None })
+    }
+
+    /// Binds tokens that are pushed to the client to their request, and to each other (CIBA Core §10.3.1).
+    #[must_use]
+    pub fn pushed_for(self, auth_req_id: Option<&'t str>) -> Self {
+        Self { pushed_for: auth_req_id, ..self }
+    }
+
+    /// Returns the first refresh token of the grant in the shard `hint`, if the client gets one.
+    ///
+    /// # Errors
+    /// `server_error` if the persistent claims are too large.
+    pub fn refresh_token(&self, hint: u8) -> Result<Option<RefreshToken>> {
+        let (persistent, fields) = (&self.asked.provider.persistent_claims, &self.grant.content.modification.fields);
+        refresh::offer(self.asked, hint).map(|token| persistent.save(fields, token)).transpose()
+    }
+
+    /// Adds the persistent claims of a refresh token that the access token lacks.
+    ///
+    /// # Errors
+    /// As [`Self::prepare`].
+    pub fn add_claims_of(&mut self, token: &RefreshToken) -> Result<()> {
+        let mut claims = self.asked.provider.persistent_claims.read(token);
+        if !claims.is_empty() {
+            claims.append(&mut self.grant.content.modification.fields);
+            self.grant.content.modification.fields = claims;
+            self.prepared = self.grant.prepare()?;
+        }
+        Ok(())
+    }
+
+    /// Returns the access token as the log stores it.
+    pub fn purchase(&self) -> NewToken {
+        self.prepared.purchase(self.grant.content.ttl)
+    }
+
+    /// Issues an access token that needs neither code nor refresh token.
+    ///
+    /// # Errors
+    /// As [`issue::commit`] and [`Self::finish`].
+    pub async fn issue(self) -> Result<TokenResponse> {
+        let issued = self.grant.store(&self.prepared, self.asked.http.reads).await?;
+        self.finish(issued, None, None)
+    }
+
+    /// Issues the first tokens of a grant that began without a code. `once` is the hash of what the client has presented:
+    /// for `memory`, nobody gets tokens for it again.
+    ///
+    /// # Errors
+    /// As [`issue::commit`] and [`Self::finish`].
+    pub async fn start(self, once: TokenHash, memory: Span) -> Result<TokenResponse> {
+        let (asked, authorization) = (self.asked, &self.stored);
+        let (app, settings) = (asked.http.app, &asked.settings);
+        let hint = grant_set_hint(&authorization.realm, &authorization.client, &authorization.owner);
+        let refresh_token = self.refresh_token(hint)?;
+        let command = StartGrant {
+            hint,
+            once,
+            memory,
+            authorization: authorization.clone(),
+            purchase: self.purchase(),
+            refresh: refresh_token.as_ref().map(|token| refresh::stored(token, settings)),
+        };
+        let issued = issue::commit(app, Command::StartGrant(command)).await?;
+        let refresh_token = refresh_token.map(|token| refresh::text(app, settings, token)).transpose()?;
+        self.finish(issued, None, refresh_token)
+    }
+
+    /// Returns the token response, after the log has issued the access token. `code` is the code that was redeemed.
+    ///
+    /// # Errors
+    /// `server_error` if signing fails.
+    pub fn finish(
+        self,
+        (issued, expires): (Stamp, Stamp),
+        code: Option<&str>,
+        refresh_token: Option<String>,
+    ) -> Result<TokenResponse> {
+        let Self { asked, authorization, grant, prepared, id_token, pushed_for, .. } = self;
+        let mut response = grant.finish(prepared, issued, expires)?;
+        response.refresh_token = refresh_token;
+        if let Some((signer, mut claims)) = id_token {
+            if let Some(id) = pushed_for {
+                claims.insert("urn:openid:params:jwt:claim:auth_req_id".into(), id.into());
+                let hash = response.refresh_token.as_deref().map(|token| signer.half_hash(token));
+                claims.extend(hash.map(|hash| ("urn:openid:params:jwt:claim:rt_hash".into(), hash.into())));
+            }
+            let id_token = IdToken {
+                app: asked.http.app,
+                realm: &asked.http.realm,
+                provider: &asked.provider,
+                client: &asked.client,
+                settings: &asked.settings,
+                authorization: &authorization,
+                claims,
+                code,
+                access_token: &response.access_token,
+                issued,
+            };
+            response.id_token = Some(id_token.sign(&signer)?);
+        }
+        Ok(response)
+    }
+}

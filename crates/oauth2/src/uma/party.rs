@@ -1,0 +1,124 @@
+//! The requesting party: how a client proves for whom it asks, and the tokens that it gets for that user.
+//!
+//! | claims gathering | proof                                                                     |
+//! |------------------|---------------------------------------------------------------------------|
+//! | off              | `claim_token`: an ID token that this realm has issued to the same client  |
+//! | on               | claims in the ticket, or `pct`: a persisted claims token                  |
+
+use super::{settings::UmaSettings, ticket::Ticket};
+use crate::{
+    authorization::pkce,
+    endpoints::token::TokenRequest,
+    error::{Code, Error, Result},
+    exchange::{Exchanged, TokenType, presented::Presented},
+    oidc::session_reference::SessionReference,
+    settings::provider::{Format, TokenSettings},
+    tokens::{
+        active,
+        issue::{Grant, Owner, TokenResponse, now},
+        modification::{Content, Modification},
+        proof_of_possession,
+    },
+};
+use quorate_crypto::secrets;
+use quorate_raft::{OwnerId, Seq, Span};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+/// Value of `claim_token_format` for ID tokens.
+pub const ID_TOKEN: &str = "http://openid.net/specs/openid-connect-core-1_0.html#IDToken";
+
+/// Field that marks a stored token as a persisted claims token.
+pub const PCT: &str = "pct";
+
+/// User for whom a client asks.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct RequestingParty {
+    /// Name.
+    pub name: OwnerId,
+    /// Fence of the user's document.
+    pub fence: Seq,
+    /// Session whose end ends the tokens, if the realm says so.
+    pub session: Option<SessionReference>,
+    /// Tokens that were exchanged for the ID token, if any. The RPT ends with them (G3).
+    #[serde(skip)]
+    pub exchanged: Option<Exchanged>,
+}
+
+impl RequestingParty {
+    /// Returns the party of a token request; `None` without a valid proof.
+    pub(super) fn of(asked: &TokenRequest<'_>, settings: &UmaSettings, ticket: &Ticket) -> Result<Option<Self>> {
+        let (request, client) = (asked.http, (asked.client.id.as_str(), asked.client.fence));
+        if let Some(gathered) = &ticket.gathered {
+            if gathered.challenge != request.params.get("code_verifier").map(pkce::verifier) {
+                return Err(Error::of(Code::InvalidGrant));
+            }
+            let Self { name, fence, session, .. } = &gathered.party;
+            let stands = gathered.until > request.app.views().now()
+                && active::principals_stand(request.app, &request.realm, client, Some((name.as_str(), *fence)))
+                && session.is_none_or(|session| session.is_live(request.app));
+            return Ok(stands.then(|| gathered.party.clone()));
+        }
+        let proof = if settings.gathers_claims { persisted(asked)? } else { pushed(asked)? };
+        Ok(proof.filter(|proof| proof.aud.has(client.0)).and_then(Self::proved_by))
+    }
+
+    fn proved_by(proof: Presented) -> Option<Self> {
+        let is_exchanged = proof.exchanges() > 1 || proof.act.is_some();
+        let exchanged = if is_exchanged { Some(Exchanged::of(&proof, None)?) } else { None };
+        match proof.owner {
+            Owner::User(name, fence) => Some(Self { name, fence, session: proof.session, exchanged }),
+            Owner::Client | Owner::OtherClient(_) => None,
+        }
+    }
+
+    /// Issues an RPT or a PCT. Both are stored like access tokens of the party, and so end in the same ways. They are
+    /// never client-based: a resource server that read one by itself would miss a withdrawal.
+    pub(super) async fn issue(
+        &self,
+        asked: &TokenRequest<'_>,
+        ttl: Span,
+        (field, value): (&str, Value),
+    ) -> Result<TokenResponse> {
+        let TokenRequest { http: request, client, provider, .. } = asked;
+        let fields = Map::from_iter([(field.to_owned(), value)]);
+        let modification = Modification { fields, session: self.session, ..Modification::default() };
+        let content = Content { modification, ttl, ..Content::default() };
+        let content = self.exchanged.clone().unwrap_or_default().shape(content, client.id.as_str(), now(request.app));
+        let macaroons = asked.settings.macaroons.clone().filter(|_| field != PCT);
+        let grant = Grant {
+            app: request.app,
+            realm: &request.realm,
+            provider,
+            client,
+            settings: &TokenSettings { format: Format::Opaque, macaroons, ..asked.settings.clone() },
+            owner: Owner::User(self.name.clone(), self.fence),
+            admission: asked.admission(),
+            id: secrets::new_grant_id(client.fence),
+            content,
+            issuer: request.issuer().into(),
+            auth_time: None,
+            auth_level: None,
+        };
+        Ok(grant.issue(request.reads).await?.0)
+    }
+}
+
+fn pushed(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
+    let params = asked.http.params;
+    match (params.get("claim_token"), params.get("claim_token_format")) {
+        (Some(token), Some(ID_TOKEN)) => Ok(Presented::read(asked.http, TokenType::Id, token)?.ok()),
+        _ => Ok(None),
+    }
+}
+
+fn persisted(asked: &TokenRequest<'_>) -> Result<Option<Presented>> {
+    let request = asked.http;
+    let Some(text) = request.params.get("pct") else { return Ok(None) };
+    let Some((token, _)) = active::find_of_uma(request.app, request.http, text)? else { return Ok(None) };
+    let is_held = token
+        .confirmation()
+        .is_none_or(|key| proof_of_possession::proves(request.app, &request.realm, request.http, &key));
+    let is_valid = is_held && token.modification().fields.contains_key(PCT);
+    Ok(Presented::of_access_token(request, &token).ok().filter(|_| is_valid))
+}

@@ -1,0 +1,44 @@
+//! Protection API tokens (FedAuthz §1.3): access tokens with which a resource server acts for one owner.
+
+use super::resource::ProtectedResource;
+use crate::{
+    client_auth,
+    error::{Code, Error, Result},
+    request::Request,
+    tokens::proof_of_possession,
+};
+use quorate_app::state::principal::user_key;
+
+/// Scope of such tokens.
+pub const SCOPE: &str = "uma_protection";
+
+/// Resource server and owner, as a valid protection API token names them.
+pub struct Pat {
+    /// Client id of the resource server.
+    pub server: String,
+    /// Id of the owner's document.
+    pub owner: String,
+}
+
+impl Pat {
+    /// Checks the token of a request.
+    ///
+    /// # Errors
+    /// See RFC 6750 §3.1.
+    pub async fn of(request: &Request<'_>) -> Result<Self> {
+        let (app, realm) = (request.app, &request.realm);
+        let token = proof_of_possession::authorized(request, SCOPE).await?;
+        let facts = token.facts();
+        let serves =
+            client_auth::find(app, realm, facts.client).is_some_and(|(client, _)| client.scope(SCOPE).is_some());
+        if !facts.is_user || !serves {
+            return Err(Error::bearer(Code::InvalidToken, realm));
+        }
+        Ok(Self { server: facts.client.to_owned(), owner: user_key(app.views(), realm, facts.owner).id.to_string() })
+    }
+
+    /// Whether this server has registered the resource for this owner.
+    pub fn covers(&self, resource: &ProtectedResource) -> bool {
+        resource.server == self.server && resource.owner == self.owner
+    }
+}

@@ -1,0 +1,227 @@
+//! Documents of UMA, all of the kind `Settings`.
+//!
+//! | id                                 | content                                                                   |
+//! |------------------------------------|---------------------------------------------------------------------------|
+//! | `uma/resource/{id}`                | a [`ProtectedResource`]                                                   |
+//! | `uma/{relation}/{name}/{id}`       | none: an index entry, written with the resource                           |
+//! | `uma/registrations/{name}`         | none: its revision orders an owner's registrations, for quota and names   |
+//! | `uma/labels/{name}`                | labels of a user                                                          |
+//!
+//! `{name}` is a hash of a user's or client's id. Documents about a user reference the user, so the log refuses to delete
+//! a user whom a resource still names, and a later user of that name inherits nothing.
+
+use super::resource::ProtectedResource;
+use quorate_app::{
+    app::{AppState, WriteError, delete, put},
+    state::{consensus::Unavailable, views::Entry},
+};
+use quorate_crypto::secrets::sha256;
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Write};
+use serde::Serialize;
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// Relation of a user or client to a resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Relation {
+    /// The user owns it.
+    Owner,
+    /// The user is among its [parties](ProtectedResource::parties).
+    Party,
+    /// The user has an open request for it.
+    Requester,
+    /// The client has registered it.
+    Server,
+}
+
+impl Relation {
+    fn folder(self, name: &str) -> String {
+        let relation = match self {
+            Self::Owner => "owner",
+            Self::Party => "party",
+            Self::Requester => "requester",
+            Self::Server => "server",
+        };
+        format!("uma/{relation}/{}/", hashed(name))
+    }
+}
+
+fn hashed(name: &str) -> String {
+    format!("{:032x}", sha256(name.as_bytes()).first_chunk().copied().map_or(0, u128::from_be_bytes))
+}
+
+/// Returns a number that changes with `content`: AM's revisions of UMA objects are integers.
+pub fn fingerprint(content: &impl Serialize) -> i64 {
+    sha256(&serde_json::to_vec(content).unwrap_or_default()).first_chunk().copied().map_or(0, i64::from_be_bytes)
+}
+
+/// Returns the size of `content` as JSON, in bytes.
+pub fn size(content: &impl Serialize) -> usize {
+    serde_json::to_vec(content).map_or(usize::MAX, |json| json.len())
+}
+
+/// Returns the condition that a document is still as it was read.
+pub fn as_read(entry: Option<&Entry>) -> Precondition {
+    entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision))
+}
+
+/// Parses a resource without caching it: there are many, and each is rarely read.
+fn parsed(entry: &Entry) -> Option<ProtectedResource> {
+    serde_json::from_slice(&entry.document.body).ok()
+}
+
+fn relations(resource: Option<&ProtectedResource>) -> BTreeSet<(Relation, &String)> {
+    let Some(resource) = resource else { return BTreeSet::new() };
+    let mut all = BTreeSet::from([(Relation::Owner, &resource.owner), (Relation::Server, &resource.server)]);
+    all.extend(resource.parties().filter(|user| **user != resource.owner).map(|user| (Relation::Party, user)));
+    all.extend(resource.requests.iter().map(|request| (Relation::Requester, &request.party)));
+    all
+}
+
+/// Resources of a realm. Pass the read barrier first.
+#[derive(Clone, Copy)]
+pub struct UmaStore<'s> {
+    /// Shared application state.
+    pub app: &'s AppState,
+    /// The realm.
+    pub realm: &'s RealmPath,
+}
+
+impl<'s> UmaStore<'s> {
+    /// Returns the resources of `realm`.
+    pub const fn of(app: &'s AppState, realm: &'s RealmPath) -> Self {
+        Self { app, realm }
+    }
+
+    /// Returns the current time in epoch milliseconds.
+    pub fn now(self) -> u64 {
+        self.app.views().now().unix_millis()
+    }
+
+    fn key(self, id: &str) -> DocumentKey {
+        DocumentKey::new(self.realm, Kind::Settings, id)
+    }
+
+    fn resource_key(self, id: &str) -> DocumentKey {
+        self.key(&format!("uma/resource/{id}"))
+    }
+
+    /// Returns the key of the document that orders the registrations of `owner`.
+    pub fn registrations_key(self, owner: &str) -> DocumentKey {
+        self.key(&format!("uma/registrations/{}", hashed(owner)))
+    }
+
+    /// Returns the key of a user's labels.
+    pub fn labels_key(self, user: &str) -> DocumentKey {
+        self.key(&format!("uma/labels/{}", hashed(user)))
+    }
+
+    /// Returns the references of a document about a user.
+    pub fn about(self, user: &str) -> Vec<DocumentKey> {
+        vec![DocumentKey::new(self.realm, Kind::User, user)]
+    }
+
+    /// Returns a resource.
+    pub fn find(self, id: &str) -> Option<ProtectedResource> {
+        parsed(&*self.app.views().entry(&self.resource_key(id))?)
+    }
+
+    /// Returns the ids of the resources to which a user or client has this relation.
+    pub fn ids(self, relation: Relation, name: &str) -> Vec<String> {
+        let (rows, folder) = (self.app.rows(self.realm, Kind::Settings), relation.folder(name));
+        rows.since(&folder).map_while(|row| row.id.strip_prefix(&folder).map(str::to_owned)).collect()
+    }
+
+    /// Returns the resources to which a user or client has this relation.
+    pub fn related(self, relation: Relation, name: &str) -> impl Iterator<Item = ProtectedResource> + use<'s> {
+        self.ids(relation, name).into_iter().filter_map(move |id| self.find(&id))
+    }
+
+    /// Writes documents. Returns false if another write came first.
+    ///
+    /// # Errors
+    /// Without a decision.
+    pub async fn commit(self, writes: Vec<Write>) -> Result<bool, Unavailable> {
+        match self.app.write(writes).await {
+            Ok(_) => Ok(true),
+            Err(WriteError::Refused(Refusal::Stale { .. } | Refusal::Exists(_) | Refusal::Missing(_))) => Ok(false),
+            // Among these is a user who was just deleted: the repeated request gets the right answer.
+            Err(WriteError::Refused(_)) => Err(Unavailable::Overloaded),
+            Err(WriteError::Unavailable(unavailable)) => Err(unavailable),
+        }
+    }
+
+    /// Changes a resource; `None` if it does not exist. `make` runs again if another write comes first.
+    ///
+    /// # Errors
+    /// Those of `make`; without a decision.
+    pub async fn change<T, E: From<Unavailable>>(
+        self,
+        id: &str,
+        mut make: impl FnMut(&mut ProtectedResource) -> Result<T, E>,
+    ) -> Result<Option<T>, E> {
+        self.write(id, None, |resource| resource.as_mut().map(&mut make).transpose()).await
+    }
+
+    /// Creates, changes or deletes a resource. With an `owner`, no other such write for that owner comes between `make`
+    /// and this one.
+    ///
+    /// # Errors
+    /// Those of `make`; without a decision.
+    pub async fn write<T, E: From<Unavailable>>(
+        self,
+        id: &str,
+        owner: Option<&str>,
+        mut make: impl FnMut(&mut Option<ProtectedResource>) -> Result<T, E>,
+    ) -> Result<T, E> {
+        let mut retries = self.app.retries(&(self.realm, owner.unwrap_or(id)));
+        loop {
+            retries.next().await?;
+            let turn = owner.map(|owner| self.turn(owner));
+            let entry = self.app.views().entry(&self.resource_key(id));
+            let former = entry.as_deref().and_then(parsed);
+            let mut next = former.clone();
+            let made = make(&mut next)?;
+            if next == former {
+                return Ok(made);
+            }
+            let mut writes = self.writes(id, as_read(entry.as_deref()), former.as_ref(), next);
+            writes.extend(turn);
+            if self.commit(writes).await? {
+                return Ok(made);
+            }
+        }
+    }
+
+    /// Returns the write that orders an owner's registrations. Its revision is read from the rows, as the index is,
+    /// because single documents are published sooner.
+    fn turn(self, owner: &str) -> Write {
+        let (key, rows) = (self.registrations_key(owner), self.app.rows(self.realm, Kind::Settings));
+        let row = rows.since(&key.id).next().filter(|row| row.id == key.id);
+        put(key, as_read(row.map(|row| &*row.entry)), &json!({}), self.about(owner), false)
+    }
+
+    /// Returns the writes of a resource and its index entries.
+    fn writes(
+        self,
+        id: &str,
+        when: Precondition,
+        former: Option<&ProtectedResource>,
+        next: Option<ProtectedResource>,
+    ) -> Vec<Write> {
+        let next = next.map(|next| ProtectedResource { serial: next.serial + 1, ..next });
+        let mut writes = vec![match &next {
+            Some(next) => put(self.resource_key(id), when, &json!(next), Vec::new(), false),
+            None => delete(self.resource_key(id), when),
+        }];
+        let (before, after) = (relations(former), relations(next.as_ref()));
+        let key = |relation: Relation, name: &str| self.key(&(relation.folder(name) + id));
+        writes
+            .extend(before.difference(&after).map(|&(relation, name)| delete(key(relation, name), Precondition::Any)));
+        writes.extend(after.difference(&before).map(|&(relation, name)| {
+            let references = if relation == Relation::Server { Vec::new() } else { self.about(name) };
+            put(key(relation, name), Precondition::Any, &json!({}), references, false)
+        }));
+        writes
+    }
+}

@@ -1,0 +1,120 @@
+//! Lists of agents of all types, and the disabled type `OAuth2Thing`.
+
+use super::{TYPES, members::OfType};
+use quorate_app::state::{privileges::Endpoint, views::Views};
+use quorate_crest::{
+    ActionDescription, Call, Create, Description, Error, Item, Items, Listing, Match, Object, Query, Resource,
+    Returned, Shape, Totals, pointer::Names, scan::aside,
+};
+use quorate_raft::RealmPath;
+use serde_json::json;
+use std::sync::Arc;
+
+/// Agents of all types.
+pub struct AllAgents;
+
+/// `OAuth2Thing`: every request fails with 501.
+pub struct Things;
+
+/// Returns the agents of a realm, grouped by type.
+fn all(views: &Arc<Views>, realm: &RealmPath) -> Items {
+    let mut all = Items::default();
+    for agent_type in TYPES {
+        let rows = views.rows(realm, agent_type.kind);
+        let rows = rows.iter().filter(|row| agent_type.lists(row)).cloned().collect();
+        let views = views.clone();
+        all.append(Items::stored(rows, move |row| agent_type.plain_of(&views, row)));
+    }
+    all
+}
+
+impl Resource for AllAgents {
+    fn shape(&self) -> Shape {
+        Shape::List
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape())
+            .titled("Agents", "Agents of all types")
+            .action(ActionDescription::new("getAllTypes", "All types of agents"))
+            .action(ActionDescription::new("getCreatableTypes", "Types of which agents can be created"))
+            .action(ActionDescription::new("nextdescendents", "All agents of all types"))
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Agents
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let views = call.app.views().clone();
+        if !query.sort.is_empty() {
+            let (query, realm) = (query.clone(), call.realm.clone());
+            return aside(move || query.answer(all(&views, &realm), Names::Exact, Totals::Unpaged)).await?;
+        }
+        let mut found: Option<Listing> = None;
+        for agent_type in TYPES {
+            let of_type = OfType { agent_type, views: views.clone() };
+            let listing = query.search(call.app.rows(call.realm, agent_type.kind), of_type, Totals::Unpaged).await?;
+            match &mut found {
+                None => found = Some(listing),
+                Some(found) => {
+                    found.items.append(listing.items);
+                    found.total += listing.total.max(0);
+                }
+            }
+        }
+        found.ok_or_else(Error::unsupported)
+    }
+
+    async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+        match name {
+            "getAllTypes" | "getCreatableTypes" => {
+                let types = TYPES.map(|t| json!({"_id": t.id, "name": t.listed, "collection": true}));
+                Ok(json!({"result": types}).into())
+            }
+            "nextdescendents" => {
+                let (views, realm) = (call.app.views().clone(), call.realm.clone());
+                Ok(Returned::Items(aside(move || all(&views, &realm)).await?))
+            }
+            _ => Err(Error::unsupported_action(name)),
+        }
+    }
+}
+
+fn disabled() -> Error {
+    Error::new(501, "OAuth 2.0 for Things is not enabled")
+}
+
+impl Resource for Things {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Agents
+    }
+
+    async fn create(&self, _: &Call<'_>, _: Create<'_>) -> Result<Item, Error> {
+        Err(disabled())
+    }
+
+    async fn read(&self, _: &Call<'_>, _: &str) -> Result<Item, Error> {
+        Err(disabled())
+    }
+
+    async fn update(&self, _: &Call<'_>, _: &str, _: &Object, _: &Match) -> Result<Item, Error> {
+        Err(disabled())
+    }
+
+    async fn delete(&self, _: &Call<'_>, _: &str, _: &Match) -> Result<Item, Error> {
+        Err(disabled())
+    }
+
+    async fn query(&self, _: &Call<'_>, _: &Query) -> Result<Listing, Error> {
+        Err(disabled())
+    }
+
+    async fn action(&self, _: &Call<'_>, _: Option<&str>, _: &str, _: &Object) -> Result<Returned, Error> {
+        Err(disabled())
+    }
+}

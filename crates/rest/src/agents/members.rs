@@ -1,0 +1,394 @@
+//! Resource for the agents of one type.
+
+use super::{AgentType, EXISTS, REGISTRATION, fits, secret, tag};
+use crate::identity::{self, NotCreated, is_taken};
+use quorate_app::{
+    app::{WriteError, delete, put},
+    identity::{
+        agents::{TYPE, marker_key},
+        names::Named,
+    },
+    state::{
+        inheritance::{self, INHERITED},
+        principal::is_name,
+        privileges::Endpoint,
+        views::{Entry, Row, Views},
+    },
+};
+use quorate_crest::{
+    Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
+    scan::Rows,
+    schema::{InheritingContent, Place, Read, Schema},
+};
+use quorate_oauth2::uma::removal;
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal, Write, documents::Change};
+use serde_json::{Map, Value, json};
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+
+/// Agents of one type.
+pub struct Agents(pub &'static AgentType);
+
+/// Searchable view of the agents of one type. Attributes can have defaults or inherited values, so a filter computes
+/// the value of each member that it tests, and no others.
+#[derive(Clone)]
+pub struct OfType {
+    pub agent_type: &'static AgentType,
+    pub views: Arc<Views>,
+}
+
+impl Rows for OfType {
+    fn is_id(&self, _: &str) -> bool {
+        false // only `_id` is the id
+    }
+
+    fn has(&self, row: &Row) -> bool {
+        self.agent_type.lists(row)
+    }
+
+    fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
+        if member == "_id" {
+            return Some(Cow::Owned((&*row.id).into()));
+        }
+        self.agent_type.member_of(&self.views, row, member).map(Cow::Owned)
+    }
+
+    fn item(&self, row: &Row) -> Item {
+        self.agent_type.plain_of(&self.views, row)
+    }
+}
+
+/// Stored agent with its group.
+struct Stored {
+    key: DocumentKey,
+    entry: Arc<Entry>,
+    group: Option<Arc<Entry>>,
+}
+
+impl Stored {
+    fn tag(&self) -> String {
+        tag(&self.entry.document.body, self.group.as_ref().map(|group| &*group.document.body))
+    }
+
+    fn group(&self) -> Option<&Value> {
+        self.group.as_deref().map(Entry::json)
+    }
+
+    /// Returns the group from which the agent inherits its status, if it does.
+    fn status_from(&self) -> Option<&DocumentKey> {
+        inheritance::group_key(&self.entry.document).filter(|_| inheritance::inherits_status(self.entry.json()))
+    }
+}
+
+/// Additions to a new agent that come from the server, not from the content.
+#[derive(Default)]
+pub struct ServerAdditions {
+    /// Record of the client's registration.
+    pub registration: Option<Value>,
+    /// Writes of other documents, which succeed or fail together with the agent's.
+    pub writes: Vec<Write>,
+}
+
+/// New state of an agent.
+struct Next {
+    body: Value,
+    group: Option<(DocumentKey, Arc<Entry>)>,
+    secret: Option<String>,
+}
+
+impl Next {
+    fn group(&self) -> Option<&Value> {
+        self.group.as_ref().map(|(_, entry)| entry.json())
+    }
+
+    fn references(&self) -> Vec<DocumentKey> {
+        self.group.iter().map(|(key, _)| key.clone()).collect()
+    }
+
+    fn status_from(&self) -> Option<&DocumentKey> {
+        self.group.as_ref().map(|(key, _)| key).filter(|_| inheritance::inherits_status(&self.body))
+    }
+
+    /// Adds the hidden members: those of the secret, and the record of the registration. Also returns whether the agent
+    /// loses what it had.
+    async fn with_hidden(
+        mut self,
+        call: &Call<'_>,
+        before: &Value,
+        registration: Option<Value>,
+    ) -> Result<(Self, bool), Error> {
+        let whole = inheritance::merged(&self.body, self.group());
+        let (hidden, ends) = secret::written(call, self.secret.as_deref(), &whole, before).await?;
+        if let Some(body) = self.body.as_object_mut() {
+            body.extend(hidden);
+            body.extend(registration.map(|registration| (REGISTRATION.to_owned(), registration)));
+        }
+        Ok((self, ends))
+    }
+
+    /// Formats the agent for a single GET.
+    fn item(&self, agent_type: &AgentType, id: &str) -> Item {
+        let group = self.group.as_ref().map(|(_, entry)| &*entry.document.body);
+        agent_type.wrapped(id, tag(self.body.to_string().as_bytes(), group), &self.body, self.group())
+    }
+}
+
+/// Returns the attributes of a section; an empty name means the top level.
+fn section_mut<'o>(body: &'o mut Object, section: &str) -> Option<&'o mut Object> {
+    if section.is_empty() { Some(body) } else { body.get_mut(section).and_then(Value::as_object_mut) }
+}
+
+fn value(body: &Value, (section, name): Place) -> Option<&Value> {
+    let group = if section.is_empty() { Some(body) } else { body.get(section) };
+    group?.get(name)
+}
+
+/// Whether the client omits an attribute's value, so that the server chooses it.
+fn says_no_value(given: Option<&Value>) -> bool {
+    match given {
+        None => true,
+        Some(given) => given.get("inherited").and_then(Value::as_bool) == Some(true) && given.get("value").is_none(),
+    }
+}
+
+impl Agents {
+    fn find(&self, call: &Call<'_>, id: &str) -> Result<Stored, Error> {
+        let entry = self.0.find(call.app.views(), call.realm, id).ok_or_else(Error::not_found)?;
+        let group = inheritance::group(call.app.views(), &entry);
+        Ok(Stored { key: DocumentKey::new(call.realm, self.0.kind, id), entry, group })
+    }
+
+    /// Computes the new state of the agent from `content`.
+    fn next(&self, call: &Call<'_>, content: &Object, former: Option<&Stored>) -> Result<Next, Error> {
+        let InheritingContent { own: Read { mut stored, secret }, mut inherited } = self.0.schema.read_heir(content)?;
+        self.0.check(call, content, &stored)?;
+        // A unique attribute cannot be inherited.
+        inherited.retain(|(_, name)| self.0.unique.is_none_or(|unique| unique.name != *name));
+        let place = self.0.group_place();
+        let name =
+            place.and_then(|(section, name)| section_mut(&mut stored, section)?.get(name)?.as_str().map(str::to_owned));
+        let group = match name {
+            Some(name) => {
+                let key = self.0.group_key(call.realm, &name);
+                let entry = call.app.views().entry(&key).ok_or_else(|| Error::invalid_value("Group"))?;
+                inherit(&mut stored, &inherited);
+                Some((key, entry))
+            }
+            None => {
+                if let Some(former) = former {
+                    self.keep(&mut stored, content, former);
+                }
+                None
+            }
+        };
+        if self.0.kind == quorate_raft::Kind::Agent {
+            stored.insert(TYPE.to_owned(), self.0.id.into());
+        }
+        Ok(Next { body: Value::Object(stored), group, secret })
+    }
+
+    /// Keeps values that the agent inherited from its former group as its own, unless the client sends others.
+    fn keep(&self, stored: &mut Object, content: &Object, former: &Stored) {
+        let body = former.entry.json();
+        let had: BTreeSet<(&str, &str)> = inheritance::inherited(body).collect();
+        let whole = inheritance::merged(body, former.group());
+        let kept = |place: &Place| had.contains(place) && says_no_value(Schema::given(content, *place));
+        for place in self.0.schema.heritable().filter(kept) {
+            let (section, name) = place;
+            match (section_mut(stored, section), value(&whole, place)) {
+                (Some(own), Some(value)) => drop(own.insert(name.to_owned(), value.clone())),
+                (Some(own), None) => drop(own.remove(name)),
+                (None, _) => {}
+            }
+        }
+    }
+
+    /// Creates an agent, together with what the server adds.
+    ///
+    /// # Errors
+    /// As [`Resource::create`].
+    pub async fn create_with(
+        &self,
+        call: &Call<'_>,
+        create: Create<'_>,
+        beside: ServerAdditions,
+    ) -> Result<Item, Error> {
+        let id = create.id.or_else(|| create.content.get("_id").and_then(Value::as_str));
+        let id = id.filter(|id| is_name(id)).ok_or_else(|| Error::invalid_value("Name"))?;
+        // Check this before hashing the secret, which is slow: a PUT of an existing agent comes here before it becomes
+        // an update.
+        if self.find(call, id).is_ok() {
+            return Err(create.taken(call, EXISTS));
+        }
+        identity::new_name(id, "Name")?;
+        // Always 409, because an update would fail too.
+        let in_use = || Error::new(409, format!("The name {id} is in use in this realm"));
+        let wanted = Named::Agent(self.0.kind);
+        if is_taken(call, id, wanted) || call.app.document(call.realm, self.0.kind, id).is_some() {
+            return Err(in_use());
+        }
+        let next = self.next(call, create.content, None)?;
+        let (next, _) = next.with_hidden(call, &Value::Null, beside.registration).await?;
+        let key = DocumentKey::new(call.realm, self.0.kind, id);
+        // The deletion of a former client of this name may have been interrupted.
+        removal::of_server(call.app, &key).await?;
+        let mut writes = vec![put(key, Precondition::Absent, &next.body, next.references(), false)];
+        writes.extend(self.markers(call, id, None, Some(&next.body)));
+        writes.extend(beside.writes);
+        if let Err(error) = identity::create_all(call, writes, id, wanted).await {
+            return Err(match error {
+                NotCreated::Taken => in_use(),
+                NotCreated::Other(error) => create.refused(call, self.refused(error)?, EXISTS),
+            });
+        }
+        Ok(next.item(self.0, id))
+    }
+
+    /// Replaces the content of an agent, and the record of its registration if there is a new one.
+    ///
+    /// # Errors
+    /// As [`Resource::update`].
+    pub async fn update_with(
+        &self,
+        call: &Call<'_>,
+        id: &str,
+        content: &Object,
+        when: &Match,
+        registration: Option<Value>,
+    ) -> Result<Item, Error> {
+        let former = self.find(call, id)?;
+        fits(when, id, &former.tag())?;
+        let next = self.next(call, content, Some(&former))?;
+        let registration = registration.or_else(|| former.entry.json().get(REGISTRATION).cloned());
+        let (next, renewed) = next.with_hidden(call, former.entry.json(), registration).await?;
+        let was_active = inheritance::is_active(former.entry.json(), former.group());
+        let turned = was_active != inheritance::is_active(&next.body, next.group());
+        // The group's fence no longer applies. Move the agent's own fence, or tokens invalidated by the group's would
+        // become valid again.
+        let left = former.status_from().is_some_and(|group| Some(group) != next.status_from());
+        let when = Precondition::Revision(former.entry.document.revision);
+        let mut writes = vec![put(former.key.clone(), when, &next.body, next.references(), renewed || turned || left)];
+        // The new state was computed from this revision of the group, so the write requires it.
+        writes.extend(next.group.as_ref().map(|(key, group)| Write {
+            key: key.clone(),
+            when: Precondition::Revision(group.document.revision),
+            change: Change::Keep,
+        }));
+        writes.extend(self.markers(call, id, Some(former.entry.json()), Some(&next.body)));
+        if let Err(error) = call.write_all(writes).await {
+            return Err(self.refused(error)?.into());
+        }
+        removal::of_server(call.app, &former.key).await?;
+        Ok(next.item(self.0, id))
+    }
+
+    /// Returns the writes that reserve the value of the unique attribute for one agent.
+    fn markers(&self, call: &Call<'_>, id: &str, former: Option<&Value>, next: Option<&Value>) -> Vec<Write> {
+        let Some(unique) = self.0.unique else {
+            return Vec::new();
+        };
+        let of = |body: Option<&Value>| body.and_then(|body| Some(body.get(unique.name)?.as_str()?.to_owned()));
+        let (former, next) = (of(former), of(next));
+        if former == next {
+            return Vec::new();
+        }
+        let key = |value: String| marker_key(call.realm, self.0.id, &value);
+        let gone = former.map(|value| delete(key(value), Precondition::Present));
+        let new = next.map(|value| put(key(value), Precondition::Absent, &json!({"agent": id}), Vec::new(), false));
+        gone.into_iter().chain(new).collect()
+    }
+
+    /// Converts a refusal to this resource's error text, if it has one.
+    fn refused(&self, error: WriteError) -> Result<WriteError, Error> {
+        match (&error, self.0.unique) {
+            (WriteError::Refused(Refusal::Exists(key)), Some(unique)) if !is_name(&key.id) => {
+                Err(Error::invalid_value(unique.label))
+            }
+            (WriteError::Refused(Refusal::Dangling(key) | Refusal::Missing(key)), _)
+                if key.kind == quorate_raft::Kind::AgentGroup =>
+            {
+                Err(Error::invalid_value("Group"))
+            }
+            _ => Ok(error),
+        }
+    }
+}
+
+/// Records the inherited attributes and removes their own values.
+fn inherit(stored: &mut Object, inherited: &[Place]) {
+    let mut names: Map<String, Value> = Map::new();
+    for (section, name) in inherited {
+        if let Some(own) = section_mut(stored, section) {
+            own.remove(*name);
+        }
+        if let Some(names) = names.entry(*section).or_insert_with(|| json!([])).as_array_mut() {
+            names.push((*name).into());
+        }
+    }
+    if !names.is_empty() {
+        stored.insert(INHERITED.to_owned(), Value::Object(names));
+    }
+}
+
+impl Resource for Agents {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(DocumentKey::new(realm, self.0.kind, id))
+    }
+
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape())
+            .titled(
+                self.0.name,
+                "Values are plain or `{\"inherited\": false, \"value\": …}`, and wrapped when one is read alone",
+            )
+            .written(self.0.schema.json_schema())
+            .configuration()
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Agents
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        self.create_with(call, create, ServerAdditions::default()).await
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        let stored = self.find(call, id)?;
+        Ok(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
+    }
+
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
+        self.update_with(call, id, content, when, None).await
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let stored = self.find(call, id)?;
+        fits(when, id, &stored.tag())?;
+        let revision = Precondition::Revision(stored.entry.document.revision);
+        let mut writes = vec![delete(stored.key.clone(), revision)];
+        writes.extend(self.markers(call, id, Some(stored.entry.json()), None));
+        call.write_all(writes).await?;
+        removal::of_server(call.app, &stored.key).await?;
+        Ok(self.0.wrapped(id, stored.tag(), stored.entry.json(), stored.group()))
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let of_type = OfType { agent_type: self.0, views: call.app.views().clone() };
+        query.search(call.app.rows(call.realm, self.0.kind), of_type, Totals::Exact).await
+    }
+
+    async fn action(&self, _: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+        match (id, name) {
+            (None, "template") => Ok(Value::Object(self.0.schema.template()).into()),
+            (None, "schema") => Ok(self.0.schema.explained(super::effects::always_without_effect).into()),
+            (None, "getType") => Ok(self.0.marker().into()),
+            // An agent has no subresources.
+            (Some(_), "nextdescendents") => Ok(json!({"result": []}).into()),
+            _ => Err(Error::unsupported_action(name)),
+        }
+    }
+}

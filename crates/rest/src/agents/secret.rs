@@ -1,0 +1,72 @@
+//! Hidden members of an agent's document that hold its secret.
+//!
+//! | member      | content                                                                 |
+//! |-------------|-------------------------------------------------------------------------|
+//! | `_verifier` | the hash, as PHC string (G5)                                            |
+//! | `_sealed`   | the secret itself, encrypted, if the agent uses it as a key             |
+//! | `_former`   | the secret before the last change, while it still counts                |
+
+use crate::warnings;
+use quorate_app::identity::agent_secret::{SEALED, VERIFIER};
+use quorate_crest::{Call, Error, Object};
+use quorate_oauth2::client_auth::client_secret::{self, FORMER, FormerSecret, Secrets};
+use quorate_raft::Span;
+use serde_json::{Value, json};
+
+/// Returns the hidden members after a write of `document`, whose secret is `sent` unless it stays as it was `before`. Also
+/// returns whether the write ends what the former secret has bought: it does unless that secret goes on counting.
+///
+/// # Errors
+/// If `sent` is a hash, or if too many secrets wait to be hashed.
+pub async fn written(
+    call: &Call<'_>,
+    sent: Option<&str>,
+    document: &Value,
+    before: &Value,
+) -> Result<(Object, bool), Error> {
+    let (passwords, now) = (call.app.passwords(), call.app.views().now());
+    let Secrets { current: former, former: replaced } = Secrets::compile(before);
+    let is_same = match (&former, sent) {
+        (_, None) => true,
+        (None, Some(_)) => false,
+        (Some(former), Some(sent)) => {
+            let verifier = Some(&*former.verifier);
+            passwords.is_set_already(verifier, sent).await? || passwords.verify(verifier, sent).await?
+        }
+    };
+    let verifier = match (&former, sent) {
+        (_, Some(sent)) if !is_same => passwords.hash(sent).await?,
+        (Some(former), _) => former.verifier.to_string(),
+        (None, _) => return Ok((Object::new(), false)),
+    };
+    if let Some(algorithm) = sent.and_then(|sent| client_secret::too_short_for(document, sent)) {
+        let says =
+            format!("userpassword is too short to be a key of {algorithm}: make it as long as the algorithm's hash");
+        warnings::warn(call.request, says);
+    }
+    let mut members = Object::new();
+    if client_secret::is_key(document) {
+        let kept = former.as_ref().and_then(|former| former.sealed.as_deref()).filter(|_| is_same);
+        match (kept, sent) {
+            (Some(kept), _) => drop(members.insert(SEALED.into(), kept.into())),
+            (None, Some(sent)) => {
+                let sealed = quorate_app::identity::agent_secret::seal(call.app.keys(), &verifier, sent).map_err(|_| Error::plain(500))?;
+                members.insert(SEALED.into(), sealed.into());
+            }
+            (None, None) => warnings::warn(
+                call.request,
+                "the client signs or decrypts with its secret, of which only the hash is stored: set userpassword again".into(),
+            ),
+        }
+    }
+    members.insert(VERIFIER.into(), verifier.into());
+    let lifetime = client_secret::lifetime_of_former(document);
+    let counts = match former.filter(|_| !is_same) {
+        Some(secret) => Some(FormerSecret { secret, until: now + lifetime }),
+        None => replaced,
+    };
+    let counts = counts.filter(|former| lifetime != Span::from_secs(0) && now < former.until);
+    let ends = !is_same && counts.is_none();
+    members.extend(counts.map(|former| (FORMER.to_owned(), json!(former))));
+    Ok((members, ends))
+}

@@ -1,0 +1,78 @@
+//! `realm-config/agents/OAuth2Client/{client}/tokens`: GET counts the stored tokens of a client, DELETE ends all that it
+//! holds. AM has no such API.
+//!
+//! Client-based access tokens are not stored, so they are not counted. They end, too: DELETE moves the client's fence (G3).
+
+use super::OAUTH2_CLIENT;
+use quorate_app::{
+    app::{AppState, WriteError, put},
+    state::{consensus::Unavailable, privileges::Endpoint},
+};
+use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape};
+use quorate_oauth2::tokens::active::{is_authorized, principals_stand};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
+use serde_json::Value;
+
+/// Tokens of the client with this id.
+pub struct ClientTokens(pub String);
+
+/// Counts the tokens of a client. Scans all tokens, so it must not run on a worker.
+fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
+    let (views, now) = (app.views(), app.views().log_time());
+    let (mut access, mut refresh) = (0_u64, 0_u64);
+    for token in views.access.iter() {
+        let of = &token.template;
+        if of.client.as_str() == client && of.realm == *realm && token.expires > now {
+            let owner = of.owner_fence.map(|fence| (of.owner.as_str(), fence));
+            access += u64::from(principals_stand(app, realm, (client, of.client_fence), owner));
+        }
+    }
+    for (_, token) in views.refresh.pin().iter() {
+        let of = &token.authorization;
+        if of.client.as_str() == client && of.realm == *realm && token.expires.is_none_or(|end| end > now) {
+            refresh += u64::from(is_authorized(app, of));
+        }
+    }
+    Object::from_iter([
+        ("accessTokens".to_owned(), Value::from(access)),
+        ("refreshTokens".to_owned(), Value::from(refresh)),
+    ])
+}
+
+impl Resource for ClientTokens {
+    fn shape(&self) -> Shape {
+        Shape::Singleton
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Agents
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(Shape::Singleton)
+            .titled("Tokens of a client", "Counts its stored tokens; deleting ends all its tokens and codes")
+            .can([Operation::Read, Operation::Delete])
+    }
+
+    async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
+        OAUTH2_CLIENT.find(call.app.views(), call.realm, &self.0).ok_or_else(Error::not_found)?;
+        let (app, realm, client) = (call.app.clone(), call.realm.clone(), self.0.clone());
+        let counted = actix_web::web::block(move || count(&app, &realm, &client)).await;
+        Ok(Item::new(self.0.as_str(), None, counted.map_err(|_| Error::from(Unavailable::Overloaded))?))
+    }
+
+    async fn delete(&self, call: &Call<'_>, _: &str, _: &Match) -> Result<Item, Error> {
+        let key = DocumentKey::new(call.realm, Kind::OAuth2Client, &self.0);
+        let mut retries = call.app.retries(&key);
+        loop {
+            retries.next().await?;
+            let entry = OAUTH2_CLIENT.find(call.app.views(), call.realm, &self.0).ok_or_else(Error::not_found)?;
+            let when = Precondition::Revision(entry.document.revision);
+            match call.write(put(key.clone(), when, entry.json(), entry.document.references.clone(), true)).await {
+                Ok(_) => return Ok(Item::new(self.0.as_str(), None, Object::new())),
+                Err(WriteError::Refused(Refusal::Stale { .. })) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+}

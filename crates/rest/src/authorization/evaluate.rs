@@ -1,0 +1,260 @@
+//! `policies?_action=evaluate` and `evaluateTree`, and the actions `explain` and `whatif`, which AM does not have.
+//!
+//! | behaviour                                               | code         |
+//! |---------------------------------------------------------|--------------|
+//! | parse the request                                       | [`Evaluate`] |
+//! | use the subject in the request, else the caller         | `who`        |
+//! | build the rows of the response; apply `_fields` to them | `rows`       |
+//! | 404 for an unknown policy set                           | `policy_set` |
+//! | 500 in strict mode                                      | [`Question`] |
+//! | `explain`: decisions with reasons                       | [`explain`]  |
+//! | `whatif`: decisions by policies in the body             | [`whatif`]   |
+//! | decide on a state not older than a given revision       | [`at_least`] |
+
+use super::{now, policies, policy_sets, questions, resource_types};
+use quorate_app::{
+    app::rules::TooMany,
+    audit::Purpose,
+    decisions::{DecisionSubject, Question},
+    identity::origin,
+};
+use quorate_crest::{Call, Error, Fields, Item, Object, Returned, revision::at_least};
+use quorate_oauth2::uma::{policies as shares, store::UmaStore};
+use quorate_policy::{
+    self as policy, PolicySetIndex,
+    circumstances::Environment,
+    evaluate::{Evaluate, EvaluateTree, Presented},
+    explain::Explanation,
+    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet, ResourceType},
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Maximum number of policies in a `whatif` request.
+const MAX_POLICIES: usize = 1000;
+
+pub(super) fn invalid(what: &str) -> Error {
+    Error::bad_request(format!("Invalid value {what}"))
+}
+
+/// Limits the rate of `explain` and `whatif` requests per caller.
+pub(super) fn count_dry_run(call: &Call<'_>) -> Result<(), Error> {
+    let caller = call.signed_in()?;
+    let counted = call.app.rules().dry_runs.count(&caller.session.data.universal_id);
+    counted.map_err(|TooMany { wait }| {
+        Error::too_many_requests(u32::try_from(wait.as_secs_f64().ceil() as u64).unwrap_or(u32::MAX))
+    })
+}
+
+/// Returns the policy set that decides.
+fn policy_set(call: &Call<'_>, name: &str) -> Result<Arc<PolicySetIndex>, Error> {
+    let unknown = || policy::Error::PolicySetUnknown { realm: call.realm.to_string() }.into();
+    call.app.policy_set(call.realm, name).ok_or_else(unknown)
+}
+
+/// Returns the subject in the request, else the caller. For the caller, the address is the client's, unless
+/// `environment.requestIp` gives another.
+fn who(call: &Call<'_>, presented: Presented) -> Result<DecisionSubject, Error> {
+    match presented {
+        Presented::Caller => {
+            let address = origin::address(call.app, call.request);
+            Ok(DecisionSubject::session(call.app, call.signed_in()?, address))
+        }
+        Presented::Principals { sso_token, claims } => {
+            DecisionSubject::presented(call.app, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
+        }
+    }
+}
+
+/// Builds the rows of the response with the fields that the caller selected.
+fn rows<R: Serialize>(call: &Call<'_>, rows: impl Iterator<Item = R>) -> Returned {
+    if *call.fields == Fields::All {
+        return call.text(&rows.collect::<Vec<_>>());
+    }
+    let shown = |row: R| {
+        let content = super::object(json!(row));
+        Value::Object(call.fields.apply(Item { id: String::new(), revision: None, content }).content)
+    };
+    Returned::Json(rows.map(shown).collect())
+}
+
+/// Parsed request with everything that a [`Question`] refers to.
+struct ParsedQuestion<'q> {
+    call: &'q Call<'q>,
+    name: String,
+    set: Arc<PolicySetIndex>,
+    who: DecisionSubject,
+    environment: Environment,
+}
+
+impl<'q> ParsedQuestion<'q> {
+    /// Creates a request that a stored policy set decides, or the shares of UMA resources.
+    fn stored(
+        call: &'q Call<'q>,
+        name: String,
+        resources: &[String],
+        presented: Presented,
+        environment: Environment,
+    ) -> Result<Self, Error> {
+        let set = match shares::set_for(UmaStore::of(call.app, call.realm), &name, resources, &environment)? {
+            Some(shares) => Arc::new(shares),
+            None => policy_set(call, &name)?,
+        };
+        Ok(Self { call, set, who: who(call, presented)?, name, environment })
+    }
+
+    fn question(&self, purpose: Purpose) -> Question<'_> {
+        let Self { call, name, set, who, environment } = self;
+        Question { app: call.app, http: call.request, realm: call.realm, name, set, who, environment, purpose }
+    }
+}
+
+/// `evaluate`
+///
+/// # Errors
+/// 400 for an invalid request, 404 for an unknown policy set, 500 in strict mode, 503 if no decision is possible now.
+pub async fn evaluate(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
+    at_least(call.app, call.request).await?;
+    let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
+    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment)?;
+    let with_ttl = call.version.0 > 1;
+    let decisions = asked.question(Purpose::Evaluate).decide(&resources).await?;
+    Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
+}
+
+/// `evaluateTree`
+///
+/// # Errors
+/// Same as [`evaluate`].
+pub async fn evaluate_tree(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
+    at_least(call.app, call.request).await?;
+    let body = EvaluateTree::of(content)?;
+    let EvaluateTree { resource, application, subject, environment } = body;
+    let asked = ParsedQuestion::stored(call, application, &[], subject, environment)?;
+    let with_ttl = call.version.0 > 1;
+    let decisions = asked.question(Purpose::EvaluateTree).tree(&resource).await?;
+    Ok(rows(call, decisions.iter().map(|decision| decision.row(with_ttl))))
+}
+
+/// `explain`: takes the body of `evaluate` and returns decisions with reasons. Side effects of a decision are skipped.
+///
+/// # Errors
+/// Same as [`evaluate`]; 429 for too many requests.
+pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
+    count_dry_run(call)?;
+    at_least(call.app, call.request).await?;
+    let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
+    let asked = ParsedQuestion::stored(call, application, &resources, subject, environment)?;
+    let explanations = asked.question(Purpose::Explain).explain(&resources).await?;
+    Ok(rows(call, explanations.iter().map(Explanation::to_json)))
+}
+
+/// `whatif`: takes the body of `evaluate` with `policies`, and optionally `policySet` and `resourceTypes`, which
+/// replace the stored ones. Stored policies are ignored unless `keepStored` is true; then policies in the body replace
+/// stored ones of the same name. Writes nothing. `explain: true` adds the reasons.
+///
+/// # Errors
+/// Same as [`explain`], and the errors of storing what is in the body.
+pub async fn whatif(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
+    count_dry_run(call)?;
+    at_least(call.app, call.request).await?;
+    let Evaluate { resources, application, subject, environment } = Evaluate::of(content)?;
+    let flag = |member: &'static str| match content.get(member) {
+        None | Some(Value::Null) => Ok(false),
+        Some(Value::Bool(flag)) => Ok(*flag),
+        Some(_) => Err(invalid(member)),
+    };
+    let set = Arc::new(tried(call, content, &application, flag("keepStored")?).await?);
+    let explains = flag("explain")?;
+    let asked = ParsedQuestion { call, set, who: who(call, subject)?, name: application, environment };
+    let question = asked.question(Purpose::WhatIf);
+    Ok(match explains {
+        true => rows(call, question.explain(&resources).await?.iter().map(Explanation::to_json)),
+        false => rows(call, question.try_out(&resources).await?.iter().map(|decision| decision.row(true))),
+    })
+}
+
+/// Asks the saved questions of a policy set: as it is, and with the policies in the body. Counts as one dry run.
+///
+/// # Errors
+/// As [`whatif`].
+pub async fn check(call: &Call<'_>, content: &Object) -> Result<Returned, Error> {
+    count_dry_run(call)?;
+    let name = content.get("application").and_then(Value::as_str).ok_or_else(|| invalid("application"))?;
+    let mut sets = vec![("allowed", policy_set(call, name)?)];
+    if content.contains_key("policies") {
+        sets.push(("allowedAfter", Arc::new(tried(call, content, name, true).await?)));
+    }
+    let mut result = Vec::new();
+    for saved in questions::saved(call, name).0 {
+        let mut shown = json!(saved);
+        for (member, set) in &sets {
+            let Evaluate { resources, subject, environment, .. } = saved.request()?;
+            let asked =
+                ParsedQuestion { call, set: set.clone(), who: who(call, subject)?, name: name.to_owned(), environment };
+            let question = asked.question(Purpose::WhatIf);
+            let decisions = question.try_out(&resources).await?;
+            let row = json!(decisions.first().map(|decision| decision.row(false)));
+            shown[*member] = Value::Bool(row["actions"][saved.action.as_str()].as_bool() == Some(true));
+        }
+        result.push(shown);
+    }
+    Ok(json!({"result": result}).into())
+}
+
+/// Builds the policy set as it would be if the content of the body were stored.
+async fn tried(call: &Call<'_>, content: &Object, name: &str, keep: bool) -> Result<PolicySetIndex, Error> {
+    let audit = || Audit::created("whatif", now());
+    let list = |member: &'static str| match content.get(member) {
+        None | Some(Value::Null) => Ok(&[] as &[Value]),
+        Some(Value::Array(items)) if items.len() <= MAX_POLICIES => Ok(items.as_slice()),
+        Some(_) => Err(invalid(member)),
+    };
+    let mut types: BTreeMap<String, ResourceType> = BTreeMap::new();
+    for body in list("resourceTypes")? {
+        let of_type = ResourceType::create(body, &uuid::Uuid::new_v4().to_string(), audit())?;
+        types.insert(of_type.uuid.clone(), of_type);
+    }
+    let of_uuid = |uuid: &str| types.get(uuid).cloned().or_else(|| resource_types::find(call, uuid));
+    let set = match content.get("policySet") {
+        None | Some(Value::Null) => {
+            let unknown = || policy::Error::PolicySetUnknown { realm: call.realm.to_string() };
+            policy_sets::find(call, name).ok_or_else(unknown)?.0
+        }
+        Some(body) => PolicySet::put(body, name, |uuid| of_uuid(uuid).is_some(), audit())?,
+    };
+    let mut index = PolicySetIndex::new(&set);
+    if keep {
+        let stored = policies::all(call).await?.filter(|policy| set.is_called(&policy.application_name));
+        stored.for_each(|policy| index.upsert(Arc::new(policy)));
+    }
+    for body in list("policies")? {
+        index.upsert(Arc::new(policy_of(call, body, &set, &of_uuid, audit())?));
+    }
+    Ok(index)
+}
+
+/// Checks a policy of the body as if it were created. By default it belongs to the policy set of the request.
+fn policy_of(
+    call: &Call<'_>,
+    body: &Value,
+    set: &PolicySet,
+    of_uuid: &impl Fn(&str) -> Option<ResourceType>,
+    audit: Audit,
+) -> Result<Policy, Error> {
+    let mut body = body.clone();
+    if let Some(members) = body.as_object_mut() {
+        members.entry("applicationName").or_insert_with(|| json!(set.name));
+    }
+    let draft = PolicyDraft::parse(Some(&body), PolicyName::Post { url: None })?;
+    let resource_type = draft.resource_type_uuid().and_then(of_uuid);
+    let belongs = set.is_called(draft.application_name());
+    let context = PolicyContext {
+        realm: call.realm.as_str(),
+        creating: true,
+        policy_set: belongs.then_some(set),
+        resource_type: resource_type.as_ref(),
+    };
+    Ok(draft.check(context, audit)?)
+}

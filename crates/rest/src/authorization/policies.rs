@@ -1,0 +1,333 @@
+//! `policies`. The actions are in [`copy`] and [`evaluate`].
+//!
+//! | behaviour                                       | code                         |
+//! |-------------------------------------------------|------------------------------|
+//! | the revision is the date of the last change     | `item`                       |
+//! | order of validation                             | [`PolicyDraft`], `checked`   |
+//! | a PUT with another name renames                 | [`Resource::update`]         |
+//! | filters; `_queryId=queryByIdentityUid`          | [`filter`]                   |
+//! | errors; on creation, a missing reference is 400 | `checked`, `raced`           |
+//! | version 1.0                                     | `body`, `item`               |
+//! | permissions                                     | [`quorate_app::state::privileges`] |
+
+use super::{copy, created, evaluate, filter, insists, modified, object, policy_sets, resource_types};
+use quorate_app::{
+    app::{WriteError, delete, put},
+    state::{privileges::Endpoint, views::Row},
+};
+use quorate_crest::{
+    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
+    Shape, Totals, Version,
+    query::Select,
+    scan::{Place, Rows},
+};
+use quorate_policy::{
+    self as policy,
+    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName},
+    subject::UniversalId,
+};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use serde_json::{Value, json};
+use std::{borrow::Cow, cell::Cell, sync::Arc};
+
+/// The resource `policies`.
+pub struct Policies;
+
+pub(super) fn key(realm: &RealmPath, name: &str) -> DocumentKey {
+    DocumentKey::new(realm, Kind::Policy, name)
+}
+
+pub(super) fn unknown(name: &str) -> Error {
+    policy::Error::PolicyUnknown(name.to_owned()).into()
+}
+
+/// Returns a policy of the realm, with the revision of its document.
+pub(super) fn find(call: &Call<'_>, name: &str) -> Option<(Policy, Seq)> {
+    let entry = call.app.views().entry(&key(call.realm, name))?;
+    Some((Policy::from_stored(entry.json()).ok()?, entry.document.revision))
+}
+
+/// Returns all policies of the realm, sorted by name.
+pub(super) async fn all(call: &Call<'_>) -> Result<impl Iterator<Item = Policy>, Error> {
+    let stored = call.collect(Kind::Policy);
+    Ok(stored.into_iter().filter_map(|(_, _, body)| Policy::from_stored(&Value::Object(body)).ok()))
+}
+
+/// Formats a policy for an API version.
+pub(super) fn shown(policy: &Policy, version: Version) -> Object {
+    let mut content = object(policy.to_json());
+    if version.0 == 1 {
+        content.remove("resourceTypeUuid");
+    }
+    content
+}
+
+fn item(policy: &Policy, version: Version) -> Item {
+    Item { id: policy.name.clone(), revision: Some(policy.audit.revision()), content: shown(policy, version) }
+}
+
+/// Selects the policies of a query.
+enum Selection {
+    Filter(filter::Checked),
+    /// Policies that name this identity.
+    Naming(UniversalId),
+}
+
+/// Searchable view of stored policies. A policy is only compiled when it is shown.
+#[derive(Clone)]
+struct Selected {
+    selection: Arc<Selection>,
+    version: Version,
+}
+
+impl Rows for Selected {
+    fn is_id(&self, _: &str) -> bool {
+        false
+    }
+
+    fn has(&self, row: &Row) -> bool {
+        match &*self.selection {
+            Selection::Filter(filter::Checked::Literal(literal)) => *literal,
+            Selection::Filter(filter) => row.entry.glance(|policy| {
+                let selects = |content| filter.selects(content, &Cell::new(filter::BUDGET));
+                policy.as_object().and_then(selects) == Some(true)
+            }),
+            Selection::Naming(uid) => {
+                row.entry.glance(|policy| Policy::from_stored(policy).is_ok_and(|policy| policy.subject.lists(uid)))
+            }
+        }
+    }
+
+    fn place<'m>(&self, member: &'m str) -> Place<'m> {
+        match member {
+            "_id" => Place::Stored("name"),
+            "name" | "description" | "applicationName" | "createdBy" | "creationDate" | "lastModifiedBy"
+            | "lastModifiedDate" => Place::Stored(member),
+            _ => Place::Made,
+        }
+    }
+
+    fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
+        match member {
+            "_id" => Some(Cow::Owned((&*row.id).into())),
+            "_rev" => self.item(row).revision.map(|revision| Cow::Owned(revision.into())),
+            "resourceTypeUuid" if self.version.0 == 1 => None,
+            _ => row.entry.json().get(member).map(Cow::Borrowed),
+        }
+    }
+
+    fn item(&self, row: &Row) -> Item {
+        match Policy::from_stored(row.entry.json()) {
+            Ok(policy) => item(&policy, self.version),
+            // Cannot happen: only valid policies are stored.
+            Err(_) => Item::new(&*row.id, None, Object::new()),
+        }
+    }
+}
+
+/// Returns the write that stores a policy. It refers to its policy set and resource type, so they cannot be deleted
+/// before it.
+pub(super) fn write(realm: &RealmPath, policy: &Policy, when: Precondition) -> Write {
+    let mut references = vec![policy_sets::key_in(realm, &policy.application_name)];
+    references.extend(policy.resource_type_uuid.iter().map(|uuid| DocumentKey::new(realm, Kind::ResourceType, uuid)));
+    put(key(realm, &policy.name), when, &policy.to_json(), references, false)
+}
+
+/// Checks a parsed policy against the policy set and resource type of `realm`.
+pub(super) fn checked(
+    call: &Call<'_>,
+    realm: &RealmPath,
+    draft: PolicyDraft,
+    creating: bool,
+    audit: Audit,
+) -> Result<Policy, Error> {
+    let set = policy_sets::find_in(call, realm, draft.application_name()).map(|(set, _)| set);
+    let resource_type = draft.resource_type_uuid().and_then(|uuid| resource_types::find_in(call, realm, uuid));
+    let context = PolicyContext {
+        realm: realm.as_str(),
+        creating,
+        policy_set: set.as_ref(),
+        resource_type: resource_type.as_ref(),
+    };
+    Ok(draft.check(context, audit)?)
+}
+
+/// Returns the error for a write that failed because a checked object was deleted or created meanwhile.
+pub(super) fn raced(error: WriteError, creating: bool) -> Error {
+    let missing = |error: policy::Error| if creating { error.while_creating() } else { error };
+    match error {
+        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::PolicySet => {
+            missing(policy::Error::PolicySetUnknown { realm: key.realm.to_string() }).into()
+        }
+        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::ResourceType => {
+            let (uuid, realm) = (key.id.to_string(), key.realm.to_string());
+            missing(policy::Error::ResourceTypeUnknown { uuid, realm }).into()
+        }
+        WriteError::Refused(Refusal::Exists(_)) => policy::Error::PolicyExists.into(),
+        other => other.into(),
+    }
+}
+
+/// Converts a body to the format of version 2.0. Version 1.0 has no resource types, so it uses the policy set's only
+/// one.
+fn body(call: &Call<'_>, content: &Object) -> Result<Value, Error> {
+    let mut body = content.clone();
+    if call.version.0 == 1 {
+        let missing = || Error::bad_request("Invalid application name defined in request");
+        let name = content.get("applicationName").and_then(Value::as_str).ok_or_else(missing)?;
+        let unknown = || {
+            let name: String = name.chars().take(1024).collect();
+            Error::new(404, format!("Unable to find application {name}"))
+        };
+        let (set, _) = policy_sets::find(call, name).ok_or_else(unknown)?;
+        match set.resource_type_uuids.as_slice() {
+            [] => drop(body.remove("resourceTypeUuid")),
+            [only] => drop(body.insert("resourceTypeUuid".into(), json!(only))),
+            _ => {
+                return Err(Error::bad_request(
+                    "Cannot create policy under an application with more than one resource type using version 1.0 of \
+                     this endpoint",
+                ));
+            }
+        }
+    }
+    Ok(Value::Object(body))
+}
+
+impl Resource for Policies {
+    fn versioned(&self, realm: &RealmPath, id: &str) -> Option<DocumentKey> {
+        Some(key(realm, id))
+    }
+
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versions(&self) -> &[Version] {
+        &[Version(1, 0), Version(2, 0), Version(2, 1)]
+    }
+
+    fn describe(&self) -> Description {
+        let evaluate = |name: &str, text: &str| ActionDescription::new(name, text);
+        Description::of(self.shape())
+            .titled("Policies", "Who may do what to which resources, under which circumstances")
+            .queryable([
+                "name",
+                "description",
+                "applicationName",
+                "createdBy",
+                "creationDate",
+                "lastModifiedBy",
+                "lastModifiedDate",
+            ])
+            .with_query_id("`queryByIdentityUid`: policies that name the identity of the parameter `uid`")
+            .action(evaluate("evaluate", "Decides about resources"))
+            .action(evaluate("evaluateTree", "Decides about a resource and those below it"))
+            .action(evaluate("explain", "Decides, and says why"))
+            .action(evaluate("explainExchange", "Says whether a token exchange would be allowed, and why"))
+            .action(evaluate("whatif", "Decides by a policy set that is not stored"))
+            .action(ActionDescription::new("check", "Asks the saved questions of `application`, also with `policies`"))
+            .action(ActionDescription::new("copy", "Copies the policies of a set"))
+            .action(ActionDescription::new("move", "Moves the policies of a set"))
+            .action(ActionDescription::new("copy", "Copies a policy").on_instance())
+            .action(ActionDescription::new("move", "Moves a policy").on_instance())
+    }
+
+    fn shows_id_in_protocol_1(&self) -> bool {
+        false
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Policies
+    }
+
+    fn without_body(&self) -> Option<Error> {
+        PolicyDraft::parse(None, PolicyName::Post { url: None }).err().map(Error::from)
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        let taken = policy::Error::PolicyExists.message();
+        // A PUT of an existing policy is an update, even if its body is not valid for a new policy.
+        if create.id.is_some_and(|name| find(call, name).is_some()) {
+            return Err(create.taken(call, taken));
+        }
+        let body = body(call, create.content)?;
+        // If the body has no name, a PUT uses the one in the URL.
+        let draft = match (create.id, create.content.contains_key("name")) {
+            (Some(url), false) => PolicyDraft::parse(Some(&body), PolicyName::Put { url })?,
+            (url, _) => PolicyDraft::parse(Some(&body), PolicyName::Post { url })?,
+        };
+        let made = checked(call, call.realm, draft, true, created(call)?)?;
+        match call.write(write(call.realm, &made, Precondition::Absent)).await {
+            Ok(_) => Ok(item(&made, call.version)),
+            Err(error @ WriteError::Refused(Refusal::Exists(_))) => Err(create.refused(call, error, &taken)),
+            Err(error) => Err(raced(error, true)),
+        }
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        find(call, id).map(|(policy, _)| item(&policy, call.version)).ok_or_else(|| unknown(id))
+    }
+
+    /// If the name in the body differs from the URL, the policy is renamed: deleted and created in one log entry.
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, given: &Match) -> Result<Item, Error> {
+        let (former, revision) = find(call, id).ok_or_else(|| unknown(id))?;
+        insists(given, id, &former.audit, revision)?;
+        let draft = PolicyDraft::parse(Some(&body(call, content)?), PolicyName::Put { url: id })?;
+        let made = checked(call, call.realm, draft, false, modified(call, &former.audit)?)?;
+        let when = Precondition::Revision(revision);
+        let writes = match made.name == former.name {
+            true => vec![write(call.realm, &made, when)],
+            false => vec![delete(key(call.realm, id), when), write(call.realm, &made, Precondition::Absent)],
+        };
+        call.write_all(writes).await.map_err(|error| raced(error, false))?;
+        Ok(item(&made, call.version))
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, given: &Match) -> Result<Item, Error> {
+        let (former, revision) = find(call, id).ok_or_else(|| unknown(id))?;
+        let when = insists(given, id, &former.audit, revision)?;
+        match call.write(delete(key(call.realm, id), when)).await {
+            Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
+            Err(WriteError::Refused(Refusal::Missing(_))) => Err(unknown(id)),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let selection = match &query.select {
+            Select::Filter(filter) => Selection::Filter(filter::checked(filter, &filter::Policies)?),
+            Select::Expression(_) => Selection::Filter(filter::Checked::Literal(true)),
+            Select::Id(id) if id == "queryByIdentityUid" => {
+                let missing = || Error::bad_request("Query is missing uid property.");
+                let uid = call.params.get("uid").filter(|uid| !uid.is_empty()).ok_or_else(missing)?;
+                Selection::Naming(UniversalId::new(uid))
+            }
+            Select::Id(id) => {
+                let id: String = id.chars().take(256).collect();
+                return Err(Error::bad_request(format!("Invalid query Id {id}.")));
+            }
+        };
+        let selected = Selected { selection: Arc::new(selection), version: call.version };
+        let rows = call.app.rows(call.realm, Kind::Policy);
+        let listing = filter::everything(query).search(rows, selected, Totals::Remaining).await?;
+        Ok(filter::counted(query, listing))
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        let has_copy = call.version >= Version(2, 1);
+        match (id, name) {
+            (None, "evaluate") => evaluate::evaluate(call, content).await,
+            (None, "evaluateTree") => evaluate::evaluate_tree(call, content).await,
+            (None, "explain") => evaluate::explain(call, content).await,
+            (None, "explainExchange") => super::explain_exchange::explain(call, content).await,
+            (None, "check") => evaluate::check(call, content).await,
+            (None, "whatif") => evaluate::whatif(call, content).await,
+            (Some(id), "copy" | "move") if has_copy => {
+                copy::one(call, id, name == "move", content).await.map(Returned::from)
+            }
+            (None, "copy" | "move") if has_copy => copy::set(call, name == "move", content).await.map(Returned::from),
+            _ => Err(Error::no_action(name)),
+        }
+    }
+}

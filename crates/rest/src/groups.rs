@@ -1,0 +1,289 @@
+//! `/json/{realm}/groups`.
+//!
+//! | behaviour                                                   | code                 |
+//! |-------------------------------------------------------------|----------------------|
+//! | read: `members`, and `privileges` with all 22 names         | [`content::shown`]   |
+//! | query: raw `uniqueMember`, no `members`, no `privileges`    | [`content::Listed`]  |
+//! | create, update: members are replaced, privileges are merged | [`content::Changes`] |
+//! | up to version 3.0: `uniquemember`, LDAP names               | [`content`]          |
+//! | `allauthenticatedusers`                                     | `Groups::everybody`  |
+//! | membership                                                  | `join`, `leaving`    |
+//! | nobody grants privileges that they do not have              | `beyond`             |
+//!
+//! [`quorate_app::state::groups`] describes a group's document and its effect.
+
+pub mod content;
+pub mod roster;
+
+use crate::users::{not_found, of_its_version, success};
+use content::{Changes, Listed, Stored, refused, shown};
+use quorate_app::{
+    app::{WriteError, put},
+    state::{
+        groups::{EVERYBODY, Group, PRIVILEGES, documents},
+        principal::user_id,
+        privileges::Privileges,
+    },
+};
+use quorate_crest::{
+    Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals, Version,
+    unchanged,
+};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use roster::Roster;
+use serde_json::json;
+use std::sync::Arc;
+
+/// The resource `groups`.
+pub struct Groups;
+
+pub fn key(realm: &RealmPath, id: &str) -> DocumentKey {
+    DocumentKey::new(realm, Kind::Group, &user_id(id))
+}
+
+fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
+    let key = key(call.realm, id);
+    let rows = call.app.rows(call.realm, Kind::Group);
+    let entry = documents(&rows, &key.id).next()?.entry.clone();
+    let body = entry.json().as_object().cloned().unwrap_or_default();
+    let (privileges, roster) = (Group::of(&entry).privileges, Roster::of(&rows, &key.id));
+    Some(Stored { revision: entry.document.revision, privileges, roster, key, body })
+}
+
+/// Stores the changes of a group. If they need several log entries, those who leave go first, so that nobody ever has
+/// a privilege that is neither the old nor the new one.
+async fn store(
+    call: &Call<'_>,
+    stored: Stored,
+    when: Precondition,
+    changes: Changes<'_>,
+) -> Result<Stored, WriteError> {
+    let Stored { key, roster, body: former, .. } = stored;
+    let (mut body, privileges) = (former.clone(), changes.privileges);
+    let members = changes.apply(&mut body);
+    let kept = roster.keeping(|user| members.binary_search(user).is_ok());
+    let staying = kept.members();
+    let joining: Vec<Arc<str>> = members.into_iter().filter(|user| staying.binary_search(user).is_err()).collect();
+    // The log checks this, too, but perhaps only after some entries.
+    let mut users = joining.iter().map(|id| DocumentKey::new(call.realm, Kind::User, id));
+    if let Some(unknown) = users.find(|user| call.app.views().entry(user).is_none()) {
+        return Err(WriteError::Refused(Refusal::Dangling(unknown)));
+    }
+    let next = kept.adding(&key, &joining, roster::capacity(call.app));
+    let mut change = roster.change(&next, &key, when, &body);
+    if !change.is_atomic() && kept.count() < roster.count() {
+        let revision = roster.change(&kept, &key, when, &former).store(call).await?;
+        change = kept.change(&next, &key, Precondition::Revision(revision), &body);
+    }
+    Ok(Stored { revision: change.store(call).await?, key, privileges, roster: next, body })
+}
+
+/// Fails with 403 if the caller does not have all of `privileges` in the realm. This applies to granting and to
+/// removing them.
+fn beyond(call: &Call<'_>, privileges: Privileges) -> Result<(), Error> {
+    let own = call.signed_in()?.privileges_in(call.realm);
+    match privileges.implied().without(own).is_empty() {
+        true => Ok(()),
+        false => Err(Error::new(403, "User does not have enough privileges.")),
+    }
+}
+
+/// Returns the writes that give a group another roster.
+fn rewritten(group: &Stored, next: &Roster) -> Vec<Write> {
+    group.roster.change(next, &group.key, Precondition::Revision(group.revision), &group.body).writes()
+}
+
+/// Returns the writes that remove a user from a group.
+fn without(group: &Stored, user: &DocumentKey) -> Vec<Write> {
+    rewritten(group, &group.roster.keeping(|member| *member != user.id))
+}
+
+/// Returns the writes that remove a user from all groups, a bundle for each; see [`roster::store_all`].
+pub(super) fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Vec<Write>> {
+    let groups = call.app.views().groups_of(&user.realm, &user.id);
+    groups.iter().filter_map(|group| Some(without(&find(call, group)?, user))).collect()
+}
+
+/// Makes the user a member of exactly these groups. If that needs several log entries, the user leaves groups first.
+///
+/// # Errors
+/// 400 for an unknown group, 403 for a group with privileges that the caller does not have.
+pub async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) -> Result<(), Error> {
+    let mut retries = call.app.retries(&(call.realm, Kind::Group));
+    loop {
+        retries.next().await?;
+        let mut wanted: Vec<String> = names.iter().map(|name| user_id(name)).collect();
+        wanted.sort_unstable();
+        wanted.dedup();
+        let capacity = roster::capacity(call.app);
+        let now = call.app.views().groups_of(&user.realm, &user.id);
+        let mut writes = Vec::new();
+        let left = now.iter().filter(|id| wanted.binary_search_by(|wanted| wanted.as_str().cmp(id)).is_err());
+        for group in left.filter_map(|id| find(call, id)) {
+            beyond(call, group.privileges)?;
+            writes.push(without(&group, user));
+        }
+        for id in &wanted {
+            let unknown = || Error::bad_request(format!("Identity {id} of type group not found."));
+            let group = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(unknown)?;
+            if !group.roster.has(&user.id) {
+                beyond(call, group.privileges)?;
+                content::check_count(group.roster.count() + 1)?;
+                let next = group.roster.adding(&group.key, std::slice::from_ref(&user.id), capacity);
+                writes.push(rewritten(&group, &next));
+            }
+        }
+        match roster::store_all(call, writes).await {
+            Ok(()) => return Ok(()),
+            Err(WriteError::Refused(Refusal::Stale { .. } | Refusal::Missing(_))) => {}
+            Err(WriteError::Refused(Refusal::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),
+            Err(error) => return Err(error.into()),
+        }
+    }
+}
+
+impl Groups {
+    /// Returns the group of all authenticated users. It can be read and written without being created.
+    fn everybody(&self, call: &Call<'_>) -> Item {
+        let (privileges, revision) = match find(call, EVERYBODY) {
+            Some(stored) => (stored.privileges, stored.revision),
+            None => (Privileges::NONE, Seq(0)),
+        };
+        let content = json!({PRIVILEGES: content::privileges(privileges)});
+        Item::new(EVERYBODY, Some(revision), content.as_object().cloned().unwrap_or_default())
+    }
+
+    async fn give_everybody(&self, call: &Call<'_>, content: &Object, when: &Match) -> Result<Item, Error> {
+        let known = |name: &String| ["_id", "_rev", PRIVILEGES].contains(&name.as_str());
+        if !content.keys().all(known) {
+            return Err(Error::invalid_attribute([PRIVILEGES]));
+        }
+        let stored = find(call, EVERYBODY);
+        let former = stored.as_ref().map_or(Privileges::NONE, |stored| stored.privileges);
+        let given =
+            content.get(PRIVILEGES).map(|given| content::assigned(given, former)).transpose()?.unwrap_or(former);
+        beyond(call, former.without(given).and(given.without(former)))?;
+        let when = match &stored {
+            Some(stored) => unchanged(when, EVERYBODY, stored.revision)?,
+            None if when.fits(Seq(0)) => Precondition::Absent,
+            None => return Err(Error::stale(EVERYBODY)),
+        };
+        let body = json!({"username": EVERYBODY, PRIVILEGES: content::names(given)});
+        let result = call.write(put(key(call.realm, EVERYBODY), when, &body, Vec::new(), false)).await;
+        let revision = result.map_err(|error| match error {
+            WriteError::Refused(Refusal::Exists(_)) => Error::stale(EVERYBODY), // another write came first
+            other => other.into(),
+        })?;
+        let content = json!({PRIVILEGES: content::privileges(given)});
+        Ok(Item::new(EVERYBODY, Some(revision), content.as_object().cloned().unwrap_or_default()))
+    }
+}
+
+impl Resource for Groups {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versions(&self) -> &[Version] {
+        &[Version(1, 2), Version(2, 1), Version(3, 0), Version(4, 1)]
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        let exists = |id: &str| user_id(id) == EVERYBODY || find(call, id).is_some();
+        if create.id.is_some_and(exists) {
+            return Err(create.taken(call, "Resource already exists"));
+        }
+        let given = create.content.get("username").and_then(crate::users::profile::text);
+        let name = create.id.or(given).filter(|name| !name.is_empty());
+        let name = name.ok_or_else(|| Error::bad_request("Identity name not provided"))?;
+        if given.is_some_and(|given| user_id(given) != user_id(name)) {
+            return Err(Error::bad_request("id in path does not match id in request body"));
+        }
+        crate::identity::new_name(name, "username")?;
+        if exists(name) {
+            return Err(create.taken(call, "Resource already exists"));
+        }
+        let key = key(call.realm, name);
+        let mut body = Object::new();
+        body.insert("username".into(), name.into());
+        body.insert("cn".into(), json!([name]));
+        let blank = Stored { key, revision: Seq(0), privileges: Privileges::NONE, roster: Roster::default(), body };
+        let changes = Changes::of(call.app.views(), create.content, &shown(&blank, call.version).content, &blank)?;
+        beyond(call, changes.privileges)?;
+        let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
+            Ok(error) => error,
+            Err(error) => create.refused(call, error, "Resource already exists"),
+        })?;
+        Ok(shown(&stored, call.version))
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        if user_id(id) == EVERYBODY {
+            return Ok(self.everybody(call));
+        }
+        Ok(shown(&find(call, id).ok_or_else(not_found)?, call.version))
+    }
+
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
+        if user_id(id) == EVERYBODY {
+            return self.give_everybody(call, content, when).await;
+        }
+        let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
+        let stored = find(call, id).ok_or_else(absent)?;
+        let when = unchanged(when, id, stored.revision)?;
+        if content.is_empty() {
+            return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
+        }
+        let changes = Changes::of(call.app.views(), content, &shown(&stored, call.version).content, &stored)?;
+        if changes.username.is_some_and(|name| user_id(name) != *stored.key.id) {
+            return Err(Error::bad_request("id in path does not match id in request body"));
+        }
+        // The caller must have the group's old and new privileges.
+        beyond(call, stored.privileges.and(changes.privileges))?;
+        let stored =
+            store(call, stored, when, changes).await.map_err(|error| refused(error).unwrap_or_else(Into::into))?;
+        Ok(shown(&stored, call.version))
+    }
+
+    /// Groups can only be replaced as a whole.
+    async fn patch(&self, call: &Call<'_>, _: &str, _: &Patch, _: &Match) -> Result<Item, Error> {
+        Err(if call.version < Version(3, 0) {
+            Error::unsupported()
+        } else {
+            Error::bad_request("Cannot patch object type group")
+        })
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let mut retries = call.app.retries(&(call.realm, Kind::Group));
+        let stored = loop {
+            retries.next().await?;
+            let stored = find(call, id).filter(|stored| &*stored.key.id != EVERYBODY).ok_or_else(not_found)?;
+            beyond(call, stored.privileges)?;
+            match call.write_all(stored.roster.deletion(&stored.key, unchanged(when, id, stored.revision)?)).await {
+                Ok(_) => break stored,
+                Err(WriteError::Refused(Refusal::Stale { .. })) => {}
+                Err(error) => return Err(error.into()),
+            }
+        };
+        let item = shown(&stored, call.version);
+        Ok(if call.version < Version(4, 0) { success(item) } else { item })
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        of_its_version(query, call.version)?;
+        let rows = call.app.rows(call.realm, Kind::Group);
+        let listing = query.search(rows.clone(), Listed(call.realm.clone(), rows), Totals::Remaining).await?;
+        Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+        let newest = call.version >= Version(4, 0);
+        match (id, name) {
+            (None, "template") if newest => Ok(json!({"username": ""}).into()),
+            (None, "schema") if newest => Ok(content::schema().into()),
+            (Some(_), _) => Err(Error::new(501, format!("{name} not supported for resource instances"))),
+            (None, _) => Err(Error::unsupported()),
+        }
+    }
+}

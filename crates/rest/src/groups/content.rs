@@ -1,0 +1,288 @@
+//! Content of a group: how it is stored, shown and changed.
+
+use super::roster::Roster;
+use crate::users::profile::{attribute, text};
+use quorate_app::{
+    app::WriteError,
+    state::{
+        groups::{EVERYBODY, MEMBERS, PRIVILEGES, group_id},
+        principal::{group_dn, resolve_user, universal_id, user_dn},
+        privileges::{Privilege, Privileges},
+        views::{Ordered, Row, Views},
+    },
+};
+use quorate_crest::{Error, Item, Object, Version, scan::Rows};
+use quorate_raft::{DocumentKey, Kind, RealmPath, Refusal, Seq};
+use serde_json::{Value, json};
+use std::{borrow::Cow, sync::Arc};
+
+/// Maximum number of members of a group: about as many values as one request can have.
+pub const MAX_MEMBERS: usize = 250_000;
+
+/// Attributes of groups.
+const ATTRIBUTES: [&str; 8] = ["businessCategory", "cn", "description", "mail", "o", "ou", "owner", "seeAlso"];
+
+/// Read-only members. They are accepted in a request if their value is unchanged.
+const READ_ONLY: [&str; 4] = ["dn", "objectclass", "realm", "universalid"];
+
+/// Stored group.
+pub struct Stored {
+    /// Document key.
+    pub key: DocumentKey,
+    /// Revision of the document.
+    pub revision: Seq,
+    /// Privileges of the members.
+    pub privileges: Privileges,
+    /// Members.
+    pub roster: Roster,
+    /// Stored body.
+    pub body: Object,
+}
+
+/// Returns all privileges, each with `true` if it is granted.
+pub fn privileges(given: Privileges) -> Value {
+    let flag = |privilege: Privilege| (privilege.name().to_owned(), Value::Bool(given.has(privilege)));
+    Privilege::ALL.into_iter().map(flag).collect()
+}
+
+/// Returns the names of the granted privileges in the stored form.
+pub fn names(given: Privileges) -> Vec<&'static str> {
+    Privilege::ALL.into_iter().filter(|privilege| given.has(*privilege)).map(Privilege::name).collect()
+}
+
+/// Returns `former` with the changes in `map`.
+///
+/// # Errors
+/// 400 if `map` does not map privileges to booleans.
+pub fn assigned(map: &Value, former: Privileges) -> Result<Privileges, Error> {
+    let invalid = || Error::invalid_value(PRIVILEGES);
+    map.as_object().ok_or_else(invalid)?.iter().try_fold(former, |given, (name, value)| {
+        let privilege = Privileges::from_iter([Privilege::parse(name).ok_or_else(invalid)?]);
+        match value.as_bool().ok_or_else(invalid)? {
+            true => Ok(given.and(privilege)),
+            false => Ok(given.without(privilege)),
+        }
+    })
+}
+
+/// Checks the number of members.
+///
+/// # Errors
+/// 400 if a group cannot have so many.
+pub fn check_count(members: usize) -> Result<(), Error> {
+    match members <= MAX_MEMBERS {
+        true => Ok(()),
+        false => Err(Error::bad_request(format!("A group cannot have more than {MAX_MEMBERS} members"))),
+    }
+}
+
+/// Returns the sorted user ids that a list names.
+fn members(views: &Views, realm: &RealmPath, list: &Value) -> Result<Vec<Arc<str>>, Error> {
+    let invalid = || Error::invalid_value(MEMBERS);
+    let list = match list {
+        Value::Array(list) => list.as_slice(),
+        Value::Null => &[],
+        single => std::slice::from_ref(single),
+    };
+    let one = |value: &Value| {
+        let text = value.as_str().filter(|text| !text.is_empty() && text.len() <= 1024).ok_or_else(invalid)?;
+        resolve_user(views, realm, text).map(|user| user.id).ok_or_else(|| no_user(text))
+    };
+    let mut members = list.iter().map(one).collect::<Result<Vec<Arc<str>>, Error>>()?;
+    members.sort_unstable();
+    members.dedup();
+    check_count(members.len())?;
+    Ok(members)
+}
+
+fn no_user(name: &str) -> Error {
+    let name: String = name.chars().take(256).collect();
+    Error::bad_request(format!("Identity {name} of type user not found."))
+}
+
+/// Converts a refused write to AM's error text, where AM has one.
+///
+/// # Errors
+/// The refusal itself, for the framework's error text.
+pub fn refused(error: WriteError) -> Result<Error, WriteError> {
+    match error {
+        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::User => Ok(no_user(&key.id)),
+        other => Err(other),
+    }
+}
+
+/// Requested changes of a group.
+pub struct Changes<'c> {
+    /// Group name in the content.
+    pub username: Option<&'c str>,
+    /// Privileges of the members after the change.
+    pub privileges: Privileges,
+    members: Vec<Arc<str>>,
+    attributes: Vec<(&'static str, Value)>,
+}
+
+impl<'c> Changes<'c> {
+    /// Parses `content`. `current` is `stored` as the API shows it.
+    ///
+    /// # Errors
+    /// 400 for an unknown member or an invalid value.
+    pub fn of(views: &Views, content: &'c Object, current: &Object, stored: &Stored) -> Result<Self, Error> {
+        let realm = &stored.key.realm;
+        let mut changes = Self {
+            username: None,
+            privileges: stored.privileges,
+            members: stored.roster.members(),
+            attributes: Vec::new(),
+        };
+        let mut listed = false;
+        for (name, value) in content.iter().filter(|(name, _)| *name != "_id" && *name != "_rev") {
+            let list = match name.as_str() {
+                "members" => value.as_object().map(|inner| match inner.iter().next() {
+                    None => Ok(None),
+                    Some((only, list)) if inner.len() == 1 && only.eq_ignore_ascii_case(MEMBERS) => Ok(Some(list)),
+                    Some(_) => Err(Error::invalid_value("members")),
+                }),
+                other if other.eq_ignore_ascii_case(MEMBERS) => Some(Ok(Some(value))),
+                _ => None,
+            };
+            if let Some(list) = list {
+                if let Some(list) = list? {
+                    if std::mem::replace(&mut listed, true) {
+                        return Err(Error::invalid_value(MEMBERS)); // listed twice, in two places
+                    }
+                    changes.members = members(views, realm, list)?;
+                }
+            } else if name.eq_ignore_ascii_case("username") {
+                changes.username = Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?);
+            } else if name == PRIVILEGES {
+                changes.privileges = assigned(value, stored.privileges)?;
+            } else if let Some(known) = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(name)) {
+                if changes.attributes.iter().any(|(other, _)| other == known) {
+                    return Err(Error::invalid_value(known)); // the same attribute in two spellings
+                }
+                changes.attributes.push((known, attribute(known, value)?));
+            } else if !READ_ONLY.contains(&name.as_str()) || current.get(name) != Some(value) {
+                return Err(Error::invalid_attribute(
+                    ATTRIBUTES.into_iter().chain(["members", PRIVILEGES, "username"]),
+                ));
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Writes everything except the members into a stored body and removes empty attributes. Returns the members.
+    pub fn apply(self, body: &mut Object) -> Vec<Arc<str>> {
+        for (name, value) in self.attributes {
+            match value.as_array().is_some_and(Vec::is_empty) {
+                true => drop(body.remove(name)),
+                false => drop(body.insert(name.to_owned(), value)),
+            }
+        }
+        body.insert(PRIVILEGES.into(), names(self.privileges).into());
+        self.members
+    }
+}
+
+/// Returns the members that all versions show.
+fn common(key: &DocumentKey, body: &Object) -> Object {
+    let mut content: Object = body
+        .iter()
+        .filter(|(name, _)| *name != MEMBERS && *name != PRIVILEGES)
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect();
+    for member in READ_ONLY {
+        content.extend(computed(key, member).map(|value| (member.to_owned(), value)));
+    }
+    content
+}
+
+fn computed(key: &DocumentKey, member: &str) -> Option<Value> {
+    Some(match member {
+        "realm" => key.realm.as_str().into(),
+        "universalid" => json!([universal_id(&key.realm, key)]),
+        "dn" => json!([group_dn(&key.realm, &key.id)]),
+        "objectclass" => json!(["top", "groupofuniquenames"]),
+        _ => return None,
+    })
+}
+
+fn directory_names(realm: &RealmPath, roster: &Roster) -> Value {
+    roster.members().iter().map(|id| Value::from(user_dn(realm, id))).collect()
+}
+
+fn item(body: &Object, revision: Seq, content: Object) -> Item {
+    let name = body.get("username").and_then(Value::as_str).unwrap_or_default();
+    Item::new(name, Some(revision), content)
+}
+
+/// Formats a group for a single GET.
+pub fn shown(stored: &Stored, version: Version) -> Item {
+    let Stored { key, revision, roster, body, .. } = stored;
+    let mut content = common(key, body);
+    if version < Version(4, 0) {
+        content.insert(MEMBERS.into(), directory_names(&key.realm, roster));
+    } else {
+        content.insert("members".into(), json!({MEMBERS: roster.members()}));
+        content.insert(PRIVILEGES.into(), privileges(stored.privileges));
+    }
+    item(body, *revision, content)
+}
+
+/// Searchable view of the groups of a realm.
+#[derive(Clone)]
+pub struct Listed(pub RealmPath, pub Ordered);
+
+impl Rows for Listed {
+    fn is_id(&self, member: &str) -> bool {
+        member.eq_ignore_ascii_case("username") || member.eq_ignore_ascii_case("name")
+    }
+
+    fn takes_patterns(&self) -> bool {
+        true
+    }
+
+    fn has(&self, row: &Row) -> bool {
+        &*row.id != EVERYBODY && group_id(&row.id) == &*row.id
+    }
+
+    fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
+        let body = row.entry.json();
+        if member == "_id" || self.is_id(member) {
+            return body.get("username").map(Cow::Borrowed);
+        }
+        if member == "_rev" {
+            return Some(Cow::Owned(row.entry.document.revision.0.to_string().into()));
+        }
+        if member.eq_ignore_ascii_case(MEMBERS) {
+            return Some(Cow::Owned(directory_names(&self.0, &Roster::of(&self.1, &row.id))));
+        }
+        if let Some(computed) = READ_ONLY.into_iter().find(|name| name.eq_ignore_ascii_case(member)) {
+            let key = DocumentKey { realm: self.0.clone(), kind: Kind::Group, id: row.id.clone() };
+            return self::computed(&key, computed).map(Cow::Owned);
+        }
+        let known = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(member))?;
+        body.get(*known).map(Cow::Borrowed)
+    }
+
+    fn item(&self, row: &Row) -> Item {
+        let key = DocumentKey { realm: self.0.clone(), kind: Kind::Group, id: row.id.clone() };
+        let empty = Object::new();
+        let body = row.entry.json().as_object().unwrap_or(&empty);
+        let mut content = common(&key, body);
+        content.insert(MEMBERS.into(), directory_names(&self.0, &Roster::of(&self.1, &row.id)));
+        item(body, row.entry.document.revision, content)
+    }
+}
+
+/// Returns the JSON schema for consoles.
+pub fn schema() -> Value {
+    let list = |name: &str| (name.to_owned(), json!({"title": name, "type": "array", "items": {"type": "string"}}));
+    let mut properties: Object = ATTRIBUTES.into_iter().map(list).collect();
+    properties.insert("username".into(), json!({"title": "Group name", "type": "string", "required": true}));
+    let (_, members) = list(MEMBERS);
+    properties.insert("members".into(), json!({"type": "object", "properties": {MEMBERS: members}}));
+    let flag = |privilege: Privilege| (privilege.name().to_owned(), json!({"type": "boolean"}));
+    let flags: Object = Privilege::ALL.into_iter().map(flag).collect();
+    properties.insert(PRIVILEGES.into(), json!({"type": "object", "properties": flags}));
+    json!({"type": "object", "properties": properties})
+}

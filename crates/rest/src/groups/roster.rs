@@ -1,0 +1,196 @@
+//! Distribution of a group's members over its documents, and of their changes over log entries.
+//!
+//! Every entry that changes a segment also writes the group's own document, under the condition of its revision. So
+//! that revision stands for the whole group, and of two concurrent changes only one succeeds.
+
+use quorate_app::{
+    app::{AppState, WriteError, delete, put},
+    state::{
+        groups::{Group, MEMBERS, documents, segment_id},
+        views::Ordered,
+    },
+};
+use quorate_crest::{Call, Object};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Seq, Write, documents::Change};
+use serde_json::Value;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_DRAFT_BYTES`).
+pub const MAX_ENTRY: usize = 1 << 20;
+
+/// Size to which a document is filled with members, in bytes. One new member rewrites two documents.
+const DOCUMENT_BYTES: usize = 128 << 10;
+
+/// Returns the size to which a document is filled now. Older releases would overlook the members of segments.
+pub fn capacity(app: &AppState) -> usize {
+    if app.format_level() < FormatLevel::L2 { usize::MAX } else { DOCUMENT_BYTES }
+}
+
+/// Members of a group by the id of their document; each list is sorted.
+#[derive(Clone, Default)]
+pub struct Roster(BTreeMap<Arc<str>, Vec<Arc<str>>>);
+
+impl Roster {
+    /// Reads the members of a group. `rows` are the realm's groups.
+    pub fn of(rows: &Ordered, group: &str) -> Self {
+        Self(documents(rows, group).map(|row| (row.id.clone(), Group::of(&row.entry).members.clone())).collect())
+    }
+
+    /// Returns all members, sorted.
+    pub fn members(&self) -> Vec<Arc<str>> {
+        let mut all: Vec<Arc<str>> = self.0.values().flatten().cloned().collect();
+        all.sort();
+        all
+    }
+
+    /// Returns the number of members.
+    pub fn count(&self) -> usize {
+        self.0.values().map(Vec::len).sum()
+    }
+
+    /// Whether the user is a member.
+    pub fn has(&self, user: &Arc<str>) -> bool {
+        self.0.values().any(|members| members.binary_search(user).is_ok())
+    }
+
+    /// Returns the roster with the members that stay.
+    #[must_use]
+    pub fn keeping(&self, stays: impl Fn(&Arc<str>) -> bool) -> Self {
+        let mut next = self.clone();
+        next.0.values_mut().for_each(|members| members.retain(&stays));
+        next
+    }
+
+    /// Returns the roster with further members, in the first documents that have room.
+    #[must_use]
+    pub fn adding(&self, group: &DocumentKey, users: &[Arc<str>], capacity: usize) -> Self {
+        let size = |user: &Arc<str>| user.len() + 3 + reference_cost(&group.realm, user);
+        let (mut next, mut users) = (self.clone(), users.iter().peekable());
+        let mut ids = std::iter::once(group.id.clone()).chain((1..).map(|number| segment_id(&group.id, number)));
+        while users.peek().is_some()
+            && let Some(id) = ids.next()
+        {
+            let members = next.0.entry(id).or_default();
+            let mut used: usize = members.iter().map(size).sum();
+            while let Some(user) = users.next_if(|_| used < capacity) {
+                used += size(user);
+                members.push(user.clone());
+            }
+            members.sort();
+        }
+        next
+    }
+
+    /// Returns the writes that turn this roster into `next`, and store `body` in the group's own document.
+    pub fn change(&self, next: &Self, group: &DocumentKey, when: Precondition, body: &Object) -> GroupChange {
+        let own = write(group, when, body.clone(), next.members_in(&group.id));
+        let changed =
+            next.0.iter().filter(|(id, members)| **id != group.id && self.members_in(id) != members.as_slice());
+        let segments = changed.map(|(id, members)| {
+            let key = DocumentKey { id: id.clone(), ..group.clone() };
+            match members.is_empty() {
+                true => delete(key, Precondition::Any),
+                false => write(&key, Precondition::Any, Object::new(), members),
+            }
+        });
+        GroupChange { own, segments: segments.collect() }
+    }
+
+    /// Returns the writes that delete the group.
+    pub fn deletion(&self, group: &DocumentKey, when: Precondition) -> Vec<Write> {
+        let emptied = self.change(&self.keeping(|_| false), group, when, &Object::new());
+        GroupChange { own: delete(group.clone(), when), ..emptied }.writes()
+    }
+
+    fn members_in(&self, document: &str) -> &[Arc<str>] {
+        self.0.get(document).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// Writes of one group.
+pub struct GroupChange {
+    own: Write,
+    segments: Vec<Write>,
+}
+
+impl GroupChange {
+    /// Returns the writes for one log entry.
+    pub fn writes(self) -> Vec<Write> {
+        std::iter::once(self.own).chain(self.segments).collect()
+    }
+
+    /// Whether [`store`](Self::store) takes one log entry.
+    pub fn is_atomic(&self) -> bool {
+        self.segments.iter().map(cost).sum::<usize>() <= MAX_ENTRY
+    }
+
+    /// Stores the change in as many log entries as it needs; returns the group's new revision.
+    ///
+    /// # Errors
+    /// The first refusal. Earlier entries stay in effect.
+    pub async fn store(self, call: &Call<'_>) -> Result<Seq, WriteError> {
+        let Self { mut own, segments } = self;
+        let mut entries = parts(segments.into_iter().map(|write| vec![write])).into_iter().peekable();
+        loop {
+            let entry = Self { own: own.clone(), segments: entries.next().unwrap_or_default() };
+            let revision = call.write_all(entry.writes()).await?;
+            if entries.peek().is_none() {
+                return Ok(revision);
+            }
+            own.when = Precondition::Revision(revision);
+        }
+    }
+}
+
+/// Returns the write that stores a document with these members. It refers to the members, so they must exist.
+pub fn write(key: &DocumentKey, when: Precondition, mut body: Object, members: &[Arc<str>]) -> Write {
+    body.insert(MEMBERS.into(), members.iter().map(|id| Value::from(&**id)).collect());
+    let references =
+        members.iter().map(|id| DocumentKey { realm: key.realm.clone(), kind: Kind::User, id: id.clone() });
+    put(key.clone(), when, &Value::Object(body), references.collect(), false)
+}
+
+fn reference_cost(realm: &RealmPath, id: &str) -> usize {
+    realm.as_str().len() + id.len() + 16
+}
+
+/// Estimates the size of a write in the log, in bytes.
+pub fn cost(write: &Write) -> usize {
+    let content = match &write.change {
+        Change::Put { body, references, .. } => {
+            body.len() + references.iter().map(|key| reference_cost(&key.realm, &key.id)).sum::<usize>()
+        }
+        Change::Delete | Change::Keep | Change::Unpack => 0,
+    };
+    reference_cost(&write.key.realm, &write.key.id) + content
+}
+
+/// Packs bundles of writes into log entries, keeping their order. Each entry fits the limit, unless a single bundle
+/// exceeds it.
+pub fn parts(bundles: impl IntoIterator<Item = Vec<Write>>) -> Vec<Vec<Write>> {
+    let mut parts: Vec<Vec<Write>> = Vec::new();
+    let mut room = 0;
+    for bundle in bundles {
+        let cost: usize = bundle.iter().map(cost).sum();
+        match parts.last_mut() {
+            Some(part) if cost <= room => part.extend(bundle),
+            _ => {
+                parts.push(bundle);
+                room = MAX_ENTRY;
+            }
+        }
+        room = room.saturating_sub(cost);
+    }
+    parts
+}
+
+/// Stores bundles of writes in their order: in one log entry if they fit, and no bundle in two.
+///
+/// # Errors
+/// The first refusal. Earlier entries stay in effect.
+pub async fn store_all(call: &Call<'_>, bundles: Vec<Vec<Write>>) -> Result<(), WriteError> {
+    for part in parts(bundles) {
+        call.write_all(part).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,461 @@
+//! Client metadata in requests and responses, and the attributes of a client that hold them.
+//!
+//! | source                | requirement                                             | implemented in    |
+//! |-----------------------|---------------------------------------------------------|-------------------|
+//! | RFC 7591 §2, OIDC DCR | the members; unknown ones are ignored                   | `MEMBERS`         |
+//! | RFC 7591 §2           | defaults that depend on other members                   | `Profile::derive` |
+//! | RFC 7591 §2.2         | `client_name#fr`: a text for one language               | `Form::Localized` |
+//! | RFC 7591 §3.2.2       | `invalid_redirect_uri`, `invalid_client_metadata`       | `invalid`         |
+//! | RFC 7592 §2.2         | members that an update omits get their defaults again   | [`Profile::read`] |
+//! | AM                    | lifetimes, `client_type`, key selector and other extras | `MEMBERS`         |
+//! | OIDC DCR §2           | `native` clients use any port of the device             | `Form::Native`    |
+
+use super::Registrant;
+use crate::agents::OAUTH2_CLIENT;
+use quorate_app::app::site::Compat;
+use quorate_crest::{
+    Object,
+    schema::{LeftOut, Place},
+};
+use quorate_crypto::{jose::KeySet, keys::Algorithm};
+use quorate_oauth2::{
+    error::{Code, Error, Result, invalid_metadata as invalid},
+    settings::{checks::can_redirect_to, registration},
+};
+use serde_json::{Value, json};
+
+const CORE: &str = "coreOAuth2ClientConfig";
+const ADVANCED: &str = "advancedOAuth2ClientConfig";
+const OPENID: &str = "coreOpenIDClientConfig";
+const SIGNING: &str = "signEncOAuth2ClientConfig";
+
+/// Longest language tag, bytes (RFC 5646 §4.4.1 expects 35).
+const MAX_TAG_BYTES: usize = 35;
+
+/// Attribute with the scopes that a client may request.
+pub const SCOPES: Place = (CORE, "scopes");
+/// Attribute with the scopes that a client gets if a request names none.
+pub const DEFAULT_SCOPES: Place = (CORE, "defaultScopes");
+/// Attribute with the grant types that a client may use.
+pub const GRANT_TYPES: Place = (ADVANCED, "grantTypes");
+/// Attribute with the secret, in requests only.
+const SECRET: Place = (CORE, "userpassword");
+/// Attribute that says how a client was registered.
+pub const ORIGIN: Place = (ADVANCED, registration::ORIGIN);
+
+/// Attribute with the document that lists the redirection URIs of clients with the same subjects.
+pub const SECTOR: Place = (ADVANCED, "sectorIdentifierUri");
+/// Attribute with the redirection URIs.
+pub const REDIRECT_URIS: Place = (CORE, "redirectionUris");
+const CLIENT_TYPE: Place = (CORE, "clientType");
+const AUTH_METHOD: Place = (ADVANCED, "tokenEndpointAuthMethod");
+const RESPONSE_TYPES: Place = (ADVANCED, "responseTypes");
+const ASSERTION_SIGNATURE: Place = (SIGNING, "tokenEndpointAuthSigningAlgorithm");
+const KEY_LOCATION: Place = (SIGNING, "publicKeyLocation");
+const KEYS: Place = (SIGNING, "jwkSet");
+const KEYS_URI: Place = (SIGNING, "jwksUri");
+const CERTIFICATE: Place = (SIGNING, "clientJwtPublicKey");
+const DELIVERY_MODE: Place = (ADVANCED, "backchannel_token_delivery_mode");
+const NOTIFICATION_ENDPOINT: Place = (ADVANCED, "backchannel_client_notification_endpoint");
+const BACKCHANNEL_SIGNATURE: Place = (ADVANCED, "backchannel_authentication_request_signing_alg");
+const BACKCHANNEL_UNSIGNED: Place = (ADVANCED, "backchannel_unsigned_requests");
+const MAX_AGE: Place = (OPENID, "defaultMaxAge");
+const MAX_AGE_ENABLED: Place = (OPENID, "defaultMaxAgeEnabled");
+const USERINFO_FORMAT: Place = (SIGNING, "userinfoResponseFormat");
+const ID_TOKEN_ENCRYPTED: Place = (SIGNING, "idTokenEncryptionEnabled");
+const ID_TOKEN_ENCRYPTION: Place = (SIGNING, "idTokenEncryptionAlgorithm");
+const USERINFO_ENCRYPTION: Place = (SIGNING, "userinfoEncryptedResponseAlg");
+const USERINFO_SIGNATURE: Place = (SIGNING, "userinfoSignedResponseAlg");
+
+/// Form of a member, and how its attribute holds it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Form {
+    /// String, number or boolean; the attribute has the same value.
+    Plain,
+    /// Boolean; the attribute is the text `true` or `false`, or unset.
+    Choice,
+    /// List of strings; the attribute has the same value.
+    List,
+    /// Words in one string; the attribute is a list.
+    Words,
+    /// Object; the attribute is its JSON text.
+    Json,
+    /// Text with variants for languages; the attribute is a list of `text` and `language|text`.
+    Localized,
+    /// URL with variants for languages; the attribute is a list of `url` and `url|language`.
+    LocalizedUrl,
+    /// `native` or `web`; the attribute says whether redirection URIs on the device itself fit with any port.
+    Native,
+}
+
+/// Treatment of a member of clients that register without a token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Open {
+    /// Like all others.
+    Allowed,
+    /// Ignored: the client could look like another one, or outlive the realm's lifetimes.
+    Ignored,
+    /// Refused: the server would send requests to any address that a stranger names.
+    Refused,
+}
+
+/// Member of client metadata.
+struct Member {
+    name: &'static str,
+    place: Place,
+    form: Form,
+    open: Open,
+}
+
+const fn member(name: &'static str, place: Place, form: Form) -> Member {
+    Member { name, place, form, open: Open::Allowed }
+}
+
+const fn ignored(name: &'static str, place: Place, form: Form) -> Member {
+    Member { name, place, form, open: Open::Ignored }
+}
+
+const fn refused(name: &'static str, place: Place, form: Form) -> Member {
+    Member { name, place, form, open: Open::Refused }
+}
+
+/// All members. Where two members have the same attribute, the first one that a request contains counts.
+const MEMBERS: &[Member] = &[
+    member("redirect_uris", REDIRECT_URIS, Form::List),
+    member("client_name", (CORE, "clientName"), Form::Localized),
+    member("client_description", (ADVANCED, "descriptions"), Form::Localized),
+    member("client_type", CLIENT_TYPE, Form::Plain),
+    member("application_type", (CORE, "loopbackInterfaceRedirection"), Form::Native),
+    member("token_endpoint_auth_method", AUTH_METHOD, Form::Plain),
+    member("token_endpoint_auth_signing_alg", ASSERTION_SIGNATURE, Form::Plain),
+    member("grant_types", GRANT_TYPES, Form::List),
+    member("response_types", RESPONSE_TYPES, Form::List),
+    member("scope", SCOPES, Form::Words),
+    member("scopes", SCOPES, Form::List),
+    member("default_scopes", DEFAULT_SCOPES, Form::List),
+    member("contacts", (ADVANCED, "contacts"), Form::List),
+    ignored("logo_uri", (ADVANCED, "logoUri"), Form::LocalizedUrl),
+    ignored("client_uri", (ADVANCED, "clientUri"), Form::LocalizedUrl),
+    ignored("policy_uri", (ADVANCED, "policyUri"), Form::LocalizedUrl),
+    ignored("tos_uri", (ADVANCED, "tosURI"), Form::LocalizedUrl),
+    member("software_id", (ADVANCED, "softwareIdentity"), Form::Plain),
+    member("software_version", (ADVANCED, "softwareVersion"), Form::Plain),
+    ignored("authorization_code_lifetime", (CORE, "authorizationCodeLifetime"), Form::Plain),
+    ignored("access_token_lifetime", (CORE, "accessTokenLifetime"), Form::Plain),
+    ignored("refresh_token_lifetime", (CORE, "refreshTokenLifetime"), Form::Plain),
+    ignored("jwt_token_lifetime", (OPENID, "jwtTokenLifetime"), Form::Plain),
+    member("public_key_selector", KEY_LOCATION, Form::Plain),
+    member("jwks", KEYS, Form::Json),
+    refused("jwks_uri", KEYS_URI, Form::Plain),
+    member("x509", CERTIFICATE, Form::Plain),
+    member("subject_type", (ADVANCED, "subjectType"), Form::Plain),
+    refused("sector_identifier_uri", SECTOR, Form::Plain),
+    refused("request_uris", (ADVANCED, "requestUris"), Form::List),
+    member("require_pushed_authorization_requests", (ADVANCED, "require_pushed_authorization_requests"), Form::Plain),
+    member("require_signed_request_object", (ADVANCED, "require_signed_request_object"), Form::Choice),
+    member("authorization_details_types", (ADVANCED, "authorization_details_types"), Form::List),
+    member("response_modes", (ADVANCED, "response_modes"), Form::List),
+    member("dpop_bound_access_tokens", (ADVANCED, "dpop_bound_access_tokens"), Form::Choice),
+    member("post_logout_redirect_uris", (OPENID, "postLogoutRedirectUri"), Form::List),
+    member("client_session_uri", (OPENID, "clientSessionUri"), Form::Plain),
+    refused("backchannel_logout_uri", (OPENID, "backchannel_logout_uri"), Form::Plain),
+    member("backchannel_logout_session_required", (OPENID, "backchannel_logout_session_required"), Form::Plain),
+    member(DELIVERY_MODE.1, DELIVERY_MODE, Form::Plain),
+    refused(NOTIFICATION_ENDPOINT.1, NOTIFICATION_ENDPOINT, Form::Plain),
+    member(BACKCHANNEL_SIGNATURE.1, BACKCHANNEL_SIGNATURE, Form::Plain),
+    member("default_max_age", MAX_AGE, Form::Plain),
+    member("default_max_age_enabled", MAX_AGE_ENABLED, Form::Plain),
+    member("default_acr_values", (OPENID, "defaultAcrValues"), Form::List),
+    member("id_token_signed_response_alg", (SIGNING, "idTokenSignedResponseAlg"), Form::Plain),
+    member("id_token_encryption_enabled", ID_TOKEN_ENCRYPTED, Form::Plain),
+    member("id_token_encrypted_response_alg", ID_TOKEN_ENCRYPTION, Form::Plain),
+    member("id_token_encrypted_response_enc", (SIGNING, "idTokenEncryptionMethod"), Form::Plain),
+    member("authorization_signed_response_alg", (SIGNING, "authorizationResponseSigningAlgorithm"), Form::Plain),
+    member("authorization_encrypted_response_alg", (SIGNING, "authorizationResponseEncryptionAlgorithm"), Form::Plain),
+    member("authorization_encrypted_response_enc", (SIGNING, "authorizationResponseEncryptionMethod"), Form::Plain),
+    member("introspection_signed_response_alg", (SIGNING, "tokenIntrospectionSignedResponseAlg"), Form::Plain),
+    member("request_object_signing_alg", (SIGNING, "requestParameterSignedAlg"), Form::Plain),
+    member("request_object_encryption_alg", (SIGNING, "requestParameterEncryptedAlg"), Form::Plain),
+    member("request_object_encryption_enc", (SIGNING, "requestParameterEncryptedEncryptionAlgorithm"), Form::Plain),
+    member("user_info_response_format_selector", USERINFO_FORMAT, Form::Plain),
+    member("userinfo_signed_response_alg", USERINFO_SIGNATURE, Form::Plain),
+    member("userinfo_encrypted_response_alg", USERINFO_ENCRYPTION, Form::Plain),
+    member("userinfo_encrypted_response_enc", (SIGNING, "userinfoEncryptedResponseEncryptionAlgorithm"), Form::Plain),
+    member("tls_client_auth_subject_dn", (SIGNING, "mTLSSubjectDN"), Form::Plain),
+    member("tls_client_auth_san_dns", (SIGNING, "tls_client_auth_san_dns"), Form::Plain),
+    member("tls_client_auth_san_uri", (SIGNING, "tls_client_auth_san_uri"), Form::Plain),
+    member("tls_client_auth_san_ip", (SIGNING, "tls_client_auth_san_ip"), Form::Plain),
+    member("tls_client_auth_san_email", (SIGNING, "tls_client_auth_san_email"), Form::Plain),
+    member("tls_client_auth_x509_cert", (SIGNING, "mTLSTrustedCert"), Form::Plain),
+    member("tls_client_certificate_bound_access_tokens", (SIGNING, "mTLSCertificateBoundAccessTokens"), Form::Plain),
+];
+
+/// Members that mean nothing while another one is absent or `false`. Responses omit them then, because client libraries
+/// would act upon them.
+const DEPENDENT: &[(&str, &str)] = &[
+    ("default_max_age", "default_max_age_enabled"),
+    ("id_token_encrypted_response_alg", "id_token_encryption_enabled"),
+    ("id_token_encrypted_response_enc", "id_token_encryption_enabled"),
+    ("userinfo_encrypted_response_enc", "userinfo_encrypted_response_alg"),
+    ("request_object_encryption_enc", "request_object_encryption_alg"),
+    ("authorization_encrypted_response_enc", "authorization_encrypted_response_alg"),
+];
+
+/// Whether `tag` can be a language tag. It becomes a part of an entry that is separated by `|`.
+fn is_language(tag: &str) -> bool {
+    !tag.is_empty() && tag.len() <= MAX_TAG_BYTES && tag.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
+}
+
+impl Form {
+    /// Returns the value of the attribute for the member `name` of `given`. `null` if it is absent, `None` if it has
+    /// another form.
+    fn read(self, given: &Object, name: &str) -> Option<Value> {
+        let value = given.get(name).unwrap_or(&Value::Null);
+        match (self, value) {
+            (Self::Localized | Self::LocalizedUrl, _) => return self.read_localized(given, name),
+            (_, Value::Null) => {}
+            (Self::Plain, Value::Array(_) | Value::Object(_)) => return None,
+            (Self::Plain, _) => {}
+            (Self::List, Value::Array(entries)) if entries.iter().all(Value::is_string) => {}
+            (Self::Choice, Value::Bool(flag)) => return Some(flag.to_string().into()),
+            (Self::Words, Value::String(words)) => return Some(words.split_ascii_whitespace().collect()),
+            (Self::Json, Value::Object(_)) => return Some(value.to_string().into()),
+            (Self::Native, Value::String(kind)) if kind == "native" => return Some(true.into()),
+            (Self::Native, Value::String(kind)) if kind == "web" => return Some(false.into()),
+            (Self::Choice | Self::List | Self::Words | Self::Json | Self::Native, _) => return None,
+        }
+        Some(value.clone())
+    }
+
+    fn read_localized(self, given: &Object, name: &str) -> Option<Value> {
+        let mut entries = Vec::new();
+        for (member, value) in given {
+            let language = match member.strip_prefix(name) {
+                Some("") => "",
+                Some(rest) if rest.starts_with('#') => rest.get(1..).filter(|tag| is_language(tag))?,
+                _ => continue,
+            };
+            let text = match value {
+                Value::Null => continue,
+                Value::String(text) if self == Self::Localized || !text.contains('|') => text,
+                _ => return None,
+            };
+            entries.push(match (self, language) {
+                (_, "") if !text.contains('|') => text.clone(),
+                (Self::LocalizedUrl, language) => format!("{text}|{}", language.to_ascii_lowercase()),
+                (_, language) => format!("{}|{text}", language.to_ascii_lowercase()),
+            });
+        }
+        Some(if entries.is_empty() { Value::Null } else { entries.into() })
+    }
+
+    /// Adds the member `name` for the value of its attribute.
+    fn show(self, shown: &mut Object, name: &str, value: &Value) {
+        let list = || value.as_array().into_iter().flatten().filter_map(Value::as_str);
+        let value = match self {
+            Self::Plain | Self::List => value.clone(),
+            Self::Choice => value.as_str().map(|text| text == "true").into(),
+            Self::Words => list().map(scope_name).collect::<Vec<_>>().join(" ").into(),
+            Self::Json => value.as_str().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default(),
+            Self::Native => json!(if *value == Value::Bool(true) { "native" } else { "web" }),
+            Self::Localized | Self::LocalizedUrl => {
+                for entry in list() {
+                    let (language, text) = match entry.split_once('|') {
+                        Some((text, language)) if self == Self::LocalizedUrl => (language, text),
+                        Some(parts) => parts,
+                        None => ("", entry),
+                    };
+                    let name = if language.is_empty() { name.to_owned() } else { format!("{name}#{language}") };
+                    shown.entry(name).or_insert_with(|| text.into());
+                }
+                return;
+            }
+        };
+        let is_empty = match &value {
+            Value::Null => true,
+            Value::String(text) => text.is_empty(),
+            Value::Array(entries) => entries.is_empty(),
+            _ => false,
+        };
+        if !is_empty {
+            shown.insert(name.to_owned(), value);
+        }
+    }
+}
+
+/// Returns the name of a scope without the texts that administrators add.
+fn scope_name(entry: &str) -> &str {
+    entry.split('|').next().unwrap_or_default()
+}
+
+/// Attributes of a client, by section.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Profile(Object);
+
+impl Profile {
+    /// Reads the members of a request. Attributes of absent members are `null`, which stands for the default. `known` has
+    /// the members that the client has already, or that somebody attests: they are accepted from everybody.
+    ///
+    /// # Errors
+    /// `invalid_redirect_uri` or `invalid_client_metadata`, as RFC 7591 §3.2.2 says.
+    pub fn read(given: &Object, known: &Object, by: Registrant, compat: Compat) -> Result<Self> {
+        let mut profile = Self::default();
+        for Member { name, place, form, open } in MEMBERS {
+            let value = form.read(given, name).ok_or_else(|| invalid(name))?;
+            let is_known = form.read(known, name).as_ref() == Some(&value);
+            match open {
+                Open::Ignored if by == Registrant::Anyone && !is_known => continue,
+                Open::Refused
+                    if by == Registrant::Anyone
+                        && given
+                            .get(*name)
+                            .is_some_and(|value| !value.is_null() && known.get(*name) != Some(value)) =>
+                {
+                    let says = format!("Only clients that register with an access token can have {name}.");
+                    return Err(Error::new(Code::InvalidClientMetadata, says));
+                }
+                _ => {}
+            }
+            if value.is_null() && profile.get(*place).is_some() {
+                continue;
+            }
+            if !value.is_null() {
+                let mut alone = Self::default();
+                alone.set(*place, value.clone());
+                OAUTH2_CLIENT.schema.read(&alone.0, LeftOut::Default).map_err(|_| invalid(name))?;
+            }
+            profile.set_default(*place, value);
+        }
+        let uris = profile.list(REDIRECT_URIS);
+        if uris.iter().any(|uri| !can_redirect_to(uri, compat)) {
+            return Err(invalid("redirect_uris"));
+        }
+        profile.derive()?;
+        Ok(profile)
+    }
+
+    /// Sets defaults that depend on other members, and refuses contradictions.
+    fn derive(&mut self) -> Result<()> {
+        let text = |profile: &Self, place| profile.get(place).and_then(Value::as_str).map(str::to_owned);
+        match (text(self, CLIENT_TYPE), text(self, AUTH_METHOD)) {
+            (None, Some(method)) if method == "none" => self.set(CLIENT_TYPE, "Public".into()),
+            (Some(kind), None) if kind.eq_ignore_ascii_case("public") => self.set(AUTH_METHOD, "none".into()),
+            (Some(kind), Some(method)) if method == "none" && !kind.eq_ignore_ascii_case("public") => {
+                return Err(invalid("token_endpoint_auth_method"));
+            }
+            _ => {}
+        }
+        if self.get(KEYS).is_some() && self.get(KEYS_URI).is_some() {
+            let says = "Must define either jwks or jwks_uri, not both.";
+            return Err(Error::new(Code::InvalidClientMetadata, says));
+        }
+        let located = [(KEYS, "jwks"), (KEYS_URI, "jwks_uri"), (CERTIFICATE, "x509")];
+        let location = located.into_iter().find(|(place, _)| self.get(*place).is_some());
+        if location.is_none() && text(self, AUTH_METHOD).as_deref() == Some("private_key_jwt") {
+            let says = "Clients that authenticate with private_key_jwt need jwks or jwks_uri.";
+            return Err(Error::new(Code::InvalidClientMetadata, says));
+        }
+        self.set_default(KEY_LOCATION, location.map_or(Value::Null, |(_, name)| name.into()));
+        // The usual algorithm of the attribute is no use to a client that has other keys.
+        let keys = text(self, KEYS).and_then(|keys| KeySet::parse(keys.as_bytes())).unwrap_or_default();
+        let served = Algorithm::ASYMMETRIC.into_iter().find(|served| keys.candidates(None, *served).next().is_some());
+        self.set_default(ASSERTION_SIGNATURE, served.map_or(Value::Null, |served| served.name().into()));
+        self.set_default(MAX_AGE_ENABLED, self.get(MAX_AGE).is_some().into());
+        self.set_default(ID_TOKEN_ENCRYPTED, self.get(ID_TOKEN_ENCRYPTION).is_some().into());
+        let userinfo = match (self.get(USERINFO_SIGNATURE), self.get(USERINFO_ENCRYPTION)) {
+            (None, None) => Value::Null,
+            (Some(_), None) => "SIGNED_JWT".into(),
+            (None, Some(_)) => "ENCRYPTED_JWT".into(),
+            (Some(_), Some(_)) => "SIGNED_THEN_ENCRYPTED_JWT".into(),
+        };
+        self.set_default(USERINFO_FORMAT, userinfo);
+        // A client that registers no algorithm does not sign (CIBA Core §4).
+        let is_unsigned = self.get(DELIVERY_MODE).is_some() && self.get(BACKCHANNEL_SIGNATURE).is_none();
+        self.set(BACKCHANNEL_UNSIGNED, is_unsigned.then_some("true").into());
+        self.set_default(RESPONSE_TYPES, json!(["code"]));
+        self.set_default(GRANT_TYPES, json!(["authorization_code"]));
+        let redirects = |grant: &String| ["authorization_code", "implicit"].contains(&&**grant);
+        if self.list(GRANT_TYPES).iter().any(redirects) && self.list(REDIRECT_URIS).is_empty() {
+            let says = "redirect_uris is required for grants that redirect.";
+            return Err(Error::new(Code::InvalidRedirectUri, says));
+        }
+        Ok(())
+    }
+
+    /// Returns the members for the attributes of a client, as a resource of the REST API has them.
+    pub fn show(content: &Object) -> Object {
+        let mut shown = Object::new();
+        for Member { name, place, form, .. } in MEMBERS {
+            if let Some(value) = attribute(content, *place) {
+                form.show(&mut shown, name, value);
+            }
+        }
+        for (name, switch) in DEPENDENT {
+            if matches!(shown.get(*switch), None | Some(Value::Bool(false))) {
+                shown.remove(*name);
+            }
+        }
+        shown
+    }
+
+    /// Returns an attribute; `None` if it has its default.
+    pub fn get(&self, (section, name): Place) -> Option<&Value> {
+        self.0.get(section)?.get(name).filter(|value| !value.is_null())
+    }
+
+    /// Returns a list of strings; empty if the attribute has its default.
+    pub fn list(&self, place: Place) -> Vec<String> {
+        let entries = self.get(place).and_then(Value::as_array).into_iter().flatten();
+        entries.filter_map(Value::as_str).map(str::to_owned).collect()
+    }
+
+    /// Sets an attribute.
+    pub fn set(&mut self, (section, name): Place, value: Value) {
+        let section = self.0.entry(section).or_insert_with(|| json!({}));
+        if let Value::Object(section) = section {
+            section.insert(name.to_owned(), value);
+        }
+    }
+
+    /// Sets an attribute that has its default.
+    pub fn set_default(&mut self, place: Place, value: Value) {
+        if self.get(place).is_none() {
+            self.set(place, value);
+        }
+    }
+
+    /// Sets a new secret.
+    pub fn set_secret(&mut self, secret: &str) {
+        self.set(SECRET, secret.into());
+    }
+
+    /// Returns the content of a new client.
+    pub fn content(self) -> Object {
+        self.0
+    }
+
+    /// Returns the content of a stored client with these attributes instead of its own. An attribute that means the same
+    /// as before stays as it is: it may be inherited, or contain texts that an administrator has added.
+    pub fn over(self, mut content: Object, former: &Self) -> Object {
+        for (section, attributes) in self.0 {
+            let Value::Object(attributes) = attributes else { continue };
+            let Some(Value::Object(own)) = content.get_mut(&section) else { continue };
+            for (name, value) in attributes {
+                let before = former.0.get(&section).and_then(|section| section.get(&name));
+                if before != Some(&value) {
+                    own.insert(name, value);
+                }
+            }
+        }
+        content
+    }
+}
+
+/// Returns an attribute of a client in a resource of the REST API, where values may be wrapped.
+pub fn attribute(content: &Object, (section, name): Place) -> Option<&Value> {
+    let value = content.get(section)?.get(name)?;
+    match value {
+        Value::Object(wrapped) => wrapped.get("value"),
+        plain => Some(plain),
+    }
+}

@@ -1,0 +1,72 @@
+//! Quota of clients that register without a token: for each address and time, and for the whole realm.
+//!
+//! One document of the realm records when each address has used up its quota. It is written in the same log entry as the
+//! client, and only if nobody has changed it since it was read, so the quota holds for all nodes together.
+
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::app::{AppState, put};
+use quorate_authn::attempts::network;
+use quorate_crypto::secrets::sha256;
+use quorate_oauth2::{
+    error::{Error, Result},
+    settings::{client::Client, registration::RegistrationSettings},
+};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Write};
+use serde_json::{Map, Value, json};
+use std::net::IpAddr;
+
+/// Number of registrations from one address in a [`PERIOD`].
+pub const PER_ADDRESS: u64 = 20;
+
+/// Period in which the quota of an address is restored.
+pub const PERIOD: Span = Span::from_secs(3600);
+
+/// Largest number of clients of a realm that nobody has vouched for.
+pub const MAX_CLIENTS: usize = 1000;
+
+/// Largest number of addresses that are tracked. While it is reached, other addresses are refused.
+const MAX_ADDRESSES: usize = 1000;
+
+/// Id of the document.
+const DOCUMENT: &str = "open-registrations";
+
+/// Returns the write that counts a registration from `address`.
+///
+/// # Errors
+/// 429 if the quota of the address or of the realm is used up.
+pub fn admit(
+    app: &AppState,
+    realm: &RealmPath,
+    address: Option<IpAddr>,
+    rules: &RegistrationSettings,
+) -> Result<Write> {
+    let full = |seconds: u64, says: &str| {
+        let says = format!("{says}, or ask the administrator for an access token with the scope {}.", rules.scope);
+        Err(Error::too_many(u32::try_from(seconds).unwrap_or(u32::MAX).max(1), says))
+    };
+    let clients = app.rows(realm, Kind::OAuth2Client);
+    let open = clients.iter().filter(|row| Client::of(app.views(), realm, &row.entry).0.is_unknown);
+    if open.take(MAX_CLIENTS).count() == MAX_CLIENTS {
+        return full(PERIOD.0 / 1000, "Too many clients have registered in this realm: try again later");
+    }
+    let key = DocumentKey::new(realm, Kind::Settings, DOCUMENT);
+    let entry = app.views().entry(&key);
+    let now = app.views().now().0;
+    // For each address, the time at which its registrations are paid off at the steady rate.
+    let stored = entry.as_ref().and_then(|entry| entry.json().get("addresses")?.as_object().cloned());
+    let due = |(address, paid): (String, Value)| Some((address, paid.as_u64().filter(|paid| *paid > now)?.into()));
+    let mut paid: Map<String, Value> = stored.into_iter().flatten().filter_map(due).collect();
+    let address = sha256(address.map(network).unwrap_or_default().as_bytes());
+    let address = URL_SAFE_NO_PAD.encode(address.get(..12).unwrap_or_default());
+    let until = paid.get(&address).and_then(Value::as_u64).unwrap_or(now) + PERIOD.0 / PER_ADDRESS;
+    if until > now + PERIOD.0 {
+        let wait = (until - now - PERIOD.0).div_ceil(1000);
+        return full(wait, "Too many clients were registered from your address: try again later");
+    }
+    if paid.len() >= MAX_ADDRESSES && !paid.contains_key(&address) {
+        return full(PERIOD.0 / 1000, "Too many clients are being registered: try again later");
+    }
+    paid.insert(address, until.into());
+    let when = entry.map_or(Precondition::Absent, |entry| Precondition::Revision(entry.document.revision));
+    Ok(put(key, when, &json!({ "addresses": paid }), Vec::new(), false))
+}

@@ -1,0 +1,266 @@
+//! `sessions`: validate, read, refresh and end sessions.
+//!
+//! | version       | action                                            | allowed for                        | resets idle time               |
+//! |---------------|---------------------------------------------------|------------------------------------|--------------------------------|
+//! | all           | `validate`                                        | anyone                             | yes, unless `refresh=false`    |
+//! | all           | `logout`                                          | bearer of the token                |                                |
+//! | 2.1 and later | `getSessionInfo`                                  | bearer of the token                | no                             |
+//! | 3.1 and later | `getSessionInfoAndResetIdleTime`                  | bearer of the token                | yes                            |
+//! | 2.1 and later | `refresh`                                         | owner, administrator               | yes                            |
+//! | 2.1 and later | `getSessionProperties`, `updateSessionProperties` | owner, administrator, by privilege | no                             |
+//! | 2.1 and later | `logoutByHandle`                                  | administrator                      |                                |
+//! | 5.1           | `logoutByUser`                                    | administrator, the user            |                                |
+//! | 1.2           | `isActive`, `getIdle`, … (see `legacy`)           | bearer of the token                | `isActive` with `refresh=true` |
+//! | 2.1 and later | query (see `query`)                               | administrator of the realm         | no                             |
+//!
+//! A caller who sends a token only in the body counts as its owner, because the same token could have been sent as the
+//! cookie.
+
+mod actions;
+mod legacy;
+mod query;
+
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::{
+    identity::{
+        caller::{self, Caller, SessionStorage},
+        sessions::{
+            self,
+            properties::{self, MAX_NAME_BYTES, is_protected},
+            settings::{SessionSettings, touch_after},
+        },
+    },
+    state::privileges::{Endpoint, Right},
+};
+use quorate_crest::{
+    ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Shape, Verb, Version,
+};
+use quorate_raft::{
+    Command, DocumentKey, Outcome, Refusal, Session, Stamp, TokenHash,
+    sessions::{TouchSession, UpdateSession},
+};
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// The resource `sessions`.
+pub struct Sessions;
+
+/// Maximum length of a property's value, in bytes.
+pub const MAX_VALUE_BYTES: usize = 4096;
+
+/// Prefix of every handle. The hash of the session's token follows: it identifies the session but cannot be used as a
+/// token.
+const HANDLE: &str = "shandle:";
+
+/// Returns the handle of a session.
+pub fn handle(TokenHash(hash): &TokenHash) -> String {
+    format!("{HANDLE}{}", URL_SAFE_NO_PAD.encode(hash))
+}
+
+/// Returns the hash of the session's token from a handle.
+fn by_handle(handle: &str) -> Option<TokenHash> {
+    let bytes = URL_SAFE_NO_PAD.decode(handle.strip_prefix(HANDLE)?).ok()?;
+    bytes.try_into().ok().map(TokenHash)
+}
+
+/// Session that an action refers to.
+struct Target {
+    /// The live session, if there is one.
+    owner: Option<Caller>,
+    /// Whether the request named a token at all.
+    named: bool,
+}
+
+impl Target {
+    /// Looks up the session of a token.
+    fn of(call: &Call<'_>, token: Option<&str>) -> Self {
+        Self { owner: token.and_then(|token| caller::session(call.app, token)), named: token.is_some() }
+    }
+
+    /// Uses `tokenId` in the body, else the token that the request carries.
+    fn read(call: &Call<'_>, content: &Object) -> Result<Self, Error> {
+        match content.get("tokenId") {
+            None | Some(Value::Null) => Ok(Self::of(call, caller::presented_token(call.app, call.request).as_deref())),
+            Some(Value::String(token)) => Ok(Self::of(call, Some(token))),
+            Some(_) => Err(Error::bad_request("tokenId must be a string")),
+        }
+    }
+}
+
+/// Whether `asking` may act on sessions of `subject` by a privilege in its realm. Subjects with more privileges than
+/// `asking` are excluded.
+fn may_act(call: &Call<'_>, asking: &Caller, endpoint: Endpoint, subject: &DocumentKey) -> bool {
+    asking.may(endpoint, Right::Modify, &subject.realm) && asking.outranks(call.app.views(), subject)
+}
+
+/// Allows the owner of a session, and callers who may act on it by a privilege for `endpoint`.
+fn owner_or(call: &Call<'_>, owner: &Caller, endpoint: Endpoint) -> Result<(), Error> {
+    match call.caller {
+        None => Ok(()), // a caller with only this token counts as its owner
+        Some(asking) if asking.hash == owner.hash => Ok(()),
+        Some(asking) if may_act(call, asking, endpoint, &owner.session.data.subject) => Ok(()),
+        Some(_) => Err(Error::insufficient_privileges()),
+    }
+}
+
+/// Formats a time with milliseconds, for listings.
+fn instant_with_milliseconds(stamp: Stamp) -> String {
+    let seconds = sessions::instant(stamp);
+    format!("{}.{:03}Z", seconds.trim_end_matches('Z'), stamp.unix_millis() % 1000)
+}
+
+/// Returns when the session expires if it is not used. Client-based sessions have no idle timeout.
+fn idle_end(session: &Session, kept: SessionStorage) -> Stamp {
+    let end = session.created + session.data.max_life;
+    match kept {
+        SessionStorage::ByCluster => end.min(session.used + session.data.max_idle),
+        SessionStorage::ByClient => end,
+    }
+}
+
+fn life_end(session: &Session) -> Stamp {
+    session.created + session.data.max_life
+}
+
+/// Returns the session in AM's format.
+pub fn info(call: &Call<'_>, owner: &Caller, session: &Session) -> Value {
+    let settings = SessionSettings::of(call.app, owner.realm());
+    let shown: BTreeMap<&str, String> = settings
+        .shown
+        .iter()
+        .filter_map(|name| Some((name.as_str(), properties::get(session, name)?.into_owned())))
+        .collect();
+    json!({
+        "username": session.data.name,
+        "universalId": session.data.universal_id,
+        "realm": session.data.realm.as_str(),
+        "latestAccessTime": sessions::instant(session.used),
+        "maxIdleExpirationTime": sessions::instant(idle_end(session, owner.kept)),
+        "maxSessionExpirationTime": sessions::instant(life_end(session)),
+        "properties": shown,
+    })
+}
+
+/// Returns the current state of the session, which the action may have changed; `None` if it has ended.
+fn current(call: &Call<'_>, owner: &Caller) -> Option<Arc<Session>> {
+    match owner.kept {
+        SessionStorage::ByCluster => call.app.views().session(&owner.hash),
+        SessionStorage::ByClient => Some(owner.session.clone()),
+    }
+}
+
+/// Records the use of a session in the log, unless that was done recently. Returns whether the session is live.
+async fn reset_idle(call: &Call<'_>, owner: &Caller) -> Result<bool, Error> {
+    let noted = owner.session.used + touch_after(call.app, owner.realm());
+    if owner.kept == SessionStorage::ByClient || sessions::now(call.app) < noted {
+        return Ok(true);
+    }
+    match call.app.propose(Command::TouchSession(TouchSession(owner.hash))).await? {
+        Outcome::Refused(Refusal::UnknownSession) => Ok(false),
+        Outcome::Refused(_) => Err(Error::plain(500)),
+        Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(true),
+    }
+}
+
+/// Returns the properties that the realm shows; unset ones are empty strings.
+fn shown_properties(settings: &SessionSettings, session: &Session) -> Value {
+    let value = |name: &String| properties::get(session, name).map_or_else(String::new, |value| value.into_owned());
+    Value::Object(settings.shown.iter().map(|name| (name.clone(), value(name).into())).collect())
+}
+
+/// Fails with 403 for properties that clients cannot set in this realm, and for those that only the server sets.
+fn may_set<'n>(settings: &SessionSettings, names: impl IntoIterator<Item = &'n str>) -> Result<(), Error> {
+    let mut names = names.into_iter();
+    let settable = |name: &str| settings.shown.contains(name) && !is_protected(name) && name.len() <= MAX_NAME_BYTES;
+    if names.all(settable) { Ok(()) } else { Err(Error::plain(403)) }
+}
+
+/// Reads the new property values; all must be strings.
+fn changes(content: &Object) -> Result<BTreeMap<Arc<str>, Option<Arc<str>>>, Error> {
+    let named = content.iter().filter(|(name, _)| *name != "tokenId");
+    let text = |(name, value): (&String, &Value)| match value {
+        Value::String(text) if text.len() <= MAX_VALUE_BYTES => {
+            Ok((Arc::from(name.as_str()), Some(Arc::from(text.as_str()))))
+        }
+        _ => Err(Error::bad_request(format!(
+            "The value of '{name}' must be a string of at most {MAX_VALUE_BYTES} bytes"
+        ))),
+    };
+    named.map(text).collect()
+}
+
+/// Changes properties through the log. Concurrent changes of different properties all succeed.
+async fn change(
+    call: &Call<'_>,
+    owner: &Caller,
+    changes: BTreeMap<Arc<str>, Option<Arc<str>>>,
+) -> Result<Arc<Session>, Error> {
+    if owner.kept == SessionStorage::ByClient {
+        return Err(Error::new(501, "Properties of client-based sessions cannot be changed"));
+    }
+    match call.app.propose(Command::UpdateSession(UpdateSession { hash: owner.hash, changes })).await? {
+        Outcome::Refused(Refusal::UnknownSession) => Err(Error::unauthenticated()),
+        Outcome::Refused(Refusal::Full) => Err(Error::bad_request("The session has too many properties")),
+        Outcome::Refused(_) => Err(Error::plain(500)),
+        Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => {
+            current(call, owner).ok_or_else(Error::unauthenticated)
+        }
+    }
+}
+
+impl Resource for Sessions {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versions(&self) -> &[Version] {
+        &[Version(1, 2), Version(2, 1), Version(3, 1), Version(4, 0), Version(5, 1)]
+    }
+
+    fn describe(&self) -> Description {
+        let action = |name: &str, text: &str| ActionDescription::new(name, text);
+        Description::of(self.shape())
+            .titled("Sessions", "Whoever holds a token may use it")
+            .can([Operation::Query])
+            .queryable(["username", "realm"])
+            .action(action("validate", "Whether a session lives"))
+            .action(action("getSessionInfo", "What a session is"))
+            .action(action("getSessionInfoAndResetIdleTime", "What a session is, which begins to idle anew"))
+            .action(action("refresh", "Lets a session begin to idle anew"))
+            .action(action("logout", "Ends a session"))
+    }
+
+    /// The token itself grants the right to use it. Each action and the query check further rights.
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        match verb {
+            Verb::Action(..) => Ok(()),
+            Verb::Query(_) => call.signed_in().map(drop),
+            _ => Err(Error::unsupported()),
+        }
+    }
+
+    async fn read(&self, _: &Call<'_>, _: &str) -> Result<Item, Error> {
+        Err(Error::unsupported())
+    }
+
+    async fn update(&self, _: &Call<'_>, _: &str, _: &Object, _: &Match) -> Result<Item, Error> {
+        Err(Error::unsupported())
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        match call.version.0 {
+            1 => legacy::list(call, query).await,
+            _ => query::list(call, query).await,
+        }
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        match call.version.0 {
+            1 => legacy::act(call, id, name, content).await,
+            _ if id.is_some() => Err(Error::no_action(name)),
+            _ => actions::act(call, name, content).await,
+        }
+        .map(Returned::from)
+    }
+}

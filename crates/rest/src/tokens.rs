@@ -1,0 +1,173 @@
+//! `{context}/frrest/oauth2/token`: AM's legacy administration of opaque access tokens and of refresh tokens.
+//!
+//! | request                               | effect                                                  |
+//! |---------------------------------------|---------------------------------------------------------|
+//! | `GET /{id}`                           | reads a token                                           |
+//! | `GET ?_queryId=access_token`          | lists the caller's tokens, without ids                  |
+//! | `GET ?_queryId=userName=…`            | lists somebody's tokens, for administrators             |
+//! | `DELETE /{id}`                        | revokes a token; a refresh token takes its grant along  |
+//! | `POST /{id}?_action=revoke`           | revokes the token's grant                               |
+//! | `POST /{id}?_action=revokeTokens`     | the same, if `client_id` in the body is the token's     |
+//!
+//! A token is open to its user and to the administrators of its realm.
+
+mod stored;
+
+use crate::{Routes, Scope, mount, users::outranked};
+use actix_web::{dev::Service, http::header::HeaderValue, web};
+use quorate_app::{
+    app::AppState,
+    state::{consensus::Unavailable, principal::user_id},
+};
+use quorate_base::text::locales::Locales;
+use quorate_crest::{
+    Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals, Verb,
+    filter::Filter, query::Select, request::X_REQUESTED_WITH,
+};
+use quorate_oauth2::tokens::macaroon;
+use serde_json::json;
+use stored::StoredToken;
+
+/// Maximum number of tokens in a list.
+const MAX_LISTED: usize = 10_000;
+
+/// Members that only administrators see in lists.
+const IDENTIFYING: [&str; 4] = ["id", "parent", "auditTrackingId", "authGrantId"];
+
+/// Mounts the endpoint in the scope of the context path.
+pub fn configure(config: &mut web::ServiceConfig) {
+    let table = Routes::default().resource(Scope::Global, "frrest/oauth2/token", Tokens);
+    let scope = web::scope("/frrest").configure(|config| mount(table, config));
+    config.service(scope.wrap_fn(|mut request, service| {
+        // Callers of this age send no header against CSRF. Pages of other sites cannot set that of the session either.
+        let app = request.app_data::<web::Data<AppState>>();
+        if app.is_some_and(|app| request.headers().contains_key(app.front().cookie_name.as_str())) {
+            request.headers_mut().insert(X_REQUESTED_WITH.clone(), HeaderValue::from_static("session header"));
+        }
+        service.call(request)
+    }));
+}
+
+struct Tokens;
+
+/// Conditions of a `_queryId`, such as `userName=demo,realm=/alpha`.
+#[derive(Default)]
+struct Selection {
+    user: Option<String>,
+    realm: Option<String>,
+    client: Option<String>,
+    token_name: Option<String>,
+}
+
+impl Selection {
+    fn parse(text: &str) -> Result<Self, Error> {
+        let mut selection = Self::default();
+        for condition in text.split(',').filter(|condition| *condition != "access_token") {
+            let (field, value) = match condition.split_once('=') {
+                Some(("userName", name)) => (&mut selection.user, user_id(name)),
+                Some(("realm", realm)) => (&mut selection.realm, format!("/{}", realm.trim_matches('/'))),
+                Some(("clientID", client)) => (&mut selection.client, client.to_owned()),
+                Some(("tokenName", name)) => (&mut selection.token_name, name.to_owned()),
+                _ => return Err(Error::bad_request("_queryId takes userName, realm, clientID and tokenName")),
+            };
+            if field.replace(value).is_some() {
+                return Err(Error::bad_request("_queryId takes each field once"));
+            }
+        }
+        Ok(selection)
+    }
+
+    fn selects(&self, token: &StoredToken) -> bool {
+        self.realm.as_ref().is_none_or(|realm| realm.eq_ignore_ascii_case(token.realm().as_str()))
+            && self.client.as_ref().is_none_or(|client| client == token.client().as_str())
+            && self.token_name.as_ref().is_none_or(|name| name == token.name())
+            && self.user.as_ref().is_some_and(|user| *user == user_id(token.owner().as_str()))
+    }
+}
+
+/// Returns an active token that is open to the caller.
+fn find(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
+    let id = macaroon::to_revoke(call.app, id).map_err(|_| Error::plain(500))?;
+    let token = StoredToken::find(call.app, &id).ok_or_else(|| Error::new(404, "Token Not Found"))?;
+    let caller = call.signed_in()?;
+    let is_own = token.user(call.app).is_some_and(|user| user == caller.session.data.subject);
+    if is_own || caller.administers(token.realm()) { Ok(token) } else { Err(Error::plain(401)) }
+}
+
+/// Returns a token that the caller may revoke: none of a user with more privileges.
+fn revocable(call: &Call<'_>, id: &str) -> Result<StoredToken, Error> {
+    let token = find(call, id)?;
+    token.user(call.app).map_or(Ok(()), |user| outranked(call, &user))?;
+    Ok(token)
+}
+
+impl Resource for Tokens {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn cache_control(&self) -> &'static str {
+        "no-store"
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(Shape::Collection).can([Operation::Read, Operation::Delete, Operation::Query])
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
+        call.caller.map(drop).ok_or_else(|| Error::plain(401))
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        Ok(Item::new(id, None, find(call, id)?.shown(id)))
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
+        revocable(call, id)?.revoke(call.app).await?;
+        Ok(Item::new(id, None, Object::from_iter([("success".to_owned(), json!("true"))])))
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        let (Some(id), "revoke" | "revokeTokens") = (id, name) else { return Err(Error::unsupported_action(name)) };
+        let token = revocable(call, id)?;
+        if name == "revokeTokens" && content.get("client_id").is_none_or(|client| client != token.client().as_str()) {
+            return Err(Error::new(403, "Unauthorized"));
+        }
+        token.revoke_grant(call.app).await?;
+        Ok(json!({}).into())
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let Select::Id(text) = &query.select else { return Err(Error::bad_request("Tokens are listed by _queryId")) };
+        let (mut selection, caller) = (Selection::parse(text)?, call.signed_in()?);
+        let (subject, administers) = (caller.session.data.subject.clone(), caller.administers(caller.realm()));
+        match (administers, &selection.user) {
+            (true, Some(_)) => {}
+            (true, None) => return Err(Error::bad_request("userName field MUST be set in _queryId")),
+            (false, Some(_)) => return Err(Error::bad_request("userName field MUST NOT be set in _queryId")),
+            (false, None) => selection.user = Some(user_id(&subject.id)),
+        }
+        let app = call.app.clone();
+        let found = web::block(move || {
+            let is_open = |token: &StoredToken| match administers {
+                true => token.realm().is_within(&subject.realm),
+                false => token.user(&app).is_some_and(|user| user == subject),
+            };
+            StoredToken::search(&app, |token| selection.selects(token) && is_open(token), MAX_LISTED + 1)
+        });
+        let found = found.await.map_err(|_| Unavailable::Overloaded)?;
+        if found.len() > MAX_LISTED {
+            return Err(Error::bad_request(format!(
+                "A list has at most {MAX_LISTED} tokens: add clientID or realm to _queryId"
+            )));
+        }
+        let locales = Locales::of(call.request.headers(), None);
+        let items = found.iter().map(|token| {
+            let id = if administers { token.reference() } else { String::new() };
+            let mut content = token.listed(call.app, &id, &locales);
+            content.retain(|name, _| administers || !IDENTIFYING.contains(&name.as_str()));
+            Item::new(id, None, content)
+        });
+        Query { select: Select::Filter(Filter::Literal(true)), ..query.clone() }.answer_all(items, Totals::Unpaged)
+    }
+}

@@ -1,0 +1,85 @@
+//! `realm-audit/trail?_action=search`: audit events of a realm from the files of all nodes, for its administrators. AM
+//! has no such API.
+
+use futures_util::future::join;
+use jiff::Timestamp;
+use quorate_app::{
+    audit::{
+        Topic,
+        topic::timestamp,
+        trail::{TrailPage, TrailSearch},
+    },
+    state::consensus::Unavailable,
+};
+use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+/// Maximum size of the conditions, in bytes.
+const MAX_BYTES: usize = 4096;
+
+/// Limit of concurrent searches: each keeps a thread busy on every node.
+static SEARCHES: Semaphore = Semaphore::const_new(4);
+
+/// Audit trail of a realm.
+pub struct AuditTrail;
+
+fn conditions(call: &Call<'_>, content: &Object) -> Result<TrailSearch, Error> {
+    let content = Value::Object(content.clone());
+    if content.to_string().len() > MAX_BYTES {
+        return Err(Error::plain(413));
+    }
+    let mut search: TrailSearch =
+        serde_json::from_value(content).map_err(|error| Error::bad_request(error.to_string()))?;
+    search.realm = call.realm.as_str().to_owned();
+    for name in &search.topics {
+        name.parse::<Topic>().map_err(|error| Error::bad_request(format!("A topic {error}")))?;
+    }
+    for time in [&mut search.from, &mut search.to].into_iter().flatten() {
+        let parsed =
+            time.parse::<Timestamp>().map_err(|_| Error::bad_request("Write times as 2030-01-31T12:00:00Z"))?;
+        *time = timestamp(parsed.as_millisecond());
+    }
+    Ok(search)
+}
+
+impl Resource for AuditTrail {
+    fn shape(&self) -> Shape {
+        Shape::Singleton
+    }
+
+    fn describe(&self) -> Description {
+        let text = "Events by topics, object, person, transactionId, result, from, to and cursor; newest first";
+        Description::of(Shape::Singleton)
+            .titled("Audit trail", "Audit events of the realm, from all nodes")
+            .can([])
+            .action(ActionDescription::new("search", text))
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
+        call.administrator()
+    }
+
+    async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        if name != "search" {
+            return Err(Error::no_action(name));
+        }
+        let search = conditions(call, content)?;
+        let _permit = SEARCHES.try_acquire().map_err(|_| Error::too_many_requests(1))?;
+        let (audit, others) = (call.app.audit().clone(), call.app.ask_others(json!({"trail": search})));
+        let (own, others) = join(actix_web::web::block(move || audit.search(&search)), others).await;
+        let mut page = own.map_err(|_| Error::from(Unavailable::Overloaded))?;
+        let mut silent = Vec::new();
+        for (id, answer) in others {
+            match serde_json::from_value::<TrailPage>(answer) {
+                Ok(theirs) => {
+                    page.is_partial |= theirs.is_partial;
+                    page.events.extend(theirs.events);
+                }
+                Err(_) => silent.push(id),
+            }
+        }
+        let (cursor, is_complete) = (page.cut(), !page.is_partial && silent.is_empty());
+        Ok(json!({"result": page.events, "cursor": cursor, "complete": is_complete, "silentNodes": silent}).into())
+    }
+}

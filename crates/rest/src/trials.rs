@@ -1,0 +1,193 @@
+//! `/json/global-config/trials`: tries configuration changes on a copy of the state ([`quorate_app::app::trial`]). AM has no
+//! such API.
+//!
+//! | request                        | response                                                                  |
+//! |--------------------------------|---------------------------------------------------------------------------|
+//! | `POST …/trials?_action=create` | 201 and the `_id` of a new trial                                          |
+//! | `… /trials/{id}/{path}`        | response of `/json/{path}` on the copy; `GET`, `PUT` and some `POST` only |
+//! | `DELETE …/trials/{id}`         | 200; an unused trial expires                                              |
+//!
+//! A trial of files begins with `purpose=plan` or `purpose=apply`. It supports `DELETE` within realms, and two actions:
+//!
+//! | request                              | response                                                       |
+//! |--------------------------------------|----------------------------------------------------------------|
+//! | `POST …/trials/{id}?_action=changes` | the `documents` that the latest write in the trial has changed |
+//! | `POST …/trials/{id}?_action=commit`  | 200 if the cluster has made all changes; 409 if it made none   |
+//!
+//! It shows whether a secret is the stored one, so only administrators of the top-level realm may start it.
+//!
+//! Callers with any administrative privilege in the top-level realm may start a dry run. Within a trial they have the same
+//! privileges as outside. Only the session that started a trial can use it.
+
+use actix_web::{HttpRequest, HttpResponse, http::Method};
+use quorate_app::{
+    app::{
+        AppState, WriteError,
+        staged::MAX_STAGED_BYTES,
+        trial::{ENDED, NotBegun, PATH, Purpose, TrialState},
+    },
+    identity::caller::{self, SessionStorage},
+    state::{applied, consensus::Unavailable},
+};
+use quorate_base::text::{file::Size, web::answered_as};
+use quorate_crest::{Error, Params};
+use quorate_raft::{RealmPath, Refusal};
+use serde_json::{Value, json};
+
+/// First path elements of the resources that a trial supports. Logins and policy decisions are not supported.
+const CONFIGURED: [&str; 9] = [
+    "applications",
+    "global-config",
+    "groups",
+    "node-designer",
+    "policies",
+    "realm-config",
+    "resourcetypes",
+    "scripts",
+    "users",
+];
+
+/// Supported actions: those that create or describe something.
+const ACTIONS: [&str; 7] =
+    ["create", "getAllTypes", "getCreatableTypes", "getType", "nextdescendents", "schema", "template"];
+
+/// Request for trials.
+#[derive(Debug, PartialEq, Eq)]
+pub enum TrialRequest<'p> {
+    /// Start a trial.
+    Begin,
+    /// End a trial, or act on it.
+    One(&'p str),
+    /// Request a resource in a trial: id and path.
+    Within(&'p str, &'p str),
+}
+
+/// Parses a path below `/json`; `None` if it is not about trials.
+pub fn asked(path: &str) -> Option<TrialRequest<'_>> {
+    let rest = path.strip_prefix(PATH)?;
+    let id = match rest.strip_prefix('/') {
+        Some(id) => id,
+        None => return rest.is_empty().then_some(TrialRequest::Begin),
+    };
+    Some(match id.find('/') {
+        Some(end) => TrialRequest::Within(id.get(..end)?, id.get(end..)?),
+        None if id.is_empty() => TrialRequest::Begin,
+        None => TrialRequest::One(id),
+    })
+}
+
+async fn caller(app: &AppState, request: &HttpRequest) -> Result<caller::Caller, Error> {
+    caller::authenticated(app, request).await?.ok_or_else(Error::unauthenticated)
+}
+
+/// Returns the state of a trial that the caller's session started.
+///
+/// # Errors
+/// 401 without a session, 404 for a trial that has ended or belongs to another session.
+pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<TrialState, Error> {
+    let owner = caller(app, request).await?.hash;
+    app.trials().find(id, &owner).ok_or_else(|| Error::new(404, ENDED))
+}
+
+/// Starts or ends a trial, or acts on it.
+///
+/// # Errors
+/// 401, 403, 404; 503 if too many trials are running.
+pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<'_>) -> Result<HttpResponse, Error> {
+    let caller = caller(app, request).await?;
+    let action = Params::parse(request.query_string())?;
+    match asked {
+        TrialRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
+            let named = action.get("purpose").unwrap_or(Purpose::DryRun.name());
+            let purpose = [Purpose::DryRun, Purpose::Plan, Purpose::Apply].into_iter().find(|it| it.name() == named);
+            let purpose = purpose.ok_or_else(|| Error::bad_request("The purpose is dryRun, plan or apply"))?;
+            permit(&caller, purpose)?;
+            let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
+            match app.trials().begin(app, caller.hash, session, purpose).await {
+                Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),
+                Err(NotBegun::Unavailable(unavailable)) => Err(unavailable.into()),
+                Err(error) => Err(Error::new(503, error.to_string())),
+            }
+        }
+        TrialRequest::One(id) if *request.method() == Method::POST => {
+            let TrialState { app: copy, purpose, writes } = find(app, request, id).await?;
+            permit(&caller, purpose)?;
+            match (action.get("_action"), writes) {
+                (Some("changes"), Some(writes)) => {
+                    let changed = writes.of_latest(&copy).into_iter();
+                    let documents =
+                        changed.map(|(key, it)| json!({"name": applied::name(&key), "secrets": it.secrets}));
+                    Ok(HttpResponse::Ok().json(json!({"documents": Value::from_iter(documents)})))
+                }
+                (Some("commit"), Some(writes)) if purpose == Purpose::Apply => {
+                    // Ended first, so that a repeated request cannot commit it again.
+                    if !app.trials().end(id, &caller.hash) {
+                        return Err(Error::new(404, ENDED));
+                    }
+                    app.write_large(writes.for_cluster(&copy)).await.map_err(not_committed)?;
+                    Ok(HttpResponse::Ok().json(json!({"_id": id})))
+                }
+                _ => Err(Error::unsupported()),
+            }
+        }
+        TrialRequest::One(id) if *request.method() == Method::DELETE => match app.trials().end(id, &caller.hash) {
+            true => Ok(HttpResponse::Ok().json(json!({"_id": id}))),
+            false => Err(Error::new(404, ENDED)),
+        },
+        _ => Err(Error::unsupported()),
+    }
+}
+
+fn permit(caller: &caller::Caller, purpose: Purpose) -> Result<(), Error> {
+    let may = match purpose {
+        Purpose::DryRun => !caller.privileges_in(caller.realm()).is_empty(),
+        Purpose::Plan | Purpose::Apply => caller.administers(&RealmPath::root()),
+    };
+    if may { Ok(()) } else { Err(Error::insufficient_privileges()) }
+}
+
+/// Returns the error for a commit. The copy has accepted each write, so a refusal means that the cluster has changed since.
+fn not_committed(error: WriteError) -> Error {
+    match error {
+        WriteError::Refused(
+            Refusal::Exists(key)
+            | Refusal::Missing(key)
+            | Refusal::Dangling(key)
+            | Refusal::Stale { key, .. }
+            | Refusal::Referenced { by: key, .. },
+        ) => Error::new(409, format!("{} was changed since the trial began: try again", applied::name(&key))),
+        WriteError::Unavailable(Unavailable::TooLarge) => {
+            let most = Size(MAX_STAGED_BYTES as u64);
+            Error::new(
+                413,
+                format!("A realm changes by at most {most} at once, and by 2 MiB until `quorate cluster upgrade`"),
+            )
+        }
+        other => other.into(),
+    }
+}
+
+/// Lets a request into a trial, if the trial supports it. `endpoint` is its path without the realm.
+///
+/// # Errors
+/// 501 if it does not.
+pub fn admit(trial: &TrialState, endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
+    let params = Params::parse(request.query_string())?;
+    let first = endpoint.split('/').next().unwrap_or_default();
+    let method = answered_as(request);
+    let may = match *method {
+        Method::GET | Method::PUT => true,
+        Method::POST => params.get("_action").is_none_or(|action| ACTIONS.contains(&action)),
+        Method::DELETE => trial.purpose != Purpose::DryRun && !first.eq_ignore_ascii_case("global-config"),
+        _ => false,
+    };
+    let is_configured = CONFIGURED.iter().any(|known| known.eq_ignore_ascii_case(first));
+    if !may || !is_configured {
+        return Err(Error::unsupported());
+    }
+    let may_write = method != Method::GET && params.get("_action").is_none_or(|action| action == "create");
+    if let Some(writes) = trial.writes.as_ref().filter(|_| may_write) {
+        writes.begin_request();
+    }
+    Ok(())
+}

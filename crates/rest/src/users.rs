@@ -1,0 +1,441 @@
+//! `/json/{realm}/users`.
+//!
+//! | behaviour                                                   | code                            |
+//! |-------------------------------------------------------------|---------------------------------|
+//! | differences between versions                                | `Users::query`, `Users::action` |
+//! | attributes of a user                                        | [`profile`]                     |
+//! | create: defaults, required members                          | `Users::create`                 |
+//! | update merges; only `amAdmin` sets its own password by PUT  | `Users::update`                 |
+//! | who may change which attributes of which user               | `Users::may_write`              |
+//! | PATCH of password and security questions, by administrators | [`patch`]                       |
+//! | actions                                                     | [`actions`]                     |
+//! | lockout and pauses after failed logins                      | [`lockout`]                     |
+//! | groups of a user                                            | [`memberships`]                 |
+//! | applications of a user                                      | [`applications`]                |
+//! | services of a user                                          | [`services`]                    |
+//! | devices of a user                                           | [`devices`]                     |
+//! | shared resources of a user                                  | [`uma`]                         |
+//! | nobody changes a user with more privileges                  | `Users::may_write`              |
+//!
+//! The id of a user's document is the user name in lower case. The document holds `username`, the attributes, and in
+//! `userpassword` the password hash (a PHC string, never the password: G5). A write that changes the password or the
+//! status moves the document's fence, which invalidates the user's sessions and tokens. The log entry that deletes a
+//! user also removes it from its groups.
+
+pub mod actions;
+pub mod applications;
+pub mod devices;
+pub mod lockout;
+pub mod memberships;
+pub mod patch;
+pub mod profile;
+pub mod services;
+pub mod uma;
+
+pub use quorate_app::state::attributes::ATTRIBUTES;
+
+use crate::{
+    groups,
+    identity::{self, NotCreated, is_taken},
+};
+use actix_web::HttpMessage;
+use futures_util::TryFutureExt;
+use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, status, text};
+use quorate_app::{
+    app::{WriteError, delete, put},
+    identity::{caller::Role, names::Named, origin},
+    state::{
+        attributes::{self, stamped},
+        principal::{user_id, user_key},
+        privileges::Endpoint,
+    },
+};
+use quorate_authn::attempts::{self, Attempt};
+use quorate_crest::{
+    ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query,
+    Resource, Returned, Shape, Totals, Verb, Version,
+    filter::{Assertion, Filter, Operator},
+    query::Select,
+    unchanged,
+};
+use quorate_crypto::passwords::{MIN_PASSWORD, is_long_enough, is_secret};
+use quorate_oauth2::uma::removal;
+use quorate_raft::{DocumentKey, Kind, Precondition, Refusal, Seq};
+use serde_json::{Value, json};
+
+/// Header with the current password, needed to change protected attributes.
+const CURRENT_PASSWORD: &str = "currentpassword";
+
+/// Current password that a page asked for. In the extensions of a request, it replaces the header.
+pub struct Confirmation(pub String);
+
+/// The resource `users`.
+pub struct Users;
+
+/// Checks the length of a new password.
+fn check_password(password: &str) -> Result<(), Error> {
+    match is_long_enough(password) {
+        true => Ok(()),
+        false => Err(Error::bad_request(format!("Minimum password length is {MIN_PASSWORD}."))),
+    }
+}
+
+pub(super) fn not_found() -> Error {
+    Error::new(404, "Resource cannot be found.")
+}
+
+/// Returns the 403 that AM sends for missing privileges.
+fn not_enough() -> Error {
+    Error::new(403, "User does not have enough privileges.")
+}
+
+/// Fails with 501 for a query that only version 4.0 and later support. Older versions can list all users or select one
+/// by id.
+pub(super) fn of_its_version(query: &Query, version: Version) -> Result<(), Error> {
+    match &query.select {
+        Select::Filter(filter) if version < Version(4, 0) => match filter {
+            Filter::Literal(true) => Ok(()),
+            Filter::Compare(pointer, Operator::Equal, Assertion::Text(_)) if pointer.elements() == ["_id"] => Ok(()),
+            other => Err(Error::no_query(&other.to_string())),
+        },
+        _ => Ok(()),
+    }
+}
+
+/// Allows access to subresources of the user `id` for this user and for administrators of the realm.
+///
+/// # Errors
+/// 401, or 403 with AM's error text.
+pub(super) fn owner_or_administrator(call: &Call<'_>, id: &str) -> Result<(), Error> {
+    let caller = call.signed_in()?;
+    if call.is_user(&user_id(id)) || caller.administers(call.realm) {
+        return Ok(());
+    }
+    Err(Error::new(403, format!("User, {}, not authorized.", caller.name())))
+}
+
+/// Stored user.
+pub(super) struct Stored {
+    pub key: DocumentKey,
+    pub revision: Seq,
+    pub body: Object,
+}
+
+pub(super) fn find(call: &Call<'_>, id: &str) -> Option<Stored> {
+    let key = user_key(call.app.views(), call.realm, id);
+    let entry = call.app.views().entry(&key)?;
+    let body = entry.json().as_object().cloned().unwrap_or_default();
+    Some(Stored { revision: entry.document.revision, key, body })
+}
+
+/// Changes the document of `user`; fails if the user has more privileges than the caller. Returns the result of `make`
+/// and the new revision.
+pub(super) async fn change<T>(
+    call: &Call<'_>,
+    user: &str,
+    mut make: impl FnMut(&mut Stored) -> Result<T, Error>,
+) -> Result<(T, Seq), Error> {
+    let mut retries = call.app.retries(&(call.realm, user));
+    loop {
+        retries.next().await?;
+        let mut stored = find(call, user).ok_or_else(not_found)?;
+        outranked(call, &stored.key)?;
+        let made = make(&mut stored)?;
+        stamped(&mut stored.body);
+        let Stored { key, revision, body } = stored;
+        let write = put(key, Precondition::Revision(revision), &Value::Object(body), Vec::new(), false);
+        match call.write(write).await {
+            Ok(revision) => return Ok((made, revision)),
+            // Another write came first: check everything again on the new state.
+            Err(WriteError::Refused(Refusal::Stale { .. })) => {}
+            Err(WriteError::Refused(Refusal::Missing(_))) => return Err(not_found()),
+            Err(error) => return Err(error.into()),
+        }
+    }
+}
+
+/// Checks that the user at `key` has no more privileges than the caller.
+///
+/// # Errors
+/// 401, 403.
+pub(super) fn outranked(call: &Call<'_>, key: &DocumentKey) -> Result<(), Error> {
+    match call.signed_in()?.outranks(call.app.views(), key) {
+        true => Ok(()),
+        false => Err(not_enough()),
+    }
+}
+
+impl Users {
+    /// Checks that the caller may make these changes. Users may change some attributes of their own profile, and need
+    /// their current password for protected ones. Administrators may change everything of users who have no more
+    /// privileges than they have.
+    async fn may_write(&self, call: &Call<'_>, stored: &Stored, changes: &Changes<'_>) -> Result<(), Error> {
+        let caller = call.signed_in()?;
+        if caller.role == Role::Administrator {
+            return Ok(());
+        }
+        if caller.administers(call.realm) {
+            return outranked(call, &stored.key);
+        }
+        if let Some(beyond) = changes.beyond_own() {
+            tracing::debug!(attribute = beyond, "not for users to write");
+            return Err(not_enough());
+        }
+        let Some((name, value)) = changes.protected() else {
+            return Ok(());
+        };
+        let values = |value: Option<&Value>| {
+            let texts = value.and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
+            texts.collect::<Vec<_>>().join(", ")
+        };
+        let wrong = || {
+            let (former, new) = (values(stored.body.get(name)), values(Some(value)));
+            Error::bad_request(format!(
+                "Must provide a valid confirmation password to change protected attribute ({name}) from '{former}' to \
+                 '{new}'"
+            ))
+        };
+        let header = call.request.headers().get(CURRENT_PASSWORD).and_then(|header| header.to_str().ok());
+        let typed = call.request.extensions().get::<Confirmation>().map(|Confirmation(given)| given.clone());
+        let given = typed.or(header.map(str::to_owned)).filter(|given| is_secret(given)).ok_or_else(wrong)?;
+        if is_password(call, stored, &given).await? { Ok(()) } else { Err(wrong()) }
+    }
+}
+
+/// Whether `given` is the user's current password. Limits the number of attempts.
+async fn is_password(call: &Call<'_>, stored: &Stored, given: &str) -> Result<bool, Error> {
+    let verifier = stored.body.get(PASSWORD).and_then(Value::as_str);
+    let attempt = Attempt::new(stored.key.clone(), origin::address(call.app, call.request));
+    Ok(attempts::guarded(call.app, &attempt, call.app.passwords().verify(verifier, given).err_into()).await?)
+}
+
+/// Checks the caller's own password before a change that the session alone must not be enough for.
+///
+/// # Errors
+/// 400 for a wrong password, 401 without a session, 429 after too many attempts.
+pub async fn confirm(call: &Call<'_>, given: &str) -> Result<(), Error> {
+    let stored = find(call, &call.signed_in()?.session.data.subject.id).ok_or_else(not_found)?;
+    match is_password(call, &stored, given).await? {
+        true => Ok(()),
+        false => Err(Error::bad_request("Old password is incorrect.")),
+    }
+}
+
+impl Resource for Users {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versions(&self) -> &[Version] {
+        &[Version(1, 2), Version(2, 1), Version(3, 0), Version(4, 1)]
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape())
+            .titled("Users", "People who sign in")
+            .written(actions::schema())
+            .and(Operation::Patch)
+            .with_query_id("A pattern of user names, `*` for any characters")
+            .action(ActionDescription::new("idFromSession", "Who the caller is"))
+            .action(ActionDescription::new("template", "Defaults of a user"))
+            .action(ActionDescription::new("schema", "The JSON schema of a user"))
+            .action(ActionDescription::new("lockout", "Until when failed logins keep the user out").on_instance())
+            .action(ActionDescription::new("unlock", "Ends a temporary lockout").on_instance())
+            .action(ActionDescription::new("changePassword", "Changes the caller's own password").on_instance().takes(
+                json!({"type": "object", "required": ["currentpassword", "userpassword"], "properties": {
+                    "currentpassword": {"type": "string"}, "userpassword": {"type": "string"},
+                }}),
+            ))
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Users
+    }
+
+    /// Users may read and write their own profile, change their own password and ask for their own name.
+    /// Unauthenticated callers may call the actions in `actions::OPEN`. Everything else needs administrator
+    /// privileges.
+    fn permit(&self, call: &Call<'_>, id: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        let own = id.is_some_and(|id| call.is_user(&user_id(id)));
+        match verb {
+            Verb::Read(_) | Verb::Put(_) | Verb::Update(..) if own => Ok(()),
+            Verb::Action(name, _) if own && name == "changePassword" => Ok(()),
+            Verb::Patch(..) => patch::may_patch(call),
+            Verb::Action(name, _) if id.is_none() && actions::SIGNED_IN.contains(&name.as_str()) => {
+                call.signed_in().map(drop)
+            }
+            Verb::Action(name, _) if id.is_none() && actions::OPEN.contains(&name.as_str()) => Ok(()),
+            _ => call.permits(self.endpoint(), verb),
+        }
+    }
+
+    async fn create(&self, call: &Call<'_>, create: Create<'_>) -> Result<Item, Error> {
+        // Check this before hashing the password, which is slow: a PUT of an existing user comes here before it becomes
+        // an update.
+        if create.id.is_some_and(|id| find(call, id).is_some()) {
+            return Err(create.taken(call, "Resource already exists"));
+        }
+        call.administrator()?; // a PUT of one's own, just deleted profile also comes here
+        let name = create.id.or_else(|| create.content.get("username").and_then(text)).unwrap_or_default();
+        let key = DocumentKey::new(call.realm, Kind::User, &user_id(name));
+        let mut content = create.content.clone();
+        // `null` creates a user without a password, who cannot sign in with one until it is set.
+        let has_password = content.get(PASSWORD).is_none_or(|password| !password.is_null());
+        if !has_password {
+            content.remove(PASSWORD);
+        }
+        let changes = Changes::of(&content, &shown(&key, Seq(0), &Object::new()).content)?;
+        let name = match (create.id, changes.username) {
+            (Some(id), Some(username)) if user_id(id) != user_id(username) => {
+                return Err(Error::bad_request("id in path does not match id in request body"));
+            }
+            (_, Some(username)) => username,
+            (Some(id), None) => id,
+            (None, None) => return Err(Error::bad_request("Identity name not provided")),
+        };
+        if name.is_empty() {
+            return Err(Error::bad_request("Identity name not provided"));
+        }
+        let new_name = identity::new_name(name, "username")?;
+        let key = DocumentKey::new(call.realm, Kind::User, &user_id(name));
+        if call.app.views().entry(&key).is_some() {
+            return Err(create.taken(call, "Resource already exists"));
+        }
+        let in_use = || Error::new(409, format!("An agent with the name {name} exists"));
+        if is_taken(call, name, Named::User) {
+            return Err(in_use());
+        }
+        let required = || Error::bad_request(format!("{PASSWORD} is required"));
+        let password = changes.password;
+        if has_password {
+            check_password(password.ok_or_else(required)?)?;
+        }
+        let mut body = attributes::of_new_user(new_name);
+        changes.apply(&mut body)?;
+        if let Some(password) = password {
+            body.insert(PASSWORD.into(), call.app.passwords().verifier(password).await?.into());
+        }
+        stamped(&mut body);
+        let write = put(key.clone(), Precondition::Absent, &Value::Object(body.clone()), Vec::new(), false);
+        let revision = identity::create(call, write, name, Named::User).await.map_err(|error| match error {
+            NotCreated::Taken => in_use(),
+            NotCreated::Other(error) => create.refused(call, error, "Resource already exists"),
+        })?;
+        Ok(shown(&key, revision, &body))
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        let Stored { key, revision, body } = find(call, id).ok_or_else(not_found)?;
+        let mut item = shown(&key, revision, &body);
+        if let Some(caller) = call.caller.filter(|_| call.is_user(&key.id)) {
+            own(&mut item, caller, &body);
+        }
+        Ok(item)
+    }
+
+    async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
+        let absent = || Error::new(404, format!("Could not find the resource [ {id} ] to update"));
+        let stored = find(call, id).ok_or_else(absent)?;
+        let when = unchanged(when, id, stored.revision)?;
+        if content.is_empty() {
+            return Err(Error::bad_request("Illegal arguments: One or more required arguments is null or empty"));
+        }
+        let is_own = call.is_user(&stored.key.id);
+        let mut current = shown(&stored.key, stored.revision, &stored.body);
+        if let Some(caller) = call.caller.filter(|_| is_own) {
+            own(&mut current, caller, &stored.body);
+        }
+        let mut changes = Changes::of(content, &current.content)?;
+        if changes.username.is_some_and(|username| user_id(username) != *stored.key.id) {
+            return Err(Error::bad_request("id in path does not match id in request body"));
+        }
+        let password = changes.password;
+        // The built-in administrator has nobody else to set it, and may do the same by PATCH.
+        if password.is_some() && is_own && !is_administrator(&stored.key) {
+            return Err(Error::bad_request(
+                "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.",
+            ));
+        }
+        changes.differing(&stored.body);
+        self.may_write(call, &stored, &changes).await?;
+        let Stored { key, mut body, .. } = stored;
+        let before = status(&body).map(str::to_owned);
+        changes.apply(&mut body)?;
+        body.entry("inetUserStatus").or_insert_with(|| json!(["Active"]));
+        let turned = status(&body).map(str::to_owned) != before;
+        if turned && is_administrator(&key) {
+            return Err(Error::plain(403)); // nobody could sign in to undo it
+        }
+        let mut fence = turned;
+        if let Some(password) = password {
+            check_password(password)?;
+            let passwords = call.app.passwords();
+            if !passwords.is_set_already(body.get(PASSWORD).and_then(Value::as_str), password).await? {
+                body.insert(PASSWORD.into(), passwords.verifier(password).await?.into());
+                fence = true;
+            }
+        }
+        stamped(&mut body);
+        let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), fence);
+        let mut item = shown(&key, call.write(write).await?, &body);
+        if let Some(caller) = call.caller.filter(|_| is_own) {
+            own(&mut item, caller, &body);
+        }
+        Ok(item)
+    }
+
+    async fn patch(&self, call: &Call<'_>, id: &str, patch: &Patch, when: &Match) -> Result<Item, Error> {
+        let mut replacements = Vec::with_capacity(patch.operations().len());
+        for operation in patch.operations() {
+            let field = operation.field().to_string();
+            replacements.push(patch::Replacement::of(operation.name(), field.trim_matches('/'), operation.value())?);
+        }
+        patch::apply(call, id, &replacements, when).await
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let mut retries = call.app.retries(&(call.realm, Kind::Group));
+        loop {
+            retries.next().await?;
+            let Stored { key, revision, body } = find(call, id).ok_or_else(not_found)?;
+            if is_administrator(&key) {
+                return Err(Error::plain(403)); // the built-in administrator cannot be deleted
+            }
+            outranked(call, &key)?;
+            unchanged(when, id, revision)?;
+            removal::of_user(call.app, &key).await?;
+            let mut writes = groups::leaving(call, &key);
+            writes.push(vec![delete(key.clone(), when.precondition())]);
+            // Usually one log entry. If the groups are too large for one, the user leaves some groups in earlier
+            // entries.
+            match groups::roster::store_all(call, writes).await {
+                Ok(()) => {
+                    let item = shown(&key, revision, &body);
+                    return Ok(if call.version < Version(4, 0) { success(item) } else { item });
+                }
+                // A group was changed meanwhile, or the user joined one or got a share: try again on the new state.
+                Err(WriteError::Refused(
+                    Refusal::Stale { key: other, .. } | Refusal::Missing(other) | Refusal::Referenced { by: other, .. },
+                )) if matches!(other.kind, Kind::Group | Kind::Settings) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        of_its_version(query, call.version)?;
+        let rows = call.app.rows(call.realm, Kind::User);
+        let listing = query.search(rows, Profiles(call.realm.clone()), Totals::Remaining).await?;
+        Ok(Listing { names_only: call.version < Version(3, 0), ..listing })
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Returned, Error> {
+        actions::run(call, id, name, content).await.map(Returned::from)
+    }
+}
+
+/// Returns the response to a deletion in older versions.
+pub(super) fn success(item: Item) -> Item {
+    let content = json!({"success": "true"}).as_object().cloned().unwrap_or_default();
+    Item { content, revision: None, ..item }
+}

@@ -1,0 +1,273 @@
+//! `users/{user}/oauth2/applications`: lists the clients that hold tokens or codes of a user, and revokes them.
+//!
+//! | behaviour                                              | code                   |
+//! |--------------------------------------------------------|------------------------|
+//! | allowed for the user and administrators                | `Resource::permit`     |
+//! | one item per client: scopes, latest expiry             | `Application`          |
+//! | no expiry if the client has a refresh token            | `item`                 |
+//! | DELETE revokes all tokens of the user and client       | `Applications::delete` |
+//! | 404 if there are none                                  | `Applications::delete` |
+//! | revocation is final, also for tokens being issued (G3) | `revoke`               |
+//! | saved consent goes with the tokens                     | `Applications::delete` |
+//!
+//! The list is computed from opaque tokens, refresh tokens and codes. A used code is kept as long as the tokens issued for it
+//! live, so that client-based tokens are found too.
+
+use super::{find, not_found, outranked, owner_or_administrator};
+use jiff::Timestamp;
+use quorate_app::{
+    app::AppState,
+    identity::caller::standing,
+    state::{consensus::Unavailable, principal::user_id},
+};
+use quorate_crest::{
+    Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Shape, Totals, Verb, Version,
+};
+use quorate_crypto::secrets::grant_set_hint;
+use quorate_oauth2::{authorization::saved_consent, exchange::behind, settings::client::Client};
+use quorate_raft::{
+    ClientId, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Seq, Stamp,
+    events::{Event, Fact, Revocation},
+    grant_sets::{Authorization, Code, RevokeGrant},
+};
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Applications of a user.
+pub struct Applications {
+    /// User name in the path.
+    pub user: String,
+}
+
+/// Tokens and codes that one client holds for one user.
+struct Application {
+    scopes: BTreeSet<Arc<str>>,
+    /// Latest expiration time of the access tokens.
+    expires: Stamp,
+    /// Whether the client can get new tokens, so that there is no end.
+    refreshes: bool,
+    /// Token families with the user name they were issued to, spelled as at that time.
+    grants: BTreeMap<GrantId, OwnerId>,
+}
+
+/// Data of an issued token or code.
+struct Issued<'i> {
+    realm: &'i RealmPath,
+    client: &'i ClientId,
+    client_fence: Seq,
+    owner: &'i OwnerId,
+    owner_fence: Seq,
+    scope: &'i [Arc<str>],
+    grant: GrantId,
+    expires: Stamp,
+    refreshes: bool,
+}
+
+impl<'i> Issued<'i> {
+    fn of(authorization: &'i Authorization, expires: Stamp, refreshes: bool) -> Self {
+        Self {
+            realm: &authorization.realm,
+            client: &authorization.client,
+            client_fence: authorization.client_fence,
+            owner: &authorization.owner,
+            owner_fence: authorization.owner_fence,
+            scope: &authorization.scope,
+            grant: authorization.grant,
+            expires,
+            refreshes,
+        }
+    }
+}
+
+/// Finds what clients hold for the user at `key`. Checks every live token and code.
+fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
+    let views = app.views();
+    let now = views.log_time();
+    let mut found: BTreeMap<ClientId, Application> = BTreeMap::new();
+    let Some(fence) = views.entry(key).map(|entry| standing(views, key, &entry).fence) else {
+        return found;
+    };
+    let revoked = views.revoked.pin();
+    let mut stands: BTreeMap<ClientId, Option<Seq>> = BTreeMap::new();
+    let mut note = |issued: Issued<'_>| {
+        let theirs = issued.owner_fence == fence
+            && *issued.realm == key.realm
+            && user_id(issued.owner.as_str()) == user_id(&key.id);
+        if !theirs || (issued.expires <= now && !issued.refreshes) || revoked.contains_key(&issued.grant) {
+            return;
+        }
+        let client = stands.entry(issued.client.clone()).or_insert_with(|| {
+            let client = DocumentKey::new(&key.realm, Kind::OAuth2Client, issued.client.as_str());
+            let entry = views.entry(&client)?;
+            let (client, fence) = Client::of(views, &key.realm, &entry);
+            client.active.then_some(fence)
+        });
+        if *client != Some(issued.client_fence) {
+            return;
+        }
+        let application = found.entry(issued.client.clone()).or_insert_with(|| Application {
+            scopes: BTreeSet::new(),
+            expires: issued.expires,
+            refreshes: false,
+            grants: BTreeMap::new(),
+        });
+        application.scopes.extend(issued.scope.iter().cloned());
+        application.expires = application.expires.max(issued.expires);
+        application.refreshes |= issued.refreshes;
+        application.grants.insert(issued.grant, issued.owner.clone());
+    };
+    for token in views.access.iter() {
+        let template = &token.template;
+        if let Some(owner_fence) = template.owner_fence {
+            note(Issued {
+                realm: &template.realm,
+                client: &template.client,
+                client_fence: template.client_fence,
+                owner: &template.owner,
+                owner_fence,
+                scope: &template.scope,
+                grant: token.id.grant,
+                expires: token.expires,
+                refreshes: false,
+            });
+        }
+    }
+    for (_, refresh) in views.refresh.pin().iter() {
+        note(Issued::of(&refresh.authorization, refresh.access_until, true));
+    }
+    for (_, code) in views.codes.pin().iter() {
+        let expires = match &code.state {
+            Code::Live => code.expires,
+            Code::Spent { expires, .. } => *expires,
+            Code::Invalidated => continue,
+        };
+        note(Issued::of(&code.authorization, expires, false));
+    }
+    found
+}
+
+/// Runs [`held`] on a separate thread, because it checks all live tokens and codes.
+async fn held_by(app: &AppState, key: &DocumentKey) -> Result<BTreeMap<ClientId, Application>, Error> {
+    let (app, key) = (app.clone(), key.clone());
+    actix_web::web::block(move || held(&app, &key)).await.map_err(|_| Unavailable::Overloaded.into())
+}
+
+/// Revokes the token families of a user and client. The revocation is final when this returns.
+async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &Application) -> Result<(), Error> {
+    let until = behind::remembered(app, realm, client.as_str(), held.expires);
+    for (grant, owner) in &held.grants {
+        let hint = grant_set_hint(realm, client, owner);
+        let revocation = Revocation::Grant(RevokeGrant { hint, grant: *grant, until });
+        let fact = Fact::TokenRevoked { client: client.clone(), user: Some(owner.clone()), grant: *grant, token: None };
+        match app.revoke(revocation, Event { realm: realm.clone(), fact }).await? {
+            Outcome::Done => {}
+            Outcome::Refused(refusal) => return Err(refusal.into()),
+            Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+        }
+    }
+    Ok(())
+}
+
+impl Applications {
+    fn key(&self, call: &Call<'_>) -> Result<DocumentKey, Error> {
+        find(call, &self.user).map(|stored| stored.key).ok_or_else(not_found)
+    }
+}
+
+/// Returns the description of a scope in the client's profile, `read|Read your albums` or `read|en|Read your albums`;
+/// else the scope's name.
+fn description<'d>(told: Option<&'d Vec<Value>>, scope: &'d str) -> &'d str {
+    let entries = told.into_iter().flatten().filter_map(Value::as_str);
+    let of_scope = entries.filter_map(|entry| entry.split_once('|').filter(|(name, _)| *name == scope));
+    let mut texts = of_scope.map(|(_, rest)| rest.split_once('|').unwrap_or(("", rest)));
+    let first = texts.clone().next();
+    texts.find(|(locale, _)| locale.is_empty() || *locale == "en").or(first).map_or(scope, |(_, text)| text)
+}
+
+fn item(call: &Call<'_>, client: &ClientId, held: &Application) -> Item {
+    let entry = call.app.document(call.realm, Kind::OAuth2Client, client.as_str());
+    let told = entry.as_ref().and_then(|entry| entry.json().pointer("/coreOAuth2ClientConfig/scopes")?.as_array());
+    let scopes: Object = held.scopes.iter().map(|scope| (scope.to_string(), description(told, scope).into())).collect();
+    let expires = Timestamp::from_millisecond(i64::try_from(held.expires.0).unwrap_or(i64::MAX)).unwrap_or_default();
+    let content = json!({
+        "name": null,
+        "scopes": scopes,
+        "expiryDateTime": (!held.refreshes).then(|| expires.strftime("%Y-%m-%dT%H:%M:%S%.3fZ").to_string()),
+        "logoUri": null,
+    });
+    let content = content.as_object().cloned().unwrap_or_default();
+    Item { id: client.to_string(), revision: Some(held.expires.0.to_string()), content }
+}
+
+impl Resource for Applications {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn versions(&self) -> &[Version] {
+        &[Version(1, 1)]
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape()).can([Operation::Read, Operation::Delete, Operation::Query])
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
+        owner_or_administrator(call, &self.user)?;
+        match verb {
+            Verb::Delete(_) if !call.is_user(&super::user_id(&self.user)) => {
+                let key = DocumentKey::new(call.realm, Kind::User, &super::user_id(&self.user));
+                outranked(call, &key)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        let client = ClientId::from(id);
+        let held = held_by(call.app, &self.key(call)?).await?;
+        held.get(&client).map(|held| item(call, &client, held)).ok_or_else(not_found)
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, _: &Match) -> Result<Item, Error> {
+        let (key, client) = (self.key(call)?, ClientId::from(id));
+        // Otherwise the client would get new tokens without asking.
+        saved_consent::forget(call.app, &key, id).await?;
+        let mut gone = None;
+        let mut retries = call.app.retries(&key);
+        loop {
+            retries.next().await?;
+            let mut held = held_by(call.app, &key).await?;
+            let Some(held) = held.remove(&client) else {
+                return gone.ok_or_else(not_found);
+            };
+            gone.get_or_insert_with(|| item(call, &client, &held));
+            revoke(call.app, call.realm, &client, &held).await?;
+            // Loop to revoke tokens that were issued meanwhile.
+        }
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let held = held_by(call.app, &self.key(call)?).await?;
+        query.answer_all(held.iter().map(|(client, held)| item(call, client, held)), Totals::Unpaged)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::description;
+    use serde_json::json;
+
+    #[test]
+    fn a_scope_goes_by_its_text_in_the_profile() {
+        let told = json!(["read|fr|Lire", "read|en|Read", "write|Write", "plain", 7]);
+        let told = told.as_array();
+        for (scope, text) in [("read", "Read"), ("write", "Write"), ("plain", "plain"), ("other", "other")] {
+            assert_eq!(description(told, scope), text);
+        }
+        assert_eq!(description(None, "read"), "read");
+    }
+}

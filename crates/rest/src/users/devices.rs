@@ -1,0 +1,154 @@
+//! `users/{user}/devices/…`: devices that a user has registered for authentication.
+//!
+//! | path                                            | content                                                    |
+//! |-------------------------------------------------|------------------------------------------------------------|
+//! | `2fa/oath`                                      | devices for one-time passwords, registered during logins   |
+//! | `2fa/webauthn`                                  | passkeys and security keys, registered during logins       |
+//! | `2fa/binding`                                   | apps that are bound to the user, registered during logins  |
+//! | `profile`                                       | what devices have told about themselves                    |
+//! | `2fa/push`, `trusted`                           | always empty: such devices cannot be registered here       |
+//!
+//! Owners and administrators can read and delete devices; `reset` deletes all. Names, ids, times and public keys are
+//! shown, never a shared secret (G5) or a recovery code.
+
+use super::{Stored, change, find, not_found, owner_or_administrator};
+use quorate_app::state::{principal::named_user, privileges::Endpoint};
+use quorate_authn::profile::{BOUND_DEVICES, DEVICE_PROFILES, OATH_DEVICES, WEBAUTHN_DEVICES, device_id};
+use quorate_crest::{
+    ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
+    Shape, Totals, Verb, pointer::Names, unchanged,
+};
+use quorate_raft::Seq;
+use serde_json::{Value, json};
+
+/// Paths of devices below a user, with the member of the user's document that stores them; `None` if there cannot be
+/// any.
+pub const PLACES: [(&str, Option<&str>); 6] = [
+    ("2fa/oath", Some(OATH_DEVICES)),
+    ("2fa/push", None),
+    ("2fa/webauthn", Some(WEBAUTHN_DEVICES)),
+    ("2fa/binding", Some(BOUND_DEVICES)),
+    ("trusted", None),
+    ("profile", Some(DEVICE_PROFILES)),
+];
+
+/// Devices of one kind of a user.
+pub struct Devices {
+    /// User name in the path.
+    pub user: String,
+    /// Member of the user's document that stores them.
+    pub member: Option<&'static str>,
+}
+
+/// Returns what is always shown of a device, and the names of the stored members that are shown.
+fn members(member: &str, id: &str) -> (Value, &'static [&'static str]) {
+    match member {
+        WEBAUTHN_DEVICES => (
+            json!({"uuid": id, "deviceManagementStatus": false}),
+            &["deviceName", "credentialId", "createdDate", "lastAccessDate"],
+        ),
+        BOUND_DEVICES => (
+            json!({"uuid": id, "deviceManagementStatus": false}),
+            &["createdDate", "lastAccessDate", "deviceId", "deviceName", "key"],
+        ),
+        DEVICE_PROFILES => {
+            (json!({"identifier": id, "recoveryCodes": []}), &["metadata", "location", "lastSelectedDate", "alias"])
+        }
+        _ => (json!({"uuid": id, "deviceName": "OATH Device"}), &[]),
+    }
+}
+
+impl Devices {
+    /// Formats a device.
+    fn shown(&self, device: &Value, revision: Seq) -> Option<Item> {
+        let id = device_id(device)?;
+        let (always, names) = members(self.member?, id);
+        let mut content = always.as_object().cloned()?;
+        content.extend(names.iter().filter_map(|name| Some(((*name).to_owned(), device.get(*name)?.clone()))));
+        Some(Item::new(id, Some(revision), content))
+    }
+
+    /// Returns the name of the user. Apps know only the universal id.
+    fn name(&self, call: &Call<'_>) -> String {
+        let named = self.user.starts_with("id=").then(|| named_user(call.realm, &self.user)).flatten();
+        named.unwrap_or_else(|| self.user.clone())
+    }
+
+    fn of<'b>(&self, body: &'b Object) -> &'b [Value] {
+        let stored = self.member.and_then(|member| body.get(member)?.as_array());
+        stored.map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// Removes the devices that `is_meant` selects.
+    fn take(&self, body: &mut Object, is_meant: impl Fn(&Value) -> bool) {
+        let Some(member) = self.member else { return };
+        if let Some(Value::Array(devices)) = body.get_mut(member) {
+            devices.retain(|device| !is_meant(device));
+            if devices.is_empty() {
+                body.remove(member);
+            }
+        }
+    }
+}
+
+impl Resource for Devices {
+    fn shape(&self) -> Shape {
+        Shape::Collection
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint::Users
+    }
+
+    fn describe(&self) -> Description {
+        Description::of(self.shape())
+            .titled("Devices of a user", "What a user has registered to sign in with")
+            .can([Operation::Read, Operation::Delete, Operation::Query])
+            .action(ActionDescription::new("reset", "Takes all of them from the user"))
+    }
+
+    fn permit(&self, call: &Call<'_>, _: Option<&str>, _: &Verb) -> Result<(), Error> {
+        owner_or_administrator(call, &self.name(call))
+    }
+
+    async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
+        let Stored { body, revision, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
+        let device = self.of(&body).iter().find(|device| device_id(device) == Some(id));
+        device.and_then(|device| self.shown(device, revision)).ok_or_else(Error::not_found)
+    }
+
+    async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
+        let (gone, _) = change(call, &self.name(call), |stored| {
+            let device = self.of(&stored.body).iter().find(|device| device_id(device) == Some(id));
+            let gone = device.and_then(|device| self.shown(device, stored.revision)).ok_or_else(Error::not_found)?;
+            unchanged(when, id, stored.revision)?;
+            self.take(&mut stored.body, |device| device_id(device) == Some(id));
+            Ok(gone)
+        })
+        .await?;
+        Ok(gone)
+    }
+
+    async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
+        let Stored { body, revision, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
+        let items = self.of(&body).iter().filter_map(|device| self.shown(device, revision));
+        query.answer(items, Names::Exact, Totals::Unpaged)
+    }
+
+    async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
+        match (id, name) {
+            (None, "reset") => {
+                let Stored { body, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
+                if !self.of(&body).is_empty() {
+                    change(call, &self.name(call), |stored| {
+                        self.take(&mut stored.body, |_| true);
+                        Ok(())
+                    })
+                    .await?;
+                }
+                Ok(json!({"result": true}).into())
+            }
+            _ => Err(Error::unsupported_action(name)),
+        }
+    }
+}

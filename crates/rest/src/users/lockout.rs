@@ -1,0 +1,44 @@
+//! `users/{user}?_action=lockout` and `unlock`: what keeps an active user out after failed logins. AM has no such API.
+
+use super::{Stored, change, find, not_found};
+use quorate_app::{audit::topic::timestamp, identity::sessions};
+use quorate_authn::{
+    attempts::Attempt,
+    lockout::locked_until,
+    profile::{INVALID_ATTEMPTS, RETRIES, WRONG_ANSWERS},
+};
+use quorate_crest::{Call, Error, Object};
+use quorate_raft::Stamp;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::net::IpAddr;
+
+/// Largest number of addresses in a question.
+const MAX_ADDRESSES: usize = 50;
+
+/// Tells the end of the realm's lockout, and that of the pause for logins from `addresses`. Counters of addresses are
+/// stored under hashes, so they cannot be listed.
+pub(super) fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Error> {
+    let addresses = content.get("addresses").map_or(Ok(Vec::new()), Vec::<IpAddr>::deserialize);
+    let addresses = addresses.map_err(|_| Error::invalid_value("addresses"))?;
+    Error::at_most("addresses", addresses.len(), MAX_ADDRESSES, "addresses")?;
+    let Stored { key, body, .. } = find(call, id).ok_or_else(not_found)?;
+    let places = addresses.into_iter().map(Some).chain([None]);
+    let attempts = places.flat_map(|from| [Attempt::new(key.clone(), from), Attempt::second_factor(&key, from)]);
+    let pause = attempts.filter_map(|attempt| attempt.pause(call.app)).max();
+    let told = |until: Option<Stamp>| Some(timestamp(until?.unix_millis().try_into().ok()?));
+    Ok(json!({
+        "lockedUntil": told(locked_until(body.get(INVALID_ATTEMPTS), sessions::now(call.app))),
+        "pausedUntil": told(pause.map(|pause| call.app.views().log_time() + pause)),
+    }))
+}
+
+/// Ends the realm's lockout, and forgets the failures that journeys have counted. Pauses end only with their time.
+pub(super) async fn unlock(call: &Call<'_>, id: &str) -> Result<Value, Error> {
+    change(call, id, |stored| {
+        stored.body.retain(|name, _| ![INVALID_ATTEMPTS, RETRIES, WRONG_ANSWERS].contains(&name.as_str()));
+        Ok(())
+    })
+    .await?;
+    Ok(json!({}))
+}

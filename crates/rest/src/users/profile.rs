@@ -1,0 +1,310 @@
+//! Attributes of a user: which exist, how they are stored, and which are shown.
+//!
+//! | behaviour                                 | code                      |
+//! |-------------------------------------------|---------------------------|
+//! | every attribute is an array of strings    | `attribute`               |
+//! | `kbaInfo` is an array of objects          | [`kba_shown`]             |
+//! | attribute names ignore letter case        | `canonical`, [`Profiles`] |
+//! | passwords are never returned              | [`shown`], [`Profiles`]   |
+//! | `roles` only in one's own profile         | [`roles`]                 |
+//! | `dn`, `objectClass`, `universalid`, dates | `computed`                |
+
+use quorate_app::{
+    identity::caller::{Caller, Role},
+    state::{
+        attributes::{self, CREATED, MAX_PROFILE_BYTES, MODIFIED, canonical},
+        principal::{ADMINISTRATOR_ID, universal_id, user_dn},
+        privileges::Privilege,
+        views::Row,
+    },
+};
+use quorate_crest::{
+    Error, Item, Object,
+    scan::{Place, Rows},
+};
+use quorate_crypto::passwords::is_secret;
+use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use serde_json::{Value, json};
+use std::borrow::Cow;
+
+pub use quorate_app::state::attributes::{ATTRIBUTES, stamped};
+
+/// Name of the password in the API, and of the stored password hash.
+pub const PASSWORD: &str = "userpassword";
+
+/// Attribute with security questions for a forgotten password. The answers are stored as hashes.
+pub use quorate_authn::questions::QUESTIONS as KBA;
+
+/// Contact data that users may change in their own profile if they also send their current password.
+const PROTECTED: &[&str] = &["mail", "telephoneNumber"];
+
+/// Read-only members. They are accepted in a request if their value is unchanged.
+const READ_ONLY: &[&str] = &[CREATED, "dn", KBA, MODIFIED, "objectClass", "realm", "roles", "universalid", "username"];
+
+/// Converts a value to its stored form: an array of strings.
+pub fn attribute(name: &str, value: &Value) -> Result<Value, Error> {
+    let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    Error::at_most(name, values.len(), attributes::MAX_VALUES, "values")?;
+    let longest = values.iter().filter_map(Value::as_str).map(str::len).max().unwrap_or_default();
+    Error::at_most(name, longest, attributes::MAX_VALUE_BYTES, "bytes in a value")?;
+    attributes::stored(name, value).ok_or_else(|| Error::invalid_value(name))
+}
+
+/// Returns the value of a member that has exactly one.
+pub fn text(value: &Value) -> Option<&str> {
+    match value {
+        Value::String(text) => Some(text),
+        Value::Array(values) => match values.as_slice() {
+            [Value::String(text)] => Some(text),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// Parsed content of a user.
+pub struct Changes<'c> {
+    /// User name in the content; callers compare it with the path.
+    pub username: Option<&'c str>,
+    /// New password.
+    pub password: Option<&'c str>,
+    attributes: Vec<(String, Value)>,
+}
+
+impl<'c> Changes<'c> {
+    /// Parses `content`. `current` is the profile as the API shows it: read-only members may be sent back unchanged.
+    ///
+    /// # Errors
+    /// 400 for an unknown member or an invalid value.
+    pub fn of(content: &'c Object, current: &Object) -> Result<Self, Error> {
+        let mut changes = Self { username: None, password: None, attributes: Vec::new() };
+        for (name, value) in content {
+            if name == "_id" || name == "_rev" {
+                continue;
+            }
+            if name.eq_ignore_ascii_case("username") {
+                changes.username = Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?);
+            } else if name.eq_ignore_ascii_case(PASSWORD) {
+                let password = text(value).filter(|password| is_secret(password));
+                changes.password = Some(password.ok_or_else(|| Error::invalid_value(PASSWORD))?);
+            } else if let Some(known) = canonical(name) {
+                let value = attribute(&known, value)?;
+                if changes.attributes.iter().any(|(other, _)| other.eq_ignore_ascii_case(&known)) {
+                    return Err(Error::invalid_value(&known)); // the same attribute in two spellings
+                }
+                changes.attributes.push((known.into_owned(), value));
+            } else if !READ_ONLY.contains(&name.as_str()) || current.get(name) != Some(value) {
+                return Err(Error::invalid_attribute(ATTRIBUTES.iter().copied().chain([PASSWORD, "username"])));
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Removes the attributes whose values equal those in `body`.
+    pub fn differing(&mut self, body: &Object) {
+        let none = json!([]);
+        self.attributes.retain(|(name, value)| {
+            let stored = body.iter().find(|(stored, _)| stored.eq_ignore_ascii_case(name)).map(|(_, value)| value);
+            stored.unwrap_or(&none) != value
+        });
+    }
+
+    /// Returns the first attribute that users may not change themselves.
+    pub fn beyond_own(&self) -> Option<&str> {
+        self.attributes.iter().map(|(name, _)| name.as_str()).find(|name| !attributes::is_own(name))
+    }
+
+    /// Returns name and new value of the first attribute whose change needs the current password.
+    pub fn protected(&self) -> Option<(&str, &Value)> {
+        let found = self.attributes.iter().find(|(name, _)| PROTECTED.contains(&name.as_str()));
+        found.map(|(name, value)| (name.as_str(), value))
+    }
+
+    /// Writes the attributes into a stored body and removes empty ones.
+    ///
+    /// # Errors
+    /// 400 if the profile becomes too large.
+    pub fn apply(self, body: &mut Object) -> Result<(), Error> {
+        match attributes::apply(body, self.attributes) {
+            true => Ok(()),
+            false => Err(Error::bad_request(format!("A profile cannot hold more than {MAX_PROFILE_BYTES} bytes"))),
+        }
+    }
+}
+
+/// Returns a member that is not stored but derived from the user's realm and id.
+fn computed(realm: &RealmPath, id: &str, member: &str) -> Option<Value> {
+    Some(match member {
+        "realm" => realm.as_str().into(),
+        "universalid" => json!([universal_id(realm, &DocumentKey::new(realm, Kind::User, id))]),
+        "dn" => json!([user_dn(realm, id)]),
+        "objectClass" => json!(["top", "person", "inetorgperson"]),
+        _ => return None,
+    })
+}
+
+/// Members that [`computed`] returns.
+const COMPUTED: [&str; 4] = ["realm", "universalid", "dn", "objectClass"];
+
+/// Stored members that are never shown, or only in one's own profile.
+const HIDDEN: [&str; 3] = [PASSWORD, "roles", KBA];
+
+/// Whether a stored member is hidden: one of [`HIDDEN`], or internal data of the authentication (`_…`).
+fn is_hidden(name: &str) -> bool {
+    name.starts_with('_') || HIDDEN.contains(&name)
+}
+
+/// Returns a stored user as the API shows it, without the password hash. Every response with a user must use this
+/// function.
+pub fn shown(key: &DocumentKey, revision: Seq, body: &Object) -> Item {
+    let mut content: Object =
+        body.iter().filter(|(name, _)| !is_hidden(name)).map(|(name, value)| (name.clone(), value.clone())).collect();
+    for member in COMPUTED {
+        content.extend(computed(&key.realm, &key.id, member).map(|value| (member.to_owned(), value)));
+    }
+    let name = body.get("username").and_then(Value::as_str).unwrap_or_default();
+    Item::new(name, Some(revision), content)
+}
+
+/// Adds the members that users see only in their own profile.
+pub fn own(item: &mut Item, caller: &Caller, body: &Object) {
+    item.content.insert("roles".into(), roles(caller).into());
+    if let Some(kba) = body.get(KBA) {
+        item.content.insert(KBA.into(), kba_shown(kba));
+    }
+}
+
+/// Returns the roles that tell a console what to offer to the caller.
+pub fn roles(caller: &Caller) -> Vec<&'static str> {
+    let realm = caller.realm();
+    if caller.role == Role::Administrator {
+        return vec!["ui-global-admin", "ui-realm-admin"];
+    }
+    let mut roles = Vec::new();
+    if caller.privileges_in(realm).has(Privilege::RealmAdmin) {
+        if *realm == RealmPath::root() {
+            roles.push("ui-global-admin");
+        }
+        roles.push("ui-realm-admin");
+    }
+    roles.push("ui-self-service-user");
+    roles
+}
+
+/// Returns the security questions without their answers.
+pub fn kba_shown(stored: &Value) -> Value {
+    let question = |entry: &Value| {
+        let members = entry.as_object().into_iter().flatten().filter(|(name, _)| *name != "answer");
+        Value::Object(members.map(|(name, value)| (name.clone(), value.clone())).collect())
+    };
+    stored.as_array().into_iter().flatten().map(question).collect()
+}
+
+/// Returns `inetUserStatus` of a stored body.
+pub fn status(body: &Object) -> Option<&str> {
+    body.get("inetUserStatus").and_then(|status| status.get(0)).and_then(Value::as_str)
+}
+
+/// Whether `key` is the built-in administrator, who cannot be deleted or disabled through the REST API.
+pub fn is_administrator(key: &DocumentKey) -> bool {
+    key.realm == RealmPath::root() && &*key.id == ADMINISTRATOR_ID
+}
+
+/// Searchable view of the users of a realm.
+#[derive(Clone)]
+pub struct Profiles(pub RealmPath);
+
+impl Rows for Profiles {
+    fn is_id(&self, member: &str) -> bool {
+        member.eq_ignore_ascii_case("username") || member.eq_ignore_ascii_case("name")
+    }
+
+    fn takes_patterns(&self) -> bool {
+        true
+    }
+
+    fn place<'m>(&self, member: &'m str) -> Place<'m> {
+        if member == "_id" || self.is_id(member) {
+            return Place::Stored("username");
+        }
+        if member == "_rev" || COMPUTED.iter().any(|name| name.eq_ignore_ascii_case(member)) {
+            return Place::Made;
+        }
+        // Letter case is ignored, because the search in the document ignores it too.
+        if is_hidden(member) || HIDDEN.iter().any(|name| name.eq_ignore_ascii_case(member)) {
+            return Place::Nowhere;
+        }
+        Place::Stored(member)
+    }
+
+    fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
+        let body = row.entry.json();
+        if member == "_id" || self.is_id(member) {
+            return body.get("username").map(Cow::Borrowed);
+        }
+        if member == "_rev" {
+            return Some(Cow::Owned(row.entry.document.revision.0.to_string().into()));
+        }
+        if let Some(computed) = COMPUTED.into_iter().find(|name| name.eq_ignore_ascii_case(member)) {
+            return self::computed(&self.0, &row.id, computed).map(Cow::Owned);
+        }
+        let body = body.as_object()?;
+        let found = body.get_key_value(member);
+        let (name, value) = found.or_else(|| body.iter().find(|(name, _)| name.eq_ignore_ascii_case(member)))?;
+        (!is_hidden(name)).then_some(Cow::Borrowed(value))
+    }
+
+    fn item(&self, row: &Row) -> Item {
+        let key = DocumentKey { realm: self.0.clone(), kind: Kind::User, id: row.id.clone() };
+        let empty = Object::new();
+        shown(&key, row.entry.document.revision, row.entry.json().as_object().unwrap_or(&empty))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_app::state::views::{Entry, Ordered};
+    use quorate_raft::Document;
+    use std::sync::Arc;
+
+    /// `place` agrees with what `member` returns for each row, and hidden members cannot be searched.
+    #[test]
+    fn members_are_where_they_are_said_to_be() {
+        let body = json!({"username": "Al", "cn": ["A", "É"], "mail": [], "frAttr": 1, PASSWORD: "$argon2id$x", "roles": ["r"],
+            KBA: [{"answer": "x"}], "_lockout": "x", CREATED: ["20240108232723Z"]});
+        let document = Document {
+            body: Arc::from(body.to_string().into_bytes()),
+            revision: Seq(3),
+            fence: Seq(0),
+            references: Vec::new(),
+        };
+        let mut rows = Ordered::default();
+        rows.set(&"al".into(), Some(Arc::new(Entry::new(Arc::new(document)))));
+        let (realm, row) = (RealmPath::root(), rows.iter().next().expect("one row"));
+        let profiles = Profiles(realm.clone());
+        let names = ["_id", "_rev", "name", "createTimestamp", "sn", "_lockout", "_", "realm", "dn", "objectClass"];
+        for name in names.into_iter().chain(body.as_object().expect("an object").keys().map(String::as_str)) {
+            for name in [name.to_owned(), name.to_uppercase()] {
+                let hidden =
+                    [PASSWORD, "roles", "kbaInfo", "_lockout", "_"].iter().any(|h| h.eq_ignore_ascii_case(&name));
+                let found = profiles.member(row, &name);
+                match profiles.place(&name) {
+                    Place::Nowhere => assert!((hidden || name.starts_with('_')) && found.is_none(), "{name}"),
+                    Place::Stored(stored) => {
+                        assert!(!hidden, "{name}");
+                        let stored =
+                            row.members().get(stored).map(|values| format!("{:?}", values.collect::<Vec<_>>()));
+                        let expected = found.map(|value| {
+                            let document = json!({"x": value});
+                            let members = quorate_app::state::views::Members::of(&document);
+                            format!("{:?}", members.get("x").into_iter().flatten().collect::<Vec<_>>())
+                        });
+                        assert_eq!(stored, expected, "{name}");
+                    }
+                    Place::Made => assert!(!hidden && found.is_some(), "{name}"),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! The administration console: static files for the browser. It is a client of the REST API like any other, so nothing
+//! here decides who may do what.
+//!
+//! The address of the files contains a hash over all of them: browsers keep them until one changes, and relative
+//! imports work without a build. A node of another version does not know the hash, and answers 404.
+
+use actix_web::{
+    HttpResponse,
+    http::header::{self, HeaderName, HeaderValue},
+};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_crypto::secrets;
+use std::sync::LazyLock;
+
+/// The page of all screens. `{assets}` stands for the address of the files, `{context}` for the context path.
+const INDEX: &str = include_str!("console/index.html");
+
+macro_rules! files {
+    ($($name:literal),* $(,)?) => { &[$(($name, include_bytes!(concat!("console/", $name)))),*] };
+}
+
+/// Files of the console by name.
+const FILES: &[(&str, &[u8])] = files![
+    "address.js",
+    "api.js",
+    "audit/audit.js",
+    "audit/events.js",
+    "audit/history.js",
+    "base64.js",
+    "catalogue.js",
+    "clients/clients.js",
+    "clients/commands.js",
+    "clients/detail.js",
+    "clients/new.js",
+    "clients/settings.js",
+    "clients/snippets.js",
+    "clients/tokens.js",
+    "cluster.js",
+    "console.css",
+    "controls.js",
+    "curl.js",
+    "delete.js",
+    "diff.js",
+    "dom.js",
+    "form.js",
+    "frame.js",
+    "generated/collection.js",
+    "generated/create.js",
+    "generated/everything.js",
+    "generated/object.js",
+    "generated/shape.js",
+    "generated/starts.js",
+    "journeys/graph.js",
+    "journeys/journeys.js",
+    "keys.js",
+    "list.js",
+    "main.js",
+    "mark.svg",
+    "menu.js",
+    "notice.js",
+    "people/groups.js",
+    "people/holdings.js",
+    "people/new.js",
+    "people/people.js",
+    "people/person.js",
+    "people/sessions.js",
+    "policies/answer.js",
+    "policies/ask.js",
+    "policies/draft.js",
+    "policies/new.js",
+    "policies/question.js",
+    "policies/saved.js",
+    "references.js",
+    "save.js",
+    "schema.js",
+    "scripts/editor.js",
+    "scripts/samples.js",
+    "scripts/script.js",
+    "scripts/scripts.js",
+    "search.js",
+    "secret.js",
+    "session.js",
+    "start.js",
+    "tokens/token.js",
+    "transfer.js",
+];
+
+/// Styles that the pages for people use, too.
+const BASE: (&str, &[u8]) = ("base.css", quorate_pages::BASE_CSS.as_bytes());
+
+/// Hash over names and contents.
+static HASH: LazyLock<String> = LazyLock::new(|| {
+    let all: Vec<u8> = files().flat_map(|(name, content)| [name.as_bytes(), b"\0", content, b"\0"].concat()).collect();
+    URL_SAFE_NO_PAD.encode(secrets::sha256(&all))
+});
+
+/// Scripts and styles come from this server only, and text never becomes markup.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; \
+                      require-trusted-types-for 'script'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'";
+
+fn files() -> impl Iterator<Item = (&'static str, &'static [u8])> {
+    FILES.iter().copied().chain([BASE])
+}
+
+/// Returns the page of all screens.
+pub fn page(context_path: &str) -> HttpResponse {
+    let assets = format!("{context_path}/assets/{}", *HASH);
+    let page = INDEX.replace("{assets}", &assets).replace("{context}", context_path);
+    response("text/html;charset=UTF-8", "no-cache")
+        .insert_header((header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)))
+        .insert_header((header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY")))
+        .insert_header((header::REFERRER_POLICY, HeaderValue::from_static("same-origin")))
+        .body(page)
+}
+
+/// Returns a file of this version; `None` if there is none.
+pub fn file(hash: &str, name: &str) -> Option<HttpResponse> {
+    let (_, content) = files().find(|(known, _)| *known == name && *HASH == hash)?;
+    let media_type = match name.rsplit('.').next() {
+        Some("css") => "text/css;charset=UTF-8",
+        Some("svg") => "image/svg+xml",
+        _ => "text/javascript;charset=UTF-8",
+    };
+    Some(response(media_type, "public, max-age=31536000, immutable").body(content))
+}
+
+fn response(media_type: &'static str, cache: &'static str) -> actix_web::HttpResponseBuilder {
+    let mut response = HttpResponse::Ok();
+    response
+        .insert_header((header::CONTENT_TYPE, HeaderValue::from_static(media_type)))
+        .insert_header((header::CACHE_CONTROL, HeaderValue::from_static(cache)))
+        .insert_header((header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")))
+        .insert_header((
+            HeaderName::from_static("cross-origin-resource-policy"),
+            HeaderValue::from_static("same-origin"),
+        ));
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::{fs, path::Path};
+
+    /// Names of all files below `dir`.
+    fn below(dir: &Path, prefix: &str) -> Vec<String> {
+        let entries = fs::read_dir(dir).expect("a directory").map(|entry| entry.expect("an entry").path());
+        let named = entries.map(|path| {
+            let name = format!("{prefix}{}", path.file_name().and_then(|name| name.to_str()).expect("a name"));
+            (path, name)
+        });
+        named
+            .flat_map(|(path, name)| if path.is_dir() { below(&path, &format!("{name}/")) } else { vec![name] })
+            .collect()
+    }
+
+    #[test]
+    fn every_file_is_served() {
+        let mut there = below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/web/console"), "");
+        there.retain(|name| name != "index.html");
+        there.sort_unstable();
+        assert_eq!(FILES.iter().map(|(name, _)| *name).collect::<Vec<_>>(), there);
+    }
+
+    #[test]
+    fn the_console_is_small() {
+        let bytes: usize = files().map(|(_, content)| content.len()).sum();
+        assert!(bytes + INDEX.len() < 250_000, "{bytes}");
+    }
+
+    #[test]
+    fn files_of_other_versions_are_unknown() {
+        assert!(
+            file(&HASH, "main.js").is_some() && file("other", "main.js").is_none() && file(&HASH, "x.js").is_none()
+        );
+    }
+}

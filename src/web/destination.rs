@@ -1,0 +1,82 @@
+//! The application that a login leads to, taken from `goto`.
+
+use super::Fields;
+use actix_web::HttpRequest;
+use quorate_app::{
+    app::AppState,
+    identity::{
+        base_url::{BaseUrl, RealmForm},
+        realms,
+    },
+};
+use quorate_base::text::locales::Locales;
+use quorate_oauth2::{
+    self as oauth2,
+    authorization::{
+        login::{MARKER, Marker},
+        redirect::{self, ResponseMode},
+        request_uri,
+    },
+    client_auth,
+    request::Endpoint,
+};
+use quorate_raft::Stamp;
+
+/// Longest `login_hint`, bytes.
+const MAX_HINT_BYTES: usize = 255;
+
+/// An OAuth 2.0 client that waits for the login.
+pub struct Destination {
+    /// Its id.
+    pub id: String,
+    /// Its name, in the language of the user.
+    pub client: String,
+    /// Address that tells the client that the user gave up (RFC 6749 §4.1.2.1).
+    pub cancel: Option<String>,
+    /// Name that the user will probably sign in with (OIDC Core §3.1.2.1, `login_hint`).
+    pub hint: Option<String>,
+    /// Log time after which the session must be created, if the client wants a new login.
+    pub after: Option<Stamp>,
+}
+
+impl Destination {
+    /// Reads `goto`; `None` unless it is an authorization request to this server.
+    pub fn of(app: &AppState, http: &HttpRequest, goto: &str, locale: Option<&str>) -> Option<Self> {
+        // The realm that a request names decides about its base URL, so only the path can be compared here.
+        let (address, query) = goto.split_once('?')?;
+        let (_, path) = address.split_once(&format!("{}/oauth2/", app.front().context_path))?;
+        let (Endpoint::Authorize, in_path) = oauth2::request::addressed(path)? else { return None };
+        let asked = Fields::parse(query.as_bytes());
+        let realm = realms::find(app, http, &in_path, asked.get("realm")).ok()?;
+        let id = asked.get("client_id")?;
+        let pushed = asked.get("request_uri").and_then(|uri| request_uri::open(app, &realm, id, uri));
+        let get = |name| match &pushed {
+            Some((params, _)) => params.get(name),
+            None => asked.get(name),
+        };
+        let (client, _) = client_auth::find(app, &realm, id)?;
+        let locales = Locales::of(http.headers(), locale);
+        let name = client.name(&locales, id);
+        let cancel = || {
+            let target = redirect::choose(&client, get("redirect_uri"), app.front().compat).ok()?;
+            let issuer = BaseUrl::in_realm(app, &realm, http).issuer(&realm, RealmForm::of(&in_path));
+            let refusal = [
+                ("error_description", Some("Resource Owner did not authorize the request")),
+                ("iss", Some(issuer.as_str())),
+                ("state", get("state")),
+                ("error", Some("access_denied")),
+                ("client_id", Some(id)),
+            ];
+            Some(target.location(ResponseMode::Query, &refusal))
+        };
+        // Other ways to answer need more than an address.
+        let is_plain = get("response_type") == Some("code") && get("response_mode").is_none();
+        Some(Self {
+            id: id.to_owned(),
+            client: name.to_owned(),
+            hint: get("login_hint").filter(|hint| hint.len() <= MAX_HINT_BYTES).map(str::to_owned),
+            cancel: is_plain.then(cancel).flatten(),
+            after: get(MARKER).and_then(|marker| Marker::open(app, marker)),
+        })
+    }
+}

@@ -1,0 +1,367 @@
+//! Tests of the specification's rules, over HTTP.
+
+use crate::support::rest::Rig;
+use actix_web::{App, body::MessageBody, dev::Service, http::header::HeaderMap, test, web};
+use quorate_crest::{Object, revision};
+use quorate_oauth2::{
+    self as oauth2,
+    authzen::{Evaluation, MAX_EVALUATIONS, WELL_KNOWN, configure, configure_root},
+    settings::client::EVALUATE,
+};
+use quorate_raft::{Kind, RealmPath};
+use quorate_rest::{
+    authorization::{self, routes},
+    registration,
+};
+use serde_json::{Value, json};
+
+pub(crate) struct Answer {
+    pub status: u16,
+    headers: HeaderMap,
+    text: String,
+    pub json: Value,
+}
+
+/// Creates realm `alpha` with policy set `docs`: users in sales may read everything, mona may write one document.
+async fn rig() -> Rig {
+    let rig = Rig::new().await;
+    rig.realm("alpha").await;
+    let send = |path: &'static str, body: Value| {
+        let ask = rig.admin("POST", &format!("/realms/root/realms/alpha/{path}?_action=create"));
+        async move { assert_eq!(ask.at(authorization::routes(quorate_rest::routes())).json(&body).await.status, 201) }
+    };
+    send(
+        "resourcetypes",
+        json!({"uuid": "D", "name": "D", "patterns": ["*"], "actions": {"can_read": true, "can_write": true}}),
+    )
+    .await;
+    send(
+        "applications",
+        json!({"name": "docs", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["D"]}),
+    )
+    .await;
+    let policy = |name: &str, resource: &str, action: &str, claim: &str, value: &str| {
+        json!({"name": name, "applicationName": "docs", "resourceTypeUuid": "D", "resources": [resource],
+            "actionValues": {action: true}, "subject": {"type": "JwtClaim", "claimName": claim, "claimValue": value},
+            "resourceAttributes": [{"type": "Static", "propertyName": "by", "propertyValues": [name]}]})
+    };
+    send("policies", policy("sales read", "*", "can_read", "department", "Sales")).await;
+    send("policies", policy("mona writes", "1", "can_write", "sub", "mona")).await;
+    let mut dated = policy("from home", "home", "can_read", "department", "Sales");
+    dated["condition"] = json!({"type": "IPv4", "startIp": "198.51.100.1", "endIp": "198.51.100.9"});
+    dated["actionValues"] = json!({"can_write": true});
+    send("policies", dated).await;
+    rig
+}
+
+pub(crate) async fn call(rig: &Rig, method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
+    let context = web::scope("/am")
+        .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::handle)))
+        .configure(configure);
+    let service = App::new().app_data(web::Data::new(rig.app.clone())).service(context).configure(configure_root);
+    let service = test::init_service(service).await;
+    let mut request = test::TestRequest::default().method(method.parse().expect("a method")).uri(path);
+    for header in headers {
+        request = request.insert_header(*header);
+    }
+    let response = service.call(request.set_payload(body.to_owned()).to_request()).await.expect("an answer");
+    let (status, headers) = (response.status().as_u16(), response.headers().clone());
+    let bytes = response.into_body().try_into_bytes().unwrap_or_default();
+    let text = String::from_utf8(bytes.to_vec()).expect("UTF-8");
+    let json = serde_json::from_str(&text).unwrap_or(Value::Null);
+    Answer { status, headers, text, json }
+}
+
+async fn ask(rig: &Rig, api: &str, body: Value) -> Answer {
+    let path = format!("/am/realms/root/realms/alpha/access/v1/{api}");
+    let headers = [("iPlanetDirectoryPro", rig.admin.as_str()), ("Content-Type", "application/json")];
+    call(rig, "POST", &path, &headers, &body.to_string()).await
+}
+
+fn alice() -> Value {
+    json!({"type": "user", "id": "alice", "properties": {"department": "Sales"}})
+}
+
+/// Conditions can use the properties of resource and action; nothing is dropped silently.
+#[test]
+async fn properties_are_circumstances() {
+    let asked = json!({"subject": alice(), "action": {"name": "read", "properties": {"method": "GET"}},
+        "resource": {"type": "docs", "id": "1", "properties": {"owner": "mona", "size": 7}},
+        "context": {"resource.owner": "alice", "time": "late"}});
+    let (asked, none) = (asked.as_object().expect("an object"), Object::new());
+    let evaluation = Evaluation::of(asked, &none).expect("well-formed");
+    let seen = |name: &str| evaluation.environment.get(name).and_then(|values| values.first()).map(String::as_str);
+    assert_eq!((seen("resource.owner"), seen("resource.size")), (Some("mona"), Some("7")));
+    assert_eq!((seen("action.method"), seen("time")), (Some("GET"), Some("late")));
+    let mut wrong = asked.clone();
+    wrong["resource"]["properties"] = json!("mona");
+    assert_eq!(Evaluation::of(&wrong, &none).err().map(|failure| failure.status), Some(400));
+}
+
+/// A denial holds for every JSON form of the value that it is about.
+#[actix_web::test]
+async fn properties_of_every_type_reach_policies() {
+    let rig = rig().await;
+    let claim = |name: &str| json!({"type": "JwtClaim", "claimName": name, "claimValue": "7"});
+    let block = |name: &str, subject: Value, condition: Value| {
+        json!({"name": name, "applicationName": "docs", "resourceTypeUuid": "D", "resources": ["*"],
+            "actionValues": {"can_read": false}, "subject": subject, "condition": condition})
+    };
+    let everybody = json!({"type": "NOT", "subject": {"type": "NONE"}});
+    for policy in [
+        block("held", json!({"type": "OR", "subjects": [claim("holds"), claim("lock.by")]}), Value::Null),
+        block("scope", everybody, json!({"type": "OAuth2Scope", "requiredScopes": ["7"]})),
+    ] {
+        let create = rig.admin("POST", "/realms/root/realms/alpha/policies?_action=create");
+        assert_eq!(create.at(routes(quorate_rest::routes())).json(&policy).await.status, 201);
+    }
+    for (value, decision) in [
+        (json!(8), true),
+        (json!([8, false]), true),
+        (json!(7), false),
+        (json!([7.0]), false),
+        (json!(["x", [7], null]), false),
+        (json!({"id": 7}), false),
+    ] {
+        let (mut by_subject, mut by_context) = (question("1", "can_read"), question("1", "can_read"));
+        by_subject["subject"]["properties"]["holds"] = value.clone();
+        by_context["context"] = json!({"scope": value});
+        for mut body in [by_subject, by_context] {
+            assert_eq!(ask(&rig, "evaluation", body.clone()).await.json["decision"], decision, "{body}");
+            body["evaluations"] = json!([{}, {"context": null}]);
+            let batch = ask(&rig, "evaluations", body.clone()).await.json;
+            assert_eq!([0, 1].map(|n| batch["evaluations"][n]["decision"].as_bool()), [Some(decision); 2], "{body}");
+        }
+    }
+    let mut nested = question("1", "can_read");
+    nested["subject"]["properties"]["lock"] = json!({"by": 7});
+    assert_eq!(ask(&rig, "evaluation", nested).await.json["decision"], false);
+    for entity in ["subject", "resource", "action"] {
+        let mut body = question("1", "can_read");
+        body[entity]["properties"] = json!({"a.b": 1, "a": {"b": 2}});
+        let answer = ask(&rig, "evaluation", body).await;
+        assert_eq!(answer.status, 400);
+        assert!(answer.text.starts_with(&format!("{entity}.properties: ")), "{}", answer.text);
+    }
+}
+
+fn question(id: &str, action: &str) -> Value {
+    json!({"subject": alice(), "action": {"name": action}, "resource": {"type": "docs", "id": id}})
+}
+
+#[actix_web::test]
+async fn one_evaluation() {
+    let rig = rig().await;
+    let answer = ask(&rig, "evaluation", question("1", "can_read")).await;
+    let granted = json!({"decision": true, "context": {"attributes": {"by": ["sales read"]}}});
+    assert_eq!((answer.status, answer.json), (200, granted));
+    assert_eq!(ask(&rig, "evaluation", question("1", "can_write")).await.json["decision"], false);
+    let with = |member: &str, value: Value| {
+        let mut body = question("home", "can_write");
+        body[member] = value;
+        body
+    };
+    // `context` becomes the environment of conditions.
+    for (context, decision) in [
+        (json!({"requestIp": "198.51.100.5"}), true),
+        (json!({"requestIp": ["198.51.100.5"], "time": {"zone": 1}, "n": 1}), true),
+        (json!({"requestIp": "203.0.113.5"}), false),
+        (json!({}), false),
+    ] {
+        assert_eq!(ask(&rig, "evaluation", with("context", context)).await.json["decision"], decision);
+    }
+    // Properties cannot replace the subject's id. Unknown policy sets and invalid resources permit nothing.
+    let forged = json!({"type": "user", "id": "alice", "properties": {"sub": "mona", "subject": "mona"}});
+    let body = json!({"subject": forged, "action": {"name": "can_write"}, "resource": {"type": "docs", "id": "1"}});
+    assert_eq!(ask(&rig, "evaluation", body).await.json, json!({"decision": false}));
+    let unknown = ask(&rig, "evaluation", with("resource", json!({"type": "nope", "id": "1"}))).await;
+    assert_eq!((unknown.status, unknown.json), (200, json!({"decision": false})));
+    // Unknown members are ignored. A session can be the subject.
+    assert_eq!(ask(&rig, "evaluation", with("colour", json!("red"))).await.status, 200);
+    let session = json!({"type": "session", "id": rig.admin});
+    assert_eq!(ask(&rig, "evaluation", with("subject", session)).await.json["decision"], false);
+    for (member, value, message) in [
+        ("subject", Value::Null, "subject is missing"),
+        ("action", Value::Null, "action is missing"),
+        ("resource", Value::Null, "resource is missing"),
+        ("subject", json!("alice"), "subject must be an object"),
+        ("subject", json!({"type": "user"}), "subject.id must be a string"),
+        ("subject", json!({"id": "alice"}), "subject.type must be a string"),
+        ("subject", json!({"type": "user", "id": "a", "properties": 1}), "subject.properties must be an object"),
+        ("subject", json!({"type": "session", "id": "no such"}), "subject is no live session"),
+        ("action", json!({}), "action.name must be a string"),
+        ("resource", json!({"type": "docs"}), "resource.id must be a string"),
+        ("resource", json!({"type": "docs", "id": "http://h:80x/"}), "Invalid port 80x"),
+        ("context", json!([]), "context must be an object"),
+    ] {
+        let answer = ask(&rig, "evaluation", with(member, value)).await;
+        assert_eq!((answer.status, answer.text.as_str()), (400, message));
+    }
+}
+
+#[actix_web::test]
+async fn several_evaluations() {
+    let rig = rig().await;
+    let resource = |id: &str| json!({"resource": {"type": "docs", "id": id}});
+    let with_defaults = |semantic: &str, evaluations: Value| {
+        json!({"subject": alice(), "action": {"name": "can_write"}, "context": {"requestIp": "198.51.100.5"},
+            "evaluations": evaluations, "options": {"evaluations_semantic": semantic, "other": 1}})
+    };
+    let decisions = |answer: &Answer| -> Vec<bool> {
+        let all = answer.json["evaluations"].as_array().expect("decisions").iter();
+        all.map(|decision| decision["decision"].as_bool().expect("a truth")).collect()
+    };
+    // Defaults, and an evaluation that overrides them.
+    let own = json!({"resource": {"type": "docs", "id": "1"}, "action": {"name": "can_read"}});
+    let three = json!([resource("1"), resource("home"), own]);
+    for (semantic, expected) in [
+        ("execute_all", vec![false, true, true]),
+        ("deny_on_first_deny", vec![false]),
+        ("permit_on_first_permit", vec![false, true]),
+    ] {
+        let answer = ask(&rig, "evaluations", with_defaults(semantic, three.clone())).await;
+        assert_eq!((answer.status, decisions(&answer)), (200, expected), "{semantic}");
+        assert_eq!(answer.json.get("decision"), None);
+    }
+    // An error in one evaluation denies that evaluation only.
+    let bad = json!([resource("home"), {"resource": {"type": "docs"}}, resource("home")]);
+    let answer = ask(&rig, "evaluations", with_defaults("execute_all", bad.clone())).await;
+    assert_eq!(decisions(&answer), [true, false, true]);
+    let error = json!({"status": 400, "message": "resource.id must be a string"});
+    assert_eq!(answer.json["evaluations"][1]["context"]["error"], error);
+    assert_eq!(decisions(&ask(&rig, "evaluations", with_defaults("deny_on_first_deny", bad)).await), [true, false]);
+    // Without `evaluations`, the request is a single evaluation.
+    let mut none = question("1", "can_read");
+    assert_eq!(ask(&rig, "evaluations", none.clone()).await.json["decision"], true);
+    none["evaluations"] = json!([]);
+    assert_eq!(ask(&rig, "evaluations", none).await.json["decision"], true);
+    // Errors in the request itself are reported before any evaluation.
+    let many = json!(vec![resource("1"); MAX_EVALUATIONS + 1]);
+    for (body, message) in [
+        (with_defaults("some", three), "options.evaluations_semantic is none of the three"),
+        (with_defaults("execute_all", json!({})), "evaluations must be an array"),
+        (with_defaults("execute_all", json!([1])), "an evaluation must be an object"),
+        (with_defaults("execute_all", many), "more than 1000 evaluations"),
+        (json!({"evaluations": [resource("1")], "options": 1}), "options must be an object"),
+    ] {
+        let answer = ask(&rig, "evaluations", body).await;
+        assert_eq!((answer.status, answer.text.as_str()), (400, message));
+    }
+}
+
+#[actix_web::test]
+async fn who_may_ask() {
+    let rig = rig().await;
+    let path = "/am/realms/root/realms/alpha/access/v1/evaluation";
+    let body = question("1", "can_read").to_string();
+    let json = ("Content-Type", "application/json");
+    let root = RealmPath::root();
+    let admin = |path: &'static str, body: Value| {
+        let ask = rig.admin("PUT", path);
+        async move { assert_eq!(ask.at(routes(quorate_rest::routes())).json(&body).await.status, 201) }
+    };
+    admin("/realms/root/users/demo", json!({"userpassword": "correct horse"})).await;
+    admin("/realms/root/realms/alpha/realm-config/agents/IdentityGateway/gw", json!({"userpassword": "gateway pass"}))
+        .await;
+    let client = |scopes: Value| {
+        json!({"coreOAuth2ClientConfig": {"userpassword": "secret of app", "scopes": scopes, "defaultScopes": scopes},
+            "advancedOAuth2ClientConfig": {"grantTypes": ["client_credentials"]}})
+    };
+    admin("/realms/root/realms/alpha/realm-config/agents/OAuth2Client/pep", client(json!([EVALUATE]))).await;
+    admin("/realms/root/realms/alpha/realm-config/agents/OAuth2Client/app", client(json!(["read"]))).await;
+    admin("/realms/root/realm-config/agents/OAuth2Client/pep", client(json!([EVALUATE]))).await;
+    let token = |realm: &'static str, client: &'static str| {
+        let rig = &rig;
+        async move {
+            let form = format!("grant_type=client_credentials&client_id={client}&client_secret=secret%20of%20app");
+            let headers = [("Content-Type", "application/x-www-form-urlencoded")];
+            let answer = call(rig, "POST", &format!("/am/oauth2{realm}/access_token"), &headers, &form).await;
+            format!("Bearer {}", answer.json["access_token"].as_str().unwrap_or_else(|| panic!("{}", answer.text)))
+        }
+    };
+    let alpha = "/realms/root/realms/alpha";
+    let (pep, service, elsewhere) = (token(alpha, "pep").await, token(alpha, "app").await, token("", "pep").await);
+    let demo = rig.session(&root, Kind::User, "demo").await;
+    let gateway = rig.session(&"/alpha".into(), Kind::IdentityGateway, "gw").await;
+    let bearer = format!("Bearer {gateway}");
+    let cookie = format!("iPlanetDirectoryPro={gateway}");
+    for (header, status) in [
+        (("X-Nothing", ""), 401),
+        (("Authorization", "Bearer no.such.token"), 401),
+        (("Authorization", "Basic cGVwOnNlY3JldA=="), 401),
+        (("Cookie", cookie.as_str()), 401),
+        (("Authorization", elsewhere.as_str()), 401),
+        (("Authorization", service.as_str()), 403),
+        (("iPlanetDirectoryPro", demo.as_str()), 403),
+        (("Authorization", pep.as_str()), 200),
+        (("Authorization", bearer.as_str()), 200),
+        (("iPlanetDirectoryPro", gateway.as_str()), 200),
+    ] {
+        let answer = call(&rig, "POST", path, &[header, json], &body).await;
+        assert_eq!(answer.status, status, "{header:?}: {}", answer.text);
+        assert_eq!(answer.headers.contains_key("WWW-Authenticate"), status == 401);
+    }
+}
+
+#[actix_web::test]
+async fn transport() {
+    let rig = rig().await;
+    let admin = ("iPlanetDirectoryPro", rig.admin.as_str());
+    let json = ("Content-Type", "application/json");
+    let body = question("1", "can_read").to_string();
+    let path = "/am/realms/root/realms/alpha/access/v1/evaluation";
+    let identified = call(&rig, "POST", path, &[admin, json, ("X-Request-ID", "bfe9eb29")], &body).await;
+    let header =
+        |answer: &Answer, name: &str| answer.headers.get(name).and_then(|v| v.to_str().ok()).map(str::to_owned);
+    assert_eq!(header(&identified, "X-Request-ID").as_deref(), Some("bfe9eb29"));
+    assert_eq!(header(&identified, "Content-Type").as_deref(), Some("application/json"));
+    let refused = call(&rig, "POST", path, &[("X-Request-ID", "1"), json], &body).await;
+    assert_eq!((refused.status, header(&refused, "X-Request-ID").as_deref()), (401, Some("1")));
+    for (method, path, headers, body, status) in [
+        ("GET", path, vec![admin], "", 405),
+        ("POST", path, vec![admin], body.as_str(), 400),
+        ("POST", path, vec![admin, ("Content-Type", "text/plain")], body.as_str(), 400),
+        ("POST", path, vec![admin, json], "", 400),
+        ("POST", path, vec![admin, json], "[]", 400),
+        ("POST", path, vec![admin, json], "{\"subject\":1,\"subject\":2}", 400),
+        ("POST", "/am/realms/root/realms/nope/access/v1/evaluation", vec![admin, json], body.as_str(), 404),
+        ("POST", "/am/realms/alpha/access/v1/evaluation", vec![admin, json], body.as_str(), 404),
+        ("POST", "/access/v1/search", vec![admin, json], body.as_str(), 404),
+        // The top-level realm has no such policy set.
+        ("POST", "/access/v1/evaluation", vec![admin, json], body.as_str(), 200),
+        ("POST", "/am/access/v1/evaluation", vec![admin, json], body.as_str(), 200),
+        ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "1")], body.as_str(), 200),
+        ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "x")], body.as_str(), 400),
+        ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "99999999999999")], body.as_str(), 412),
+    ] {
+        let answer = call(&rig, method, path, &headers, body).await;
+        assert_eq!(answer.status, status, "{method} {path} {headers:?} {body}: {}", answer.text);
+    }
+    rig.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+    let cut_off = call(&rig, "POST", path, &[admin, json], &body).await;
+    assert_eq!((cut_off.status, header(&cut_off, "Retry-After").as_deref()), (503, Some("1")));
+}
+
+#[actix_web::test]
+async fn metadata_names_its_endpoints() {
+    let rig = rig().await;
+    for (path, pdp) in [
+        ("", "https://am.example.com:8443"),
+        ("/am", "https://am.example.com:8443/am"),
+        ("/am/realms/root/realms/alpha", "https://am.example.com:8443/am/realms/root/realms/alpha"),
+    ] {
+        let answer = call(&rig, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await;
+        assert_eq!(answer.status, 200, "{path}: {}", answer.text);
+        assert_eq!(
+            answer.json,
+            json!({
+                "policy_decision_point": pdp,
+                "access_evaluation_endpoint": format!("{pdp}/access/v1/evaluation"),
+                "access_evaluations_endpoint": format!("{pdp}/access/v1/evaluations"),
+            })
+        );
+    }
+    for path in ["/am/realms/root/realms/nope", "/other", "/amx", "/am/x"] {
+        assert_eq!(call(&rig, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await.status, 404, "{path}");
+    }
+}

@@ -1,0 +1,121 @@
+//! People who sign in at another provider, and come back.
+
+use super::{Browser, LOGIN, Page};
+use crate::support::{
+    journeys::{Am, Plan},
+    provider::{FakeProvider, am},
+};
+use actix_web::test::TestRequest;
+use quorate_app::state::attributes::ALIASES;
+use reqwest::Url;
+use serde_json::json;
+
+async fn social(am: &Am) {
+    am.user("kim", json!({ ALIASES: ["there-7"] })).await;
+    let plan: [Plan<'_>; 1] = [(
+        "there",
+        "SocialProviderHandlerNode",
+        json!({}),
+        &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "FAILURE")],
+    )];
+    am.tree("Social", &plan).await;
+}
+
+/// Returns an address of this server as the browser asks for it.
+fn here(address: &str) -> String {
+    let base = Url::parse("https://am.example.com:8443").expect("an address");
+    let url = base.join(address).expect("an address");
+    assert_eq!(url.host_str(), base.host_str(), "{address}");
+    url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()))
+}
+
+/// Follows redirects within this server.
+async fn follow(browser: &Browser<'_>, address: &str) -> Page {
+    let mut page = browser.open(&here(address)).await;
+    for _ in 0..3 {
+        if page.status != 302 || !page.leads_to().contains("/UI/Login") {
+            break;
+        }
+        page = browser.open(&here(page.leads_to())).await;
+    }
+    page
+}
+
+#[actix_web::test]
+async fn a_browser_comes_back_to_the_login_it_has_left() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    social(&am).await;
+    let kim = json!({ "sub": "7" });
+    for (name, back) in [
+        ("own", ""),
+        ("root", "https://am.example.com:8443/am"),
+        ("pages", "https://am.example.com:8443/am/XUI/?realm=/&x=1"),
+    ] {
+        there.join(&am, "", "there", json!({ "redirectURI": back })).await;
+        let browser = Browser::new(&am);
+        // Two tabs that a browser opens at the same time.
+        let first = browser.open(&format!("{LOGIN}?service=Social&goto=/am/account")).await;
+        let second = browser.open(&format!("{LOGIN}?service=Social&goto=/am/console")).await;
+        let [first, second] =
+            [first, second].map(|page| there.sign_in(page.leads_to(), &kim).replace("/&x=1?", "/&x=1&"));
+        let done = follow(&browser, &first).await;
+        assert_eq!((done.leads_to(), browser.user().as_deref()), ("/am/account", Some("kim")), "{name}");
+        assert_eq!(follow(&browser, &second).await.leads_to(), "/am/console", "{name}");
+        // The same answer again changes nothing.
+        assert_eq!(browser.user().as_deref(), Some("kim"), "{name}");
+        assert!(!browser.cookies.borrow().keys().any(|name| name.starts_with("journey-")), "{name}");
+        follow(&browser, &first).await;
+        assert_eq!(browser.user().as_deref(), Some("kim"), "{name}");
+        // Nobody else can use the answer.
+        let stranger = Browser::new(&am);
+        let page = stranger.open(&format!("{LOGIN}?service=Social")).await;
+        let stolen = there.sign_in(page.leads_to(), &kim).replace("/&x=1?", "/&x=1&");
+        let victim = Browser::new(&am);
+        follow(&victim, &stolen).await;
+        assert_eq!(victim.user(), None, "{name}");
+        let path = "/realm-config/services/SocialIdentityProviders/oidcConfig/there";
+        assert_eq!(am.rig.admin("DELETE", path).go().await.status, 200);
+    }
+}
+
+#[actix_web::test]
+async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    social(&am).await;
+    there.join(&am, "", "there", json!({})).await;
+    let browser = Browser::new(&am);
+    let page = browser.open(&format!("{LOGIN}?service=Social")).await;
+    let to = there.sign_in(page.leads_to(), &json!({ "sub": "7" })).replace("code=", "error=access_denied&x=");
+    let page = follow(&browser, &to).await;
+    assert_eq!((page.status, page.leads_to()), (200, ""));
+    page.assert_says("did not confirm who you are");
+    page.assert_says("href=\"/am/UI/Login?service=Social\"");
+}
+
+/// Apple posts its answers.
+#[actix_web::test]
+async fn a_provider_can_post_its_answer() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    social(&am).await;
+    let back = "https://am.example.com:8443/am/oauth2/client/form_post/there";
+    there.join(&am, "", "there", json!({ "redirectURI": back, "responseMode": "FORM_POST" })).await;
+    let browser = Browser::new(&am);
+    let page = browser.open(&format!("{LOGIN}?service=Social")).await;
+    assert!(page.leads_to().contains("response_mode=form_post"), "{}", page.leads_to());
+    let (address, answer) = {
+        let to = there.sign_in(page.leads_to(), &json!({ "sub": "7" }));
+        let (address, answer) = to.split_once('?').expect("an answer");
+        (here(address), answer.to_owned())
+    };
+    let form = TestRequest::post().uri(&address).insert_header(("content-type", "application/x-www-form-urlencoded"));
+    // Another site's form comes without cookies.
+    let posted = Browser::new(&am).send(form.set_payload(answer.clone())).await;
+    assert_eq!(posted.status, 303);
+    let code = answer.split(['=', '&']).nth(1).expect("a code");
+    assert!(!posted.leads_to().contains(code), "{}", posted.leads_to());
+    follow(&browser, posted.leads_to()).await;
+    assert_eq!(browser.user().as_deref(), Some("kim"));
+}

@@ -1,0 +1,212 @@
+//! Looking users up, reading them, and what journeys can write.
+
+use crate::support::journeys::{Am, PASSWORD as CURRENT};
+use actix_web::test::TestRequest;
+use quorate_authn::{
+    journey::{
+        context::{Incoming, JourneyContext},
+        objects::{
+            COLLECTED, collect, collected, find, is_users,
+            write::{Draft, Written, create, patch},
+        },
+        state::NodeState,
+    },
+    settings::AuthenticationSettings,
+};
+use quorate_crest::Params;
+use quorate_raft::{DocumentKey, Kind, RealmPath};
+use serde_json::{Value, json};
+
+/// Runs `test` as a node would, in the top-level realm.
+async fn on_scene<T>(am: &Am, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
+    let (app, realm) = (&am.rig.app, RealmPath::root());
+    let request = Incoming::of(app, &realm, &TestRequest::default().to_http_request(), Params::default());
+    let settings = AuthenticationSettings::of(app, &realm);
+    test(&JourneyContext { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
+}
+
+fn draft(values: Value) -> Draft {
+    Draft { values: values.as_object().cloned().expect("an object"), terms: None, accounts: Vec::new() }
+}
+
+#[test]
+fn exports_name_users_in_several_ways() {
+    for (resource, are_users) in [
+        ("managed/user", true),
+        ("managed/alpha_user", true),
+        ("managed/bravo_user", true),
+        ("managed/alpha_role", false),
+        ("managed/user/x", false),
+        ("internal/user", false),
+        ("user", false),
+        ("", false),
+    ] {
+        assert_eq!(is_users(resource), are_users, "{resource}");
+    }
+}
+
+#[test]
+fn collected_values_are_one_object() {
+    let mut state = NodeState::default();
+    collect(&mut state, false, "mail", json!("a@example.com"));
+    collect(&mut state, false, "preferences/updates", json!(true));
+    collect(&mut state, false, "preferences/marketing", json!(false));
+    collect(&mut state, true, "password", json!("secret"));
+    let all = json!({"mail": "a@example.com", "preferences": {"updates": true, "marketing": false},
+        "password": "secret"});
+    assert_eq!(Value::Object(state.members(COLLECTED)), all);
+    assert_eq!(collected(&state, "/preferences/updates"), Some(json!(true)));
+    assert_eq!((collected(&state, "preferences/none"), collected(&state, "sn")), (None, None));
+    assert!(!serde_json::to_string(&state).expect("JSON").contains("secret"), "the client does not get it");
+    // A secret from an earlier request is not lost when another one follows.
+    state.pause(&quorate_authn::journey::state::Inputs::All);
+    collect(&mut state, true, "pin", json!("1234"));
+    state.pause(&quorate_authn::journey::state::Inputs::All);
+    assert_eq!((collected(&state, "password"), collected(&state, "pin")), (Some(json!("secret")), Some(json!("1234"))));
+}
+
+#[actix_web::test]
+async fn users_are_found_and_read() {
+    let am = Am::new().await;
+    let more = json!({"mail": ["Ann@example.com", "ann@work.example"], "sn": ["Smith"], "inetUserStatus": ["Inactive"],
+        "_managedObject": {"preferences": {"updates": true}, "city": "Bergen"}, "_retryLimitNodeCount": {"x": 1},
+        "kbaInfo": [{"questionId": "1", "answer": "$argon2id$"}]});
+    am.user("ann", more).await;
+    am.user("twin", json!({"sn": ["Smith"]})).await;
+    on_scene(&am, async |scene| {
+        let found = async |attribute: &str, value: &str| {
+            let found = find(scene, attribute, value).await.expect("a search");
+            found.map(|user| user.key.id.to_string())
+        };
+        let ann = Some("ann".to_owned());
+        assert_eq!(found("userName", "Ann").await, ann);
+        assert_eq!(found("_id", "ann").await, ann);
+        assert_eq!(found("mail", "ann@EXAMPLE.com").await, ann);
+        assert_eq!(found("mail", "ann@work.example").await, ann);
+        for (attribute, value) in
+            [("mail", "ann@example"), ("mail", ""), ("mail", "*"), ("sn", "smith"), ("userName", "nobody")]
+        {
+            assert_eq!(found(attribute, value).await, None, "{attribute} {value}");
+        }
+        for attribute in ["password", "userpassword", "_managedObject", "city", "kbaInfo"] {
+            assert!(find(scene, attribute, "x").await.is_err(), "{attribute}");
+        }
+        let ann = find(scene, "userName", "ann").await.expect("a search").expect("a user");
+        for (name, value) in [
+            ("_id", json!("ann")),
+            ("userName", json!("ann")),
+            ("accountStatus", json!("inactive")),
+            ("mail", json!(["Ann@example.com", "ann@work.example"])),
+            ("SN", json!("Smith")),
+            ("/preferences/updates", json!(true)),
+            ("city", json!("Bergen")),
+        ] {
+            assert_eq!(ann.value(name), Some(value), "{name}");
+        }
+        let hidden = ["password", "userpassword", "userPassword", "_managedObject", "_retryLimitNodeCount", "kbaInfo"];
+        for name in hidden.into_iter().chain(["givenName", "preferences/none", "mail/x", "", "/"]) {
+            assert_eq!(ann.value(name), None, "{name}");
+        }
+        assert_eq!(ann.text("mail").as_deref(), Some("Ann@example.com"));
+        assert!(ann.has("password") && ann.has("kbaInfo") && ann.has("sn") && !ann.has("givenName"));
+    })
+    .await;
+}
+
+/// Whatever a caller typed, it gives no rights.
+#[actix_web::test]
+async fn journeys_write_what_users_may_write_themselves() {
+    let am = Am::new().await;
+    am.user("ann", json!({"employeeType": ["staff"], "_managedObject": {"preferences": {"updates": true}}})).await;
+    let before = am.profile("ann");
+    on_scene(&am, async |scene| {
+        let user = async || find(scene, "userName", "ann").await.expect("a search").expect("a user");
+        for (values, reason) in [
+            (json!({"employeeType": "director"}), "employeeType cannot be changed here."),
+            (json!({"custom-role": "admin"}), "custom-role cannot be changed here."),
+            (json!({"iplanet-am-user-alias-list": "x"}), "iplanet-am-user-alias-list cannot be changed here."),
+            (json!({"accountStatus": "inactive"}), "accountStatus cannot be changed here."),
+            (json!({"inetUserStatus": "Inactive"}), "inetUserStatus cannot be changed here."),
+            (json!({"userName": "amAdmin"}), "userName cannot be changed here."),
+            (json!({"roles": ["admin"]}), "roles cannot be changed here."),
+            (json!({"Groups": "ops"}), "Groups cannot be changed here."),
+            (json!({"privileges": {"RealmAdmin": true}}), "privileges cannot be changed here."),
+            (json!({"_id": "amadmin"}), "_id cannot be changed here."),
+            (json!({"_rev": "1"}), "_rev cannot be changed here."),
+            (json!({"_loginCount": 7}), "_loginCount cannot be changed here."),
+            (json!({"userpassword": "x"}), "userpassword cannot be changed here."),
+            (json!({"mail": {"a": 1}}), "mail cannot have this value."),
+            (json!({"mail": "x".repeat(5000)}), "mail cannot have this value."),
+            (json!({"notes": "x".repeat(20_000)}), "The profile would become too large."),
+            (json!({"password": "short"}), "Minimum password length is 8."),
+            (json!({"password": 12_345_678}), "Minimum password length is 8."),
+        ] {
+            // One refused value keeps the others from being written.
+            let mut values = draft(values);
+            values.values.insert("sn".into(), "Changed".into());
+            let written = patch(scene, &user().await, &values).await.expect("a decision");
+            assert_eq!(written, Written::Refused(reason.to_owned()));
+            assert_eq!(am.profile("ann"), before);
+        }
+        let administrator = find(scene, "userName", "amAdmin").await.expect("a search").expect("a user");
+        let written = patch(scene, &administrator, &draft(json!({"mail": "x@example.com"}))).await;
+        assert!(matches!(written, Ok(Written::Refused(_))));
+
+        let values = json!({"mail": "ann@example.com", "sn": "", "userName": "Ann", "accountStatus": "active",
+            "employeeType": "staff", "aliasList": [], "password": CURRENT, "preferences": {"marketing": false}});
+        let written = patch(scene, &user().await, &draft(values)).await.expect("a decision");
+        assert_eq!(written, Written::Done { key: user().await.key, ends: false });
+        let profile = am.profile("ann");
+        assert_eq!(profile["mail"], json!(["ann@example.com"]));
+        assert_eq!(profile["_managedObject"], json!({"preferences": {"marketing": false, "updates": true}}));
+        assert_eq!(profile["userpassword"], before["userpassword"], "the same password keeps sessions alive");
+
+        let written = patch(scene, &user().await, &draft(json!({"password": "a new password"}))).await;
+        assert!(matches!(written, Ok(Written::Done { ends: true, .. })));
+        assert_ne!(am.profile("ann")["userpassword"], before["userpassword"]);
+    })
+    .await;
+    am.user("asleep", json!({"inetUserStatus": ["Inactive"]})).await;
+    on_scene(&am, async |scene| {
+        let asleep = find(scene, "userName", "asleep").await.expect("a search").expect("a user");
+        let written = patch(scene, &asleep, &draft(json!({"password": "a new password"}))).await;
+        assert_eq!(written.expect("a decision"), Written::Refused("This account is not active.".to_owned()));
+    })
+    .await;
+}
+
+#[actix_web::test]
+async fn new_users_have_a_name_of_their_own() {
+    let am = Am::new().await;
+    am.put(Kind::OAuth2Client, "shop", &json!({})).await;
+    on_scene(&am, async |scene| {
+        let written = async |values: Value| create(scene, &draft(values)).await.expect("a decision");
+        let refused = |reason: &str| Written::Refused(reason.to_owned());
+        for (values, reason) in [
+            (json!({}), "A user name is needed."),
+            (json!({"userName": " x"}), "A user name is needed."),
+            (json!({"userName": ["x"]}), "A user name is needed."),
+            (json!({"userName": "Demo"}), "This user name is taken."),
+            (json!({"userName": "AMADMIN"}), "This user name is taken."),
+            (json!({"userName": "shop"}), "This user name is taken."),
+            (json!({"userName": "new", "password": "short"}), "Minimum password length is 8."),
+            (json!({"userName": "new", "employeeType": "staff"}), "employeeType cannot be changed here."),
+            (json!({"userName": "new", "roles": ["admin"]}), "roles cannot be changed here."),
+        ] {
+            assert_eq!(written(values).await, refused(reason));
+        }
+        assert!(scene.app.document(scene.realm, Kind::User, "new").is_none());
+        let values = json!({"userName": "New", "password": "long enough", "givenName": "Nora", "city": "Bergen"});
+        let key = DocumentKey::new(scene.realm, Kind::User, "new");
+        assert_eq!(written(values.clone()).await, Written::Done { key, ends: false });
+        assert_eq!(written(values).await, refused("This user name is taken."));
+        let profile = am.profile("new");
+        assert_eq!((&profile["username"], &profile["givenName"]), (&json!("New"), &json!(["Nora"])));
+        assert_eq!((&profile["inetUserStatus"], &profile["sn"]), (&json!(["Active"]), &json!(["New"])));
+        assert!(profile["userpassword"].as_str().is_some_and(|hash| hash.starts_with("$argon2id$")));
+        // Of several who want a name at once, one gets it.
+        let all = futures_util::future::join_all((0..4).map(|_| written(json!({"userName": "one"})))).await;
+        assert_eq!(all.iter().filter(|written| matches!(written, Written::Done { .. })).count(), 1);
+    })
+    .await;
+}

@@ -1,0 +1,120 @@
+use crate::support::{
+    journeys::Am,
+    provider::{FakeProvider, SECRET, am},
+};
+use quorate_authn::providers::{Answer, NoProfile, Provider, Request, settings::ProviderSettings};
+use reqwest::Url;
+use serde_json::{Value, json};
+
+async fn asked(am: &Am, provider: &Provider) -> (Request, String) {
+    provider.request(&am.rig.app, "there", "https://us.example/back".into()).await.expect("a request")
+}
+
+fn answer(address: &str) -> Answer {
+    let pairs: std::collections::BTreeMap<_, _> =
+        Url::parse(address).expect("an address").query_pairs().into_owned().collect();
+    Answer { state: pairs["state"].clone(), code: pairs.get("code").cloned(), ..Answer::default() }
+}
+
+/// OpenID Connect Core §3.1.3.7 and §5.3.2: each row changes one claim.
+#[actix_web::test]
+async fn only_what_the_provider_says_about_this_request_counts() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    let provider = |more: Value| {
+        let mut said = json!({ "clientId": "us", "scopes": ["openid"],
+            "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", there.url) });
+        said.as_object_mut().expect("an object").extend(more.as_object().cloned().expect("an object"));
+        Provider::new(ProviderSettings::read(&said))
+    };
+    let ann = json!({ "sub": "7", "email": "ann@example.com" });
+    for (more, of_token, expected) in [
+        (json!({}), json!({}), Ok("7")),
+        (json!({ "issuer": "http://127[.]0.*", "issuerComparisonCheckType": "REGEX" }), json!({}), Ok("7")),
+        (json!({}), json!({ "aud": ["us", "them"], "azp": "us" }), Ok("7")),
+        (json!({}), json!({ "aud": "them" }), Err("its ID token is for another client")),
+        (json!({}), json!({ "aud": ["us", "them"] }), Err("its ID token is for another client")),
+        (json!({}), json!({ "azp": "them" }), Err("its ID token is for another client")),
+        (
+            json!({}),
+            json!({ "iss": "https://other.example" }),
+            Err("its ID token has another issuer than is configured"),
+        ),
+        (json!({}), json!({ "nonce": "x" }), Err("its ID token belongs to another request")),
+        (json!({}), json!({ "nonce": null }), Err("its ID token belongs to another request")),
+        (json!({}), json!({ "exp": 1 }), Err("its ID token has expired")),
+        (json!({}), json!({ "iat": 99_999_999_999_u64 }), Err("its ID token is from the future")),
+        (json!({}), json!({ "sub": "8" }), Err("its profile is that of somebody else")),
+        (
+            json!({ "authenticationIdKey": "email" }),
+            json!({}),
+            Err("it has not verified the address that is its authenticationIdKey"),
+        ),
+        (
+            json!({ "authenticationIdKey": "oid" }),
+            json!({}),
+            Err("its profile has no oid, which is its authenticationIdKey"),
+        ),
+    ] {
+        let provider = provider(more.clone());
+        let (request, address) = asked(&am, &provider).await;
+        let back = there.sign_in_as(&address, &ann, &of_token);
+        let profile = provider.profile(&am.rig.app, &"/".into(), Some(SECRET), &request, &answer(&back)).await;
+        let subject = profile.map(|profile| profile.subject);
+        let expected = expected.map(str::to_owned).map_err(NoProfile::of);
+        assert_eq!(subject, expected, "{more} {of_token}");
+    }
+}
+
+#[actix_web::test]
+async fn an_answer_counts_for_its_request() {
+    let am = am().await;
+    let there = FakeProvider::open(&am).await;
+    let said = json!({ "clientId": "us", "scopes": ["openid"],
+        "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", there.url) });
+    let provider = Provider::new(ProviderSettings::read(&said));
+    let ann = json!({ "sub": "7" });
+    let ((first, address), (second, _)) = (asked(&am, &provider).await, asked(&am, &provider).await);
+    let good = answer(&there.sign_in(&address, &ann));
+    let app = &am.rig.app;
+    let ask = async |request: &Request, answer: &Answer| {
+        provider
+            .profile(app, &"/".into(), Some(SECRET), request, answer)
+            .await
+            .map(|profile| profile.subject)
+            .map_err(|it| it.to_string())
+    };
+    let told = |text: &str| Err(text.to_owned());
+    assert_eq!(ask(&second, &good).await, told("its answer belongs to another request"));
+    // Somebody else's code in one's own answer: the verifier does not fit, and the code is used up.
+    let forged = Answer { state: second.state.clone(), ..good.clone() };
+    assert_eq!(ask(&second, &forged).await, told("its token endpoint answered 400 invalid_grant"));
+    assert_eq!(ask(&first, &good).await, told("its token endpoint answered 400 invalid_grant"));
+    for (wrong, says) in [
+        (Answer { iss: Some("https://other.example".into()), ..good.clone() }, "another provider has answered"),
+        (Answer { error: Some("access_denied\nx".into()), ..good.clone() }, "it answered access_deniedx"),
+        (Answer { code: None, ..good.clone() }, "its answer has no code"),
+    ] {
+        assert_eq!(ask(&first, &wrong).await, told(says));
+    }
+    let (third, address) = asked(&am, &provider).await;
+    let good = answer(&there.sign_in(&address, &ann));
+    assert_eq!(ask(&third, &good).await, Ok("7".to_owned()));
+}
+
+#[actix_web::test]
+async fn a_provider_that_is_away_or_not_secure_is_named() {
+    let am = am().await;
+    let closed = "http://127.0.0.1:1";
+    let said = json!({ "clientId": "us", "authorizationEndpoint": closed, "tokenEndpoint": closed });
+    let provider = Provider::new(ProviderSettings::read(&said));
+    let (request, _) = asked(&am, &provider).await;
+    let answer = Answer { state: request.state.clone(), code: Some("x".into()), ..Answer::default() };
+    let failed =
+        provider.profile(&am.rig.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("nobody is there");
+    assert!(failed.to_string().starts_with("its token endpoint at 127.0.0.1 does not answer"), "{failed}");
+    let ordinary = Am::new().await;
+    let failed =
+        provider.profile(&ordinary.rig.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("no https");
+    assert!(failed.to_string().ends_with("only https is allowed"), "{failed}");
+}

@@ -1,0 +1,15 @@
+//! Tests that send requests to the server in process, on a cluster of one node. There is one folder per URL family.
+
+mod attempts;
+mod audit;
+mod authzen;
+mod base_url;
+mod browser;
+mod cors;
+mod journeys;
+mod keys;
+mod microservices;
+mod oauth2;
+mod rest;
+mod script_requests;
+mod support;

@@ -1,0 +1,52 @@
+//! G2: requests that write without the read barrier (ADR 8), on a node that has missed a change of their client.
+
+use super::{
+    assertions::{ask, claims, jwk, signed, with_keys},
+    *,
+};
+use quorate_app::app;
+use quorate_crypto::keys::Algorithm;
+use quorate_raft::{Command, DocumentKey, Precondition, documents::WriteDocuments};
+
+/// Changes the client `c` so that the node does not know yet.
+async fn miss(world: &World, change: Value) {
+    let key = DocumentKey::new(&"/alpha".into(), Kind::OAuth2Client, "c");
+    let changed = merged(world.app.views().entry(&key).expect("the client").json().clone(), &change);
+    let write = app::put(key, Precondition::Any, &changed, Vec::new(), false);
+    *world.alone.missed.lock().await = Some(Command::WriteDocuments(WriteDocuments(vec![write])));
+}
+
+fn harmless(name: &str) -> Value {
+    json!({"coreOAuth2ClientConfig": {"clientName": [name]}})
+}
+
+#[actix_web::test]
+async fn a_secret_that_no_longer_counts_gets_no_answer() {
+    let world = World::new().await;
+    for endpoint in ["access_token", "token/revoke"] {
+        for (change, status) in [(harmless("other"), 200), (with_keys(&[jwk(&world, Algorithm::ES256)]), 400)] {
+            world.client("/alpha", "c", json!({})).await;
+            let token = world.token("c", "read").await;
+            miss(&world, change).await;
+            let client = [("client_id", "c"), ("client_secret", SECRET)];
+            let asked = [("grant_type", "client_credentials"), ("scope", "read"), ("token", &token)];
+            let reply = world.post(endpoint, &[&client[..], &asked].concat()).await;
+            assert_eq!(reply.status, status, "{endpoint}: {}", reply.body);
+        }
+    }
+}
+
+#[actix_web::test]
+async fn an_assertion_counts_once_although_its_request_is_handled_twice() {
+    let world = World::new().await;
+    let keys = with_keys(&[jwk(&world, Algorithm::ES256)]);
+    for (name, format) in [("opaque", json!({})), ("client-based", stateless())] {
+        world.client("/alpha", "c", merged(keys.clone(), &format)).await;
+        let assertion = signed(&world, Algorithm::ES256, &claims("c", name));
+        miss(&world, harmless(name)).await;
+        assert_eq!(ask(&world, &assertion, &[]).await.status, 200, "{name}");
+        let stored = world.app.views().access.len();
+        assert_eq!(ask(&world, &assertion, &[]).await.status, 400, "{name}");
+        assert_eq!(world.app.views().access.len(), stored, "nothing is stored for a copy");
+    }
+}

@@ -1,0 +1,184 @@
+//! Remote consent. `tests/browser/consent.test.js` tries the algorithms against another implementation.
+
+use super::{
+    assertions::{jwk, signed},
+    backchannel::changed,
+    *,
+};
+use quorate_crypto::{
+    jose::{KeySet, decryption::DecryptionKey, encryption::Encryption},
+    keys::{self, Algorithm},
+};
+
+const SERVICE: &str = "https://consent.example.com/ask";
+
+/// A realm with a consent service, and a user.
+struct Company {
+    world: World,
+    session: String,
+    key: DecryptionKey,
+}
+
+impl Company {
+    async fn new() -> Self {
+        let (world, key) = (World::new().await, DecryptionKey::new(&[5; 32]).expect("a key"));
+        let client = json!({
+            "coreOAuth2ClientConfig": { "scopes": ["read|Read things", "write", "openid", "email"], "clientName": ["Shop"] },
+            "advancedOAuth2ClientConfig": { "descriptions": ["Sells things"], "authorization_details_types": ["pay"] } });
+        world.client("/alpha", "c", client).await;
+        let keys = json!({ "keys": [key.jwk(), jwk(&world, Algorithm::RS256)] }).to_string();
+        let agent = json!({ quorate_app::identity::agents::TYPE: "RemoteConsentAgent", "remoteConsentRedirectUrl": SERVICE,
+            "remoteConsentRequestEncryptionAlgorithm": "ECDH-ES", "remoteConsentResponseEncryptionAlgorithm": "ECDH-ES",
+            "publicKeyLocation": "jwks", "jwkSet": keys });
+        world.write("/alpha", Kind::Agent, "rcs", agent).await;
+        world.user("demo").await;
+        let company = Self { session: world.session("demo").await, world, key };
+        company.configure(&json!({})).await;
+        company
+    }
+
+    async fn configure(&self, over: &Value) {
+        let consent = json!({ "enableRemoteConsent": true, "remoteConsentServiceId": "rcs", "savedConsentAttribute": "description" });
+        let provider = json!({ "consent": merged(consent, over), "advancedOIDCConfig": { "claimsParameterSupported": true },
+            "advancedOAuth2Config": { "authorization_details_types": ["pay"] } });
+        self.world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    }
+
+    async fn authorize(&self, scope: &str, more: &[(&str, &str)]) -> Reply {
+        let pairs = [("client_id", "c"), ("response_type", "code"), ("redirect_uri", CALLBACK), ("scope", scope)];
+        let uri = format!("{ALPHA}/authorize?{}", form(&[&pairs, more].concat()));
+        self.world.send(with_session(TestRequest::get().uri(&uri), &self.session)).await
+    }
+
+    /// Returns the claims of the consent request that an authorization request leads to.
+    async fn asked(&self, scope: &str, more: &[(&str, &str)]) -> Value {
+        let sent = self.authorize(scope, more).await.redirected(SERVICE);
+        let inner = self.key.decrypt(&sent["consent_request"]).expect("decrypts");
+        keys::verify(&self.world.app.ring().expect("keys"), &inner).expect("verifies")
+    }
+
+    fn sign(&self, asked: &Value, over: &Value, algorithm: Algorithm) -> String {
+        let own = json!({ "iss": "rcs", "aud": ISSUER, "decision": true, "scopes": ["read"] });
+        signed(&self.world, algorithm, &changed(merged(asked.clone(), &own), over))
+    }
+
+    async fn encrypt(&self, text: &str, method: &str) -> String {
+        let keys = self.world.get(&format!("{ALPHA}/consent_agents/jwk_uri")).await;
+        let keys = KeySet::parse(keys.body.as_bytes()).expect("keys");
+        let how = Encryption::parse(Some("ECDH-ES"), Some(method)).expect("served");
+        how.recipient(&keys).expect("a key").encrypt(text, Some("JWT")).expect("encrypts")
+    }
+
+    async fn post(&self, session: &str, asked: &Value, response: &str) -> Reply {
+        let uri = asked["consentApprovalRedirectUri"].as_str().and_then(|uri| uri.strip_prefix(ISSUER));
+        let request = post(&format!("{ALPHA}{}", uri.expect("this realm")), &[("consent_response", response)]);
+        self.world.send(with_session(request, session)).await
+    }
+
+    async fn answer(&self, asked: &Value, over: Value) -> Reply {
+        self.post(&self.session, asked, &self.encrypt(&self.sign(asked, &over, Algorithm::RS256), "A128GCM").await)
+            .await
+    }
+
+    async fn tokens(&self, asked: &Value, over: Value) -> Value {
+        self.world.redeem("c", &self.answer(asked, over).await.redirected(CALLBACK)["code"], &[]).await.json()
+    }
+}
+
+/// G4: neither a copy nor another decision follows the first response.
+#[actix_web::test]
+async fn the_service_is_asked_and_its_response_counts_once() {
+    let company = Company::new().await;
+    let asked = company.asked("read write", &[]).await;
+    let expected = json!({ "iss": ISSUER, "aud": "rcs", "clientId": "c", "client_name": "Shop", "username": "demo",
+        "client_description": "Sells things", "scopes": { "read": "Read things", "write": null }, "claims": {},
+        "save_consent_enabled": true, "exp": asked["iat"].as_u64().map(|iat| iat + 180) });
+    assert_eq!(merged(asked.clone(), &expected), asked);
+    assert_eq!(company.tokens(&asked, json!({ "scopes": "[read, write]" })).await["scope"], "read write");
+    assert_eq!(company.answer(&asked, json!({})).await.status, 400);
+    for denial in [json!({ "decision": false }), json!({ "scopes": [] })] {
+        let asked = company.asked("read", &[]).await;
+        assert_eq!(company.answer(&asked, denial).await.redirected(CALLBACK)["error"], "access_denied");
+        assert_eq!(company.answer(&asked, json!({})).await.status, 400);
+    }
+    let pushed = [
+        ("client_id", "c"),
+        ("client_secret", SECRET),
+        ("response_type", "code"),
+        ("redirect_uri", CALLBACK),
+        ("scope", "read"),
+    ];
+    let pushed = company.world.post("par", &pushed).await.json();
+    let asked = company.asked("ignored", &[("request_uri", pushed["request_uri"].as_str().expect("a URI"))]).await;
+    assert_eq!(company.tokens(&asked, json!({})).await["scope"], "read");
+}
+
+#[actix_web::test]
+async fn only_what_the_user_has_chosen_is_granted_and_saved() {
+    let company = Company::new().await;
+    let payments = json!([{ "type": "pay", "amount": 1 }, { "type": "pay", "amount": 2 }]);
+    let more = [("claims", r#"{"id_token":{"email":null}}"#), ("authorization_details", &payments.to_string())];
+    let asked = company.asked("openid read write", &more).await;
+    assert_eq!(asked["authorization_details"], payments);
+    let chosen = json!({ "scopes": "openid read", "authorization_details": [payments[1]], "save_consent": true });
+    let tokens = company.tokens(&asked, chosen).await;
+    assert_eq!((&tokens["scope"], &tokens["authorization_details"]), (&json!("openid read"), &json!([payments[1]])));
+    assert_eq!(company.world.id_token_of(&tokens).get("email"), None);
+    assert!(company.authorize("read", &[]).await.redirected(CALLBACK).contains_key("code"));
+    for more in [json!({ "scopes": ["read", "email"] }), json!({ "authorization_details": payments })] {
+        assert_eq!(company.answer(&company.asked("read write", &[]).await, more).await.status, 400);
+    }
+}
+
+#[actix_web::test]
+async fn a_response_is_the_services_own_for_this_session_and_request() {
+    let company = Company::new().await;
+    let (asked, session) = (company.asked("read", &[]).await, &company.session);
+    for over in [
+        json!({ "iss": "other" }),
+        json!({ "aud": "rcs" }),
+        json!({ "exp": 1000 }),
+        json!({ "exp": null }),
+        json!({ "csrf": session }),
+        json!({ "csrf": format!("0{}", asked["csrf"].as_str().expect("text")) }),
+        json!({ "clientId": "other" }),
+        json!({ "username": "eve" }),
+        json!({ "decision": "false" }),
+    ] {
+        assert_eq!(company.answer(&asked, over.clone()).await.status, 400, "{over}");
+    }
+    let plain = company.sign(&asked, &json!({}), Algorithm::RS256);
+    for (fault, response) in [
+        ("not encrypted", plain.clone()),
+        ("another encryption", company.encrypt(&plain, "A256GCM").await),
+        ("another signature", company.encrypt(&company.sign(&asked, &json!({}), Algorithm::PS256), "A128GCM").await),
+        ("forged", company.encrypt(&format!("{}.AAAA", plain.rsplit_once('.').expect("a JWS").0), "A128GCM").await),
+    ] {
+        assert_eq!(company.post(session, &asked, &response).await.status, 400, "{fault}");
+    }
+    let good = company.encrypt(&plain, "A128GCM").await;
+    let other = company.asked("read", &[("code_challenge", CHALLENGE), ("code_challenge_method", "S256")]).await;
+    assert_eq!(company.post(session, &other, &good).await.status, 400);
+    assert_eq!(company.post(&company.world.session("demo").await, &asked, &good).await.status, 400);
+    assert_eq!(company.world.allow(session, "c", "read", &[]).await.status, 400, "nobody goes around the service");
+    assert!(company.post(session, &asked, &good).await.redirected(CALLBACK).contains_key("code"));
+}
+
+#[actix_web::test]
+async fn provider_and_client_choose_the_service_and_no_page_stands_in_for_it() {
+    let company = Company::new().await;
+    for over in
+        [json!({ "remoteConsentServiceId": null }), json!({ "supportedRcsRequestSigningAlgorithms": ["ES256"] })]
+    {
+        company.configure(&over).await;
+        assert_eq!(company.authorize("read", &[]).await.status, 500, "{over}");
+    }
+    let metadata = company.world.get(&format!("{ALPHA}/.well-known/openid-configuration")).await.json();
+    assert_eq!(metadata["rcs_request_signing_alg_values_supported"], json!(["ES256"]));
+    for (is_remote, status) in [(true, 302), (false, 200)] {
+        company.configure(&json!({ "enableRemoteConsent": !is_remote })).await;
+        let own = json!({ "providerOverridesEnabled": true, "enableRemoteConsent": is_remote, "remoteConsentServiceId": "rcs" });
+        company.world.client("/alpha", "c", json!({ "overrideOAuth2ClientConfig": own })).await;
+        assert_eq!(company.authorize("read", &[]).await.status, status);
+    }
+}

@@ -1,0 +1,115 @@
+//! Tests of the SAML 2.0 bearer grant, with assertions that xmlsec1 has signed (`saml/sign.sh`).
+
+use super::{assertions::trust, *};
+use base64::{
+    Engine,
+    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
+};
+
+const GRANT: &str = "urn:ietf:params:oauth:grant-type:saml2-bearer";
+const CERTIFICATES: [&str; 2] = [include_str!("saml/rsa.crt"), include_str!("saml/ecdsa.crt")];
+/// Assertion about `demo`.
+const BY_RSA: &str = include_str!("saml/rsa.xml");
+/// Assertion about `demo.other`.
+const BY_ECDSA: &str = include_str!("saml/ecdsa.xml");
+/// Begin of their five minutes.
+const BEGIN: u64 = 4_102_444_800;
+const NOT_VALID: &str = "Assertion signature is not valid";
+
+async fn world() -> World {
+    let world = World::new().await;
+    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [GRANT] } })).await;
+    world.user("demo").await;
+    world.user("babs").await;
+    trust(&world, json!({ "samlCertificates": CERTIFICATES })).await;
+    world.wait(BEGIN - quorate_base::host::now().unix_secs()).await;
+    world
+}
+
+async fn ask(world: &World, encoded: &str) -> Reply {
+    let pairs = [("grant_type", GRANT), ("assertion", encoded), ("scope", "read write")];
+    world.post("access_token", &[&pairs[..], &[("client_id", "c"), ("client_secret", SECRET)]].concat()).await
+}
+
+/// Returns user and scope of the token.
+async fn granted(world: &World, encoded: &str) -> [Value; 2] {
+    let tokens = ask(world, encoded).await.json();
+    assert_eq!(tokens.get("refresh_token"), None);
+    let known = world.introspect("c", tokens["access_token"].as_str().unwrap_or_else(|| panic!("{tokens}"))).await;
+    ["sub", "scope"].map(|name| known[name].clone())
+}
+
+async fn refusal(world: &World, xml: &str) -> String {
+    let (status, code, says) = ask(world, &URL_SAFE_NO_PAD.encode(xml)).await.error();
+    assert_eq!((status, &*code), (400, "invalid_grant"), "{xml}");
+    says
+}
+
+/// G4: however it is spelled the next time.
+#[actix_web::test]
+async fn a_saml_assertion_gives_one_token() {
+    let world = world().await;
+    assert_eq!(granted(&world, &URL_SAFE_NO_PAD.encode(BY_RSA)).await, ["demo", "read write"]);
+    assert_eq!(refusal(&world, BY_RSA).await, "Assertion was used before");
+    world.wait(310).await;
+    assert_eq!(refusal(&world, &BY_RSA.replace("<Subject>", "<Subject >")).await, "Assertion was used before");
+    world.wait(60).await;
+    assert_eq!(refusal(&world, BY_RSA).await, "Assertion expired");
+}
+
+#[actix_web::test]
+async fn the_issuers_settings_name_keys_user_and_consent() {
+    let world = world().await;
+    for certificates in [&CERTIFICATES[1..], &[]] {
+        trust(&world, json!({ "samlCertificates": certificates })).await;
+        assert_eq!(refusal(&world, BY_RSA).await, NOT_VALID, "the certificate inside counts for nothing");
+    }
+    trust(&world, json!({ "samlCertificates": CERTIFICATES, "allowedSubjects": ["babs"] })).await;
+    assert_eq!(refusal(&world, BY_RSA).await, "Issuer is not authorized to grant consent for this subject");
+    let by_attributes = json!({ "samlCertificates": CERTIFICATES, "resourceOwnerIdentityClaim": "uid",
+        "consentedScopesClaim": "consent" });
+    trust(&world, by_attributes).await;
+    assert_eq!(granted(&world, &STANDARD.encode(BY_ECDSA)).await, ["babs", "read"]);
+}
+
+#[actix_web::test]
+async fn only_what_the_issuer_has_signed_is_read() {
+    let world = world().await;
+    let element = |name: &str| {
+        let end = format!("</{name}>");
+        &BY_RSA[BY_RSA.find(&format!("<{name}")).expect("begins")..BY_RSA.find(&end).expect("ends") + end.len()]
+    };
+    let (whole, signature) = (element("Assertion"), element("ds:Signature"));
+    let inside =
+        |xml: &str, more: &str| xml.replace("</ds:KeyInfo>", &format!("</ds:KeyInfo><ds:Object>{more}</ds:Object>"));
+    let (forged, unsigned) = (whole.replace(">demo<", ">babs<"), whole.replace(signature, ""));
+    let renamed = |attributes: &str| inside(&forged.replace(r#"ID="_rsa""#, attributes), &unsigned);
+    for xml in [&forged, &inside(&forged, &unsigned), &renamed(r#"xs:ID="x" ID="_rsa""#)] {
+        assert_eq!(refusal(&world, xml).await, NOT_VALID);
+    }
+    // The library never sees a signature of another form.
+    let other_form = "Sign the whole assertion once";
+    for (xml, says) in [
+        (renamed(r#"ID="x""#), other_form),
+        (inside(&forged, whole), other_form),
+        (whole.replace("#_rsa", "no-such-file"), other_form),
+        (whole.replace("URI=", "xs:URI='no-such-file' URI="), other_form),
+        (whole.replace("_rsa", "xpointer(/)"), other_form),
+        (whole.replace(element("ds:Reference"), &element("ds:Reference").repeat(2)), other_form),
+        (whole.replace("2000/09/xmldsig#enveloped-signature", "TR/1999/REC-xslt-19991116"), other_form),
+        (whole.replace("</ds:Transforms>", "<Transform/></ds:Transforms>"), other_form),
+        (whole.replace("rsa-sha256", "hmac-sha256"), other_form),
+        (whole.replace("2001/04/xmlenc#sha256", "2000/09/xmldsig#sha1"), other_form),
+        (unsigned.clone(), "Assertion is not signed"),
+        (whole.replace("idp.example.org", "other.example.org"), "Unknown assertion issuer"),
+        (format!("<Response>{whole}</Response>"), "without its Response"),
+        (format!("<!DOCTYPE Assertion>{whole}"), "without a DTD"),
+        (BY_ECDSA.replace("demo.other", "demo<!---->.other"), "or comments"),
+        (BY_ECDSA.replace("demo.other", "demo<![CDATA[.other]]>"), "Not able to read user information."),
+    ] {
+        let told = refusal(&world, &xml).await;
+        assert!(told.contains(says), "{told}: {xml}");
+    }
+    let smuggled = inside(whole, &element("Subject").replace(">demo<", ">babs<"));
+    assert_eq!(granted(&world, &URL_SAFE_NO_PAD.encode(smuggled)).await, ["demo", "read write"]);
+}

@@ -1,0 +1,133 @@
+use crate::support::rest::Rig;
+use quorate_app::app::trial::{ENDED, PATH};
+use quorate_rest::trials::{TrialRequest, asked};
+use serde_json::{Value, json};
+
+#[test]
+fn paths_of_trials() {
+    assert_eq!(asked("/global-config/trials"), Some(TrialRequest::Begin));
+    assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::One("a")));
+    assert_eq!(
+        asked("/global-config/trials/a/realms/root/users/b"),
+        Some(TrialRequest::Within("a", "/realms/root/users/b"))
+    );
+    assert_eq!(asked("/global-config/trialsome"), None);
+    assert_eq!(asked("/global-config/realms"), None);
+}
+
+async fn begin(rig: &Rig) -> String {
+    let begun = rig.send("POST", "/global-config/trials?_action=create", json!({})).await;
+    assert_eq!(begun.status, 201, "{}", begun.text);
+    format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"))
+}
+
+#[actix_web::test]
+async fn a_trial_decides_as_in_earnest_and_changes_nothing() {
+    let rig = Rig::new().await;
+    rig.realm("alpha").await;
+    let trial = begin(&rig).await;
+    let beta = json!({"name": "beta", "parentPath": "/alpha", "active": true, "aliases": []});
+    let create = format!("{trial}/global-config/realms?_action=create");
+    assert_eq!(rig.send("POST", &create, beta.clone()).await.status, 201);
+    assert_eq!(rig.send("POST", &create, beta).await.status, 409, "it is there now");
+    // The policy refers to an unknown policy set, so it is refused as usual.
+    let policy = json!({"name": "p", "applicationName": "nowhere", "resources": ["*"], "actionValues": {}});
+    let path = "/realms/root/realms/alpha/realms/beta/policies/p";
+    let tried = rig.send("PUT", &format!("{trial}{path}"), policy.clone()).await;
+    assert!(tried.status == 400 || tried.status == 404, "{}", tried.text);
+    let user = json!({"username": "ann", "userpassword": "correct horse"});
+    let ann = "/realms/root/realms/alpha/users/ann";
+    assert_eq!(rig.send("PUT", &format!("{trial}{ann}"), user.clone()).await.status, 201);
+    assert_eq!(rig.get(&format!("{trial}{ann}")).await.json["username"], "ann");
+    assert_eq!(rig.get(ann).await.status, 404, "nobody else sees it");
+    assert_eq!(rig.get("/global-config/realms?_queryFilter=true").await.json["resultCount"], 2);
+    assert_eq!(rig.send("PUT", ann, user).await.status, 201);
+
+    assert_eq!(rig.get(&format!("{trial}/node-designer/node-type?_queryFilter=true")).await.status, 200);
+
+    // Logins, decisions and deletions are not supported.
+    for (method, path) in [
+        ("POST", "/realms/root/authenticate"),
+        ("POST", "/realms/root/users?_action=idFromSession"),
+        ("POST", "/realms/root/users/amAdmin?_action=changePassword"),
+        ("POST", "/realms/root/policies?_action=evaluate"),
+        ("DELETE", "/realms/root/realms/alpha/users/ann"),
+        ("GET", "/serverinfo/*"),
+    ] {
+        let refused = rig.send(method, &format!("{trial}{path}"), json!({})).await;
+        assert!([404, 501].contains(&refused.status), "{method} {path}: {}", refused.text);
+    }
+    assert_eq!(rig.admin("DELETE", &trial).go().await.status, 200);
+    assert_eq!(rig.get(&format!("{trial}{ann}")).await.error(), (404, ENDED));
+}
+
+async fn begin_for(rig: &Rig, purpose: &str) -> String {
+    let begun = rig.send("POST", &format!("{PATH}?_action=create&purpose={purpose}"), json!({})).await;
+    format!("{PATH}/{}", begun.json["_id"].as_str().expect("an id"))
+}
+
+#[actix_web::test]
+async fn a_commit_makes_all_changes_or_none() {
+    let rig = Rig::new().await;
+    rig.user("/realms/root", "ann").await;
+    let mail = |address: &str| json!({"mail": [address]});
+    let commit = async |purpose: &str, meanwhile: Option<Value>| {
+        let trial = begin_for(&rig, purpose).await;
+        let bob = json!({"username": "bob", "userpassword": "correct horse"});
+        assert_eq!(rig.send("PUT", &format!("{trial}/users/bob"), bob).await.status, 201);
+        assert_eq!(rig.send("PUT", &format!("{trial}/users/ann"), mail("files@example.com")).await.status, 200);
+        if let Some(change) = meanwhile {
+            assert_eq!(rig.send("PUT", "/users/ann", change).await.status, 200);
+        }
+        let status = rig.send("POST", &format!("{trial}?_action=commit"), json!({})).await.status;
+        rig.admin("DELETE", &trial).go().await;
+        (status, rig.get("/users/bob").await.status, rig.get("/users/ann").await.json["mail"][0].clone())
+    };
+    assert_eq!(commit("apply", Some(mail("hand@example.com"))).await, (409, 404, json!("hand@example.com")));
+    for purpose in ["plan", "dryRun"] {
+        assert_eq!(commit(purpose, None).await, (501, 404, json!("hand@example.com")));
+    }
+    assert_eq!(commit("apply", None).await, (200, 200, json!("files@example.com")));
+}
+
+#[actix_web::test]
+async fn trials_are_few_and_their_owners_own() {
+    let rig = Rig::new().await;
+    rig.user("/realms/root", "ann").await;
+    rig.user("/realms/root", "bob").await;
+    rig.group("/realms/root", "helpers", &["ann"], &["PolicyAdmin"]).await;
+    let root = quorate_raft::RealmPath::root();
+    let [ann, bob] = ["ann", "bob"].map(|name| rig.session(&root, quorate_raft::Kind::User, name));
+    let (ann, bob) = (ann.await, bob.await);
+    let create = |session: String| {
+        let request = rig.ask("POST", "/global-config/trials?_action=create").session(&session);
+        request.json_owned(json!({}))
+    };
+    assert_eq!(create(bob.clone()).await.status, 403, "he administers nothing");
+    rig.realm("alpha").await;
+    rig.user("/realms/root/realms/alpha", "cleo").await;
+    rig.group("/realms/root/realms/alpha", "helpers", &["cleo"], &["RealmAdmin"]).await;
+    let cleo = rig.session(&"/alpha".into(), quorate_raft::Kind::User, "cleo").await;
+    let hers = create(cleo.clone()).await;
+    assert_eq!(hers.status, 201, "administrators of other realms have trials, too: {}", hers.text);
+    let path = format!("/global-config/trials/{}", hers.json["_id"].as_str().expect("an id"));
+    assert_eq!(rig.ask("DELETE", &path).session(&cleo).go().await.status, 200);
+    for session in [&ann, &cleo] {
+        let of_files = rig.ask("POST", "/global-config/trials?_action=create&purpose=plan").session(session);
+        assert_eq!(of_files.json_owned(json!({})).await.status, 403, "it would compare secrets");
+    }
+    let begun = create(ann.clone()).await;
+    assert_eq!(begun.status, 201, "{}", begun.text);
+    let trial = format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"));
+    let users = format!("{trial}/realms/root/users?_queryFilter=true");
+    assert_eq!(rig.ask("GET", &users).session(&ann).go().await.status, 403, "she may no more than outside");
+    let sets = format!("{trial}/realms/root/applications?_queryFilter=true");
+    assert_eq!(rig.ask("GET", &sets).session(&ann).go().await.status, 200);
+    assert_eq!(rig.get(&sets).await.error(), (404, ENDED), "it is hers");
+    assert_eq!(rig.ask("GET", &sets).go().await.status, 401);
+    assert_eq!(rig.admin("DELETE", &trial).go().await.error(), (404, ENDED));
+    begin(&rig).await;
+    let full = rig.send("POST", "/global-config/trials?_action=create", json!({})).await;
+    assert_eq!(full.error(), (503, "2 trials are running on this node: wait for one to end"));
+    assert_eq!(full.json["result"], Value::Null);
+}
