@@ -1,9 +1,49 @@
-//! Targets of log lines: `quorate::oauth2` for `quorate::api::oauth2`. People filter lines by them, so they keep the names that
-//! they had before the code was put in folders, and say what a line is about and not where the code lives.
+//! Targets of log lines, such as `quorate::oauth2`. Operators filter by them, so they stay the same when code moves.
+//!
+//! A module that has moved keeps its *original path* ([`MOVED`]). Its target is that path without the folder
+//! ([`FOLDERS`]). A filter may name the target, the original path or today's module.
 
 use std::borrow::Cow;
 
-/// Folders that are left out, with what is in them.
+/// Modules that log and have moved, with their original paths. The longest match applies.
+const MOVED: &[(&str, &str)] = &[
+    ("quorate::server::backchannel_logout", "quorate::server::notices"),
+    ("quorate::web", "quorate::api::browser"),
+    ("quorate::web::login::social_login", "quorate::api::browser::login::elsewhere"),
+    ("quorate_app::app", "quorate::app"),
+    ("quorate_app::app::tls::roots", "quorate::server::config::tls::roots"),
+    ("quorate_app::audit", "quorate::audit"),
+    ("quorate_app::bootstrap", "quorate::server::bootstrap"),
+    ("quorate_app::decisions", "quorate::decisions"),
+    ("quorate_app::identity", "quorate::identity"),
+    ("quorate_app::scripts", "quorate::scripts"),
+    ("quorate_app::state", "quorate::state"),
+    ("quorate_authn", "quorate::authn"),
+    ("quorate_crest", "quorate::crest"),
+    ("quorate_crypto", "quorate::crypto"),
+    ("quorate_js", "quorate::javascript"),
+    ("quorate_oauth2", "quorate::api::oauth2"),
+    ("quorate_oauth2::authorization", "quorate::api::oauth2"),
+    ("quorate_oauth2::authzen", "quorate::api::authzen"),
+    ("quorate_oauth2::client_auth", "quorate::api::oauth2::authenticate"),
+    ("quorate_oauth2::client_auth::client_secret", "quorate::api::oauth2::client_secret"),
+    ("quorate_oauth2::cors", "quorate::api::cors"),
+    ("quorate_oauth2::endpoints", "quorate::api::oauth2"),
+    ("quorate_oauth2::microservices", "quorate::api::microservices"),
+    ("quorate_oauth2::oidc", "quorate::api::oauth2"),
+    ("quorate_oauth2::response", "quorate::api::oauth2::answer"),
+    ("quorate_oauth2::scope::audience", "quorate::api::oauth2::audience"),
+    ("quorate_oauth2::settings", "quorate::api::oauth2"),
+    ("quorate_oauth2::signals", "quorate::api::signals"),
+    ("quorate_oauth2::tokens", "quorate::api::oauth2"),
+    ("quorate_oauth2::uma", "quorate::api::uma"),
+    ("quorate_pages", "quorate::pages"),
+    ("quorate_rest", "quorate::api::rest"),
+    ("quorate_rest::registration", "quorate::api::oauth2::register"),
+    ("quorate_rest::registration::script", "quorate::api::oauth2::scripts::registration"),
+];
+
+/// Folders of original paths that targets leave out, with what is in them.
 const FOLDERS: [(&str, &[&str]); 6] = [
     ("server", &["bootstrap", "cli", "config", "http", "node", "operate", "recovery", "serve"]),
     ("api", &["authzen", "cors", "oauth2", "rest"]),
@@ -13,68 +53,162 @@ const FOLDERS: [(&str, &[&str]); 6] = [
     ("state", &["actors", "consensus", "views"]),
 ];
 
-/// Prefix of all our targets.
-const OURS: &str = "quorate::";
+/// Prefix of the server's targets.
+const PREFIX: &str = "quorate::";
 
-/// The target of lines that come from `module`.
+/// Returns the target of lines that come from `module`.
 pub fn of(module: &str) -> Cow<'_, str> {
-    let inner = module.strip_prefix(OURS).and_then(|path| {
+    let path = original(module);
+    let inner = path.strip_prefix(PREFIX).and_then(|path| {
         let (folder, inner) = path.split_once("::")?;
         let (_, parts) = FOLDERS.into_iter().find(|(known, _)| *known == folder)?;
-        parts.contains(&inner.split("::").next()?).then_some(inner)
+        parts.contains(&inner.split("::").next()?).then(|| format!("{PREFIX}{inner}"))
     });
-    inner.map_or(Cow::Borrowed(module), |inner| Cow::Owned(format!("{OURS}{inner}")))
+    inner.map_or(path, Cow::Owned)
 }
 
-/// The directives of a filter with the modules that its targets stand for.
+/// Returns a filter on today's modules that lets the same lines pass as `filter` does on targets.
 pub fn modules(filter: &str) -> String {
-    let mut parts = filter.split(OURS);
-    let mut modules = parts.next().unwrap_or_default().to_owned();
+    let directives: Vec<Directive> = filter.split(',').map(Directive::parse).collect();
+    let mut added = Vec::new();
+    // Directives that name something inside a moved module.
+    for directive in &directives {
+        for (module, path) in MOVED {
+            if let Some(inside) = directive.target.strip_prefix(path).filter(|inside| inside.starts_with("::")) {
+                added.push(format!("{module}{inside}{}", directive.rest));
+            }
+        }
+    }
+    // Each moved module gets its own level, so that it does not inherit that of its new parent.
+    for (module, path) in MOVED {
+        let applies = |directive: &&Directive| [module, path].iter().any(|name| name.starts_with(&directive.target));
+        let (on_spans, plain): (Vec<_>, Vec<_>) = directives.iter().filter(applies).partition(|it| it.is_on_span());
+        let most_specific = plain.into_iter().filter(|it| !it.is_empty()).max_by_key(|it| it.target.len());
+        added.push(format!("{module}{}", most_specific.map_or("=off", |directive| &directive.rest)));
+        let named = on_spans.into_iter().filter(|directive| !directive.target.is_empty());
+        added.extend(named.map(|directive| format!("{module}{}", directive.rest)));
+    }
+    format!("{},{}", with_folders(filter), added.join(","))
+}
+
+/// Returns the original path of a module.
+fn original(module: &str) -> Cow<'_, str> {
+    let moved = MOVED.iter().filter_map(|(parent, path)| {
+        let inside = module.strip_prefix(parent).filter(|inside| inside.is_empty() || inside.starts_with("::"))?;
+        Some((path, inside))
+    });
+    let closest = moved.min_by_key(|(_, inside)| inside.len());
+    closest.map_or(Cow::Borrowed(module), |(path, inside)| Cow::Owned(format!("{path}{inside}")))
+}
+
+/// Replaces the targets in a text by original paths.
+fn with_folders(text: &str) -> String {
+    let mut parts = text.split(PREFIX);
+    let mut paths = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let name = part.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
-        let folder = FOLDERS.iter().find(|(_, parts)| parts.contains(&name)).map(|(folder, _)| *folder);
-        modules.push_str(OURS);
-        if let Some(folder) = folder {
-            modules.push_str(folder);
-            modules.push_str("::");
+        paths.push_str(PREFIX);
+        if let Some((folder, _)) = FOLDERS.iter().find(|(_, parts)| parts.contains(&name)) {
+            paths.push_str(folder);
+            paths.push_str("::");
         }
-        modules.push_str(part);
+        paths.push_str(part);
     }
-    modules
+    paths
+}
+
+/// One directive of a filter: `target[span]=level`, of which each part is optional.
+struct Directive {
+    /// The target as an original path; empty for all.
+    target: String,
+    /// Span and level, as they follow a target.
+    rest: String,
+}
+
+impl Directive {
+    fn parse(text: &str) -> Self {
+        let text = text.trim();
+        if !text.is_empty() && text.parse::<tracing::level_filters::LevelFilter>().is_ok() {
+            return Self { target: String::new(), rest: format!("={text}") };
+        }
+        let (target, rest) = text.split_at(text.find(['[', '=']).unwrap_or(text.len()));
+        Self { target: with_folders(target), rest: rest.to_owned() }
+    }
+
+    fn is_on_span(&self) -> bool {
+        self.rest.starts_with('[')
+    }
+
+    fn is_empty(&self) -> bool {
+        self.target.is_empty() && self.rest.is_empty()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::path::Path;
+    use tracing::Level;
+    use tracing_subscriber::{EnvFilter, filter::Targets};
 
     #[test]
-    fn a_target_is_its_module_without_the_folder() {
+    fn targets_stay_when_modules_move() {
         for (module, target) in [
-            ("quorate::api::oauth2::error", "quorate::oauth2::error"),
+            ("quorate_oauth2::error", "quorate::oauth2::error"),
+            ("quorate_oauth2::endpoints::backchannel::worker", "quorate::oauth2::backchannel::worker"),
+            ("quorate_oauth2::uma::grant", "quorate::api::uma::grant"),
+            ("quorate_rest::registration::quota", "quorate::oauth2::register::quota"),
             ("quorate::server::serve", "quorate::serve"),
-            ("quorate::authn::attempts", "quorate::attempts"),
-            ("quorate::authn::lockout", "quorate::authn::lockout"),
+            ("quorate_authn::attempts", "quorate::attempts"),
+            ("quorate_authn::lockout", "quorate::authn::lockout"),
             ("quorate::decision", "quorate::decision"),
             ("quorate", "quorate"),
             ("openraft::core", "openraft::core"),
         ] {
             assert_eq!(of(module), target);
-            assert_eq!(modules(target), module);
         }
-        let filter = "info,quorate::oauth2=debug,quorate::serve[start]=warn,quorate=info,quorate::api::rest=off";
-        let expected =
-            "info,quorate::api::oauth2=debug,quorate::server::serve[start]=warn,quorate=info,quorate::api::rest=off";
-        assert_eq!(modules(filter), expected);
     }
 
-    /// A folder that gets another module, or loses one, is noticed.
     #[test]
-    fn what_is_listed_exists() {
-        let src = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-        for (folder, parts) in FOLDERS {
-            for part in parts {
-                assert!(src.join(folder).join(format!("{part}.rs")).is_file(), "{folder}/{part}");
-            }
+    fn filters_select_modules_by_their_targets() {
+        for (filter, module, passes) in [
+            ("info,quorate::oauth2=debug", "quorate_oauth2::error", true),
+            ("info,quorate::oauth2=debug", "quorate_rest::registration::quota", true),
+            ("info,quorate::oauth2=debug", "quorate_oauth2::uma::grant", false),
+            ("info,quorate::oauth2=debug", "quorate_rest::users", false),
+            ("quorate::oauth2=debug", "quorate_oauth2::uma::grant", false),
+            ("quorate::oauth2::backchannel=debug", "quorate_oauth2::endpoints::backchannel::worker", true),
+            ("quorate::oauth2::backchannel=debug", "quorate_oauth2::endpoints::token", false),
+            ("quorate::oauth2::backchannel=off,debug", "quorate_oauth2::endpoints::backchannel", false),
+            ("quorate::oauth2::backchannel=off,debug", "quorate_oauth2::endpoints::token", true),
+            ("quorate::serve=debug", "quorate::server::serve", true),
+            ("quorate::attempts", "quorate_authn::attempts", true),
+            ("quorate=debug,quorate::api::rest=off", "quorate_rest::users", false),
+            ("quorate=debug,quorate::api::rest=off", "quorate_app::state::views", true),
+            ("quorate::api=debug", "quorate::web::login", true),
+            ("info,quorate_rest=debug", "quorate_rest::registration", true),
+            ("info,quorate_rest::users=debug", "quorate_rest::users", true),
+        ] {
+            let targets: Targets = modules(filter).parse().expect("a filter");
+            assert_eq!(targets.would_enable(module, &Level::DEBUG), passes, "{filter} for {module}");
+        }
+        let on_span = modules("info,quorate::oauth2[start]=debug,");
+        assert!(on_span.contains(",quorate_oauth2[start]=debug,"), "{on_span}");
+        EnvFilter::builder().parse(on_span).expect("a filter");
+    }
+
+    /// A module that moves again needs a new entry.
+    #[test]
+    fn listed_modules_exist() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        for (module, _) in MOVED {
+            let (name, path) = module.split_once("::").unwrap_or((module, "lib"));
+            let package = match name.strip_prefix("quorate_") {
+                None => root.clone(),
+                Some(name @ ("raft" | "cluster")) => root.join(name),
+                Some(name) => root.join("crates").join(name),
+            };
+            assert!(package.join(format!("src/{}.rs", path.replace("::", "/"))).is_file(), "{module}");
         }
     }
 }
