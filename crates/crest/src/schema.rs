@@ -12,26 +12,13 @@
 mod attribute;
 mod help;
 mod read;
+pub mod reference;
 
-pub use attribute::{Attribute, Default, Form, any};
-pub use quorate_app::scripts::contexts::EMPTY;
-pub use read::{InheritingContent, LeftOut, Place, Read};
+pub use quorate_app::state::settings::{Attribute, Default, EMPTY, Form, Place, Section, any};
+pub use read::{InheritingContent, LeftOut, Read};
 
 use crate::Object;
 use serde_json::{Value, json};
-
-/// A named group of attributes.
-#[derive(Clone, Copy, Debug)]
-pub struct Section {
-    /// Name; empty for top-level attributes.
-    pub name: &'static str,
-    /// Label in the console.
-    pub title: &'static str,
-    /// Whether its values are never wrapped in `{"inherited": …, "value": …}`.
-    pub bare: bool,
-    /// Attributes of the section.
-    pub attributes: &'static [Attribute],
-}
 
 /// All attributes of a type.
 #[derive(Clone, Copy, Debug)]
@@ -159,7 +146,8 @@ impl Schema {
                 .iter()
                 .enumerate()
                 .filter(|(_, attribute)| !matches!(attribute.form, Form::Dropped | Form::Unset | Form::Others));
-            let own = own.map(|(order, attribute)| (attribute.name.to_owned(), attribute.json_schema(order + 1)));
+            let own =
+                own.map(|(order, attribute)| (attribute.name.to_owned(), attribute::json_schema(attribute, order + 1)));
             if section.name.is_empty() {
                 properties.extend(own);
             } else {
@@ -170,29 +158,6 @@ impl Schema {
             }
         }
         json!({"type": "object", "properties": properties})
-    }
-}
-
-impl Section {
-    /// Returns the names under which the section appears at the top level of a body.
-    fn members(&self) -> Vec<&'static str> {
-        match self.name {
-            "" => self.attributes.iter().map(|attribute| attribute.name).filter(|name| !name.is_empty()).collect(),
-            name => vec![name],
-        }
-    }
-
-    /// Whether it accepts unlisted attributes.
-    fn is_open(&self) -> bool {
-        self.attributes.iter().any(|attribute| matches!(attribute.form, Form::Others))
-    }
-
-    /// Returns the section's values in a stored body.
-    fn of<'s>(&self, stored: &'s Object) -> Option<&'s Object> {
-        match self.name {
-            "" => Some(stored),
-            name => stored.get(name)?.as_object(),
-        }
     }
 }
 

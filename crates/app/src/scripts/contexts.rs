@@ -1,6 +1,7 @@
 //! Script contexts: what scripts are for, which versions their bindings have, and which Java classes they may use.
 
 use crate::app::AppState;
+pub use crate::state::settings::EMPTY;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::Value;
 
@@ -9,9 +10,6 @@ pub const TREE_DECISION_SCRIPT: &str = "01e1a3c0-038b-4c16-956a-6c9d89328cff";
 
 /// Default script of nodes that a script configures.
 pub const CONFIG_PROVIDER_SCRIPT: &str = "5e854779-6ec1-4c39-aeba-0477e0986646";
-
-/// Value of attributes that name no script.
-pub const EMPTY: &str = "[Empty]";
 
 /// Language of all scripts.
 pub const JAVASCRIPT: &str = "JAVASCRIPT";

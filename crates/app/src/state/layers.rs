@@ -10,7 +10,10 @@
 //!
 //! All precedence rules are here. Sessions, authentication and the services of `rest` use them.
 
-use crate::state::views::{Entry, Object, Views};
+use crate::state::{
+    settings::{AttributeType, Key},
+    views::{Entry, Object, Views},
+};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::Value;
 use std::sync::Arc;
@@ -64,6 +67,11 @@ impl Layers {
     /// attribute.
     pub fn value(&self, group: &str, name: &str) -> Option<&Value> {
         self.first(|entry| said(entry.json(), group, name))
+    }
+
+    /// Returns the value of a declared attribute.
+    pub fn get<T: AttributeType>(&self, key: &Key<T>) -> T {
+        key.read(self.value(key.section, key.name()))
     }
 
     /// Returns all settings, merged group by group.

@@ -1,9 +1,19 @@
-//! Access to stored configuration. Booleans and numbers may also be strings, as old clients send them. A value of the
-//! wrong type counts as absent, so the documented default applies.
+//! Declaration and reading of stored configuration (ADR 39).
+//!
+//! [`settings_group!`](crate::settings_group) declares the attributes of a section once, and derives a typed struct, the
+//! REST schema and the defaults from that. [`Attributes`] reads by name, for documents that have no such declaration.
+
+mod attribute;
+mod group;
+mod types;
+
+pub use attribute::{Attribute, Default, Effect, Form, Place, Section, any};
+pub use group::{Key, SettingsGroup, concat};
+pub use types::{AttributeType, EMPTY, EmptyMap, Literal, Pairs, text};
 
 use serde_json::Value;
 
-/// Group of attributes, such as `coreOAuth2ClientConfig`.
+/// Attributes of a section, read by name with the same leniency as typed ones.
 #[derive(Clone, Copy)]
 pub struct Attributes<'v>(Option<&'v Value>);
 
@@ -19,55 +29,37 @@ impl<'v> Attributes<'v> {
     }
 
     fn get(self, name: &str) -> Option<&'v Value> {
-        self.0?.get(name).filter(|value| !value.is_null())
+        self.0?.get(name)
     }
 
-    /// Returns a string. `[Empty]` is AM's notation for "no value".
+    /// Returns a string, unless it is empty or [`EMPTY`].
     pub fn text(self, name: &str) -> Option<&'v str> {
-        self.get(name)?.as_str().filter(|text| !text.is_empty() && *text != "[Empty]")
+        text(self.get(name)?)
     }
 
     /// Returns a boolean.
     pub fn flag(self, name: &str, default: bool) -> bool {
-        match self.get(name) {
-            Some(Value::Bool(flag)) => *flag,
-            Some(Value::String(text)) if text.eq_ignore_ascii_case("true") => true,
-            Some(Value::String(text)) if text.eq_ignore_ascii_case("false") => false,
-            _ => default,
-        }
+        self.get(name).and_then(bool::parse).unwrap_or(default)
     }
 
     /// Returns a non-negative number.
     pub fn number(self, name: &str) -> Option<u64> {
-        match self.get(name)? {
-            Value::String(text) => text.parse().ok(),
-            number => number.as_u64(),
-        }
+        u64::parse(self.get(name)?)
     }
 
     /// Returns a number that may be negative.
     pub fn signed(self, name: &str) -> Option<i64> {
-        match self.get(name)? {
-            Value::String(text) => text.parse().ok(),
-            number => number.as_i64(),
-        }
+        i64::parse(self.get(name)?)
     }
 
-    /// Returns the members of a map of strings, in its order. Empty names and values are left out.
-    pub fn pairs(self, name: &str) -> Vec<(Box<str>, Box<str>)> {
-        let members = self.get(name).and_then(Value::as_object).into_iter().flatten();
-        let pairs = members.filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)));
-        let filled = pairs.filter(|(name, value)| !name.is_empty() && !value.is_empty());
-        filled.map(|(name, value)| (name.into(), value.into())).collect()
+    /// Returns the entries of a map of strings.
+    pub fn pairs(self, name: &str) -> Pairs {
+        self.get(name).and_then(Pairs::parse).unwrap_or_default()
     }
 
     /// Returns a list of strings; `None` if the attribute is absent.
     pub fn list(self, name: &str) -> Option<Vec<&'v str>> {
-        match self.get(name)? {
-            Value::Array(values) => Some(values.iter().filter_map(Value::as_str).collect()),
-            Value::String(one) => Some(vec![one]),
-            _ => None,
-        }
+        types::list(self.get(name)?)
     }
 }
 

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 const TEXTS: &str = include_str!("help.txt");
 
 impl Schema {
-    /// Returns the JSON schema with help texts. Attributes for which `without_effect` gives a reason have it in
-    /// `noEffect`.
+    /// Returns the JSON schema with help texts. Attributes without effect have the reason in `noEffect`: the one from
+    /// their declaration, else the one that `without_effect` returns.
     pub fn explained(&self, without_effect: impl Fn(Place) -> Option<&'static str>) -> Value {
         let mut schema = self.json_schema();
         for section in self.sections {
@@ -18,11 +18,13 @@ impl Schema {
                     name => format!("/properties/{name}/properties/{}", attribute.name),
                 };
                 let Some(shown) = schema.pointer_mut(&pointer) else { continue };
-                if let Some(text) = TEXTS.lines().find_map(|line| line.strip_prefix(attribute.name)?.strip_prefix(' '))
-                {
+                let listed = || TEXTS.lines().find_map(|line| line.strip_prefix(attribute.name)?.strip_prefix(' '));
+                if let Some(text) = Some(attribute.help).filter(|help| !help.is_empty()).or_else(listed) {
                     shown["description"] = json!(text);
                 }
-                if let Some(reason) = without_effect((section.name, attribute.name)) {
+                if let Some(reason) =
+                    attribute.never_effective().or_else(|| without_effect((section.name, attribute.name)))
+                {
                     shown["noEffect"] = json!(reason);
                 }
             }

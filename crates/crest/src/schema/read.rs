@@ -1,6 +1,6 @@
 //! Reading of client input according to a schema.
 
-use super::{Attribute, Form, Schema, Section};
+use super::{Attribute, Form, Place, Schema, Section, attribute::coerce};
 use crate::{Error, Object};
 use quorate_crypto::passwords::is_secret;
 use serde_json::Value;
@@ -49,9 +49,6 @@ fn unwrapped(value: &Value) -> &Value {
 fn inherits(given: Option<&Value>) -> bool {
     given.and_then(|given| given.get("inherited")).and_then(Value::as_bool) == Some(true)
 }
-
-/// Section and name of an attribute.
-pub type Place = (&'static str, &'static str);
 
 /// Result of reading an object that can inherit from a group.
 pub struct InheritingContent {
@@ -110,7 +107,7 @@ impl Schema {
                         values.extend(others(attribute, given, known)?);
                     }
                     _ => {
-                        let value = match attribute.coerce(value) {
+                        let value = match coerce(attribute, value) {
                             // An inherited attribute has no value of its own, so an invalid one is ignored.
                             Err(_) if inherits(given.get(attribute.name)) => Value::Null,
                             coerced => coerced?,

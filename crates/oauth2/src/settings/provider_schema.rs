@@ -179,17 +179,12 @@ const ADVANCED: &[A] = &[
     // Not attributes of AM, so they are shown only where they are set.
     A::choice("securityProfile", "Security Profile", &Profile::NAMES, ""),
     A::choice("accessTokenProfile", "Form Of Client-Based Access Tokens", &[RFC_9068], ""),
-    A {
-        name: "authorization_details_types",
-        label: "Types Of Authorization Details",
-        form: Form::List(any),
-        default: Default::None,
-    },
+    A::new("authorization_details_types", "Types Of Authorization Details", Form::List(any), Default::None),
 ];
 
 /// Creates a flag that only newer releases of AM have. It is shown once it is set.
 const fn newer_flag(name: &'static str, label: &'static str) -> A {
-    A { name, label, form: Form::Flag, default: Default::None }
+    A::new(name, label, Form::Flag, Default::None)
 }
 
 const EXCHANGES: &[&str] = &[
@@ -246,7 +241,7 @@ const ADVANCED_OIDC: &[A] = &[
     A::list("authorisedIdmDelegationClients", "Authorized IDM Delegation Clients"),
     A::flag("useForceAuthnForPromptLogin", "Use Force Authentication for prompt=login", false),
     A::flag("useForceAuthnForMaxAge", "Use Force Authentication for max_age", false),
-    A { name: "minMaxAge", label: "Minimum max_age", form: Form::Int(0), default: Default::None },
+    A::new("minMaxAge", "Minimum max_age", Form::Int(0), Default::None),
     A::map("jwtSigningKidHeaderMappings", "JWT Signing kid Header Mappings"),
     A::list_of(
         "supportedRequestParameterSigningAlgorithms",

@@ -118,12 +118,7 @@ const ADVANCED: &[A] = &[
     newer_list("response_modes", "Response Modes"),
     A::choice("accessTokenProfile", "Form Of Client-Based Access Tokens", &[RFC_9068], ""),
     newer_list("authorization_details_types", "Types Of Authorization Details"),
-    Attribute {
-        name: "formerSecretLifetime",
-        label: "Former Secret Lifetime (seconds)",
-        form: Form::Int(0),
-        default: Default::None,
-    },
+    Attribute::new("formerSecretLifetime", "Former Secret Lifetime (seconds)", Form::Int(0), Default::None),
     A::choice("backchannel_token_delivery_mode", "Backchannel Token Delivery Mode", &DeliveryMode::NAMES, ""),
     A {
         default: Default::None,
@@ -143,7 +138,7 @@ const ADVANCED: &[A] = &[
 
 /// Creates a list that AM does not have, or only newer releases. It is shown once it is set.
 const fn newer_list(name: &'static str, label: &'static str) -> A {
-    A { name, label, form: Form::List(any), default: Default::None }
+    A::new(name, label, Form::List(any), Default::None)
 }
 
 const OPENID: &[A] = &[

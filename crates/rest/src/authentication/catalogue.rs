@@ -139,7 +139,7 @@ impl ConfigType {
 
 /// Creates an integer attribute that is unset by default.
 const fn optional_int(name: &'static str, label: &'static str, least: i64) -> Attribute {
-    Attribute { name, label, form: Form::Int(least), default: Default::None }
+    Attribute::new(name, label, Form::Int(least), Default::None)
 }
 
 /// Accepts every configuration; for types without additional rules.

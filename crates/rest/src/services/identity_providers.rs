@@ -13,7 +13,7 @@ const METHODS: &[&str] = &["CLIENT_SECRET_POST", "CLIENT_SECRET_BASIC", "PRIVATE
 /// Creates a URL with a default, which may be empty.
 const fn url(name: &'static str, label: &'static str, usual: &'static str) -> A {
     let default = if usual.is_empty() { Default::None } else { Default::Text(usual) };
-    A { name, label, form: Form::Text(web_url), default }
+    A::new(name, label, Form::Text(web_url), default)
 }
 
 /// Creates a type from its id, its name and, for known providers, the id of an account and the addresses.
