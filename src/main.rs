@@ -6,8 +6,7 @@ use quorate::server::{
     config::Config,
     operate, serve,
 };
-use quorate_app::audit::context;
-use quorate_base::{exit::Exit, telemetry};
+use quorate_base::exit::Exit;
 use quorate_js::{self as javascript, worker};
 use std::{
     panic::{self, AssertUnwindSafe, PanicHookInfo},
@@ -80,10 +79,7 @@ fn run(command: Command) -> Exit {
 }
 
 fn serve(config: &Config) -> Exit {
-    let result = telemetry::log::start(&config.log, context::transaction)
-        .map_err(serve::ServeError::from)
-        .and_then(|()| serve::run(config));
-    match result {
+    match serve::run(config) {
         Ok(()) => Exit::Done,
         Err(error) => {
             eprintln!("quorate: {error}");

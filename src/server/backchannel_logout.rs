@@ -1,22 +1,30 @@
-//! Delivers logout tokens to clients, although nodes die.
+//! OIDC Back-Channel Logout: delivers logout tokens, with retries that survive node failures.
 //!
-//! | rule                                                                   | implemented in |
-//! |------------------------------------------------------------------------|----------------|
-//! | every node notices the end of a session, and knows the clients to tell | [`Notices`]    |
-//! | one node makes each attempt: the first to use it up in the log         | `deliver`      |
-//! | a delivered notice stands on the blacklist, so that nobody repeats it  | `deliver`      |
-//! | if the node dies, another makes the next attempt                       | `ATTEMPTS`     |
-//! | no address of this machine or of the local link, unless allowed        | `Reach`        |
+//! | rule                                                                    | implemented in |
+//! |-------------------------------------------------------------------------|----------------|
+//! | every node sees the end of a session, and knows the clients to notify   | [`Deliveries`] |
+//! | one node makes each attempt: the first to claim it in the log           | `deliver`      |
+//! | a delivered notice is put on the blacklist, so that no node repeats it  | `deliver`      |
+//! | if a node fails, another makes the next attempt                         | `ATTEMPTS`     |
+//! | no loopback or link-local address, unless the configuration allows them | `Sender::new`  |
 
+use http_body_util::Full;
+use hyper::{
+    Request,
+    header::{CONNECTION, CONTENT_TYPE},
+};
 use quorate_app::{
-    app::AppState,
+    app::{
+        AppState,
+        web_client::{Options, WebClient},
+    },
     state::{consensus::Unavailable, views::EndedSession},
 };
 use quorate_base::text::reach::Reach;
 use quorate_crypto::secrets::{HandleKind, hash};
-use quorate_migrate::admin::http::{Http, Trust};
 use quorate_oauth2::oidc::logout_token::Notice;
 use quorate_raft::{Command, Span, blacklist::BlacklistJti};
+use rustls::RootCertStore;
 use std::{
     sync::{
         Arc,
@@ -24,7 +32,8 @@ use std::{
     },
     time::Duration,
 };
-use tokio::sync::mpsc;
+use tokio::sync::{Semaphore, mpsc};
+use url::{Position, Url};
 
 /// Times of the attempts, seconds after the end of the session.
 const ATTEMPTS: [u64; 5] = [0, 10, 60, 300, 900];
@@ -32,15 +41,20 @@ const ATTEMPTS: [u64; 5] = [0, 10, 60, 300, 900];
 const MEMORY: Span = Span::from_secs(1800);
 /// Largest number of notices that wait on one node. Beyond it, other nodes deliver them.
 const MAX_WAITING: usize = 10_000;
+/// Maximum number of requests in flight, each of which holds a socket.
+const MAX_IN_FLIGHT: usize = 512;
+/// Timeout of one attempt.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Takes ended sessions from the views, and tells their clients.
+/// Takes ended sessions from the views, and notifies their clients.
 #[derive(Clone)]
-pub struct Notices(mpsc::Sender<EndedSession>);
+pub struct Deliveries(mpsc::Sender<EndedSession>);
 
-impl Notices {
-    /// Starts the delivery. Call this on a thread that runs an event loop.
-    pub fn start(app: AppState, reach: Reach) -> Self {
-        let (sender, mut ended) = mpsc::channel::<EndedSession>(MAX_WAITING);
+impl Deliveries {
+    /// Starts the delivery, trusting the CAs in `roots`. Call this on a thread that runs an event loop.
+    pub fn start(app: AppState, roots: RootCertStore) -> Self {
+        let sender = Arc::new(Sender::new(&app, roots));
+        let (queue, mut ended) = mpsc::channel::<EndedSession>(MAX_WAITING);
         let waiting = Arc::new(AtomicUsize::new(0));
         actix_web::rt::spawn(async move {
             while let Some(session) = ended.recv().await {
@@ -49,19 +63,19 @@ impl Notices {
                         waiting.fetch_sub(1, Ordering::Relaxed);
                         continue;
                     }
-                    let (app, waiting) = (app.clone(), waiting.clone());
+                    let (app, sender, waiting) = (app.clone(), sender.clone(), waiting.clone());
                     actix_web::rt::spawn(async move {
-                        deliver(&app, notice, reach).await;
+                        deliver(&app, notice, &sender).await;
                         waiting.fetch_sub(1, Ordering::Relaxed);
                     });
                 }
             }
         });
-        Self(sender)
+        Self(queue)
     }
 
-    /// Tells the clients of a session that it has ended. Does not wait.
-    pub fn tell(&self, ended: &EndedSession, app: &AppState) {
+    /// Queues the notices for the clients of a session that has ended. Does not wait.
+    pub fn enqueue(&self, ended: &EndedSession, app: &AppState) {
         let is_recent = app.views().now() < ended.at + MEMORY;
         if is_recent && Notice::of(ended).next().is_some() {
             // If the queue is full, other nodes deliver the notice.
@@ -70,10 +84,10 @@ impl Notices {
     }
 }
 
-async fn deliver(app: &AppState, notice: Notice, reach: Reach) {
+async fn deliver(app: &AppState, notice: Notice, sender: &Sender) {
     let id = notice.id();
     let delivered = hash(HandleKind::Notice, &id);
-    // Without an answer, the client rather learns too much.
+    // Without a quorum, assume that the session has ended: an extra logout is safer than a missed one.
     if notice.goes_on(app).await.unwrap_or_default() {
         return;
     }
@@ -85,20 +99,20 @@ async fn deliver(app: &AppState, notice: Notice, reach: Reach) {
             return;
         }
         let until = app.views().now() + MEMORY;
-        // If another node makes this attempt, or nobody can decide: see whether it was delivered, later.
+        // If another node makes this attempt, or there is no quorum, check later whether it was delivered.
         if app.use_up(hash(HandleKind::Notice, &format!("{id} {attempt}")), until).await != Ok(true) {
             continue;
         }
-        match send(app, &notice, reach).await {
+        match sender.send(app, &notice).await {
             Ok(()) => {
                 if let Err(error) = remember(app, delivered, until).await {
-                    tracing::debug!(%error, "a delivered logout token may be sent again");
+                    tracing::debug!(%error, "could not record a back-channel logout; it may be delivered again");
                 }
                 return;
             }
             Err(error) => {
                 let client = notice.client();
-                tracing::warn!(client, attempt, %error, "a client did not take its logout token: look at its address");
+                tracing::warn!(client, attempt, %error, "back-channel logout failed; check the client's `backchannel_logout_uri`");
             }
         }
     }
@@ -108,22 +122,39 @@ async fn remember(app: &AppState, jti: quorate_raft::TokenHash, until: quorate_r
     app.propose(Command::BlacklistJti(BlacklistJti { jti, until })).await.map(drop)
 }
 
-async fn send(app: &AppState, notice: &Notice, reach: Reach) -> Result<(), String> {
-    let token = notice.token(app).map_err(|error| error.says().to_owned())?;
-    let Some((url, token)) = token else { return Ok(()) };
-    let sent = actix_web::web::block(move || {
-        let parsed = reqwest::Url::parse(&url).map_err(|error| error.to_string())?;
-        let trust = Trust { plaintext: true, reach, ..Trust::default() };
-        let origin = parsed.origin().ascii_serialization();
-        let mut http = Http::new(&origin, &trust).map_err(|error| error.to_string())?;
-        let target = parsed.query().map_or(parsed.path().to_owned(), |query| format!("{}?{query}", parsed.path()));
-        let form = [("Content-Type", "application/x-www-form-urlencoded"), ("Connection", "close")];
-        let body = format!("logout_token={token}");
-        http.send("POST", &target, &form, Some(body.as_bytes())).map_err(|error| error.to_string())
-    });
-    let answer = sent.await.map_err(|error| error.to_string())??;
-    match answer.status {
-        200..300 => Ok(()),
-        status => Err(format!("it answered {status}")),
+/// Posts logout tokens.
+struct Sender {
+    client: WebClient,
+    in_flight: Semaphore,
+}
+
+impl Sender {
+    fn new(app: &AppState, roots: RootCertStore) -> Self {
+        let client = WebClient::with_options(Options {
+            // Unlike other requests to clients, this one may go to a routable address of the node's own machine.
+            reach: if app.front().compat.backchannel_to_loopback { Reach::Anywhere } else { Reach::Routable },
+            blocked_message: "the host has only loopback or link-local addresses; see `compat.backchannel_to_loopback`",
+            connect_timeout: TIMEOUT,
+            title_case_headers: true,
+            ..Options::trusting(roots)
+        });
+        Self { client, in_flight: Semaphore::new(MAX_IN_FLIGHT) }
+    }
+
+    async fn send(&self, app: &AppState, notice: &Notice) -> Result<(), String> {
+        // The token is short-lived, so it is signed after the wait.
+        let _permit = self.in_flight.acquire().await.map_err(|error| error.to_string())?;
+        let token = notice.token(app).map_err(|error| error.says().to_owned())?;
+        let Some((url, token)) = token else { return Ok(()) };
+        let url = Url::parse(&url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+        let url = url.ok_or("not an http or https URL")?;
+        let target = &url[Position::BeforePath..Position::AfterQuery];
+        let request = Request::post(format!("{}{target}", url.origin().ascii_serialization()))
+            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
+            .header(CONNECTION, "close")
+            .body(Full::from(format!("logout_token={token}")))
+            .map_err(|error| error.to_string())?;
+        let status = self.client.send_for_status(TIMEOUT, request).await.map_err(|error| error.to_string())?;
+        if status.is_success() { Ok(()) } else { Err(format!("the client responded with status {}", status.as_u16())) }
     }
 }

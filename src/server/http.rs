@@ -13,7 +13,10 @@ use checks::Checks;
 use metrics::{Counter, Histogram, counter, histogram};
 use quorate_app::{app::AppState, bootstrap, identity::origin};
 use quorate_base::{
-    telemetry::{self, Cause, Metrics, label, trace::Span},
+    telemetry::{
+        self, Cause, Metrics, label,
+        trace::{self, RequestTrace},
+    },
     text::web::reading,
 };
 use quorate_cluster::{Follower, Health};
@@ -240,12 +243,13 @@ async fn measure(
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
     let route = route(request.path(), &measuring.context_path);
     let start = Instant::now();
-    let mut span = match &measuring.tracer {
+    let request_trace = match &measuring.tracer {
         Some(tracer) if route != "health" => tracer.begin(&app, request.request(), route),
-        _ => Span::NONE,
+        _ => RequestTrace::none(),
     };
-    let response = span.around(origin::observe(&app, &measuring.context_path, request, next)).await?;
-    span.number("http.response.status_code", response.status().as_u16().into());
+    let response = request_trace.scope(origin::observe(&app, &measuring.context_path, request, next)).await?;
+    let span = request_trace.span();
+    span.record("http.response.status_code", i64::from(response.status().as_u16()));
     let status = match response.status().as_u16() {
         200..300 => "2xx",
         300..400 => "3xx",
@@ -255,9 +259,9 @@ async fn measure(
     count(route, status, start.elapsed());
     if response.status().is_client_error() || response.status().is_server_error() {
         let Cause(cause) = count_refusal(route, response.response());
-        span.text("quorate.refusal", cause);
+        span.record("quorate.refusal", cause);
         if response.status().is_server_error() {
-            span.fail(cause);
+            trace::fail(span, cause);
         }
     }
     Ok(response)

@@ -9,12 +9,13 @@ use quorate_app::state::{
 };
 use quorate_base::telemetry::{
     self, label,
-    trace::{Role, Span},
+    trace::{self, child_span},
 };
 use quorate_cluster::{Node, Operation, ProposeError, ReadError};
 use quorate_raft::{Command, Outcome};
 use serde_json::Value;
 use std::time::Instant;
+use tracing::{Span, field::Empty};
 
 /// Node of the cluster, with metrics.
 pub struct Clustered {
@@ -39,13 +40,11 @@ impl Clustered {
         }
     }
 
-    /// Names the node that did the work of a span. Messages between nodes carry no trace: one of them serves many
-    /// requests, and released nodes could not read it.
-    fn name_leader(&self, span: &mut Span) {
-        if span.is_recorded()
-            && let Some(leader) = self.node.leader()
-        {
-            span.number("quorate.leader.id", leader);
+    /// Records which node did the work of a span. Messages between nodes carry no trace context: one message serves
+    /// many requests, and released nodes could not read it.
+    fn record_leader(&self, span: &Span) {
+        if !span.is_disabled() {
+            span.record("quorate.leader.id", self.node.leader().and_then(|leader| i64::try_from(leader).ok()));
         }
     }
 }
@@ -53,10 +52,15 @@ impl Clustered {
 impl Consensus for Clustered {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         async move {
-            let mut span = Span::begin("change", Role::Client);
-            span.text("quorate.command", command.label());
+            let span = child_span!(
+                "change",
+                "client",
+                "quorate.command" = command.label(),
+                "quorate.leader.id" = Empty,
+                "quorate.outcome" = Empty
+            );
             if !self.node.has_room_for(&command) {
-                span.fail("disk_full");
+                trace::fail(&span, "disk_full");
                 counter!(telemetry::PROPOSALS, label::OUTCOME => "disk_full").increment(1);
                 return Err(Unavailable::DiskFull);
             }
@@ -73,10 +77,11 @@ impl Consensus for Clustered {
                 Err(ProposeError::NoQuorum) => "no_quorum",
                 Err(ProposeError::Unknown) => "unknown",
             };
-            self.name_leader(&mut span);
-            match &answer {
-                Ok(_) => span.text("quorate.outcome", label),
-                Err(_) => span.fail(label),
+            self.record_leader(&span);
+            if answer.is_ok() {
+                span.record("quorate.outcome", label);
+            } else {
+                trace::fail(&span, label);
             }
             match label {
                 // The frequent ones, without a look-up.
@@ -105,10 +110,10 @@ impl Consensus for Clustered {
 
     fn ask_others(&self, question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {
         async move {
-            let mut span = Span::begin("ask other nodes", Role::Client);
+            let span = child_span!("ask other nodes", "client");
             let answers = inquiries::ask_others(&self.node, question).await;
             if answers.iter().any(|(_, answer)| answer.is_null()) {
-                span.fail("no_answer");
+                trace::fail(&span, "no_answer");
             }
             answers
         }
@@ -118,11 +123,11 @@ impl Consensus for Clustered {
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
         async move {
             let start = Instant::now();
-            let mut span = Span::begin("read barrier", Role::Client);
+            let span = child_span!("read barrier", "client", "quorate.leader.id" = Empty);
             let passed = self.node.read_barrier().await;
-            self.name_leader(&mut span);
+            self.record_leader(&span);
             if passed.is_err() {
-                span.fail("no_quorum");
+                trace::fail(&span, "no_quorum");
             }
             self.barrier_seconds.record(start.elapsed());
             passed.map_err(|error| match error {

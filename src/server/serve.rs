@@ -4,7 +4,7 @@
 //! the peers, the store's writers, and a few threads for passwords.
 
 use crate::server::{
-    backchannel_logout::Notices,
+    backchannel_logout::Deliveries,
     backups::{self, place::Place},
     config::{
         Bootstrap, Config, PeerSecurity,
@@ -36,7 +36,7 @@ use quorate_app::{
         tls::roots,
         web_client::WebClient,
     },
-    audit::Audit,
+    audit::{self, Audit},
     bootstrap,
     identity::base_url::{BaseUrl, ClusterSettings},
     scripts::http::{HttpClient, outgoing::Outgoing},
@@ -130,6 +130,9 @@ fn has_own_processors() -> bool {
 /// # Errors
 /// [`ServeError`]; the process should exit with status 1.
 pub fn run(config: &Config) -> Result<(), ServeError> {
+    let export = config.traces.as_ref().map(|traces| traces::Export::start(traces, config.node_id));
+    let export = export.transpose().during("starting the trace exporter (traces.ca, traces.endpoint)")?;
+    telemetry::log::start(&config.log, audit::context::transaction, export.as_ref().map(traces::Export::layer))?;
     let metrics = Metrics::install(env!("VERSION_AND_COMMIT"))?;
     let connections = connections(config, files::raise_limit());
     // One provider for the whole process; installing it again has no effect.
@@ -142,6 +145,9 @@ pub fn run(config: &Config) -> Result<(), ServeError> {
         .during("starting the raft runtime")?;
     let handle = raft.handle().clone();
     let result = actix_web::rt::System::new().block_on(serve(config, &handle, metrics, connections));
+    if let Some(export) = export {
+        export.shutdown();
+    }
     raft.shutdown_timeout(Duration::from_secs(2));
     result
 }
@@ -173,8 +179,6 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     roots::warn_if_missing();
     let backups = config.backups.as_ref().map(|backups| Ok((backups.clone(), Place::open(backups)?)));
     let backups = backups.transpose().during("reading CA certificates (backups.ca)")?;
-    let traces = config.traces.as_ref().map(|traces| traces::start(traces, config.node_id));
-    let (tracer, exporter) = traces.transpose().during("reading CA certificates (traces.ca)")?.unzip();
     let arbiters: Vec<Arbiter> = (0..if cores() < 8 { 1 } else { 2 }).map(|_| Arbiter::new()).collect();
     let handles: Vec<_> = arbiters.iter().map(Arbiter::handle).collect();
     let views = Arc::new(Views::default());
@@ -230,7 +234,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         web_client: WebClient::new(
             trusted.clone(),
             reach,
-            "the address of a client is on this machine or on the local link, which is allowed for trials only",
+            "the host has only addresses of this machine or link-local ones; see `compat.backchannel_to_loopback`",
         ),
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
@@ -242,11 +246,11 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     actix_web::rt::spawn(outbox::run(app.clone(), leads.clone()));
     let pushing = actix_web::rt::spawn(signals::push::run(app.clone(), leads.clone()));
     // Every node notices the end of a session; only the leader records a timeout.
-    let notices = Notices::start(app.clone(), reach);
+    let logouts = Deliveries::start(app.clone(), trusted.clone());
     app.views().watch_sessions({
         let (app, leads) = (app.clone(), leads.clone());
         move |ended| {
-            notices.tell(ended, &app);
+            logouts.enqueue(ended, &app);
             if leads() {
                 app.audit().session_timed_out(ended);
             }
@@ -267,7 +271,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         let node = node.clone();
         move || node.followers()
     })
-    .with_tracer(tracer);
+    .with_tracer(config.traces.as_ref().map(traces::Tracer::new));
     let outgoing = Outgoing::new(config.scripts.requests(&config.base_url(), &config.site.valid_hosts), trusted);
     let outgoing = Arc::new(outgoing);
     let backchannel = actix_web::rt::spawn({
@@ -337,9 +341,6 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     sweeping.abort();
     backchannel.abort();
     pushing.abort();
-    if let Some(exporter) = exporter {
-        exporter.finish().await;
-    }
     // Writes the remaining audit events, whatever the reason for stopping.
     app.audit().settle(Duration::from_secs(1));
     for arbiter in arbiters {

@@ -1,4 +1,4 @@
-//! Traces: which requests get one. Their spans are in [`quorate_base::telemetry::trace`]; `export` sends them to the collector.
+//! Sampling of requests, and the export of their spans. [`quorate_base::telemetry::trace`] creates the spans.
 //!
 //! | request                                   | trace                                | recorded           |
 //! |-------------------------------------------|--------------------------------------|--------------------|
@@ -6,15 +6,17 @@
 //! | of a script, to this server               | that of the script                   | with the script    |
 //! | any other                                 | a new one, with a link to a caller's | by `traces.share`  |
 //!
-//! At most `traces.per_second` are recorded, whoever asks.
+//! At most `traces.per_second` requests are recorded, from all callers together.
 
 mod export;
-mod otlp;
-
-pub use export::Exporter;
+mod payload;
+mod pipeline;
 
 use super::config::Traces;
 use actix_web::{HttpRequest, http::header::HeaderMap};
+use export::Exporter;
+use opentelemetry::KeyValue;
+use opentelemetry_sdk::{Resource, trace::SdkTracerProvider};
 use quorate_app::{
     app::AppState,
     audit::{Sampler, Share},
@@ -22,8 +24,10 @@ use quorate_app::{
     scripts,
 };
 use quorate_base::{
-    host,
-    telemetry::trace::{Parent, Record, Role, Span, TRACEPARENT, TRACESTATE, Trace},
+    telemetry::{
+        log::SpanLayer,
+        trace::{Origin, Parent, RequestTrace, TRACEPARENT, TRACESTATE},
+    },
     text::network::Network,
 };
 use std::{
@@ -31,61 +35,85 @@ use std::{
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
-use tokio::sync::mpsc;
 
-/// Largest number of spans that wait for the collector.
-const QUEUE: usize = 4096;
+/// Time for exporting the remaining spans at shutdown.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Longest `tracestate` that is passed on, in bytes.
 const MAX_STATE: usize = 512;
 
-/// Begins the traces of requests.
+/// Export of spans to the collector, on a thread of its own.
+pub struct Export(SdkTracerProvider);
+
+impl Export {
+    /// Starts the export.
+    ///
+    /// # Errors
+    /// If the CA certificates cannot be read.
+    pub fn start(settings: &Traces, node_id: u64) -> io::Result<Self> {
+        let resource = Resource::builder_empty().with_attributes([
+            KeyValue::new("service.name", settings.service_name.clone()),
+            KeyValue::new("service.version", env!("VERSION_AND_COMMIT")),
+            KeyValue::new("service.instance.id", node_id.to_string()),
+        ]);
+        Ok(Self(pipeline::provider(Exporter::new(settings)?, resource.build())))
+    }
+
+    /// Returns the `tracing` layer that feeds the export.
+    pub fn layer(&self) -> SpanLayer {
+        pipeline::layer(&self.0)
+    }
+
+    /// Exports the queued spans. Blocks for at most a second.
+    pub fn shutdown(self) {
+        if let Err(error) = self.0.shutdown_with_timeout(FLUSH_TIMEOUT) {
+            tracing::debug!(%error, "some spans were not exported before shutdown");
+        }
+    }
+}
+
+/// Decides which requests are traced.
 pub struct Tracer {
     share: Share,
     sampler: Sampler,
     trusted_callers: Vec<Network>,
-    allowance: Allowance,
-    queue: mpsc::Sender<Record>,
-}
-
-/// Starts to send spans. Call this on a thread that runs an event loop.
-///
-/// # Errors
-/// If the CA certificates cannot be read.
-pub fn start(settings: &Traces, node_id: u64) -> io::Result<(Tracer, Exporter)> {
-    let (queue, records) = mpsc::channel(QUEUE);
-    let tracer = Tracer {
-        share: settings.share,
-        sampler: Sampler::default(),
-        trusted_callers: settings.trusted_callers.clone(),
-        allowance: Allowance::new(settings.per_second),
-        queue,
-    };
-    Ok((tracer, Exporter::start(settings, node_id, records)?))
+    rate_limit: RateLimit,
 }
 
 impl Tracer {
-    /// Returns the span of a request that has just arrived.
-    pub fn begin(&self, app: &AppState, request: &HttpRequest, route: &'static str) -> Span {
-        let mut span = match scripts::http::depth(request) {
-            0 => self.first(app, request),
-            _ => Span::begin("HTTP", Role::Server),
-        };
-        span.method(request.method().as_str(), Some(route));
-        span
+    /// Creates a tracer.
+    pub fn new(settings: &Traces) -> Self {
+        Self {
+            share: settings.share,
+            sampler: Sampler::default(),
+            trusted_callers: settings.trusted_callers.clone(),
+            rate_limit: RateLimit::new(settings.per_second),
+        }
     }
 
-    fn first(&self, app: &AppState, request: &HttpRequest) -> Span {
+    /// Returns the trace of a request that has just arrived.
+    pub fn begin(&self, app: &AppState, request: &HttpRequest, route: &'static str) -> RequestTrace {
+        let method = request.method().as_str();
+        if scripts::http::depth(request) > 0 {
+            return RequestTrace::nested(method, route);
+        }
+        match self.sample(app, request) {
+            Some(origin) => RequestTrace::start(origin, TransactionId::of(request).shared(), method, route),
+            None => RequestTrace::none(),
+        }
+    }
+
+    fn sample(&self, app: &AppState, request: &HttpRequest) -> Option<Origin> {
         let caller = parent(request.headers());
         let trusts = |address| self.trusted_callers.iter().any(|network| network.contains(address));
-        let followed = caller.filter(|_| origin::address(app, request).is_some_and(trusts));
-        let is_wanted = followed.map_or_else(|| self.sampler.picks(self.share), |caller| caller.is_sampled);
-        let queue = (is_wanted && self.allowance.take(Instant::now())).then(|| self.queue.clone());
-        let trace = |id, state, queue| Trace::new(id, state, TransactionId::of(request).shared(), queue);
-        match followed {
-            Some(caller) => Span::first(trace(caller.trace, state(request.headers()), queue), Some(caller.span), None),
-            None if queue.is_some() => Span::first(trace(host::random_id().max(1), None, queue), None, caller),
-            None => Span::NONE,
+        let trusted = caller.filter(|_| origin::address(app, request).is_some_and(trusts));
+        let is_wanted = trusted.map_or_else(|| self.sampler.picks(self.share), |caller| caller.is_sampled);
+        let is_sampled = is_wanted && self.rate_limit.take(Instant::now());
+        match trusted {
+            Some(caller) => {
+                Some(Origin::Continued { parent: Parent { is_sampled, ..caller }, state: state(request.headers()) })
+            }
+            None => is_sampled.then_some(Origin::New { link: caller }),
         }
     }
 }
@@ -101,15 +129,15 @@ fn state(headers: &HeaderMap) -> Option<String> {
 }
 
 /// Limit for a number of events in a second.
-struct Allowance {
-    most: u64,
+struct RateLimit {
+    per_second: u64,
     /// Beginning of the current second, and its events.
     second: Mutex<(Instant, u64)>,
 }
 
-impl Allowance {
-    fn new(most: u64) -> Self {
-        Self { most, second: Mutex::new((Instant::now(), 0)) }
+impl RateLimit {
+    fn new(per_second: u64) -> Self {
+        Self { per_second, second: Mutex::new((Instant::now(), 0)) }
     }
 
     /// Counts an event. Returns whether it is within the limit.
@@ -119,7 +147,7 @@ impl Allowance {
             *second = (now, 0);
         }
         second.1 += 1;
-        second.1 <= self.most
+        second.1 <= self.per_second
     }
 }
 
@@ -128,9 +156,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_second_has_its_allowance() {
-        let (allowance, start) = (Allowance::new(2), Instant::now());
-        let taken = [1000, 1100, 1999, 2000, 2001, 2002].map(|ms| allowance.take(start + Duration::from_millis(ms)));
+    fn the_rate_limit_resets_each_second() {
+        let (limit, start) = (RateLimit::new(2), Instant::now());
+        let taken = [1000, 1100, 1999, 2000, 2001, 2002].map(|ms| limit.take(start + Duration::from_millis(ms)));
         assert_eq!(taken, [true, true, false, true, true, false]);
     }
 }

@@ -157,3 +157,37 @@ async fn a_stranger_gets_a_new_trace_with_a_link() {
     let sent = async || value(&cluster.metrics(0).await, "quorate_spans_total{outcome=\"sent\"}");
     until("it is counted", async || sent().await == 1.0).await;
 }
+
+#[actix_web::test]
+async fn lost_spans_are_reported_and_log_lines_show_no_spans() {
+    for format in ["text", "json"] {
+        let (sender, received) = mpsc::channel();
+        let collector = stand_in::serve(move |request| {
+            drop(sender.send(request.headers));
+            answer(400, "")
+        });
+        let endpoint = format!("http://{collector}");
+        let settings = [
+            ("QUORATE_TRACES_ENDPOINT", &*endpoint),
+            ("QUORATE_TRACES_SHARE", "all"),
+            ("QUORATE_LOG_FILTER", "info,quorate=debug"),
+            ("QUORATE_LOG_FORMAT", format),
+            ("OTEL_TRACES_SAMPLER", "always_off"),
+            ("OTEL_EXPORTER_OTLP_HEADERS", "x-api-key=for-another-collector"),
+        ];
+        let cluster = Cluster::with(1, &settings.map(|(name, value)| (name, Path::new(value)))).await;
+        cluster.issue(0, "unknown").await.expect_err("no such client");
+        let warning = "the collector responded with status 400";
+        until("a warning", async || cluster.nodes[0].log_text().contains(warning)).await;
+        let metrics = cluster.metrics(0).await;
+        assert!(value(&metrics, "quorate_spans_total{outcome=\"failed\"}") >= 1.0);
+        assert_eq!(value(&metrics, "quorate_spans_total{outcome=\"sent\"}"), 0.0);
+        assert!(!received.try_recv().expect("a request").contains_key("x-api-key"));
+        let log = cluster.nodes[0].log_text();
+        let in_request: Vec<_> = log.lines().filter(|line| line.contains("transactionId")).collect();
+        assert!(!in_request.is_empty(), "{log}");
+        for line in in_request {
+            assert!(!["otel.", "http.route", "\"span"].iter().any(|field| line.contains(field)), "{line}");
+        }
+    }
+}

@@ -28,7 +28,6 @@ use quorate_app::app::{
 use quorate_base::{host, text::json};
 use quorate_crypto::jose::{KeySet, Signed};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
-use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use settings::{OfRealm, ProviderSettings, SERVICE};
@@ -36,6 +35,7 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
     time::Duration,
 };
+use url::Url;
 use zeroize::Zeroizing;
 
 /// Time for which metadata and keys are kept.

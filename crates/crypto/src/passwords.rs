@@ -312,7 +312,7 @@ impl Passwords {
     /// # Errors
     /// [`Overloaded`] if the queue is full.
     pub async fn verify(&self, verifier: Option<&str>, password: &str) -> Result<bool, Overloaded> {
-        let _span = trace::Span::begin("check password", trace::Role::Internal);
+        let _span = trace::child_span!("check password", "internal");
         let fits = self.start_verify(verifier, password)?.await?;
         Ok(fits && verifier.is_some())
     }
@@ -349,7 +349,7 @@ impl Passwords {
         if known.into_iter().flatten().flatten().any(|known| secrets::equal(&known, &digest)) {
             return Ok(verifier.is_some());
         }
-        let _span = trace::Span::begin("check password", trace::Role::Internal);
+        let _span = trace::child_span!("check password", "internal");
         let check = (key.clone(), revision, digest);
         let fits = self.check(&check, verifier, secret)?.await?;
         lock(&self.checking).remove(&check);

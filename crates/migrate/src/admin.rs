@@ -3,17 +3,17 @@
 //! The password is read from a file, from `QUORATE_ADMIN_PASSWORD`, or from the terminal. It is never a command line
 //! argument, which all users of the machine can read. The session ends together with the command.
 
-pub mod http;
+pub mod remote;
 pub mod transport;
 
 use clap::Args;
-use http::{Http, Trust};
 use quorate_app::{
     app::trial::{ENDED as TRIAL_ENDED, PATH as TRIALS, Purpose},
     state::principal::ADMINISTRATOR,
 };
 use quorate_authn::settings::ADMIN_SERVICE;
 use quorate_base::secret::Secret;
+use remote::{Remote, TlsOptions};
 use serde_json::{Value, json};
 use std::{
     io::{self, IsTerminal, Read, Write},
@@ -79,9 +79,9 @@ pub enum Unreachable {
         message: String,
     },
     /// The URL belongs to another kind of server.
-    #[error("{0} is no such service")]
+    #[error("{0} is not a Quorate or AM server: check --url, including the context path")]
     Stranger(String),
-    /// The server cannot decide now: it is busy, or the cluster has no majority.
+    /// The server cannot decide now: it is busy, or the cluster has no quorum.
     #[error("{url}: {message}")]
     Busy {
         /// URL of the server.
@@ -90,7 +90,7 @@ pub enum Unreachable {
         message: String,
     },
     /// The server does not support trials.
-    #[error("{url} cannot try changes out: {message}. Behind a load balancer, name one node with --url")]
+    #[error("{url} cannot run a dry run or staged change: {message}. Behind a load balancer, name one node with --url")]
     NoTrial {
         /// URL of the server.
         url: String,
@@ -100,10 +100,10 @@ pub enum Unreachable {
 }
 
 /// Time to wait for a server that does not respond. Longer than the start of a node or the election of a leader takes.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Pause between two attempts.
-const PAUSE: Duration = Duration::from_millis(500);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Waits for a server that does not respond.
 #[derive(Default)]
@@ -121,12 +121,12 @@ impl RetryTimer {
             return Err(error);
         }
         if self.since.is_none() {
-            eprintln!("quorate: {error}; trying again for {} s", PATIENCE.as_secs());
+            eprintln!("quorate: {error}; trying again for {} s", RETRY_TIMEOUT.as_secs());
         }
-        if self.since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
+        if self.since.get_or_insert_with(Instant::now).elapsed() >= RETRY_TIMEOUT {
             return Err(error);
         }
-        thread::sleep(PAUSE);
+        thread::sleep(RETRY_DELAY);
         Ok(())
     }
 }
@@ -184,14 +184,13 @@ impl Session {
         let Admin { url, user, ca, cert, key, plaintext, .. } = admin;
         let url = url.trim_end_matches('/').to_owned();
         let silent = |source| Unreachable::NoAnswer { url: url.clone(), source };
-        let own = cert.clone().zip(key.clone());
-        let http = Http::new(&url, &Trust { ca: ca.clone(), own, plaintext: *plaintext, ..Trust::default() })
-            .map_err(silent)?;
+        let tls = TlsOptions { ca: ca.clone(), identity: cert.clone().zip(key.clone()), plaintext: *plaintext };
+        let remote = Remote::new(&url, &tls).map_err(silent)?;
         let authority = url.find("://").map_or(0, |at| at + 3);
         let path = url.get(authority..).and_then(|rest| rest.find('/')).map_or(url.len(), |at| at + authority);
         let (base, context) = url.split_at(path);
         let mut session = Self {
-            http: Transport::Remote(http),
+            http: Transport::Remote(Box::new(remote)),
             base: base.to_owned(),
             context: context.to_owned(),
             cookie: String::new(),
@@ -297,12 +296,12 @@ impl Session {
             all.push(("Content-Type", "application/json"));
         }
         let target = format!("{}{path}", self.context);
-        let answer = self.http.send(method, &target, &all, body.as_deref());
-        let answer = answer.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?;
-        for warning in &answer.warnings {
+        let response = self.http.send(method, &target, &all, body.as_deref());
+        let response = response.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?;
+        for warning in &response.warnings {
             eprintln!("{path}: {warning}");
         }
-        Ok(Reply { status: answer.status, json: serde_json::from_slice(&answer.body).unwrap_or_default() })
+        Ok(Reply { status: response.status, json: serde_json::from_slice(&response.body).unwrap_or_default() })
     }
 
     /// Sends a request as the administrator; `path` is relative to `/json`. Logs in again if the session has ended.
@@ -355,8 +354,8 @@ impl Session {
         let form = format!("token=none&client_id={}&client_secret={}", field(id), field(secret));
         let target = format!("{}/oauth2{}/introspect", self.context, crate::transfer::realm_path(realm));
         let headers = [("Content-Type", "application/x-www-form-urlencoded")];
-        let answer = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
-        Ok(answer.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?.status == 200)
+        let response = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
+        Ok(response.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?.status == 200)
     }
 
     /// Whether `password` is the password of a user or agent. Logs in with `service`, without starting a session.
@@ -438,7 +437,7 @@ fn first_line(secret: &Secret) -> io::Result<Secret> {
 /// # Errors
 /// If standard input is no terminal.
 pub fn prompt(what: &str) -> io::Result<String> {
-    let nobody = || io::Error::other("nobody can be asked: set QUORATE_ADMIN_PASSWORD or --password-file");
+    let nobody = || io::Error::other("standard input is not a terminal: set QUORATE_ADMIN_PASSWORD or --password-file");
     if !io::stdin().is_terminal() {
         return Err(nobody());
     }

@@ -2,8 +2,8 @@
 
 use actix_web::http::header::HeaderValue;
 use quorate_base::text::web::runs_in_browser;
-use reqwest::Url;
 use std::fmt;
+use url::Url;
 
 /// Target of a link or of a `Refresh` header: never one that a browser runs as code or reads from the disk.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,6 +10,7 @@
 //! The child processes run this executable, so the demo shows the behaviour of `quorate serve`. They end together with
 //! the demo, also on Ctrl-C, SIGTERM, SIGHUP and panic, and their data are removed.
 
+mod client;
 mod nodes;
 mod shop;
 mod story;
@@ -24,6 +25,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use self::nodes::Nodes;
 use self::talk::Talk;
 use super::{Demo, Exit};
+use quorate_app::app::web_client::NoResponse;
 
 /// Maximum time for a node to become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -41,7 +43,7 @@ enum Broken {
     Request {
         request: String,
         #[source]
-        cause: reqwest::Error,
+        cause: NoResponse,
     },
     #[error("{0}")]
     Step(String),
@@ -101,7 +103,7 @@ async fn until_stopped(args: &Demo) -> Result<bool, Broken> {
 /// Runs all steps, and sets `walked` if all of them succeeded. A demo that is stopped earlier has failed.
 async fn show(args: &Demo, walked: &Cell<bool>) -> Result<bool, Broken> {
     let began = Instant::now();
-    let mut talk = Talk::new(args.verbose)?;
+    let mut talk = Talk::new(args.verbose);
     let mut nodes = Nodes::prepare(args.port_base)?;
 
     talk.heading("Three nodes on this machine");

@@ -2,11 +2,11 @@
 
 use super::{reader::Reader, tls::check_certificates};
 use quorate_base::{secret::Secret, text::reach};
-use reqwest::Url;
 use std::{
     net::IpAddr,
     path::{self, Path, PathBuf},
 };
+use url::Url;
 
 /// Longest prefix in a bucket, in bytes. A page of names must fit into the limits of the XML parser.
 const MAX_PREFIX: usize = 256;

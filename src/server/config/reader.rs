@@ -3,8 +3,8 @@
 use super::source::{Invalid, MergedSettings};
 use figment::value::Value;
 use quorate_base::secret::Secret;
-use reqwest::Url;
 use std::{fmt::Display, net::SocketAddr, ops::RangeInclusive, path::PathBuf, time::Duration};
+use url::Url;
 
 /// Parses settings. A mistake is recorded and returns `None`, so that parsing can continue.
 pub(super) struct Reader<'a> {

@@ -3,8 +3,8 @@
 use super::{reader::Reader, tls::check_certificates};
 use quorate_app::scripts::http::outgoing;
 use quorate_base::text::reach::AllowedHost;
-use reqwest::Url;
 use std::path::PathBuf;
+use url::Url;
 
 /// Settings for server-side scripts.
 #[derive(Clone, Debug, PartialEq, Eq)]

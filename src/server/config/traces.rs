@@ -4,8 +4,8 @@ use super::{reader::Reader, site::networks, tls::check_certificates};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 use quorate_app::audit::Share;
 use quorate_base::{secret::Secret, text::network::Network};
-use reqwest::Url;
 use std::path::PathBuf;
+use url::Url;
 
 /// Settings for traces of requests.
 #[derive(Clone, Debug, PartialEq, Eq)]

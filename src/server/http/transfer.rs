@@ -17,7 +17,7 @@ use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resourc
 use quorate_migrate::{
     admin::{
         Session, Unreachable,
-        http::Answer,
+        remote::Response,
         transport::{LocalRequest, Transport},
     },
     export,
@@ -84,7 +84,7 @@ fn imported(session: Session, order: Order) -> Result<Value, String> {
 }
 
 /// Answers a request of the commands, as a part of the request `outer`.
-async fn answer(application: &Application, outer: &HttpRequest, request: &LocalRequest) -> Option<Answer> {
+async fn answer(application: &Application, outer: &HttpRequest, request: &LocalRequest) -> Option<Response> {
     let body = if request.body.is_empty() { Payload::None } else { Payload::from(request.body.clone()) };
     let mut message: actix_http::Request = actix_http::Request::with_payload(body);
     let head = message.head_mut();
@@ -107,7 +107,7 @@ async fn answer(application: &Application, outer: &HttpRequest, request: &LocalR
     let response = application.call(message).await.unwrap_or_else(|response| response);
     let status = response.status().as_u16();
     let body = to_bytes(response.into_body()).await.ok()?;
-    Some(Answer { status, body: body.to_vec(), warnings: Vec::new() })
+    Some(Response { status, body: body.to_vec(), warnings: Vec::new() })
 }
 
 /// Returns the caller's session for the commands. Its requests are answered until it is dropped, even if the caller has
@@ -119,7 +119,7 @@ async fn session(call: &Call<'_>) -> Option<Session> {
     rt::spawn(async move {
         while let Some(request) = requests.recv().await {
             let answered = answer(&application, &outer, &request).await;
-            let refused = Answer { status: 400, body: Vec::new(), warnings: Vec::new() };
+            let refused = Response { status: 400, body: Vec::new(), warnings: Vec::new() };
             drop(request.reply.send(answered.unwrap_or(refused)));
         }
     });

@@ -1,131 +1,147 @@
-//! Sends spans to the collector, one batch at a time. While it is slow or away, the queue fills and spans are dropped:
-//! no request waits for it.
+//! Exports spans to the collector with OTLP over HTTP in JSON, and counts the outcomes.
+//!
+//! The SDK calls the exporter on a thread of its own that has no async runtime, one batch at a time, and the exporter
+//! sleeps there between attempts. While the collector is slow or down, the queue fills and spans are dropped: no
+//! request waits for it.
 
-use super::otlp;
+use super::payload;
 use crate::server::config::Traces;
-use actix_web::rt::{self, task::JoinHandle};
-use hyper::{Request, body::Bytes, header::CONTENT_TYPE};
+use async_trait::async_trait;
+use hyper::{
+    HeaderMap, Request, Response,
+    body::Bytes,
+    header::{CONTENT_TYPE, HeaderValue},
+};
 use metrics::counter;
-use quorate_app::app::{tls::roots, web_client::WebClient};
-use quorate_base::{
-    telemetry::{SPANS, label, log::LogLimiter, trace::Record},
-    text::reach::Reach,
+use opentelemetry_http::{HttpClient, HttpError};
+use opentelemetry_otlp::{Protocol, RetryPolicy, WithExportConfig, WithHttpConfig};
+use opentelemetry_sdk::{
+    Resource,
+    error::OTelSdkResult,
+    trace::{SpanData, SpanExporter},
 };
-use serde_json::Value;
-use std::{io, time::Duration};
-use tokio::{
-    sync::{mpsc, oneshot},
-    time::{sleep, timeout},
+use quorate_app::app::tls::roots;
+use quorate_app::app::web_client::{
+    Options,
+    blocking::{BlockingClient, Limits},
+};
+use quorate_base::telemetry::{SPANS, label, log::LogLimiter};
+use std::{
+    fmt, io,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
 };
 
-/// Largest number of spans in one request.
-const BATCH: usize = 512;
+/// Timeout of one request to the collector.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Time for which a span waits for others.
-const GATHER: Duration = Duration::from_millis(200);
+const LIMITS: Limits = Limits { max_body: 64 << 10, read_timeout: TIMEOUT, total_timeout: TIMEOUT };
 
-/// Time for the collector's answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Number of attempts after the first, if the collector is unreachable or busy.
+const RETRIES: usize = 2;
 
-/// Pauses before a batch is sent again.
-const PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(2)];
+/// Delay before the first retry. It doubles for the second, and the collector can extend it with `Retry-After`.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// Time for the last spans when the node stops.
-const LAST_SPANS: Duration = Duration::from_secs(1);
+/// Time after which a batch is not retried.
+const RETRY_DEADLINE: Duration = Duration::from_secs(30);
 
-/// Largest answer, in bytes.
-const MAX_ANSWER: usize = 64 << 10;
-
-/// Task that sends spans.
-pub struct Exporter {
-    stop: oneshot::Sender<()>,
-    task: JoinHandle<()>,
-}
-
-impl Exporter {
-    pub(super) fn start(settings: &Traces, node_id: u64, records: mpsc::Receiver<Record>) -> io::Result<Self> {
-        let collector = Collector {
-            client: WebClient::new(roots::system_and(settings.ca.as_deref())?, Reach::Anywhere, "no address"),
-            resource: otlp::resource(&settings.service_name, node_id),
-            settings: settings.clone(),
-            warnings: LogLimiter::default(),
-        };
-        let (stop, stopped) = oneshot::channel();
-        Ok(Self { stop, task: rt::spawn(collector.run(records, stopped)) })
-    }
-
-    /// Sends the spans that wait, for a second at most.
-    pub async fn finish(self) {
-        drop(self.stop);
-        drop(timeout(LAST_SPANS, self.task).await);
-    }
-}
-
-struct Collector {
-    client: WebClient,
-    settings: Traces,
-    resource: Value,
+/// The OTLP exporter, with metrics and a warning for lost spans.
+#[derive(Debug)]
+pub(super) struct Exporter {
+    otlp: opentelemetry_otlp::SpanExporter,
+    collector: Arc<Collector>,
     warnings: LogLimiter,
 }
 
-/// Reason why the collector has not taken a batch.
-struct Refusal {
-    why: String,
-    is_temporary: bool,
+impl Exporter {
+    pub(super) fn new(settings: &Traces) -> io::Result<Self> {
+        let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
+        headers.extend(settings.headers.clone());
+        let client = BlockingClient::new(Options::trusting(roots::system_and(settings.ca.as_deref())?), LIMITS)?;
+        let collector = Arc::new(Collector { client, headers, last_attempt: Mutex::default() });
+        let retries = RetryPolicy::recommended()
+            .with_max_retries(RETRIES)
+            .with_initial_delay(RETRY_DELAY)
+            .with_max_delay(2 * RETRY_DELAY);
+        let otlp = opentelemetry_otlp::SpanExporter::builder()
+            .with_http()
+            .with_protocol(Protocol::HttpJson)
+            .with_endpoint(settings.endpoint.as_str())
+            .with_shared_http_client(collector.clone())
+            .with_retry_policy(retries)
+            .with_timeout(RETRY_DEADLINE)
+            .build()
+            .map_err(io::Error::other)?;
+        Ok(Self { otlp, collector, warnings: LogLimiter::default() })
+    }
 }
 
-impl Collector {
-    async fn run(self, mut records: mpsc::Receiver<Record>, mut stopped: oneshot::Receiver<()>) {
-        let mut batch = Vec::new();
-        loop {
-            tokio::select! {
-                taken = records.recv_many(&mut batch, 1) => if taken == 0 { return },
-                _ = &mut stopped, if !records.is_closed() => {
-                    records.close();
-                    continue;
-                }
+impl SpanExporter for Exporter {
+    async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
+        let count = batch.len() as u64;
+        let result = self.otlp.export(batch).await;
+        let attempt = self.collector.last_attempt.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let (lost, why) = match (&result, attempt) {
+            (_, Some(Attempt::Failed(cause))) => (count, cause),
+            (Err(error), _) => (count, error.to_string()),
+            (Ok(()), Some(Attempt::Accepted { rejected })) => {
+                (rejected.min(count), "the collector rejected them".into())
             }
-            if records.len() < BATCH && !records.is_closed() {
-                sleep(GATHER).await;
-            }
-            batch.extend(std::iter::from_fn(|| records.try_recv().ok()).take(BATCH - 1));
-            self.deliver(&batch).await;
-            batch.clear();
-        }
-    }
-
-    async fn deliver(&self, batch: &[Record]) {
-        let (body, count) = (Bytes::from(otlp::request(&self.resource, batch)), batch.len() as u64);
-        let mut pauses = PAUSES.into_iter();
-        let (lost, why) = loop {
-            match (self.post(body.clone()).await, pauses.next()) {
-                (Ok(rejected), _) => break (rejected.min(count), "it rejected them".to_owned()),
-                (Err(refusal), Some(pause)) if refusal.is_temporary => sleep(pause).await,
-                (Err(refusal), _) => break (count, refusal.why),
-            }
+            (Ok(()), None) => (0, String::new()),
         };
         counter!(SPANS, label::OUTCOME => "sent").increment(count - lost);
         counter!(SPANS, label::OUTCOME => "failed").increment(lost);
         if lost > 0 && self.warnings.is_due(()).is_some() {
-            tracing::warn!(lost, why, "the collector did not take spans: look at it, and at `traces.endpoint`");
+            tracing::warn!(
+                lost,
+                why,
+                "span export failed; check the collector, `traces.endpoint` and `traces.headers`"
+            );
         }
+        result
     }
 
-    /// Returns the number of spans that were rejected.
-    async fn post(&self, body: Bytes) -> Result<u64, Refusal> {
-        let request = Request::post(self.settings.endpoint.as_str()).header(CONTENT_TYPE, "application/json");
-        let request = request.body(body.into());
-        let mut request = request.map_err(|error| Refusal { why: error.to_string(), is_temporary: false })?;
-        request.headers_mut().extend(self.settings.headers.clone());
-        let temporary = |why: String| Refusal { why, is_temporary: true };
-        let answer = timeout(PATIENCE, self.client.send(request, MAX_ANSWER)).await;
-        let answer = answer.map_err(|_| temporary("no answer within 10 seconds".into()))?;
-        let answer = answer.map_err(|error| temporary(error.to_string()))?;
-        match answer.status().as_u16() {
-            200..300 => Ok(otlp::rejected(answer.body())),
-            status => {
-                Err(Refusal { why: format!("it answered {status}"), is_temporary: matches!(status, 429 | 502..=504) })
+    fn set_resource(&mut self, resource: &Resource) {
+        self.otlp.set_resource(resource);
+    }
+}
+
+/// Result of one request. The OTLP exporter reports neither the cause of a network error nor a partial success.
+enum Attempt {
+    Accepted { rejected: u64 },
+    Failed(String),
+}
+
+/// HTTP client of the OTLP exporter.
+struct Collector {
+    client: BlockingClient,
+    headers: HeaderMap,
+    last_attempt: Mutex<Option<Attempt>>,
+}
+
+impl fmt::Debug for Collector {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Collector").finish_non_exhaustive()
+    }
+}
+
+#[async_trait]
+impl HttpClient for Collector {
+    async fn send_bytes(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
+        // Replaces what the exporter takes from `OTEL_EXPORTER_OTLP_HEADERS`, which may be meant for another collector.
+        *request.headers_mut() = self.headers.clone();
+        let result = self.client.send(request.map(|body| payload::compact(body).into()));
+        let attempt = match &result {
+            Ok(response) if response.status().is_success() => {
+                Attempt::Accepted { rejected: payload::rejected_spans(response.body()) }
             }
-        }
+            Ok(response) => {
+                Attempt::Failed(format!("the collector responded with status {}", response.status().as_u16()))
+            }
+            Err(error) => Attempt::Failed(error.to_string()),
+        };
+        *self.last_attempt.lock().unwrap_or_else(PoisonError::into_inner) = Some(attempt);
+        Ok(result?)
     }
 }

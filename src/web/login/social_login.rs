@@ -39,8 +39,8 @@ use quorate_crest::{Object, Params};
 use quorate_crypto::secrets::sha256;
 use quorate_oauth2::response;
 use quorate_pages::i18n::Text;
-use reqwest::Url;
 use serde_json::Value;
+use url::Url;
 
 /// Most logins that can be at a provider at the same time: proxies refuse long headers.
 const MAX_AWAY: usize = 4;

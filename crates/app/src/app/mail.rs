@@ -21,10 +21,7 @@ pub use server::{Login, Security, Server};
 use lettre::transport::smtp;
 use metrics::counter;
 use quorate_base::{
-    telemetry::{
-        MAILS, label,
-        trace::{Role, Span},
-    },
+    telemetry::{MAILS, label, trace},
     text::reach::{AllowedHost, Reach},
 };
 use rustls::{ClientConfig, RootCertStore};
@@ -180,7 +177,8 @@ impl Mailer {
         claim: impl Future<Output = bool>,
     ) -> Result<(), Failure> {
         let Some(shared) = &self.0 else { return Ok(()) };
-        let sent = Span::begin("mail", Role::Client).outcome("not_sent", shared.deliver(server, letter, claim)).await;
+        let span = trace::child_span!("mail", "client");
+        let sent = trace::fail_unless_ok(&span, "not_sent", shared.deliver(server, letter, claim)).await;
         if sent != Err(Failure::NotClaimed) {
             counter!(MAILS, label::OUTCOME => if sent.is_ok() { "sent" } else { "failed" }).increment(1);
         }

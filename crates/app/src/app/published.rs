@@ -9,13 +9,13 @@
 use super::AppState;
 use quorate_base::telemetry::log::LogLimiter;
 use quorate_crypto::jose::KeySet;
-use reqwest::Url;
 use std::{
     fmt,
     sync::{Arc, LazyLock, PoisonError, RwLock},
     time::{Duration, Instant},
 };
 use tokio::sync::Mutex;
+use url::Url;
 
 /// Largest document that is fetched, bytes.
 const MAX_BYTES: usize = 256 << 10;

@@ -1,116 +1,189 @@
-//! HTTP client for servers that others choose: clients, realms, scripts.
+//! The HTTP client of the server and of the command line.
 //!
-//! An address is checked after a name was resolved, and that address is connected to. Certificates are always verified,
-//! redirects are never followed, and the sizes of heads and bodies are limited.
+//! It checks an IP address after name resolution and connects to that same address. Certificates are always verified,
+//! redirects are never followed, proxy settings of the environment are ignored, and response sizes are limited.
 
-use futures_util::{FutureExt, future::BoxFuture};
+pub mod blocking;
+mod connector;
+pub mod testing;
+
+pub use connector::{addresses, is_own, open};
+
+use connector::{CONNECT_TIMEOUT, Connector, Reused};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
-use hyper::{Request, Response, Uri, body::Bytes};
+use hyper::{
+    Request, Response, StatusCode,
+    body::{Bytes, Incoming},
+};
 use hyper_util::{
-    client::legacy::{
-        Client,
-        connect::{Connected, Connection},
-    },
-    rt::{TokioExecutor, TokioIo, TokioTimer},
+    client::legacy::{self, Client},
+    rt::{TokioExecutor, TokioTimer},
 };
 use quorate_base::{
-    telemetry::trace::{Role, Span, TRACEPARENT},
+    telemetry::trace::{self, TRACEPARENT},
     text::reach::Reach,
 };
-use rustls::{ClientConfig, RootCertStore};
-use rustls_pki_types::ServerName;
-use std::{
-    error::Error,
-    io,
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket},
-    pin::Pin,
-    sync::Arc,
-    task::{Context, Poll},
-    time::Duration,
-};
-use tokio::{
-    io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::{TcpStream, lookup_host},
-    time::timeout,
-};
-use tokio_rustls::TlsConnector;
-use tower_service::Service;
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore, client::WantsClientCert};
+use std::{error::Error, sync::Arc, time::Duration};
+use tokio::time::timeout;
+use tracing::Span;
 
-/// Time to resolve a name, to connect and for the TLS handshake.
-const CONNECT: Duration = Duration::from_secs(3);
+/// Timeout for fetching a document.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Time to fetch a document.
-const FETCH: Duration = Duration::from_secs(5);
+/// Timeout for a notification.
+const NOTIFY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Time for a notification to be answered.
-const NOTIFY: Duration = Duration::from_secs(10);
+/// Maximum number of body bytes that are read from the response to a notification.
+const MAX_NOTIFY_RESPONSE: usize = 16 << 10;
 
-/// Largest answer to a notification that is read, in bytes.
-const MAX_ANSWER: usize = 16 << 10;
+/// Time for which an idle connection stays open. Most servers wait longer.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Time for which an unused connection stays open. Most servers wait longer.
-const IDLE: Duration = Duration::from_secs(30);
-
-/// Number of unused connections to one server.
+/// Maximum number of idle connections to one server.
 const MAX_IDLE: usize = 32;
 
 /// Maximum size of a response head, in bytes.
 const MAX_HEAD: usize = 64 << 10;
 
-/// Reason why there is no response.
+/// Reason why a request has no response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoResponse {
-    /// The body is larger than the caller wants.
+    /// The body exceeds the caller's limit.
     #[error("the response is too large")]
     TooLarge,
-    /// No connection, or it broke.
+    /// The server closed a kept-alive connection instead of responding, usually because it was idle.
+    #[error("{0}")]
+    Stale(String),
+    /// The request is invalid, the connection failed, or a timeout expired.
     #[error("{0}")]
     Broken(String),
 }
 
-/// HTTP client with connections of its own. Cheap to clone.
+impl NoResponse {
+    fn timed_out(after: Duration) -> Self {
+        Self::Broken(format!("no response within {} s", after.as_secs()))
+    }
+
+    fn of_request(error: &legacy::Error) -> Self {
+        let is_malformed = |source: &(dyn Error + 'static)| source.downcast_ref().is_some_and(hyper::Error::is_parse);
+        if error.connect_info().is_some_and(Reused::is_set) && !error.source().is_some_and(is_malformed) {
+            Self::Stale(root_cause(error))
+        } else {
+            Self::Broken(root_cause(error))
+        }
+    }
+
+    fn of_body(error: &(dyn Error + 'static)) -> Self {
+        if error.is::<LengthLimitError>() { Self::TooLarge } else { Self::Broken(root_cause(error)) }
+    }
+}
+
+impl From<hyper::http::Error> for NoResponse {
+    fn from(error: hyper::http::Error) -> Self {
+        Self::Broken(error.to_string())
+    }
+}
+
+/// Settings of a [`WebClient`].
+pub struct Options {
+    /// Trusted CAs and the client certificate; see [`tls_builder`].
+    pub tls: ClientConfig,
+    /// IP addresses that the client may connect to.
+    pub reach: Reach,
+    /// Error message for a host that has no such address.
+    pub blocked_message: &'static str,
+    /// Timeout for name resolution, connecting and the TLS handshake together.
+    pub connect_timeout: Duration,
+    /// Whether header names are sent as `Content-Length` instead of `content-length`.
+    pub title_case_headers: bool,
+}
+
+impl Options {
+    /// Returns settings that trust the CAs in `roots` and allow all addresses.
+    pub fn trusting(roots: RootCertStore) -> Self {
+        Self {
+            tls: tls_builder(roots).with_no_client_auth(),
+            reach: Reach::Anywhere,
+            blocked_message: "the host name has no IP address",
+            connect_timeout: CONNECT_TIMEOUT,
+            title_case_headers: false,
+        }
+    }
+}
+
+/// Starts a TLS configuration that trusts the CAs in `roots`.
+pub fn tls_builder(roots: RootCertStore) -> ConfigBuilder<ClientConfig, WantsClientCert> {
+    // One provider for the whole process; installing it again has no effect.
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+    ClientConfig::builder().with_root_certificates(roots)
+}
+
+/// HTTP/1.1 client with its own connection pool. Cheap to clone.
 #[derive(Clone)]
 pub struct WebClient(Client<Connector, Full<Bytes>>);
 
 impl WebClient {
-    /// Creates a client that trusts the CAs in `roots`. It tells `advice` if a host has no address within `reach`.
-    pub fn new(roots: RootCertStore, reach: Reach, advice: &'static str) -> Self {
-        // One provider for the whole process; installing it again has no effect.
-        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-        let tls = Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth());
+    /// Creates a client that trusts the CAs in `roots`. Requests to a host that has no address within `reach` fail with
+    /// `blocked_message`.
+    pub fn new(roots: RootCertStore, reach: Reach, blocked_message: &'static str) -> Self {
+        Self::with_options(Options { reach, blocked_message, ..Options::trusting(roots) })
+    }
+
+    /// Creates a client.
+    pub fn with_options(options: Options) -> Self {
+        let Options { tls, reach, blocked_message, connect_timeout, title_case_headers } = options;
         let client = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE)
+            .pool_idle_timeout(IDLE_TIMEOUT)
             .pool_max_idle_per_host(MAX_IDLE)
             .http1_max_buf_size(MAX_HEAD)
-            .build(Connector { tls: tls.into(), reach, advice });
+            .http1_title_case_headers(title_case_headers)
+            .build(Connector { tls: Arc::new(tls).into(), reach, blocked_message, connect_timeout });
         Self(client)
     }
 
-    /// Sends a request. Returns the response with its whole body, which has at most `most` bytes. Limits no time.
+    /// Sends a request and returns the response with a body of at most `max_body` bytes. The caller sets the timeout.
     ///
     /// # Errors
     /// [`NoResponse`].
-    pub async fn send(&self, mut request: Request<Full<Bytes>>, most: usize) -> Result<Response<Bytes>, NoResponse> {
-        let mut span = traced(&mut request);
-        let response = span.outcome("no_response", self.exchange(request, most)).await?;
-        span.number("http.response.status_code", response.status().as_u16().into());
-        if response.status().is_client_error() || response.status().is_server_error() {
-            span.fail("refused");
-        }
-        Ok(response)
+    pub async fn send(&self, request: Request<Full<Bytes>>, max_body: usize) -> Result<Response<Bytes>, NoResponse> {
+        self.send_traced(request, |body| read_body(body, max_body)).await
     }
 
-    async fn exchange(&self, request: Request<Full<Bytes>>, most: usize) -> Result<Response<Bytes>, NoResponse> {
-        let answer = self.0.request(request).await.map_err(|error| NoResponse::Broken(root_cause(&error)))?;
-        let (head, body) = answer.into_parts();
-        let body = Limited::new(body, most).collect().await.map_err(|error| {
-            if error.is::<LengthLimitError>() { NoResponse::TooLarge } else { NoResponse::Broken(root_cause(&*error)) }
-        })?;
-        Ok(Response::from_parts(head, body.to_bytes()))
+    /// Like [`send`](Self::send), with a timeout for the whole exchange.
+    ///
+    /// # Errors
+    /// [`NoResponse`].
+    pub async fn send_within(
+        &self,
+        limit: Duration,
+        request: Request<Full<Bytes>>,
+        max_body: usize,
+    ) -> Result<Response<Bytes>, NoResponse> {
+        within(limit, self.send(request, max_body)).await
     }
 
-    /// Posts a notification, and returns the short response that comes within ten seconds.
+    /// Sends a request and returns the status of the response. Up to 16 KiB of the body are read and discarded; a
+    /// longer body is not an error.
+    ///
+    /// # Errors
+    /// [`NoResponse`].
+    pub async fn send_for_status(
+        &self,
+        limit: Duration,
+        request: Request<Full<Bytes>>,
+    ) -> Result<StatusCode, NoResponse> {
+        let discard = |body| async {
+            match read_body(body, MAX_NOTIFY_RESPONSE).await {
+                Ok(_) | Err(NoResponse::TooLarge) => Ok(()),
+                Err(error) => Err(error),
+            }
+        };
+        Ok(within(limit, self.send_traced(request, discard)).await?.status())
+    }
+
+    /// Posts a notification and returns the response, which must be short and arrive within ten seconds.
     ///
     /// # Errors
     /// [`NoResponse`].
@@ -125,38 +198,70 @@ impl WebClient {
         if let Some(authorization) = authorization {
             request = request.header("authorization", authorization);
         }
-        let request = request.body(Full::from(body)).map_err(|error| NoResponse::Broken(error.to_string()))?;
-        let sent = timeout(NOTIFY, self.send(request, MAX_ANSWER)).await;
-        sent.map_err(|_| NoResponse::Broken("no response in time".into()))?
+        let request = request.body(Full::from(body))?;
+        self.send_within(NOTIFY_TIMEOUT, request, MAX_NOTIFY_RESPONSE).await
     }
 
-    /// Fetches a document of at most `most` bytes within five seconds.
+    /// Fetches a document of at most `max_body` bytes within five seconds.
     ///
     /// # Errors
-    /// Why there is none, for the log: a caller who chose the address must not learn what this server can reach.
-    pub async fn fetch(&self, url: &str, accept: &str, most: usize) -> Result<Bytes, String> {
+    /// The cause, for the log only: a caller who chose the URL must not learn what this server can reach.
+    pub async fn fetch(&self, url: &str, accept: &str, max_body: usize) -> Result<Bytes, String> {
         let request = Request::get(url).header("accept", accept).body(Full::default());
         let request = request.map_err(|error| error.to_string())?;
-        let sent = timeout(FETCH, self.send(request, most)).await;
-        let response = sent.map_err(|_| "no response within 5 seconds")?.map_err(|error| error.to_string())?;
+        let response = self.send_within(FETCH_TIMEOUT, request, max_body).await.map_err(|error| error.to_string())?;
         match response.status().as_u16() {
             200 => Ok(response.into_body()),
-            status => Err(format!("the server answered {status}")),
+            status => Err(format!("the server responded with status {status}")),
         }
+    }
+
+    /// Sends a request in a client span, and passes the body of the response to `read`.
+    async fn send_traced<B, F: Future<Output = Result<B, NoResponse>>>(
+        &self,
+        mut request: Request<Full<Bytes>>,
+        read: impl FnOnce(Incoming) -> F,
+    ) -> Result<Response<B>, NoResponse> {
+        let span = client_span(&mut request);
+        let exchange = async {
+            let (head, body) = self.response_head(request).await?.into_parts();
+            Ok::<_, NoResponse>(Response::from_parts(head, read(body).await?))
+        };
+        let response = trace::fail_unless_ok(&span, "no_response", exchange).await?;
+        span.record("http.response.status_code", i64::from(response.status().as_u16()));
+        if response.status().is_client_error() || response.status().is_server_error() {
+            trace::fail(&span, "refused");
+        }
+        Ok(response)
+    }
+
+    /// Sends a request and waits for the head of the response.
+    async fn response_head(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>, NoResponse> {
+        let response = self.0.request(request).await.map_err(|error| NoResponse::of_request(&error))?;
+        if let Some(reused) = response.extensions().get::<Reused>() {
+            reused.set();
+        }
+        Ok(response)
     }
 }
 
-/// Begins the span of a request, and tells the server of the trace. Path and query may be secrets, so they are left out.
-fn traced(request: &mut Request<Full<Bytes>>) -> Span {
-    let mut span = Span::begin("HTTP", Role::Client);
-    span.method(request.method().as_str(), None);
-    span.text("server.address", request.uri().host().unwrap_or_default());
-    if let Some(port) = request.uri().port_u16() {
-        span.number("server.port", port.into());
-    }
+async fn read_body(body: Incoming, max_body: usize) -> Result<Bytes, NoResponse> {
+    let body = Limited::new(body, max_body).collect().await.map_err(|error| NoResponse::of_body(&*error))?;
+    Ok(body.to_bytes())
+}
+
+async fn within<T>(limit: Duration, future: impl Future<Output = Result<T, NoResponse>>) -> Result<T, NoResponse> {
+    timeout(limit, future).await.map_err(|_| NoResponse::timed_out(limit))?
+}
+
+/// Creates the span of a request and adds the trace headers. Path and query may hold secrets and are not recorded.
+fn client_span(request: &mut Request<Full<Bytes>>) -> Span {
+    let span = trace::http_client_span(request.method().as_str());
+    span.record("server.address", request.uri().host().unwrap_or_default());
+    span.record("server.port", request.uri().port_u16().map(i64::from));
     // A script that sets `traceparent` has a trace of its own.
     if !request.headers().contains_key(TRACEPARENT) {
-        for (name, value) in span.headers() {
+        for (name, value) in trace::outgoing_headers(&span) {
             if let Ok(value) = value.parse() {
                 request.headers_mut().entry(name).or_insert(value);
             }
@@ -165,7 +270,7 @@ fn traced(request: &mut Request<Full<Bytes>>) -> Span {
     span
 }
 
-/// Returns the first cause of an error. Those above only say where it came from.
+/// Returns the message of the innermost error. The outer ones only name the layer that failed.
 fn root_cause(error: &(dyn Error + 'static)) -> String {
     let mut cause = error;
     while let Some(source) = cause.source() {
@@ -174,117 +279,44 @@ fn root_cause(error: &(dyn Error + 'static)) -> String {
     cause.to_string()
 }
 
-/// Opens connections to the addresses within its reach.
-#[derive(Clone)]
-struct Connector {
-    tls: TlsConnector,
-    reach: Reach,
-    /// Message for a host that has no address within reach.
-    advice: &'static str,
-}
+#[cfg(test)]
+mod tests {
+    use super::{testing::scripted_server, *};
 
-impl Service<Uri> for Connector {
-    type Response = TokioIo<Wire>;
-    type Error = io::Error;
-    type Future = BoxFuture<'static, io::Result<TokioIo<Wire>>>;
-
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
+    fn get(url: &str) -> Request<Full<Bytes>> {
+        Request::get(url).body(Full::default()).expect("a request")
     }
 
-    fn call(&mut self, server: Uri) -> Self::Future {
-        let connector = self.clone();
-        let connected = async move {
-            let late = |_| io::Error::new(io::ErrorKind::TimedOut, "no connection within 3 seconds");
-            timeout(CONNECT, connector.connect(server)).await.map_err(late)?
-        };
-        connected.boxed()
+    fn client(reach: Reach) -> WebClient {
+        WebClient::new(RootCertStore::empty(), reach, "blocked")
     }
-}
 
-impl Connector {
-    async fn connect(&self, server: Uri) -> io::Result<TokioIo<Wire>> {
-        let host = server.host().unwrap_or_default().trim_matches(['[', ']']);
-        let is_secure = server.scheme_str() == Some("https");
-        let port = server.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
-        let tcp = open(host, port, self.reach, self.advice).await?;
-        tcp.set_nodelay(true)?;
-        if !is_secure {
-            return Ok(TokioIo::new(Wire(Box::new(tcp))));
+    #[tokio::test]
+    async fn a_long_body_is_an_error_unless_only_the_status_is_wanted() {
+        let length = MAX_NOTIFY_RESPONSE + 1;
+        let long: &str = format!("HTTP/1.1 200 OK\r\nContent-Length: {length}\r\n\r\n{}", "x".repeat(length)).leak();
+        let (url, _) = scripted_server(vec![vec![long], vec![long]]).expect("a server");
+        let sent = client(Reach::Anywhere).send(get(&url), MAX_NOTIFY_RESPONSE).await;
+        assert_eq!(sent.err(), Some(NoResponse::TooLarge));
+        assert_eq!(client(Reach::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await, Ok(StatusCode::OK));
+    }
+
+    #[tokio::test]
+    async fn a_silent_server_times_out() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+        let url = format!("http://{}", listener.local_addr().expect("an address"));
+        let sent = client(Reach::Anywhere).send_for_status(Duration::from_secs(1), get(&url)).await;
+        assert_eq!(sent, Err(NoResponse::Broken("no response within 1 s".into())));
+    }
+
+    #[tokio::test]
+    async fn loopback_is_blocked_where_others_choose_the_host() {
+        let (url, _) = scripted_server(vec![vec!["HTTP/1.1 204 No Content\r\n\r\n"]]).expect("a server");
+        for reach in [Reach::Routable, Reach::Outside, Reach::Public] {
+            let sent = client(reach).send_for_status(NOTIFY_TIMEOUT, get(&url)).await;
+            assert_eq!(sent, Err(NoResponse::Broken("blocked".into())), "{reach:?}");
         }
-        let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-        Ok(TokioIo::new(Wire(Box::new(self.tls.connect(name, tcp).await?))))
-    }
-}
-
-/// Connects to the first address of a host that is within `reach` and accepts. If there is none within reach, the error
-/// says `advice`.
-///
-/// # Errors
-/// If the name cannot be resolved, or nobody accepts within 3 seconds.
-pub async fn open(host: &str, port: u16, reach: Reach, advice: &str) -> io::Result<TcpStream> {
-    let allowed = addresses(host, port, reach).await?;
-    let mut last = io::Error::new(io::ErrorKind::PermissionDenied, advice);
-    let share = CONNECT / u32::try_from(allowed.len().max(1)).unwrap_or(u32::MAX);
-    for address in allowed {
-        match timeout(share, TcpStream::connect(address)).await {
-            Ok(Ok(stream)) => return Ok(stream),
-            Ok(Err(error)) => last = error,
-            Err(_) => last = io::ErrorKind::TimedOut.into(),
-        }
-    }
-    Err(last)
-}
-
-/// Returns the addresses of a host that are within `reach`, without those of this machine unless all are.
-///
-/// # Errors
-/// If the name cannot be resolved.
-pub async fn addresses(host: &str, port: u16, reach: Reach) -> io::Result<Vec<SocketAddr>> {
-    let reaches = |address: IpAddr| reach.allows(address) && (reach == Reach::Anywhere || !is_own(address));
-    Ok(lookup_host((host, port)).await?.filter(|address| reaches(address.ip())).collect())
-}
-
-/// Whether this machine has `address`: then the system also chooses it as the sender. Sends nothing.
-pub fn is_own(address: IpAddr) -> bool {
-    let any: IpAddr = if address.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
-    let sender = || {
-        let socket = UdpSocket::bind((any, 0))?;
-        socket.connect((address, 9))?;
-        socket.local_addr()
-    };
-    sender().is_ok_and(|sender| sender.ip() == address)
-}
-
-/// Connection, with or without TLS.
-struct Wire(Box<dyn Stream>);
-
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
-
-impl Connection for Wire {
-    fn connected(&self) -> Connected {
-        Connected::new()
-    }
-}
-
-impl AsyncRead for Wire {
-    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, into: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(context, into)
-    }
-}
-
-impl AsyncWrite for Wire {
-    fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
+        let sent = client(Reach::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await;
+        assert_eq!(sent, Ok(StatusCode::NO_CONTENT));
     }
 }

@@ -28,10 +28,10 @@ use crate::{
 use actix_web::{HttpRequest, http::header::HeaderMap};
 use quorate_base::text::web::{Origin, is_context_path};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
-use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::{Arc, LazyLock};
+use url::Url;
 
 /// Id of the document that holds [`ClusterSettings`].
 pub const SETTINGS: &str = "cluster";

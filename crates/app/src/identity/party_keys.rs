@@ -27,8 +27,8 @@ use quorate_crypto::{
     },
     thumbprint::Thumbprint,
 };
-use reqwest::Url;
 use std::{sync::Arc, time::Duration};
+use url::Url;
 use x509_parser::{certificate::X509Certificate, prelude::FromDer};
 
 /// Keys that a client publishes.

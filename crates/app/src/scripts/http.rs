@@ -32,10 +32,10 @@ use quorate_base::{
     text::web::is_token,
 };
 use quorate_raft::RealmPath;
-use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use std::{rc::Rc, sync::Arc, time::Instant};
 use tokio::time::timeout_at;
+use url::Url;
 
 /// Maximum size of a request body, in bytes.
 pub const MAX_REQUEST: usize = 256 << 10;

@@ -23,7 +23,7 @@ use super::{
 use crate::{app::AppState, identity::origin::TransactionId};
 use actix_web::HttpRequest;
 use futures_util::future::LocalBoxFuture;
-use quorate_base::telemetry::trace::{Role, Span};
+use quorate_base::telemetry::trace;
 use quorate_js::{Failure, Host, Job, Level, Limits};
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
@@ -138,13 +138,18 @@ impl Runner<'_> {
             limits,
             depth: http::depth(self.http),
         };
-        let mut span = Span::begin("script", Role::Internal);
-        span.text("quorate.script.name", &script.name);
-        span.text("quorate.script.context", &script.context);
-        span.outcome("script_failed", self.app.scripts().run(&job, &services)).await.map_err(|failure| {
-            services.report(&failure);
-            NoResult::Failed(failure)
-        })
+        let span = trace::child_span!(
+            "script",
+            "internal",
+            "quorate.script.name" = &*script.name,
+            "quorate.script.context" = &*script.context
+        );
+        trace::fail_unless_ok(&span, "script_failed", self.app.scripts().run(&job, &services)).await.map_err(
+            |failure| {
+                services.report(&failure);
+                NoResult::Failed(failure)
+            },
+        )
     }
 }
 

@@ -7,8 +7,8 @@ use quorate_app::{app::AppState, identity::base_url::BaseUrl};
 use quorate_base::text::web::runs_in_browser;
 use quorate_policy::resource::{Comparator, Pattern, Resource};
 use quorate_raft::{Kind, RealmPath};
-use reqwest::Url;
 use serde_json::Value;
+use url::Url;
 
 /// Longest accepted URL, bytes.
 pub const MAX_BYTES: usize = 2000;

@@ -11,10 +11,10 @@ use quorate_crypto::{
     keys::{Algorithm, Purpose, SignError},
 };
 use quorate_raft::RealmPath;
-use reqwest::Url;
 use serde_json::{Map, Value};
 use std::time::Duration;
 use tokio::time::timeout;
+use url::Url;
 
 /// Time for one request.
 const PATIENCE: Duration = Duration::from_secs(10);

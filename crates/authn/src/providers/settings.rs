@@ -6,8 +6,8 @@ use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers
 use quorate_crypto::{sealed::reveal, secrets};
 use quorate_raft::{DocumentKey, RealmPath};
 use regex::Regex;
-use reqwest::Url;
 use serde_json::{Map, Value};
+use url::Url;
 use zeroize::Zeroizing;
 
 /// Id of the service whose instances are the providers of a realm.

@@ -3,7 +3,7 @@
 //! A line about a request ends with `transactionId`: the id that the answer has in its header `X-ForgeRock-TransactionId`, and
 //! audit events under the same name.
 
-use super::{Error, targets};
+use super::{Error, targets, trace};
 use std::{
     collections::HashMap,
     fmt,
@@ -12,13 +12,12 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
-use tracing::{Event, Subscriber};
+use tracing::{Event, Subscriber, level_filters::LevelFilter};
 use tracing_subscriber::{
-    EnvFilter,
-    fmt::{
-        FmtContext, FormatEvent, FormatFields,
-        format::{Format, Full, Writer},
-    },
+    EnvFilter, Layer, Registry,
+    filter::{FilterExt, filter_fn},
+    fmt::{FmtContext, FormatEvent, FormatFields, format::Writer},
+    layer::SubscriberExt,
     registry::LookupSpan,
     util::SubscriberInitExt,
 };
@@ -44,27 +43,46 @@ pub enum LogFormat {
 /// Names the transaction of the request that is being answered, if there is one.
 pub type Transaction = fn() -> Option<Arc<str>>;
 
-/// Starts logging.
-pub fn start(log: &Log, transaction: Transaction) -> Result<(), Error> {
+/// Layer that exports the spans of requests. It must have a filter of its own.
+pub type SpanLayer = Box<dyn Layer<Registry> + Send + Sync>;
+
+/// Starts logging, and tracing if `spans` is given.
+pub fn start(log: &Log, transaction: Transaction, spans: Option<SpanLayer>) -> Result<(), Error> {
     let filter = EnvFilter::builder().parse(targets::modules(&log.filter))?;
-    let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
-    let format = log.format;
-    match format {
-        LogFormat::Text => {
-            let ansi = io::stderr().is_terminal();
-            let colour = |usual: Format<Full>| usual.with_ansi(ansi);
-            lines
-                .with_ansi(ansi)
-                .map_event_format(|usual| Line { usual: colour(usual), format, transaction })
-                .finish()
+    match spans {
+        None => tracing_subscriber::registry().with(lines(log.format, transaction)).with(filter).try_init()?,
+        Some(spans) => {
+            // The log must not see the spans of requests, or its lines would show their fields.
+            let others = filter_fn(|metadata| metadata.target() != trace::TARGET);
+            let filter = filter.and(others.with_max_level_hint(LevelFilter::TRACE));
+            tracing_subscriber::registry()
+                .with(spans)
+                .with(lines(log.format, transaction).with_filter(filter))
                 .try_init()?;
-        }
-        LogFormat::Json => {
-            let lines = lines.json().flatten_event(true).with_current_span(true);
-            lines.map_event_format(|usual| Line { usual, format, transaction }).finish().try_init()?;
         }
     }
     Ok(())
+}
+
+/// Returns the layer that writes log lines.
+fn lines<S>(format: LogFormat, transaction: Transaction) -> Box<dyn Layer<S> + Send + Sync>
+where
+    S: Subscriber + for<'s> LookupSpan<'s>,
+{
+    let lines = tracing_subscriber::fmt::layer().log_internal_errors(true).with_writer(io::stderr);
+    match format {
+        LogFormat::Text => {
+            let ansi = io::stderr().is_terminal();
+            lines
+                .with_ansi(ansi)
+                .map_event_format(|usual| Line { usual: usual.with_ansi(ansi), format, transaction })
+                .boxed()
+        }
+        LogFormat::Json => {
+            let lines = lines.json().flatten_event(true).with_current_span(true);
+            lines.map_event_format(|usual| Line { usual, format, transaction }).boxed()
+        }
+    }
 }
 
 /// Lines as they usually look, with the transaction that they belong to.

@@ -1,227 +1,236 @@
-//! Spans: what a traced request waits for, and for how long. The HTTP port decides which requests are traced and begins
-//! their first span; code below adds to it with [`Span::begin`]. Outside of a trace, a span is an empty pointer: it
-//! reads no clock and allocates nothing.
+//! Request tracing with `tracing` spans, which `tracing-opentelemetry` converts for the collector.
 //!
-//! Attributes are words of the program, numbers, and names that administrators chose. Paths, queries, headers, bodies,
-//! texts of errors, and names of users and clients never are.
+//! The HTTP listener decides which requests are traced and starts a [`RequestTrace`]. Code below it adds spans with
+//! [`child_span!`]. Outside a sampled trace that returns [`Span::none`] after one thread-local lookup: it reads no clock
+//! and allocates nothing.
+//!
+//! Only the [`ATTRIBUTES`] are exported, and no log events. Their values are constants, numbers, and names that
+//! administrators chose; never paths, queries, headers, bodies, error messages, or names of users and clients. Record
+//! numbers as `i64`: other integer types are exported as strings.
 
 mod parent;
 
+pub use crate::child_span;
 pub use parent::{Parent, TRACEPARENT, TRACESTATE};
 
-use super::{SPANS, label};
 use crate::host;
-use metrics::counter;
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+use opentelemetry::{
+    Context,
+    context::{FutureExt, WithContext},
+    trace::{Status, TraceContextExt, TraceState},
 };
-use tokio::{sync::mpsc, task::futures::TaskLocalFuture};
+use std::sync::{
+    Arc,
+    atomic::{AtomicUsize, Ordering},
+};
+use tracing::{Instrument, Span, field::Empty, instrument::Instrumented};
+use tracing_opentelemetry::OpenTelemetrySpanExt;
 
-/// Largest number of spans of one request.
-const MAX_SPANS: usize = 256;
+/// Target of the spans that are exported. The log ignores them.
+pub const TARGET: &str = "quorate::request_trace";
 
-/// Longest text of an attribute, in characters.
-const MAX_TEXT: usize = 256;
+/// Attributes that are exported. Any other field of a span is discarded.
+pub const ATTRIBUTES: [&str; 13] = [
+    "error.type",
+    "forgerock.transaction_id",
+    "http.request.method",
+    "http.response.status_code",
+    "http.route",
+    "quorate.command",
+    "quorate.leader.id",
+    "quorate.outcome",
+    "quorate.refusal",
+    "quorate.script.context",
+    "quorate.script.name",
+    "server.address",
+    "server.port",
+];
 
-/// Methods that are named. Clients can make up any other.
+/// Maximum number of spans of one request.
+pub const MAX_SPANS: usize = 256;
+
+/// HTTP methods that appear in spans. Clients can invent any other.
 const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
-/// Part that this node plays in a span.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
-    /// It works by itself.
-    Internal,
-    /// It answers a request.
-    Server,
-    /// It waits for another node or server.
-    Client,
+/// Creates a span in the current trace, or [`Span::none`] outside a sampled trace. Takes the name, the OpenTelemetry
+/// span kind (`"internal"`, `"client"` or `"server"`), and fields as for [`tracing::span!`].
+#[macro_export]
+macro_rules! child_span {
+    ($name:literal, $kind:literal $(, $($fields:tt)+)?) => {
+        match $crate::telemetry::trace::reserve_span() {
+            Some(transaction_id) => ::tracing::info_span!(
+                target: $crate::telemetry::trace::TARGET,
+                $name,
+                "otel.kind" = $kind,
+                "forgerock.transaction_id" = &*transaction_id,
+                $($($fields)+)?
+            ),
+            None => ::tracing::Span::none(),
+        }
+    };
 }
 
-/// Value of an attribute.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Attribute {
-    /// A text.
-    Text(String),
-    /// A whole number.
-    Number(u64),
-}
-
-/// Part of a trace that one request to this node causes.
-#[derive(Debug)]
-pub struct Trace {
-    /// Id of the trace.
-    pub id: u128,
-    /// `tracestate` of a trusted caller.
-    pub state: Option<String>,
-    /// Transaction id of the request.
-    pub transaction: Arc<str>,
-    /// Queue for its spans; `None` if the trace is only passed on.
-    queue: Option<mpsc::Sender<Record>>,
+/// State of a traced request. The OpenTelemetry context carries it to all spans of the request.
+struct TraceData {
+    transaction_id: Arc<str>,
+    /// `tracestate` of a trusted caller, which is passed on unchanged.
+    state: Option<String>,
+    is_sampled: bool,
     spans: AtomicUsize,
-    /// Beginning, since the epoch and by the monotonic clock. Spans keep their order if the clock is set meanwhile.
-    began: (Duration, Instant),
 }
 
-impl Trace {
-    /// Creates the part of a request that has just arrived.
-    pub fn new(id: u128, state: Option<String>, transaction: Arc<str>, queue: Option<mpsc::Sender<Record>>) -> Self {
-        let began = (SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(), Instant::now());
-        Self { id, state, transaction, queue, spans: AtomicUsize::new(0), began }
-    }
-
-    fn now(&self) -> Duration {
-        self.began.0 + self.began.1.elapsed()
-    }
+/// Counts a new span for [`child_span!`] and returns the transaction ID. `None` outside a sampled trace, and after
+/// [`MAX_SPANS`].
+pub fn reserve_span() -> Option<Arc<str>> {
+    Context::map_current(|context| {
+        let data = context.get::<TraceData>().filter(|data| data.is_sampled)?;
+        (data.spans.fetch_add(1, Ordering::Relaxed) < MAX_SPANS).then(|| data.transaction_id.clone())
+    })
 }
 
-/// Content of a span.
+/// Trace that an incoming request belongs to.
 #[derive(Debug)]
-pub struct Record {
-    /// Trace that it belongs to.
-    pub trace: Arc<Trace>,
-    /// Its id.
-    pub id: u64,
-    /// Id of the span that caused it.
-    pub parent: Option<u64>,
-    /// Span of a caller whose trace is not continued.
-    pub link: Option<Parent>,
-    /// Its name, one of few.
-    pub name: String,
-    /// Part of this node.
-    pub role: Role,
-    /// Beginning, since the epoch.
-    pub start: Duration,
-    /// End, since the epoch.
-    pub end: Duration,
-    /// Keys and values.
-    pub attributes: Vec<(&'static str, Attribute)>,
-    /// Word for its failure.
-    pub error: Option<&'static str>,
+pub enum Origin {
+    /// A new, sampled trace.
+    New {
+        /// Span of an untrusted caller.
+        link: Option<Parent>,
+    },
+    /// The trace of a trusted caller. If `parent` is not sampled, the trace is only passed on to other servers.
+    Continued {
+        /// Span of the caller.
+        parent: Parent,
+        /// `tracestate` of the caller.
+        state: Option<String>,
+    },
 }
 
-/// Span within which a task runs.
-#[derive(Clone, Debug)]
-pub struct Current(Arc<Trace>, u64);
-
-tokio::task_local! {
-    static CURRENT: Option<Current>;
-}
-
-fn current() -> Option<Current> {
-    CURRENT.try_with(Clone::clone).ok().flatten()
-}
-
-/// Takes the current span along into a future that another task runs.
-pub fn carried<F: Future>(future: F) -> TaskLocalFuture<Option<Current>, F> {
-    CURRENT.scope(current(), future)
-}
-
-/// Span that ends when it is dropped.
+/// Trace context and server span of an incoming request. The span ends when this is dropped.
 #[derive(Debug)]
-pub struct Span(Option<Box<Record>>);
+pub struct RequestTrace {
+    context: Context,
+    span: Span,
+}
 
-impl Span {
-    /// Span of a request that is not traced.
-    pub const NONE: Self = Self(None);
-
-    /// Begins the first span of a request. `parent` is the caller's span in this trace, `link` one in another trace.
-    pub fn first(trace: Trace, parent: Option<u64>, link: Option<Parent>) -> Self {
-        Self::within(Arc::new(trace), parent, link, "HTTP", Role::Server)
+impl RequestTrace {
+    /// For a request that is not traced.
+    pub fn none() -> Self {
+        Self { context: Context::new(), span: Span::none() }
     }
 
-    /// Begins a span within the current one, if there is one.
-    pub fn begin(name: &'static str, role: Role) -> Self {
-        current().map_or(Self::NONE, |Current(trace, parent)| Self::within(trace, Some(parent), None, name, role))
-    }
-
-    fn within(trace: Arc<Trace>, parent: Option<u64>, link: Option<Parent>, name: &str, role: Role) -> Self {
-        if trace.spans.fetch_add(1, Ordering::Relaxed) >= MAX_SPANS {
-            return Self::NONE;
+    /// For a request from the network.
+    pub fn start(origin: Origin, transaction_id: Arc<str>, method: &str, route: &'static str) -> Self {
+        let (context, state, is_sampled, link) = match origin {
+            Origin::New { link } => (Context::new(), None, true, link),
+            Origin::Continued { parent, state } => {
+                let exported = state.as_deref().filter(|_| parent.is_sampled).and_then(|state| state.parse().ok());
+                let context =
+                    Context::new().with_remote_span_context(parent.span_context(exported.unwrap_or_default()));
+                (context, state, parent.is_sampled, None)
+            }
+        };
+        let data = TraceData { transaction_id, state, is_sampled, spans: AtomicUsize::new(0) };
+        let _attached = context.with_value(data).attach();
+        let trace = Self::nested(method, route);
+        if let Some(link) = link {
+            trace.span.add_link(link.span_context(TraceState::NONE));
         }
-        let (id, start) = (u64::from_be_bytes(host::random()).max(1), trace.now());
-        let (name, attributes) = (name.to_owned(), Vec::new());
-        Self(Some(Box::new(Record { trace, id, parent, link, name, role, start, end: start, attributes, error: None })))
+        trace
     }
 
-    /// Whether it goes to the collector.
-    pub fn is_recorded(&self) -> bool {
-        self.0.as_ref().is_some_and(|record| record.trace.queue.is_some())
+    /// For a request that a script sends to this server. It belongs to the current trace, if there is one.
+    pub fn nested(method: &str, route: &'static str) -> Self {
+        let span = child_span!(
+            "HTTP",
+            "server",
+            "otel.name" = format_args!("{} {route}", known_method(method).unwrap_or("HTTP")),
+            "http.request.method" = known_method(method).unwrap_or("_OTHER"),
+            "http.route" = route,
+            "http.response.status_code" = Empty,
+            "quorate.refusal" = Empty
+        );
+        Self { context: Context::current(), span }
     }
 
-    /// Sets an attribute. See the module for what it may say.
-    pub fn text(&mut self, key: &'static str, text: &str) {
-        if let Some(record) = &mut self.0 {
-            record.attributes.push((key, Attribute::Text(text.chars().take(MAX_TEXT).collect())));
-        }
+    /// Returns the server span, which is disabled unless the request is sampled.
+    pub fn span(&self) -> &Span {
+        &self.span
     }
 
-    /// Sets an attribute.
-    pub fn number(&mut self, key: &'static str, number: u64) {
-        if let Some(record) = &mut self.0 {
-            record.attributes.push((key, Attribute::Number(number)));
-        }
-    }
-
-    /// Names the span of an HTTP request after its method, and its route if it came to this server.
-    pub fn method(&mut self, method: &str, route: Option<&'static str>) {
-        let Some(record) = &mut self.0 else { return };
-        let known = METHODS.into_iter().find(|known| *known == method);
-        record.name = [known.or(Some("HTTP")), route].into_iter().flatten().collect::<Vec<_>>().join(" ");
-        self.text("http.request.method", known.unwrap_or("_OTHER"));
-        if let Some(route) = route {
-            self.text("http.route", route);
-        }
-    }
-
-    /// Marks the span as failed.
-    pub fn fail(&mut self, why: &'static str) {
-        if let Some(record) = &mut self.0 {
-            record.error = Some(why);
-        }
-    }
-
-    /// Runs `future` within this span.
-    pub fn around<F: Future>(&self, future: F) -> TaskLocalFuture<Option<Current>, F> {
-        CURRENT.scope(self.0.as_ref().map(|record| Current(record.trace.clone(), record.id)), future)
-    }
-
-    /// Runs `future` within this span, which fails with `why` unless the future succeeds: also if the caller gives up.
-    pub async fn outcome<T, E>(
-        &mut self,
-        why: &'static str,
-        future: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, E> {
-        self.fail(why);
-        let result = self.around(future).await;
-        if let (Some(record), Ok(_)) = (&mut self.0, &result) {
-            record.error = None;
-        }
-        result
-    }
-
-    /// Returns the headers that tell another server of this span.
-    pub fn headers(&self) -> Vec<(&'static str, String)> {
-        let Some(record) = &self.0 else { return Vec::new() };
-        let parent = Parent { trace: record.trace.id, span: record.id, is_sampled: self.is_recorded() };
-        let transaction = ("x-forgerock-transactionid", record.trace.transaction.to_string());
-        let state = record.trace.state.clone().map(|state| (TRACESTATE, state));
-        [(TRACEPARENT, parent.to_string()), transaction].into_iter().chain(state).collect()
+    /// Runs `future` in this trace.
+    pub fn scope<F: Future>(&self, future: F) -> WithContext<Instrumented<F>> {
+        future.instrument(self.span.clone()).with_context(self.context.clone())
     }
 }
 
-impl Drop for Span {
-    fn drop(&mut self) {
-        let Some(mut record) = self.0.take() else { return };
-        let Some(queue) = record.trace.queue.clone() else { return };
-        record.end = record.trace.now();
-        if queue.try_send(*record).is_err() {
-            counter!(SPANS, label::OUTCOME => "dropped").increment(1);
+/// Keeps a future that is spawned as another task in the current trace.
+pub fn in_current_trace<F: Future>(future: F) -> WithContext<F> {
+    future.with_current_context()
+}
+
+fn known_method(method: &str) -> Option<&'static str> {
+    METHODS.into_iter().find(|known| *known == method)
+}
+
+/// Creates the span of an outgoing HTTP request. The caller records the server and the status.
+pub fn http_client_span(method: &str) -> Span {
+    child_span!(
+        "HTTP",
+        "client",
+        "otel.name" = known_method(method).unwrap_or("HTTP"),
+        "http.request.method" = known_method(method).unwrap_or("_OTHER"),
+        "server.address" = Empty,
+        "server.port" = Empty,
+        "http.response.status_code" = Empty
+    )
+}
+
+/// Returns the trace headers for the outgoing request of `span`; none outside a trace.
+pub fn outgoing_headers(span: &Span) -> Vec<(&'static str, String)> {
+    let context = Context::current();
+    let Some(data) = context.get::<TraceData>() else { return Vec::new() };
+    let parent = if data.is_sampled {
+        Parent::of(span.context().span().span_context())
+    } else {
+        // There are no spans, but the next server needs a parent ID.
+        let span = u64::from_be_bytes(host::random()).max(1);
+        Parent::of(context.span().span_context()).map(|caller| Parent { span, ..caller })
+    };
+    let Some(parent) = parent else { return Vec::new() };
+    let transaction_id = ("x-forgerock-transactionid", data.transaction_id.to_string());
+    let state = data.state.clone().map(|state| (TRACESTATE, state));
+    [(TRACEPARENT, parent.to_string()), transaction_id].into_iter().chain(state).collect()
+}
+
+/// Marks a span as failed. `error_type` is a constant, because error messages may contain secrets.
+pub fn fail(span: &Span, error_type: &'static str) {
+    span.set_attribute("error.type", error_type);
+    span.set_status(Status::error(""));
+}
+
+/// Runs `future` in `span`. Marks the span as failed if the future returns an error or is cancelled.
+///
+/// # Errors
+/// Those of `future`.
+pub async fn fail_unless_ok<T, E>(
+    span: &Span,
+    error_type: &'static str,
+    future: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
+    struct FailOnDrop<'a>(&'a Span, Option<&'static str>);
+
+    impl Drop for FailOnDrop<'_> {
+        fn drop(&mut self) {
+            if let Some(error_type) = self.1 {
+                fail(self.0, error_type);
+            }
         }
     }
+
+    let mut guard = FailOnDrop(span, Some(error_type));
+    let result = future.instrument(span.clone()).await;
+    guard.1.take_if(|_| result.is_ok());
+    result
 }
 
 #[cfg(test)]
@@ -229,37 +238,26 @@ mod tests {
     use super::*;
     use futures_util::FutureExt;
 
-    fn traced(room: usize) -> (Span, mpsc::Receiver<Record>) {
-        let (queue, records) = mpsc::channel(room);
-        (Span::first(Trace::new(7, None, "t-1".into(), Some(queue)), None, None), records)
+    #[test]
+    fn no_span_is_created_outside_a_trace() {
+        let span = child_span!("a", "internal");
+        assert!(span.is_none() && outgoing_headers(&span).is_empty());
     }
 
     #[test]
-    fn outside_of_a_trace_a_span_is_nothing() {
-        let span = Span::begin("a", Role::Internal);
-        assert!(span.0.is_none() && span.headers().is_empty());
-        assert_eq!(size_of::<Span>(), size_of::<usize>());
-    }
-
-    #[actix_web::test]
-    async fn spans_are_bounded_and_nobody_waits_for_the_queue() {
-        for (room, expected) in [(1000, MAX_SPANS - 1), (10, 10)] {
-            let (first, records) = traced(room);
-            first.around(async { (0..500).for_each(|_| drop(Span::begin("a", Role::Internal))) }).await;
-            assert_eq!(records.len(), expected);
-        }
-    }
-
-    #[actix_web::test]
-    async fn a_span_whose_caller_gives_up_has_failed() {
-        let (first, mut records) = traced(10);
-        let work = async {
-            assert_eq!(Span::begin("a", Role::Client).outcome("no", async { Ok::<_, ()>(1) }).await, Ok(1));
-            let never = std::future::pending::<Result<(), ()>>();
-            assert!(Span::begin("b", Role::Client).outcome("no", never).now_or_never().is_none());
+    fn an_unsampled_trace_is_passed_on_without_spans() {
+        let parent = Parent { trace: 7, span: 8, is_sampled: false };
+        let origin = Origin::Continued { parent, state: Some("a=1, B=2".into()) };
+        let trace = RequestTrace::start(origin, "t-1".into(), "GET", "json");
+        assert!(trace.span().is_none() && Context::current().get::<TraceData>().is_none());
+        let request = async {
+            let span = http_client_span("GET");
+            assert!(span.is_none());
+            outgoing_headers(&span)
         };
-        first.around(work).await;
-        let errors = [(); 2].map(|()| records.try_recv().expect("a span").error);
-        assert_eq!(errors, [None, Some("no")]);
+        let headers = trace.scope(request).now_or_never().expect("ready");
+        let sent = Parent::parse(&headers[0].1).expect("a traceparent");
+        assert!(sent.trace == 7 && sent.span != 8 && !sent.is_sampled, "{sent}");
+        assert_eq!(headers[1..], [("x-forgerock-transactionid", "t-1".into()), (TRACESTATE, "a=1, B=2".into())]);
     }
 }

@@ -2,11 +2,11 @@
 //! resolved first, and the address that was checked is the one that is connected to.
 
 use super::network::Network;
-use reqwest::Url;
 use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
     str::FromStr,
 };
+use url::Url;
 
 /// Addresses that a client may connect to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,7 +14,9 @@ pub enum Reach {
     /// All.
     #[default]
     Anywhere,
-    /// None of this machine or of the local link, where machines have services for themselves.
+    /// No loopback or link-local address, where machines have services for themselves.
+    Routable,
+    /// Like `Routable`, and no other address of this machine either.
     Outside,
     /// Only addresses of the public internet: none of private networks either, and no metadata service of a cloud.
     Public,
@@ -68,9 +70,15 @@ impl Reach {
     pub fn allows(self, address: IpAddr) -> bool {
         match self {
             Self::Anywhere => true,
-            Self::Outside => !is_local(address),
+            Self::Routable | Self::Outside => !is_local(address),
             Self::Public => is_public(address),
         }
+    }
+
+    /// Whether the addresses of this machine's network interfaces may be connected to, if [`allows`](Self::allows)
+    /// accepts them.
+    pub fn allows_own_addresses(self) -> bool {
+        matches!(self, Self::Anywhere | Self::Routable)
     }
 }
 
@@ -182,6 +190,9 @@ mod tests {
             let parsed = address.parse().expect("an address");
             let reached = [Reach::Anywhere, Reach::Outside, Reach::Public].map(|reach| reach.allows(parsed));
             assert_eq!(reached, [true, outside, public], "{address}");
+            assert_eq!(Reach::Routable.allows(parsed), outside, "{address}");
         }
+        let all = [Reach::Anywhere, Reach::Routable, Reach::Outside, Reach::Public];
+        assert_eq!(all.map(Reach::allows_own_addresses), [true, true, false, false]);
     }
 }

@@ -24,7 +24,7 @@ impl FromStr for Origin {
         if !text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\') {
             return Err(WRONG);
         }
-        let url = reqwest::Url::parse(text).map_err(|_| WRONG)?;
+        let url = url::Url::parse(text).map_err(|_| WRONG)?;
         let authority = text.split_once("://").map(|(_, rest)| rest).ok_or(WRONG)?;
         let bare = url.username().is_empty() && url.password().is_none() && !authority.contains('@');
         if !matches!(url.scheme(), "http" | "https") || !url.has_host() || !bare {

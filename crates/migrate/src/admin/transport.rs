@@ -1,6 +1,6 @@
 //! Ways in which an administrator's requests reach the server.
 
-use super::http::{Answer, Http};
+use super::remote::{Remote, Response};
 use std::io;
 use tokio::sync::{mpsc, oneshot};
 
@@ -15,13 +15,13 @@ pub struct LocalRequest {
     /// Body; may be empty.
     pub body: Vec<u8>,
     /// Receiver of the response.
-    pub reply: oneshot::Sender<Answer>,
+    pub reply: oneshot::Sender<Response>,
 }
 
 /// Way to the server.
 pub enum Transport {
     /// A connection.
-    Remote(Http),
+    Remote(Box<Remote>),
     /// A channel to a worker of this process.
     Local(mpsc::Sender<LocalRequest>),
 }
@@ -42,16 +42,17 @@ impl Transport {
         target: &str,
         headers: &[(&str, &str)],
         body: Option<&[u8]>,
-    ) -> io::Result<Answer> {
+    ) -> io::Result<Response> {
+        let body = body.unwrap_or_default();
         let worker = match self {
-            Self::Remote(http) => return http.send(method, target, headers, body),
+            Self::Remote(remote) => return remote.send(method, target, headers, body),
             Self::Local(worker) => worker,
         };
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let headers = headers.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
-        let body = body.unwrap_or_default().to_vec();
+        let body = body.to_vec();
         // A request that cannot be sent is dropped with `reply`, which ends the wait.
         drop(worker.blocking_send(LocalRequest { method: method.into(), target: target.into(), headers, body, reply }));
-        answer.blocking_recv().map_err(|_| io::Error::other("the server is stopping"))
+        response.blocking_recv().map_err(|_| io::Error::other("the server is stopping"))
     }
 }

@@ -483,10 +483,8 @@ fn without(body: &mut Object, reply: &Reply, described: &Described) -> Option<Ve
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        admin::{Admin, http::tests::server},
-        transfer::tests::item,
-    };
+    use crate::{admin::Admin, transfer::tests::item};
+    use quorate_app::app::web_client::testing::scripted_server;
 
     #[test]
     fn what_is_not_known_is_taken_out_where_it_is() {
@@ -534,7 +532,7 @@ mod tests {
     #[test]
     fn a_write_without_an_answer_is_looked_for() {
         const POLICY: &str = "HTTP/1.1 200 OK\r\nContent-Length: 26\r\n\r\n{\"name\": \"p\", \"a\": [1, 2]}";
-        let (url, heard) = server(vec![
+        let (url, heard) = scripted_server(vec![
             vec![
                 "HTTP/1.1 200 OK\r\nContent-Length: 18\r\n\r\n{\"cookieName\":\"c\"}",
                 "HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n{\"tokenId\":\"t\"}",
@@ -546,7 +544,8 @@ mod tests {
                 POLICY,
                 "HTTP/1.1 204 No Content\r\n\r\n",
             ],
-        ]);
+        ])
+        .expect("a server");
         let password = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(password.path(), "x").expect("written");
         let admin = Admin {
@@ -567,6 +566,7 @@ mod tests {
         let heard: Vec<String> = heard
             .join()
             .expect("ends")
+            .expect("valid requests")
             .iter()
             .map(|line| line.split(' ').next().unwrap_or_default().to_owned())
             .collect();

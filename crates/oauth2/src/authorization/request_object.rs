@@ -28,8 +28,8 @@ use quorate_crypto::jose::{
     encryption::Encryption,
     validity::{SKEW, Validity},
 };
-use reqwest::Url;
 use serde_json::{Map, Value};
+use url::Url;
 
 /// Largest object that is fetched, bytes.
 const MAX_BYTES: usize = 64 << 10;

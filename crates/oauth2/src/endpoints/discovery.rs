@@ -26,9 +26,9 @@ use quorate_crypto::{
     },
     keys::Algorithm,
 };
-use reqwest::Url;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeSet, sync::Arc};
+use url::Url;
 
 /// Returns the scopes that metadata lists.
 pub fn scopes(provider: &Provider) -> BTreeSet<Arc<str>> {

@@ -185,7 +185,7 @@ impl OpenIdClient {
 
     /// Returns the host of the sector identifier URI, or the one that all redirection URIs have.
     fn sector_host(&self, redirect_uris: &[Box<str>]) -> Option<String> {
-        let host = |uri: &str| reqwest::Url::parse(uri).ok()?.host_str().map(str::to_owned);
+        let host = |uri: &str| url::Url::parse(uri).ok()?.host_str().map(str::to_owned);
         if let Some(sector) = &self.sector {
             return host(sector);
         }
@@ -197,7 +197,7 @@ impl OpenIdClient {
 
 /// Returns the origin of a web URL as browsers write it.
 pub fn origin_of(url: &str) -> Option<String> {
-    let url = reqwest::Url::parse(url).ok()?;
+    let url = url::Url::parse(url).ok()?;
     let origin = url.origin();
     origin.is_tuple().then(|| origin.ascii_serialization())
 }

@@ -27,7 +27,7 @@ use quorate_app::identity::caller::{self, Caller};
 use quorate_base::text::locales::Locales;
 use quorate_pages::{Frame, consent::Consent, csrf, i18n::Text, redirect_page::onward};
 use quorate_raft::{Kind, Span};
-use reqwest::Url;
+use url::Url;
 
 /// Time for which gathered claims count. Without an end, a client could keep them from ticket to ticket.
 const CLAIMS_TTL: Span = Span::from_secs(3600);

@@ -7,7 +7,11 @@
 //! | `/back`    | node 2 exchanges the code                                           |
 //! | `/refresh` | node 3 refreshes the access token                                   |
 
-use super::{Broken, nodes::random};
+use super::{
+    Broken,
+    client::{Body, Client, TIMEOUT},
+    nodes::random,
+};
 use actix_web::{
     App, HttpResponse, HttpServer,
     http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION},
@@ -21,7 +25,6 @@ use serde_json::Value;
 use std::{
     net::{Ipv4Addr, SocketAddr, TcpListener},
     sync::{Mutex, PoisonError},
-    time::Duration,
 };
 
 /// Scopes that the application asks for.
@@ -50,7 +53,7 @@ struct Visit {
 
 struct Running {
     shop: Shop,
-    http: reqwest::Client,
+    http: Client,
     visit: Mutex<Visit>,
 }
 
@@ -92,9 +95,7 @@ pub(super) fn listen() -> Result<(TcpListener, String), Broken> {
 
 /// Serves the application on a thread of its own until the process ends.
 pub(super) fn open(shop: Shop, listener: TcpListener) -> Result<(), Broken> {
-    let http = reqwest::Client::builder().no_proxy().timeout(Duration::from_secs(10)).build();
-    let http = http.map_err(|cause| Broken::Request { request: "an HTTP client".into(), cause })?;
-    let running = web::Data::new(Running { shop, http, visit: Mutex::default() });
+    let running = web::Data::new(Running { shop, http: Client::new(), visit: Mutex::default() });
     let routes = move |config: &mut web::ServiceConfig| {
         config
             .route("/", web::get().to(home))
@@ -119,14 +120,15 @@ impl Running {
     }
 
     /// Posts a form of the client to an endpoint of node `n`.
-    async fn post(&self, n: usize, endpoint: &str, fields: &[(&str, &str)]) -> Result<Value, String> {
+    async fn post(&self, n: usize, endpoint: &str, fields: &[(&'static str, &str)]) -> Result<Value, String> {
         let Shop { nodes, oauth2, client, secret, .. } = &self.shop;
         let node = nodes.get(n).ok_or("no such node")?;
         let mut fields = fields.to_vec();
         fields.extend([("client_id", *client), ("client_secret", secret)]);
-        let answer = self.http.post(format!("http://{node}{oauth2}/{endpoint}")).form(&fields).send().await;
-        let answer = answer.map_err(|error| error.without_url().to_string())?;
-        answer.json().await.map_err(|error| error.without_url().to_string())
+        let form = Body::Form(fields.into_iter().map(|(name, value)| (name, value.to_owned())).collect());
+        let url = format!("http://{node}{oauth2}/{endpoint}");
+        let response = self.http.send(hyper::Method::POST, &url, &[], &form, TIMEOUT).await;
+        serde_json::from_slice(response.map_err(|error| error.to_string())?.body()).map_err(|error| error.to_string())
     }
 
     /// Takes over new tokens, and returns the way back to the first page.

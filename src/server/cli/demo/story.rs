@@ -7,7 +7,7 @@ mod delegation;
 use std::time::{Duration, Instant};
 
 use base64::{Engine, engine::general_purpose::STANDARD};
-use reqwest::Method;
+use hyper::Method;
 use serde_json::{Value, json};
 
 use super::nodes::{Nodes, random};

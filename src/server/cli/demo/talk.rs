@@ -5,11 +5,12 @@
 use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
 
-use reqwest::Method;
-use reqwest::header::{CONTENT_TYPE, LOCATION};
+use hyper::Method;
+use hyper::header::{CONTENT_TYPE, LOCATION};
 use serde_json::Value;
 
 use super::Broken;
+use super::client::{Body, Client, TIMEOUT};
 
 /// Prints a line. If standard output is closed (`quorate demo | head`), the demo continues without output.
 macro_rules! line {
@@ -18,8 +19,8 @@ macro_rules! line {
     }};
 }
 
-/// Timeout of a request.
-const TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout of a request for polling.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Pause between two attempts of a patient call.
 const TRY_AGAIN: Duration = Duration::from_millis(10);
 /// Maximum length of the line shown for a brief response, in characters.
@@ -35,13 +36,6 @@ pub(super) struct Call {
     keep: Option<(Kept, &'static str)>,
     brief: bool,
     patience: Duration,
-}
-
-#[derive(Clone)]
-enum Body {
-    None,
-    Form(Vec<(&'static str, String)>),
-    Json(Value),
 }
 
 /// Part of a response to store as a secret.
@@ -116,7 +110,7 @@ impl Answer {
         let found = match part {
             Kept::Member(name) => self.text(name).map(str::to_owned),
             Kept::Query(name) => {
-                let url = reqwest::Url::parse(self.location.as_deref()?).ok()?;
+                let url = url::Url::parse(self.location.as_deref()?).ok()?;
                 url.query_pairs().find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
             }
         };
@@ -126,7 +120,7 @@ impl Answer {
 
 /// Output, HTTP client and results of the checks.
 pub(super) struct Talk {
-    client: reqwest::Client,
+    client: Client,
     colour: bool,
     verbose: bool,
     secrets: Vec<(&'static str, String)>,
@@ -137,16 +131,9 @@ pub(super) struct Talk {
 }
 
 impl Talk {
-    pub(super) fn new(verbose: bool) -> Result<Self, Broken> {
-        let client = reqwest::Client::builder()
-            .no_proxy()
-            .redirect(reqwest::redirect::Policy::none())
-            .connect_timeout(Duration::from_secs(1))
-            .timeout(TIMEOUT)
-            .build()
-            .map_err(|cause| Broken::Request { request: "HTTP client".into(), cause })?;
+    pub(super) fn new(verbose: bool) -> Self {
         let colour = std::io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none();
-        Ok(Self { client, colour, verbose, secrets: Vec::new(), held: 0, failed: 0, step_failed: false })
+        Self { client: Client::new(), colour, verbose, secrets: Vec::new(), held: 0, failed: 0, step_failed: false }
     }
 
     /// From now on, shows `value` as `$name`.
@@ -189,7 +176,7 @@ impl Talk {
 
     /// Sends a request without printing it.
     pub(super) async fn quietly(&self, call: Call) -> Result<Answer, Broken> {
-        self.once(&call).await
+        self.once(&call, TIMEOUT).await
     }
 
     /// Returns the response and the number of failed attempts before it.
@@ -197,7 +184,7 @@ impl Talk {
         let began = Instant::now();
         let mut in_vain = 0;
         loop {
-            let outcome = self.once(call).await;
+            let outcome = self.once(call, TIMEOUT).await;
             let again = match &outcome {
                 Ok(answer) => answer.status == 503,
                 Err(_) => true,
@@ -210,34 +197,18 @@ impl Talk {
         }
     }
 
-    async fn once(&self, call: &Call) -> Result<Answer, Broken> {
-        let began = Instant::now();
-        let mut request = self.client.request(call.method.clone(), &call.url);
-        for (name, value) in &call.headers {
-            request = request.header(*name, value);
-        }
-        request = match &call.body {
-            Body::None => request,
-            Body::Form(fields) => request.form(fields),
-            Body::Json(json) => request.json(json),
-        };
-        self.receive(request, began, &call.url).await
-    }
-
     /// Sends a GET request without printing it, for polling.
     pub(super) async fn probe(&self, url: &str) -> Result<Answer, Broken> {
-        let request = self.client.get(url).timeout(Duration::from_secs(1));
-        self.receive(request, Instant::now(), url).await
+        self.once(&Call::new(Method::GET, url.to_owned()), PROBE_TIMEOUT).await
     }
 
-    async fn receive(&self, request: reqwest::RequestBuilder, began: Instant, url: &str) -> Result<Answer, Broken> {
-        let broken = |cause: reqwest::Error| Broken::Request { request: url.to_owned(), cause: cause.without_url() };
-        let response = request.send().await.map_err(broken)?;
-        let status = response.status().as_u16();
+    async fn once(&self, call: &Call, timeout: Duration) -> Result<Answer, Broken> {
+        let began = Instant::now();
+        let response = self.client.send(call.method.clone(), &call.url, &call.headers, &call.body, timeout).await;
+        let response = response.map_err(|cause| Broken::Request { request: call.url.clone(), cause })?;
         let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok()).map(str::to_owned);
-        let text = response.text().await.map_err(broken)?;
-        let body = serde_json::from_str(&text).unwrap_or_default();
-        Ok(Answer { status, body, location, took: began.elapsed() })
+        let body = serde_json::from_slice(response.body()).unwrap_or_default();
+        Ok(Answer { status: response.status().as_u16(), body, location, took: began.elapsed() })
     }
 
     /// Formats a request as a curl command, with line continuations as in AM's documentation.
@@ -401,7 +372,7 @@ mod tests {
     use super::*;
 
     fn talk() -> Talk {
-        let mut talk = Talk::new(true).unwrap();
+        let mut talk = Talk::new(true);
         talk.hide("SECRET", "s3cr3t");
         talk.hide("LONG", "s3cr3t-and-more");
         talk

@@ -6,10 +6,7 @@
 use super::{Directory, DirectorySettings, Failure, Job, Login, Security, Server, ServerFailure, wire};
 use ldap3::Ldap;
 use metrics::counter;
-use quorate_base::telemetry::{
-    DIRECTORY_REQUESTS, label,
-    trace::{Role, Span},
-};
+use quorate_base::telemetry::{DIRECTORY_REQUESTS, label, trace};
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -114,7 +111,7 @@ impl Pool {
     ) -> Result<J::Answer, Failure> {
         let (pool, directory) = (self.clone(), directory.clone());
         let end = Instant::now() + self.settings.total_time;
-        let mut span = Span::begin("directory", Role::Client);
+        let span = trace::child_span!("directory", "client");
         // A task of its own: the client panics at some messages that are no LDAP, and must not take a request with it.
         let asked = self.runtime.spawn(async move {
             let asked = timeout_at(end, pool.ask_in_order(&directory, &job));
@@ -125,7 +122,7 @@ impl Pool {
             Err(Failure::Away)
         });
         if answer.is_err() {
-            span.fail("no_answer");
+            trace::fail(&span, "no_answer");
         }
         counter!(DIRECTORY_REQUESTS, label::OUTCOME => if answer.is_ok() { "answered" } else { "failed" }).increment(1);
         answer

@@ -17,9 +17,9 @@ use actix_service::{Service, boxed::RcService};
 use actix_web::HttpMessage;
 use futures_util::future::LocalBoxFuture;
 use quorate_base::telemetry::trace;
-use reqwest::Url;
 use std::{future::poll_fn, net::SocketAddr};
 use tokio::{sync::OnceCell, task::JoinSet};
+use url::Url;
 
 /// Headers by which proxies name the client.
 const CLIENT_HEADERS: [&str; 4] = ["forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto"];
@@ -64,7 +64,7 @@ impl Home {
         let application = self.application(url.scheme() == "https").await?.clone();
         // A task of its own, so that nested requests do not add up on the stack. It ends with this future.
         let mut task = JoinSet::new();
-        task.spawn_local(trace::carried(async move {
+        task.spawn_local(trace::in_current_trace(async move {
             let answer = match poll_fn(|context| application.poll_ready(context)).await {
                 Ok(()) => application.call(message).await,
                 Err(answer) => Err(answer),

@@ -12,12 +12,12 @@ use super::{Failure, MAX_RESPONSE, Origin, Request, Response, text};
 use crate::app::web_client::{NoResponse, WebClient};
 use hyper::body::Bytes;
 use quorate_base::text::reach::{AllowedHost, Reach, name};
-use reqwest::Url;
 use rustls::RootCertStore;
 use std::{
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
+use url::Url;
 
 /// Minimum time between two warnings about failed requests.
 const WARN_EVERY: Duration = Duration::from_secs(60);
@@ -104,7 +104,7 @@ impl From<NoResponse> for Failure {
     fn from(error: NoResponse) -> Self {
         match error {
             NoResponse::TooLarge => Self::TooLarge,
-            NoResponse::Broken(cause) => Self::Broken(cause),
+            NoResponse::Stale(cause) | NoResponse::Broken(cause) => Self::Broken(cause),
         }
     }
 }

@@ -1,6 +1,8 @@
-//! The header `traceparent` of W3C Trace Context.
+//! The `traceparent` header of W3C Trace Context. The SDK's propagator is not used: it accepts IDs and flags of the wrong
+//! length, and rewrites or drops `tracestate`.
 
 use crate::text::hex::has_digits;
+use opentelemetry::trace::{SpanContext, TraceFlags, TraceState};
 use std::fmt;
 
 /// Header that names the caller's span.
@@ -11,9 +13,9 @@ pub const TRACESTATE: &str = "tracestate";
 /// Span of a caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Parent {
-    /// Id of the trace.
+    /// ID of the trace.
     pub trace: u128,
-    /// Id of the span.
+    /// ID of the span.
     pub span: u64,
     /// Whether the caller records the trace.
     pub is_sampled: bool,
@@ -29,6 +31,20 @@ impl Parent {
         let is_valid = version != 0xff && trace != 0 && span != 0 && (version != 0 || fields.next().is_none());
         is_valid.then_some(Self { trace, span: u64::try_from(span).ok()?, is_sampled: flags & 1 == 1 })
     }
+
+    /// Returns `None` for the context of a disabled span.
+    pub(super) fn of(context: &SpanContext) -> Option<Self> {
+        context.is_valid().then(|| Self {
+            trace: u128::from_be_bytes(context.trace_id().to_bytes()),
+            span: u64::from_be_bytes(context.span_id().to_bytes()),
+            is_sampled: context.is_sampled(),
+        })
+    }
+
+    pub(super) fn span_context(self, state: TraceState) -> SpanContext {
+        let flags = TraceFlags::default().with_sampled(self.is_sampled);
+        SpanContext::new(self.trace.into(), self.span.into(), flags, true, state)
+    }
 }
 
 impl fmt::Display for Parent {
@@ -42,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_whole_header_is_read() {
+    fn only_a_well_formed_header_is_parsed() {
         let (trace, span) = ("0000000000000000000000000000a001", "00000000000000b2");
         let parent = |is_sampled| Some(Parent { trace: 0xa001, span: 0xb2, is_sampled });
         for (text, expected) in [

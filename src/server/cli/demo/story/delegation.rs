@@ -1,6 +1,6 @@
 //! Alice lets Bob act for her: a policy says so, and a service exchanges their tokens (RFC 8693).
 
-use reqwest::Method;
+use hyper::Method;
 use serde_json::{Value, json};
 
 use super::super::Broken;
