@@ -2,6 +2,7 @@
 
 use actix_web::http::header::HeaderMap;
 use base64::{Engine, engine::general_purpose::STANDARD};
+use quorate_base::text::hex;
 use zeroize::Zeroizing;
 
 /// Default name of the header for the user name.
@@ -80,11 +81,7 @@ fn quoted(body: &str) -> Option<Vec<u8>> {
     while let Some(byte) = bytes.next() {
         out.push(match byte {
             b'_' => b' ',
-            b'=' => {
-                let digit = |byte: u8| char::from(byte).to_digit(16);
-                let (high, low) = (digit(bytes.next()?)?, digit(bytes.next()?)?);
-                u8::try_from(high << 4 | low).ok()?
-            }
+            b'=' => hex::decode_byte([bytes.next()?, bytes.next()?])?,
             plain => plain,
         });
     }

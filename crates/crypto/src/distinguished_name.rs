@@ -7,7 +7,7 @@
 //! | RFC 2253 §4      | quoted values, semicolons, and spaces around separators are read too | [`DistinguishedName::parse`] |
 //! | RFC 4517 §4.2.11 | case does not count, nor the number of spaces                        | `prepared`                   |
 
-use quorate_base::text::spelling;
+use quorate_base::text::{hex, spelling};
 use std::collections::BTreeSet;
 use x509_parser::{
     asn1_rs::{Any, Tag},
@@ -124,7 +124,7 @@ impl<'t> Value<'t> {
                 '\\' => {
                     let (at, escaped) = chars.next()?;
                     if escaped.is_ascii_hexdigit() {
-                        bytes.push(u8::from_str_radix(from.get(at..at + 2)?, 16).ok()?);
+                        bytes.extend(hex::decode(from.get(at..at + 2)?)?);
                         chars.next();
                     } else {
                         bytes.extend(escaped.encode_utf8(&mut [0; 4]).as_bytes());
@@ -148,9 +148,8 @@ impl<'t> Value<'t> {
 }
 
 /// Returns a value that is written as its encoding, in hexadecimal.
-fn encoded(hex: &str) -> Option<String> {
-    let digits = hex.as_bytes().chunks(2).map(|pair| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok());
-    let der: Vec<u8> = digits.collect::<Option<_>>().filter(|_| hex.len().is_multiple_of(2))?;
+fn encoded(digits: &str) -> Option<String> {
+    let der = hex::decode(digits)?;
     let (rest, value) = Any::from_der(&der).ok()?;
     text(&value).filter(|_| rest.is_empty())
 }

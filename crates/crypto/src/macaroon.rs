@@ -102,7 +102,7 @@ impl Macaroon {
 
     /// Adds a caveat of another macaroon.
     pub fn add(&mut self, VerifiedCaveat { identifier, location, discharge_key }: VerifiedCaveat) {
-        let verification_id = discharge_key.map(|key| secretbox::seal(&self.signature, key));
+        let verification_id = discharge_key.map(|key| secretbox::encrypt(&self.signature, key));
         let caveat = Caveat { identifier, location, verification_id };
         self.signature = caveat.sign(&self.signature);
         self.caveats.push(caveat);
@@ -115,7 +115,7 @@ impl Macaroon {
         for caveat in &self.caveats {
             let Caveat { identifier, location, verification_id } = caveat.clone();
             let discharge_key = match verification_id {
-                Some(id) => Some(secretbox::open(&signature, &id)?),
+                Some(id) => Some(secretbox::decrypt(&signature, &id)?),
                 None => None,
             };
             signature = caveat.sign(&signature);

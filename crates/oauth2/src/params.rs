@@ -11,6 +11,7 @@
 //! Parsing takes one pass, and copies only values that need decoding.
 
 use crate::error::{Code, Error, Result};
+use quorate_base::text::percent;
 use std::borrow::Cow;
 
 /// Longest parameter, bytes, before decoding.
@@ -96,20 +97,8 @@ pub fn decode(text: &[u8]) -> Option<Cow<'_, str>> {
     if !text.iter().any(|byte| matches!(byte, b'+' | b'%')) {
         return std::str::from_utf8(text).ok().map(Cow::Borrowed);
     }
-    let mut decoded = Vec::with_capacity(text.len());
-    let mut bytes = text.iter();
-    while let Some(&byte) = bytes.next() {
-        decoded.push(match byte {
-            b'+' => b' ',
-            b'%' => hex(*bytes.next()?)? << 4 | hex(*bytes.next()?)?,
-            byte => byte,
-        });
-    }
-    String::from_utf8(decoded).ok().map(Cow::Owned)
-}
-
-fn hex(digit: u8) -> Option<u8> {
-    char::from(digit).to_digit(16).and_then(|digit| u8::try_from(digit).ok())
+    let with_spaces: Vec<u8> = text.iter().map(|&byte| if byte == b'+' { b' ' } else { byte }).collect();
+    percent::decode(with_spaces).map(Cow::Owned)
 }
 
 #[cfg(test)]

@@ -14,9 +14,9 @@ use actix_web::{
     },
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_base::text::percent;
 use quorate_crypto::secrets;
 use serde::Serialize;
-use std::fmt::Write;
 
 /// Media type of JSON responses.
 const JSON: HeaderValue = HeaderValue::from_static("application/json;charset=UTF-8");
@@ -70,24 +70,12 @@ pub fn redirect(status: StatusCode, location: &str) -> HttpResponse {
     builder.finish()
 }
 
-/// Appends `value`, percent-encoded except for unreserved characters.
-pub fn percent(out: &mut String, value: &str) {
-    for byte in value.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            // Writing to a string cannot fail.
-            let _ = write!(out, "%{byte:02X}");
-        }
-    }
-}
-
 /// Appends `separator` and `name=value`.
 pub fn push_query(out: &mut String, separator: char, name: &str, value: &str) {
     out.push(separator);
-    percent(out, name);
+    percent::encode_into(out, name);
     out.push('=');
-    percent(out, value);
+    percent::encode_into(out, value);
 }
 
 /// Returns `address` with further parameters in its query.

@@ -16,6 +16,7 @@ use base64::{
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
 use quorate_app::{app::AppState, state::layers::Layers};
+use quorate_base::text::hex;
 use quorate_crypto::secrets;
 use quorate_raft::RealmPath;
 use serde_json::Value;
@@ -63,10 +64,7 @@ pub struct Colour([u8; 3]);
 impl Colour {
     /// Parses `#rrggbb`.
     fn parse(text: &str) -> Option<Self> {
-        let digits = text.strip_prefix('#').filter(|digits| digits.len() == 6 && digits.is_ascii())?;
-        let part = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
-        let is_hex = digits.bytes().all(|digit| digit.is_ascii_hexdigit());
-        Some(Self([part(0)?, part(2)?, part(4)?])).filter(|_| is_hex)
+        hex::decode(text.strip_prefix('#')?)?.try_into().ok().map(Self)
     }
 
     /// Returns the relative luminance (WCAG 2.2).

@@ -1,5 +1,6 @@
 //! IP networks as written in settings, and addresses as written by proxies and gateways.
 
+use ipnet::{IpNet, ipv4_mask_to_prefix};
 use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     str::FromStr,
@@ -7,38 +8,26 @@ use std::{
 
 /// Network in CIDR notation; a single address is a network with a full-length prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Network {
-    address: IpAddr,
-    prefix: u8,
-}
+pub struct Network(IpNet);
 
 impl Network {
-    /// Creates a network.
+    /// Creates a network, for constants.
+    ///
+    /// # Panics
+    /// If the prefix is longer than the address.
     pub const fn new(address: IpAddr, prefix: u8) -> Self {
-        Self { address, prefix }
+        Self(IpNet::new_assert(address, prefix))
     }
 
     /// Whether the network contains all addresses of its family.
     pub fn is_everything(&self) -> bool {
-        self.prefix == 0
+        self.0.prefix_len() == 0
     }
 
     /// Whether the network contains `address`. IPv4 addresses in IPv6 notation count as IPv4.
     pub fn contains(&self, address: IpAddr) -> bool {
-        match (self.address, address.to_canonical()) {
-            (IpAddr::V4(network), IpAddr::V4(address)) => {
-                same_prefix(u128::from(network.to_bits()) << 96, u128::from(address.to_bits()) << 96, self.prefix)
-            }
-            (IpAddr::V6(network), IpAddr::V6(address)) => {
-                same_prefix(network.to_bits(), address.to_bits(), self.prefix)
-            }
-            _ => false,
-        }
+        self.0.contains(&address.to_canonical())
     }
-}
-
-fn same_prefix(a: u128, b: u128, bits: u8) -> bool {
-    bits == 0 || (a ^ b) >> (128 - u32::from(bits)) == 0
 }
 
 impl FromStr for Network {
@@ -65,21 +54,17 @@ impl FromStr for Network {
                 }
             },
         };
-        match (address, address.to_canonical()) {
-            // IPv4 in IPv6 notation: converted, because client addresses are compared as IPv4.
-            (IpAddr::V6(_), IpAddr::V4(address)) => match prefix.checked_sub(96) {
-                Some(prefix) => Ok(Self { address: address.into(), prefix }),
-                None => Err(wrong(": write this network as IPv4")),
-            },
-            (address, _) => Ok(Self { address, prefix }),
-        }
+        // IPv4 in IPv6 notation is converted, because client addresses are compared as IPv4.
+        let canonical = address.to_canonical();
+        let prefix = if canonical == address { Some(prefix) } else { prefix.checked_sub(96) };
+        let network = prefix.and_then(|prefix| IpNet::new(canonical, prefix).ok());
+        network.map(Self).ok_or_else(|| wrong(": write this network as IPv4"))
     }
 }
 
-/// Returns the prefix length of a netmask.
+/// Returns the prefix length of a netmask. `0.0.0.0` is rejected, because as a wildcard mask it means one address.
 fn of_netmask(mask: Ipv4Addr) -> Option<u8> {
-    let ones = mask.to_bits().leading_ones();
-    (ones + mask.to_bits().trailing_zeros() == 32 && ones > 0).then(|| u8::try_from(ones).ok()).flatten()
+    ipv4_mask_to_prefix(mask).ok().filter(|prefix| *prefix > 0)
 }
 
 /// Returns the reason why a text is not an address, if it can be determined.

@@ -1,46 +1,44 @@
 //! Percent-encoding of path segments (RFC 3986 §2.1). `+` stays a plus, because paths are not forms.
 
+use super::hex;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode, utf8_percent_encode};
+
+/// Everything except the unreserved characters of RFC 3986 §2.3.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
 /// Decodes `element`; `None` for an invalid escape or invalid UTF-8.
-pub fn decode(element: &str) -> Option<String> {
-    let mut bytes = element.bytes();
-    let mut decoded = Vec::with_capacity(element.len());
-    while let Some(byte) = bytes.next() {
-        let byte = if byte == b'%' { hex(bytes.next()?)? << 4 | hex(bytes.next()?)? } else { byte };
-        decoded.push(byte);
-    }
-    String::from_utf8(decoded).ok()
+pub fn decode(element: impl AsRef<[u8]>) -> Option<String> {
+    let element = element.as_ref();
+    // The library would keep an invalid escape as it is.
+    let mut escapes = element.split(|byte| *byte == b'%').skip(1);
+    let is_valid = escapes.all(|rest| rest.get(..2).is_some_and(|digits| digits.iter().all(u8::is_ascii_hexdigit)));
+    is_valid.then(|| String::from_utf8(percent_decode(element).collect()).ok())?
 }
 
-/// Decodes `text` until no escape is left, however often it was encoded. Invalid escapes stay as they are.
+/// Decodes `text` until no escape is left, however often it was encoded. Invalid escapes stay as they are. This takes
+/// one pass; calling the library repeatedly would take quadratic time.
 pub fn decode_all(text: &str) -> Vec<u8> {
     let mut decoded = Vec::with_capacity(text.len());
     for byte in text.bytes() {
         decoded.push(byte);
         while let [.., b'%', high, low] = decoded[..]
-            && let (Some(high), Some(low)) = (hex(high), hex(low))
+            && let Some(byte) = hex::decode_byte([high, low])
         {
             decoded.truncate(decoded.len() - 3);
-            decoded.push(high << 4 | low);
+            decoded.push(byte);
         }
     }
     decoded
 }
 
-fn hex(digit: u8) -> Option<u8> {
-    char::from(digit).to_digit(16).and_then(|digit| u8::try_from(digit).ok())
-}
-
 /// Encodes `element`, escaping everything except RFC 3986's unreserved characters.
 pub fn encode(element: &str) -> String {
-    let mut encoded = String::with_capacity(element.len());
-    for byte in element.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(char::from(byte));
-        } else {
-            encoded.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    encoded
+    utf8_percent_encode(element, ESCAPED).collect()
+}
+
+/// Like [`encode`], appending to `out`.
+pub fn encode_into(out: &mut String, element: &str) {
+    out.extend(utf8_percent_encode(element, ESCAPED));
 }
 
 #[cfg(test)]
@@ -66,7 +64,7 @@ mod tests {
         fn what_is_encoded_decodes_to_itself(text in ".*") {
             let encoded = encode(&text);
             prop_assert!(encoded.is_ascii() && !encoded.contains('/'));
-            prop_assert_eq!(decode(&encoded), Some(text));
+            prop_assert_eq!(decode(encoded), Some(text));
         }
     }
 }

@@ -1,36 +1,19 @@
 //! NaCl's `crypto_secretbox` (XSalsa20 and Poly1305) for the key in a third-party caveat: nonce ‖ tag ‖ ciphertext.
 
-use super::Key;
-use crate::secrets;
-use poly1305::{Poly1305, universal_hash::KeyInit};
+use crypto_secretbox::{AeadInPlace, KeyInit, XSalsa20Poly1305};
 use quorate_base::host;
-use salsa20::{
-    XSalsa20,
-    cipher::{KeyIvInit, StreamCipher},
-};
 
-/// Returns the cipher, and the authenticator whose key is the beginning of the key stream.
-fn start(key: &Key, nonce: &[u8; 24]) -> (XSalsa20, Poly1305) {
-    let mut cipher = XSalsa20::new(key.into(), nonce.into());
-    let mut one_time_key = Key::default();
-    cipher.apply_keystream(&mut one_time_key);
-    (cipher, Poly1305::new(&one_time_key.into()))
+pub(super) fn encrypt(key: &[u8; 32], mut message: [u8; 32]) -> Vec<u8> {
+    let nonce = host::random::<24>();
+    // Only associated data causes an error. The result would be empty, so the macaroon would not verify.
+    let tag = XSalsa20Poly1305::new(key.into()).encrypt_in_place_detached(&nonce.into(), &[], &mut message);
+    tag.map(|tag| [&nonce[..], &tag[..], &message[..]].concat()).unwrap_or_default()
 }
 
-pub(super) fn seal(key: &Key, mut message: Key) -> Vec<u8> {
-    let nonce = host::random();
-    let (mut cipher, authenticator) = start(key, &nonce);
-    cipher.apply_keystream(&mut message);
-    [&nonce[..], &authenticator.compute_unpadded(&message)[..], &message[..]].concat()
-}
-
-pub(super) fn open(key: &Key, sealed: &[u8]) -> Option<Key> {
-    let (nonce, rest) = sealed.split_first_chunk()?;
+pub(super) fn decrypt(key: &[u8; 32], encrypted: &[u8]) -> Option<[u8; 32]> {
+    let (nonce, rest) = encrypted.split_first_chunk::<24>()?;
     let (tag, message) = rest.split_first_chunk::<16>()?;
-    let mut message = Key::try_from(message).ok()?;
-    let (mut cipher, authenticator) = start(key, nonce);
-    secrets::equal(&authenticator.compute_unpadded(&message), tag).then(|| {
-        cipher.apply_keystream(&mut message);
-        message
-    })
+    let mut message = <[u8; 32]>::try_from(message).ok()?;
+    XSalsa20Poly1305::new(key.into()).decrypt_in_place_detached(nonce.into(), &[], &mut message, tag.into()).ok()?;
+    Some(message)
 }

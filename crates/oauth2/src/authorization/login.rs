@@ -22,6 +22,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, cookie::Cookie, http::StatusCode};
 use quorate_app::{app::AppState, identity::sessions::cookies};
+use quorate_base::text::percent;
 use quorate_crypto::keys::{self, Algorithm};
 use quorate_raft::{Session, Stamp};
 use serde::{Deserialize, Serialize};
@@ -164,7 +165,7 @@ const MAX_HINT_BYTES: usize = 255;
 fn remember_hint(request: &Request<'_>, response: &mut HttpResponse) {
     let Some(hint) = request.params.get("login_hint").filter(|hint| hint.len() <= MAX_HINT_BYTES) else { return };
     let mut value = String::new();
-    response::percent(&mut value, hint);
+    percent::encode_into(&mut value, hint);
     // The value consists of characters that are legal in a cookie.
     let _ = response.add_cookie(&cookie(request, value));
 }

@@ -3,7 +3,7 @@
 //! AM uses FreeMarker. This is the part of it that such a URL needs: `${name}`, `${name!}` and
 //! `<#if name??>…<#else>…</#if>`. Everything else is an error, so that no login leads to half a URL.
 
-use crate::response::percent;
+use quorate_base::text::percent;
 
 /// Longest URL, bytes: a size that browsers and proxies accept.
 const MAX_BYTES: usize = 16 << 10;
@@ -83,7 +83,7 @@ fn encode(url: &mut String, value: &str) {
         if at > 0 {
             url.push('/');
         }
-        percent(url, segment);
+        percent::encode_into(url, segment);
     }
 }
 

@@ -19,6 +19,7 @@ use actix_web::{
     http::{StatusCode, header},
 };
 use quorate_app::state::principal::is_name;
+use quorate_base::text::percent;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
@@ -99,7 +100,7 @@ fn identified(request: &Request<'_>, id: &str, mut members: Value) -> Value {
     let mut page = format!("{}/XUI/?realm=", request.base_url().deployment());
     for level in request.realm.as_str().split('/').skip(1) {
         page.push('/');
-        response::percent(&mut page, level);
+        percent::encode_into(&mut page, level);
     }
     members["_id"] = id.into();
     members["user_access_policy_uri"] = format!("{page}#uma/share/{id}").into();
