@@ -4,13 +4,13 @@
 //! Parsed keys are cached, because parsing a private key for every token would be too slow. See [`mod@ring`] for the
 //! use and rotation of keys.
 
+pub mod aead;
 pub mod algorithm;
 mod derived;
+pub mod encrypted_jwt;
 pub mod issuer;
-pub mod jwe;
 pub mod ring;
 pub mod rotation;
-pub mod sealing;
 
 pub use algorithm::Algorithm;
 pub use issuer::{IssuerPolicy, SignError};

@@ -2,6 +2,7 @@
 
 pub mod authorities;
 pub mod distinguished_name;
+pub mod encrypted_attribute;
 pub mod jose;
 pub mod keys;
 pub mod macaroon;
@@ -9,7 +10,6 @@ pub mod password_schemes;
 pub mod passwords;
 pub mod refresh;
 pub mod revocation;
-pub mod sealed;
 pub mod secrets;
 pub mod ssh;
 pub mod thumbprint;

@@ -279,7 +279,7 @@ async fn compressed_tokens_are_shorter_and_work_as_all_others() {
     let encrypted = json!({ "overrideOAuth2ClientConfig": { "tokenEncryptionEnabled": true } });
     world.client("/alpha", "e", merged(stateless(), &encrypted)).await;
     let (ring, jwe) = (world.app.ring().expect("keys"), world.token("e", "read").await);
-    let inside = quorate_crypto::keys::jwe::decrypt(&ring, "client-based tokens", &jwe).expect("opens");
+    let inside = quorate_crypto::keys::encrypted_jwt::decrypt(&ring, "client-based tokens", &jwe).expect("opens");
     assert_eq!(jose_header(&inside)["zip"], Value::Null, "the length would tell of the content");
     configure(json!({ "tokenCompressionEnabled": true, "accessTokenProfile": "rfc9068" })).await;
     assert_eq!(jose_header(&world.token("c", "read").await)["zip"], Value::Null, "libraries have to read it");

@@ -3,8 +3,8 @@
 
 use crate::{audit::change::changed, state::views::Object};
 use quorate_crypto::{
+    encrypted_attribute::{Place, SUFFIX},
     keys::KeyRing,
-    sealed::{Place, SUFFIX},
     secrets::sha256,
 };
 use quorate_raft::DocumentKey;

@@ -20,7 +20,7 @@ use quorate_app::{
         principal::is_name,
     },
 };
-use quorate_crypto::sealed::reveal;
+use quorate_crypto::encrypted_attribute::reveal;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Map, Value};
 use std::sync::Arc;

@@ -22,7 +22,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::app::AppState;
 use quorate_base::host;
 use quorate_crypto::{
-    keys::{self, KeyError, jwe::HEADER_WITHOUT_KID},
+    keys::{self, KeyError, encrypted_jwt::HEADER_WITHOUT_KID},
     secrets::{HandleKind, hash},
 };
 use quorate_raft::{RealmPath, Stamp};

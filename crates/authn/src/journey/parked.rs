@@ -9,7 +9,7 @@ use super::{
 };
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
 use quorate_app::app::AppState;
-use quorate_crypto::keys::sealing::{open, seal};
+use quorate_crypto::keys::aead::{open, seal};
 use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 

@@ -16,7 +16,7 @@ use quorate_app::{
     scripts::contexts::EMPTY,
     state::layers::{Layers, realm_key},
 };
-use quorate_crypto::sealed::reveal;
+use quorate_crypto::encrypted_attribute::reveal;
 use quorate_raft::RealmPath;
 use serde_json::Value;
 

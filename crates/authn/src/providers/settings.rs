@@ -3,7 +3,7 @@
 use super::{NoProfile, Request};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers};
-use quorate_crypto::{sealed::reveal, secrets};
+use quorate_crypto::{encrypted_attribute::reveal, secrets};
 use quorate_raft::{DocumentKey, RealmPath};
 use regex::Regex;
 use serde_json::{Map, Value};

@@ -10,7 +10,7 @@ use crate::{
 };
 use quorate_app::app::AppState;
 use quorate_crypto::{
-    keys::{KeyError, Ring, sealing},
+    keys::{KeyError, Ring, aead},
     secrets::{grant_text, parse_grant},
 };
 use quorate_raft::{GrantId, OwnerId, RealmPath, Seq, Span, Stamp, grant_sets::Authorization};
@@ -54,7 +54,7 @@ impl IdTokenGrant {
 
     /// Reads the output of [`seal`].
     pub fn open(ring: &Ring, text: &str) -> Option<Self> {
-        serde_json::from_slice(&sealing::open(ring, LABEL, text)?).ok()
+        serde_json::from_slice(&aead::open(ring, LABEL, text)?).ok()
     }
 }
 
@@ -97,5 +97,5 @@ pub fn seal(ring: &Ring, authorization: &Authorization, details: &Details) -> Re
         session: details.ends_with,
         origins: details.exchanged.as_ref().map(|exchanged| exchanged.origins.clone()).unwrap_or_default(),
     };
-    sealing::seal(ring, LABEL, &serde_json::to_vec(&behind).unwrap_or_default())
+    aead::seal(ring, LABEL, &serde_json::to_vec(&behind).unwrap_or_default())
 }

@@ -8,7 +8,7 @@ use crate::{
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
 use quorate_crypto::{
-    keys::{KeyError, Ring, sealing},
+    keys::{KeyError, Ring, aead},
     secrets::{grant_fence, grant_text, parse_grant},
 };
 use quorate_raft::{ClientId, GrantId, OwnerId, RealmPath, Seq, TokenHash};
@@ -114,12 +114,12 @@ pub fn seal(ring: &Ring, origins: &[Origin]) -> Result<Option<String>, KeyError>
     if origins.is_empty() {
         return Ok(None);
     }
-    sealing::seal(ring, LABEL, &serde_json::to_vec(origins).unwrap_or_default()).map(Some)
+    aead::seal(ring, LABEL, &serde_json::to_vec(origins).unwrap_or_default()).map(Some)
 }
 
 /// Reads the output of [`seal`].
 pub fn open(ring: &Ring, text: &str) -> Option<Vec<Origin>> {
-    serde_json::from_slice(&sealing::open(ring, LABEL, text)?).ok()
+    serde_json::from_slice(&aead::open(ring, LABEL, text)?).ok()
 }
 
 impl From<Revocable> for String {

@@ -19,7 +19,7 @@ use quorate_app::{
     state::consensus::Unavailable,
 };
 use quorate_crypto::{
-    keys::{KeyError, Ring, sealing},
+    keys::{KeyError, Ring, aead},
     secrets,
 };
 use quorate_raft::{RealmPath, Stamp, TokenHash, events::Whose};
@@ -87,12 +87,12 @@ impl SessionReference {
     /// # Errors
     /// [`KeyError`] if the key ring has no symmetric key.
     pub fn seal(&self, ring: &Ring) -> Result<String, KeyError> {
-        sealing::seal(ring, LABEL, &self.to_bytes())
+        aead::seal(ring, LABEL, &self.to_bytes())
     }
 
     /// Reads the output of [`seal`](Self::seal).
     pub fn open(ring: &Ring, text: &str) -> Option<Self> {
-        Self::from_bytes(&sealing::open(ring, LABEL, text)?)
+        Self::from_bytes(&aead::open(ring, LABEL, text)?)
     }
 
     /// Whether this is the caller's session.

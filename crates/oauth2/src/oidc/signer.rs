@@ -20,7 +20,7 @@ use quorate_crypto::{
         self, Mac, SignatureAlgorithm, Signed,
         encryption::{Encryption, Recipient},
     },
-    keys::{KeyError, Purpose, Ring, issuer, sealing},
+    keys::{KeyError, Purpose, Ring, aead, issuer},
     secrets,
 };
 use quorate_raft::RealmPath;
@@ -145,7 +145,7 @@ impl Signer {
         let Ok(Value::Object(mut claims)) = serde_json::from_slice(payload) else {
             return Err(KeyError::Crypto.into());
         };
-        let mark = sealing::seal(&self.ring, LABEL, &digest(&claims))?;
+        let mark = aead::seal(&self.ring, LABEL, &digest(&claims))?;
         claims.insert(MARK.to_owned(), json!({ "sig": mark }));
         Ok(jose::sign_with_secret(mac, &self.secret, r#type, &claims).ok_or(KeyError::Crypto)?)
     }
@@ -171,6 +171,6 @@ pub fn verified(app: &AppState, realm: &RealmPath, token: &str) -> Option<Map<St
     let (client, _) = client_auth::find(app, realm, signed.says("aud")?)?;
     let mut claims = client.secrets.keys(app).find_map(|secret| signed.verify_with_secret(&secret).cloned())?;
     let mark = claims.remove(MARK)?;
-    let marked = sealing::open(&ring, LABEL, mark.get("sig")?.as_str()?)?;
+    let marked = aead::open(&ring, LABEL, mark.get("sig")?.as_str()?)?;
     secrets::equal(&marked, &digest(&claims)).then_some(claims)
 }

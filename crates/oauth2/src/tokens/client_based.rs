@@ -27,7 +27,7 @@ use quorate_app::{
     },
 };
 use quorate_crypto::{
-    keys::{self, Algorithm, KeyError, Purpose, Ring, SignError, SigningKey, jwe},
+    keys::{self, Algorithm, KeyError, Purpose, Ring, SignError, SigningKey, encrypted_jwt},
     secrets::{self, HandleKind},
 };
 use quorate_raft::{GrantId, RealmPath, Seq, Stamp, TokenHash};
@@ -218,7 +218,7 @@ pub fn sign(
 /// # Errors
 /// [`KeyError`] if the key ring has no symmetric key.
 pub fn encrypt(ring: &Ring, jws: String) -> Result<String, KeyError> {
-    jwe::encrypt(keys::signing_key(ring, Algorithm::HS256)?, LABEL, jws)
+    encrypted_jwt::encrypt(keys::signing_key(ring, Algorithm::HS256)?, LABEL, jws)
 }
 
 /// Returns the claims of a client-based token of any kind, or `None` if this server did not sign it.
@@ -228,7 +228,7 @@ pub fn encrypt(ring: &Ring, jws: String) -> Result<String, KeyError> {
 pub fn verified(app: &AppState, jwt: &str) -> Result<Option<Value>, KeyError> {
     let ring = app.ring()?;
     let signed = match dots(jwt) {
-        4 => jwe::decrypt(&ring, LABEL, jwt).map(Cow::Owned),
+        4 => encrypted_jwt::decrypt(&ring, LABEL, jwt).map(Cow::Owned),
         _ => Some(Cow::Borrowed(jwt)),
     };
     Ok(signed.and_then(|jws| ring.verify(Purpose::ClientBasedTokens, &jws)))

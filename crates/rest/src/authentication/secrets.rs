@@ -1,12 +1,12 @@
 //! Secrets in configuration objects: they are stored encrypted and shown as `null` (G5).
 //!
-//! [`quorate_crypto::sealed`] encrypts and decrypts them.
+//! [`quorate_crypto::encrypted_attribute`] encrypts and decrypts them.
 
 use quorate_app::app::AppState;
 use quorate_crest::{Error, Object};
 use quorate_crypto::{
+    encrypted_attribute::{Place, SUFFIX, sealed_name},
     passwords::is_secret,
-    sealed::{Place, SUFFIX, sealed_name},
 };
 use quorate_raft::DocumentKey;
 use serde_json::Value;

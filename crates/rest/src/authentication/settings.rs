@@ -19,7 +19,7 @@ use quorate_crest::{
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
 };
-use quorate_crypto::sealed::{Place, sealed_name};
+use quorate_crypto::encrypted_attribute::{Place, sealed_name};
 use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
 use serde_json::{Value, json};
 

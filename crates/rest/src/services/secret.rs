@@ -5,7 +5,7 @@ use quorate_crest::{
     Error, Object,
     schema::{Form, Read, Schema},
 };
-use quorate_crypto::sealed::{Place, sealed_name};
+use quorate_crypto::encrypted_attribute::{Place, sealed_name};
 use quorate_raft::DocumentKey;
 
 /// Returns the values to store in the document `key`. If the client sent no secret, that of `former` stays.

@@ -8,7 +8,7 @@ use quorate_app::{
     app::directory::mock_ldap::{Entry, Mood, Offers, PASSWORD, PEOPLE, SERVICE, StandIn, element},
     identity::caller,
 };
-use quorate_crypto::sealed::Place;
+use quorate_crypto::encrypted_attribute::Place;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 

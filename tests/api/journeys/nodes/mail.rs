@@ -2,7 +2,7 @@
 
 use crate::support::journeys::{Am, PASSWORD, token, types};
 use quorate_app::app::mail::mock_smtp::{Offers, PostOffice};
-use quorate_crypto::sealed::Place;
+use quorate_crypto::encrypted_attribute::Place;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 

@@ -159,7 +159,9 @@ async fn the_shared_secret_is_sealed_and_never_shown() {
     let document = stored(&rig, Kind::Service, SETTINGS).expect("a document");
     let key = |realm: &str| DocumentKey::new(&RealmPath::from(realm), Kind::Service, SETTINGS);
     let security = document["security"].as_object().expect("a group");
-    let reveal = |key: &DocumentKey, name: &str| quorate_crypto::sealed::reveal(rig.app.keys(), key, security, name);
+    let reveal = |key: &DocumentKey, name: &str| {
+        quorate_crypto::encrypted_attribute::reveal(rig.app.keys(), key, security, name)
+    };
     let revealed = reveal(&key("/alpha"), "sharedSecret").expect("opens").expect("is there");
     assert_eq!(revealed.as_str(), "a very shared one");
     assert!(reveal(&key("/beta"), "sharedSecret").is_err(), "it opens in its own place only");

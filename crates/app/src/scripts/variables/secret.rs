@@ -11,8 +11,8 @@
 use super::{Invalid, MAX_VALUE_BYTES, VariableInfo};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_crypto::{
+    encrypted_attribute::Place,
     keys::{KeyError, KeyRing},
-    sealed::Place,
 };
 use quorate_raft::DocumentKey;
 use serde::{Deserialize, Serialize};

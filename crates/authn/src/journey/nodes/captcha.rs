@@ -12,7 +12,7 @@ use bytes::Bytes;
 use http_body_util::Full;
 use hyper::Request;
 use quorate_base::text::json;
-use quorate_crypto::sealed::reveal;
+use quorate_crypto::encrypted_attribute::reveal;
 use quorate_raft::{DocumentKey, Kind};
 use serde::Deserialize;
 use serde_json::Value;

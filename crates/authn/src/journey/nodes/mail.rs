@@ -26,7 +26,7 @@ use quorate_app::{
     scripts::identities,
     state::{principal::universal_id, views::Object},
 };
-use quorate_crypto::sealed::reveal;
+use quorate_crypto::encrypted_attribute::reveal;
 use quorate_raft::DocumentKey;
 use serde::Deserialize;
 use serde_json::{Map, Value};

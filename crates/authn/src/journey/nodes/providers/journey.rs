@@ -12,7 +12,7 @@ use crate::{
     providers::{Answer, Profile, Provider, Request},
 };
 use quorate_app::{app::AppState, scripts::contexts::EMPTY};
-use quorate_crypto::keys::sealing::{open, seal};
+use quorate_crypto::keys::aead::{open, seal};
 use quorate_raft::{Span, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

@@ -1,7 +1,7 @@
 //! Encryption of short data that only the cluster itself reads, such as references in tokens. The result is shorter
 //! than a JWE.
 
-use super::{Algorithm, KeyError, SigningKey, jwe::cipher, signing_key};
+use super::{Algorithm, KeyError, SigningKey, encrypted_jwt::cipher, signing_key};
 use aws_lc_rs::aead::{Aad, NONCE_LEN, Nonce};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
