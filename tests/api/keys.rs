@@ -1,14 +1,19 @@
 //! Tests with forged JWTs and different master keys.
 
-use aws_lc_rs::{encoding::AsDer, hmac, signature::KeyPair};
+use aws_lc_rs::{
+    encoding::AsDer,
+    hmac,
+    rand::SystemRandom,
+    signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair, RSA_PKCS1_SHA256, RsaKeyPair},
+};
 use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
 use quorate_app::{app::AppState, identity::sessions, testing};
-use quorate_crypto::keys::{
-    Algorithm, KeyError, KeyRing, MAX_INFLATED_BYTES, Material, Purpose, RING, RemapError, Ring, SigningKey, issuer,
-    ring::LABELS, verify,
+use quorate_crypto::{
+    jose::jws::MAX_INFLATED_BYTES,
+    keys::{Algorithm, KeyError, KeyRing, Purpose, RING, RemapError, Ring, SigningKey, issuer, ring::LABELS, verify},
 };
 use quorate_oauth2 as oauth2;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
@@ -25,12 +30,42 @@ fn jws(header: &Value, claims: &Value, sign: impl FnOnce(&[u8]) -> Vec<u8>) -> S
     format!("{message}.{}", b64(signature))
 }
 
-/// Creates a foreign key pair, with the JWK that a token could contain.
-fn stranger(algorithm: Algorithm) -> (SigningKey, Value) {
+/// Returns the private key or secret of `key`, which is part of the `stored` key ring.
+fn secret(master: &KeyRing, stored: &Value, key: &SigningKey) -> Vec<u8> {
+    let entry = stored["keys"].as_array().and_then(|keys| keys.iter().find(|entry| entry["kid"] == key.kid));
+    master.open(&key.kid, entry.and_then(|entry| entry["sealed"].as_str()).expect("stored")).expect("ours").to_vec()
+}
+
+/// Returns the private key or secret of one of the cluster's keys.
+fn own_secret(app: &AppState, key: &SigningKey) -> Vec<u8> {
+    secret(app.keys(), app.document(&RealmPath::root(), Kind::Keys, RING).expect("a key ring").json(), key)
+}
+
+/// Signs `message` without the server's JWS code.
+fn signature(algorithm: Algorithm, secret: &[u8], message: &[u8]) -> Vec<u8> {
+    match algorithm {
+        Algorithm::RS256 => {
+            let pair = RsaKeyPair::from_pkcs8(secret).expect("a key");
+            let mut signature = vec![0; pair.public_modulus_len()];
+            pair.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), message, &mut signature).expect("signs");
+            signature
+        }
+        Algorithm::ES256 => p256(secret).sign(&SystemRandom::new(), message).expect("signs").as_ref().to_vec(),
+        _ => hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), message).as_ref().to_vec(),
+    }
+}
+
+fn p256(pkcs8: &[u8]) -> EcdsaKeyPair {
+    EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8).expect("a key")
+}
+
+/// Creates a private key of another cluster, with the JWK that a token could contain.
+fn foreign_key(algorithm: Algorithm) -> (Vec<u8>, Value) {
     let master = KeyRing::new(&[9; 32]).expect("a key");
-    let key = master.load_one(master.generate_one(algorithm, "theirs").expect("generated")).expect("loads");
-    let jwk = key.jwk().expect("an asymmetric key");
-    (key, jwk)
+    let stored = master.generate().expect("keys");
+    let ring = master.load_watched(&stored).expect("loads");
+    let key = ring.signer(Purpose::ClientBasedTokens, algorithm).expect("mapped");
+    (secret(&master, &stored, key), key.jwk().expect("an asymmetric key"))
 }
 
 /// Headers that refer to or contain a key chosen by the sender (RFC 7515 §4.1.2 to §4.1.6).
@@ -61,13 +96,13 @@ async fn keys_in_headers_are_not_used() {
     let ring = app.ring().expect("keys");
     let claims = json!({ "sub": "amadmin", "tokenName": "access_token", "cts": "OAUTH2_STATELESS_GRANT" });
     for algorithm in [Algorithm::RS256, Algorithm::ES256] {
-        let (theirs, jwk) = stranger(algorithm);
+        let (theirs, jwk) = foreign_key(algorithm);
         let ours = ring.signer(Purpose::ClientBasedTokens, algorithm).expect("mapped");
-        for kid in [ours.kid.as_str(), theirs.kid.as_str()] {
+        for kid in [ours.kid.as_str(), jwk["kid"].as_str().expect("a key id")] {
             for (member, value) in key_sources(&jwk) {
                 let mut header = json!({ "typ": "JWT", "alg": algorithm.name(), "kid": kid });
                 header[member] = value;
-                let forged = jws(&header, &claims, |message| theirs.signature(message).expect("signs"));
+                let forged = jws(&header, &claims, |message| signature(algorithm, &theirs, message));
                 assert_refused(&app, &ring, &forged, &format!("{} {member}", algorithm.name()));
             }
         }
@@ -76,7 +111,7 @@ async fn keys_in_headers_are_not_used() {
         for (member, value) in key_sources(&jwk) {
             header[member] = value;
         }
-        let genuine = jws(&header, &claims, |message| ours.signature(message).expect("signs"));
+        let genuine = jws(&header, &claims, |message| signature(algorithm, &own_secret(&app, ours), message));
         assert_eq!(ring.verify(Purpose::ClientBasedTokens, &genuine), Some(claims.clone()));
     }
 }
@@ -89,10 +124,13 @@ async fn public_keys_are_no_hmac_secrets() {
     let claims = json!({ "sub": "amadmin" });
     for algorithm in [Algorithm::RS256, Algorithm::ES256] {
         let key = ring.signer(Purpose::ClientBasedTokens, algorithm).expect("mapped");
-        let (raw, spki) = match &key.key {
-            Material::Rsa(pair, _) => (pair.public_key().as_ref().to_vec(), pair.public_key().as_der()),
-            Material::Ec(pair, _) => (pair.public_key().as_ref().to_vec(), pair.public_key().as_der()),
-            Material::Hmac(_) | Material::Ed(..) => panic!("{} is asymmetric", algorithm.name()),
+        let private = own_secret(&app, key);
+        let (raw, spki) = if algorithm == Algorithm::RS256 {
+            let pair = RsaKeyPair::from_pkcs8(&private).expect("a key");
+            (pair.public_key().as_ref().to_vec(), pair.public_key().as_der())
+        } else {
+            let pair = p256(&private);
+            (pair.public_key().as_ref().to_vec(), pair.public_key().as_der())
         };
         let spki: aws_lc_rs::encoding::PublicKeyX509Der<'_> = spki.expect("encodes");
         let lines: Vec<String> = STANDARD
@@ -119,7 +157,7 @@ async fn public_keys_are_no_hmac_secrets() {
         for key in ring.iter() {
             let header = json!({ "alg": alg, "kid": key.kid });
             assert_refused(&app, &ring, &jws(&header, &claims, |_| Vec::new()), &format!("alg {alg:?}"));
-            let signed = jws(&header, &claims, |message| key.signature(message).expect("signs"));
+            let signed = jws(&header, &claims, |message| signature(key.algorithm, &own_secret(&app, key), message));
             assert_refused(&app, &ring, &signed, &format!("alg {alg:?}, signed"));
         }
     }
@@ -194,7 +232,7 @@ async fn compressed_claims_are_unpacked_up_to_a_limit() {
     for zip in [json!("DEF"), json!("GZIP"), json!(true)] {
         let header = json!({ "alg": "ES256", "kid": key.kid, "zip": zip });
         let message = [header.to_string(), "{}".to_owned()].map(|part| URL_SAFE_NO_PAD.encode(part)).join(".");
-        let signature = URL_SAFE_NO_PAD.encode(key.signature(message.as_bytes()).expect("signs"));
+        let signature = URL_SAFE_NO_PAD.encode(signature(key.algorithm, &own_secret(&app, key), message.as_bytes()));
         assert_refused(&app, &ring, &format!("{message}.{signature}"), "not deflated");
     }
 }

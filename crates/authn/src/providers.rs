@@ -26,7 +26,7 @@ use quorate_app::app::{
     published::{KEY_SETS, Published},
 };
 use quorate_base::{host, text::json};
-use quorate_crypto::jose::{KeySet, Signed};
+use quorate_crypto::jose::{KeySet, UnverifiedJwt};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -199,7 +199,7 @@ impl Provider {
     }
 
     /// Returns the keys that may have signed `signed`.
-    async fn keys_for(&self, app: &AppState, signed: &Signed<'_>) -> Option<Arc<KeySet>> {
+    async fn keys_for(&self, app: &AppState, signed: &UnverifiedJwt<'_>) -> Option<Arc<KeySet>> {
         let url = self.endpoint(app, &self.settings.jwks_uri, |metadata| &metadata.jwks_uri).await?;
         let known = self.keys.read().unwrap_or_else(PoisonError::into_inner).clone();
         let published = match known.filter(|(of, _)| *of == url) {
@@ -210,7 +210,7 @@ impl Provider {
                 published
             }
         };
-        let algorithm = signed.algorithm.of_key()?;
+        let algorithm = signed.algorithm.asymmetric()?;
         published.find(app, |keys| keys.candidates(signed.kid(), algorithm).next().is_some()).await
     }
 

@@ -10,7 +10,7 @@ use quorate_app::{
 use quorate_base::text::json;
 use quorate_crypto::{
     authorities::Authorities,
-    jose::{PublicKey, kept},
+    jose::{PublicKey, jwk::stored_fields},
 };
 use quorate_raft::RealmPath;
 use serde_json::{Value, json};
@@ -47,7 +47,7 @@ pub struct ThingKey {
 impl ThingKey {
     /// Reads a JWK; `None` if it is no public key.
     pub fn parse(jwk: &Value) -> Option<Self> {
-        Some(Self { public: PublicKey::parse(jwk)?, jwk: kept(jwk) })
+        Some(Self { public: PublicKey::parse(jwk)?, jwk: stored_fields(jwk) })
     }
 
     /// Reads the member `keys` of a JWK set. Keys that are no use here are left out.

@@ -1,6 +1,6 @@
 //! CAs for certificates that arrive in messages. Those of connections are checked by TLS.
 
-use crate::jose;
+use crate::pem;
 use rustls::{
     RootCertStore,
     crypto::aws_lc_rs::default_provider,
@@ -14,7 +14,7 @@ use std::{sync::Arc, time::Duration};
 pub struct Authorities(Arc<dyn ClientCertVerifier>);
 
 fn add(roots: &mut RootCertStore, pem: &str) -> Option<()> {
-    roots.add(CertificateDer::from(jose::pem(pem)?)).ok()
+    roots.add(CertificateDer::from(pem::decode(pem)?)).ok()
 }
 
 /// Whether `pem` is a certificate that can be trusted as a CA.

@@ -169,7 +169,7 @@ pub fn register(
     expected.presence(&data, &relying_party)?;
     let created = data.created.ok_or(Refused::AuthenticatorData)?;
     let (algorithm, key) = cose::key(created.key).ok_or(Refused::Key)?;
-    if !PublicKey::parse(&key).is_some_and(|public| accepted.contains(&algorithm) && public.serves(algorithm)) {
+    if !PublicKey::parse(&key).is_some_and(|public| accepted.contains(&algorithm) && public.supports(algorithm)) {
         return Err(Refused::Key);
     }
     let mut credential = Credential {
@@ -205,7 +205,7 @@ pub fn authenticate(
     expected.presence(&data, &relying_party)?;
     let key = PublicKey::parse(key).ok_or(Refused::Key)?;
     let message = [authenticator_data, &sha256(client_data.as_bytes())].concat();
-    match key.has_signed_in_der(algorithm, &message, signature) {
+    match key.verify_der(algorithm, &message, signature) {
         true => Ok(Assertion { counter: data.counter, flags: data.flags }),
         false => Err(Refused::Signature),
     }

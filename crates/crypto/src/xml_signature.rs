@@ -3,7 +3,7 @@
 //! The library follows references to files and runs XSLT and XPath before it looks at any key. So it sees a signature only
 //! after [`EnvelopedSignature::of`] has found nothing in it but that form. Keys in the document never count.
 
-use crate::jose;
+use crate::pem;
 use bergshamra_dsig::{DsigContext, VerifyResult, verify::verify_document};
 use bergshamra_keys::{Key, KeysManager, loader::load_x509_cert_der};
 use quorate_base::text::xml::{Xml, XmlElement};
@@ -44,7 +44,7 @@ const FORM: [(&str, &[&str]); 8] = [
 const MAX_ATTRIBUTE: usize = 256;
 
 fn key(certificate: &str) -> Option<Key> {
-    load_x509_cert_der(&jose::pem(certificate)?).ok()
+    load_x509_cert_der(&pem::decode(certificate)?).ok()
 }
 
 /// Whether `pem` is a certificate whose key can be read.

@@ -3,7 +3,7 @@
 //! | source          | requirement                                                                                   | implemented in       |
 //! |-----------------|-----------------------------------------------------------------------------------------------|----------------------|
 //! | RFC 7523 §3     | `iss`, `sub`, `aud` and `exp` are there                                                       | [`Rules::check`]     |
-//! | RFC 7523 §3     | `aud` is this realm's issuer or token endpoint, and nobody else                               | `Rules::is_for`      |
+//! | RFC 7523 §3     | `aud` is this realm's issuer or token endpoint, and nobody else                               | [`Rules::check`]     |
 //! | RFC 7523 §3     | not expired, not from the future, not valid for too long                                      | [`Rules::check`]     |
 //! | RFC 7523 §3, §5 | used once in the whole cluster: the log decides (G4)                                          | [`Accepted::use_up`] |
 //! | AM              | `jwtTokenUnreasonableLifetime`, `jwtTokenLifetimeValidationEnabled`, `jwtTokenRequiredClaims` | [`Rules::of`]        |
@@ -16,14 +16,12 @@ use quorate_app::{
     state::{layers::PROVIDER, settings::Attributes, views::Entry},
 };
 use quorate_crypto::{
-    jose::validity::time,
+    jose::{RegisteredClaims, claims::Claim, validity::SKEW},
     secrets::{HandleKind, hash},
 };
 use quorate_raft::{Kind, RealmPath, Span, Stamp, blacklist::Spend};
 use serde_json::{Map, Value};
 use std::sync::Arc;
-
-pub use quorate_crypto::jose::validity::{SKEW, Validity};
 
 /// Longest time that a JWT may be valid, seconds, unless the configuration says otherwise.
 const LIFETIME: u64 = 1800;
@@ -74,16 +72,17 @@ impl Rules {
         const WRONG: &str = "JWT is not valid";
         let log_time = app.views().now();
         let now = log_time.unix_secs();
-        let validity = Validity::of(claims).ok_or(WRONG)?;
-        let (expires, issued) = (validity.end.ok_or(WRONG)?, time(claims, "iat").ok_or(WRONG)?);
+        let registered = RegisteredClaims::of(claims);
+        let validity = registered.validity().ok_or(WRONG)?;
+        let (expires, issued) = (validity.end.ok_or(WRONG)?, registered.iat.seconds().optional().map_err(|_| WRONG)?);
         let is_there = |name: &str| claims.get(name).is_some_and(|value| !value.is_null());
         if !self.required.iter().all(|name| is_there(name)) {
             return Err(WRONG);
         }
-        if validity.has_ended(now) {
+        if validity.is_expired(now) {
             return Err("JWT has expired");
         }
-        if validity.is_to_come(now) || issued.is_some_and(|issued| issued > now + SKEW) {
+        if validity.is_not_yet_valid(now) || issued.is_some_and(|issued| issued > now + SKEW) {
             return Err("JWT is not valid yet");
         }
         // Used JWTs are remembered until they expire, so there is a limit in any case.
@@ -92,14 +91,14 @@ impl Rules {
         if expires > now + most + SKEW || self.checks_lifetime && is_too_old {
             return Err("JWT expiration time is unreasonable");
         }
-        if !self.is_for(app, realm, claims.get("aud")) {
+        if !registered.aud.all(|audience| self.is_ours(app, realm, audience)) {
             return Err("Audience validation failed");
         }
-        let id = match claims.get("jti") {
+        let id = match registered.jti {
             // The signature is left out, because anybody can turn one of ECDSA into another that is valid, too.
-            None => whole.rsplit_once('.').map_or(whole, |(signed, _)| signed).to_owned(),
-            Some(Value::String(id)) if !id.is_empty() && id.len() <= 1024 => id.clone(),
-            Some(_) => return Err(WRONG),
+            Claim::Absent => whole.rsplit_once('.').map_or(whole, |(signed, _)| signed).to_owned(),
+            Claim::Present(id) if !id.is_empty() && id.len() <= 1024 => id.to_owned(),
+            _ => return Err(WRONG),
         };
         Ok(Accepted::new(id, expires, log_time))
     }
@@ -112,16 +111,6 @@ impl Rules {
         // Endpoints of the top-level realm have a second path, which its issuer does not have.
         let issuer = issuer.strip_suffix("/realms/root").filter(|_| *realm == RealmPath::root()).unwrap_or(issuer);
         self.provider.audiences.iter().any(|audience| **audience == *url) || BaseUrl::has_issued(app, realm, issuer)
-    }
-
-    /// Whether all addressees are this realm.
-    fn is_for(&self, app: &AppState, realm: &RealmPath, audience: Option<&Value>) -> bool {
-        let is_ours = |value: &Value| value.as_str().is_some_and(|url| self.is_ours(app, realm, url));
-        match audience {
-            Some(Value::Array(several)) => !several.is_empty() && several.iter().all(is_ours),
-            Some(one) => is_ours(one),
-            None => false,
-        }
     }
 }
 

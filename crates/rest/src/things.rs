@@ -32,7 +32,7 @@ use quorate_crest::{
     response::{self, ResponseFormat},
 };
 use quorate_crypto::{
-    jose::Signed,
+    jose::UnverifiedJwt,
     secrets::{HandleKind, hash},
 };
 use quorate_oauth2::{
@@ -130,7 +130,7 @@ impl Thing {
 
     async fn signed(&self, call: &PlainCall, bound_to: Option<&str>) -> Result<Object, Error> {
         let refused = || Error::new(401, "The signature of the request is not valid");
-        let signed = std::str::from_utf8(&call.body).ok().and_then(|text| Signed::parse(text.trim()));
+        let signed = std::str::from_utf8(&call.body).ok().and_then(|text| UnverifiedJwt::parse(text.trim()));
         let signed = signed.ok_or_else(refused)?;
         let mut own = keys(self.entry.json()).into_iter();
         let is_own = own.any(|key| {
@@ -139,13 +139,13 @@ impl Thing {
         });
         let nonce = signed.header.get("nonce").and_then(Value::as_u64).ok_or_else(refused)?;
         let url = signed.header.get("aud").and_then(Value::as_str).unwrap_or_default();
-        if !is_own || !is_here(call, url) || signed.says(TOKEN) != Some(&self.token) {
+        if !is_own || !is_here(call, url) || signed.unverified_claim(TOKEN) != Some(&self.token) {
             return Err(refused());
         }
         let session = &self.caller.session;
         let used = hash(HandleKind::ForeignJwt, &format!("request {nonce} {}", self.token));
         match call.app.use_up(used, session.created + session.data.max_life).await? {
-            true => Ok(signed.unverified().clone()),
+            true => Ok(signed.unverified_claims().clone()),
             false => Err(Error::new(401, "The nonce of the request was used before")),
         }
     }

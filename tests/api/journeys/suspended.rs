@@ -7,10 +7,13 @@ use crate::support::{
 use futures_util::future::join_all;
 use quorate_app::app::mail::mock_smtp::{Arrived, PostOffice};
 use quorate_authn::{
-    journey::{auth_id::decrypt, nodes::mail::SUSPENDED, suspended::key},
+    journey::{nodes::mail::SUSPENDED, suspended::key},
     mail::limits::Kind,
 };
-use quorate_crypto::secrets::{HandleKind, Presented};
+use quorate_crypto::{
+    jose::jwe::direct::decrypt,
+    secrets::{HandleKind, Presented},
+};
 use quorate_raft::Command;
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;

@@ -5,7 +5,7 @@ use super::{
     *,
 };
 use quorate_base::host;
-use quorate_crypto::jose::{Mac, encryption::Encryption, sign_with_secret};
+use quorate_crypto::jose::{Mac, jwe::Encryption, jws::sign_with_secret};
 
 const LONG: &str = "a long secret, which is at least as long as the longest hash: 64.";
 
@@ -94,7 +94,7 @@ async fn id_tokens_signed_with_a_secret_come_back_only_from_here() {
     let code = world.code(&session, "c", "openid", &[]).await;
     let tokens = world.redeem("c", &code, &[("client_secret", LONG)]).await.json();
     let hint = tokens["id_token"].as_str().expect("an ID token");
-    let signed = quorate_crypto::jose::Signed::parse(hint).expect("a JWT");
+    let signed = quorate_crypto::jose::UnverifiedJwt::parse(hint).expect("a JWT");
     let said = Value::Object(signed.verify_with_secret(LONG.as_bytes()).expect("the client can verify it").clone());
     let ask = async |hint: &str| {
         let more = [("id_token_hint", hint), ("prompt", "none")];

@@ -8,7 +8,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::{site::Compat, web_client::WebClient};
 use quorate_base::text::reach::Reach;
 use quorate_crypto::{
-    jose::{KeySet, Signed},
+    jose::{KeySet, UnverifiedJwt},
     keys::Algorithm,
 };
 
@@ -115,7 +115,7 @@ async fn a_signed_introspection_response_does_not_look_like_a_token() {
     for (token, active) in [(world.token("c", "read").await, true), ("unknown".into(), false)] {
         let reply = introspected(&world, &token).await;
         assert_eq!(reply.header("content-type"), "application/token-introspection+jwt");
-        let signed = Signed::parse(&reply.body).expect("a JWS");
+        let signed = UnverifiedJwt::parse(&reply.body).expect("a JWS");
         assert_eq!(signed.header["typ"], "token-introspection+jwt");
         let said = json!(signed.verify(&keys, &[Algorithm::RS256]).expect("verifies"));
         let (told, issued) = (&said["token_introspection"], said["iat"].as_u64().expect("a time"));
@@ -147,7 +147,7 @@ async fn a_jwt_without_its_signature_counts_nowhere() {
     };
     for over in [json!({}), json!({ "alg": "none" }), json!({ "alg": "nOnE" }), json!({ "alg": null })] {
         let stripped = genuine.each_ref().map(|jwt| {
-            let header = merged(Signed::parse(jwt).expect("a JWS").header.into(), &over).to_string();
+            let header = merged(UnverifiedJwt::parse(jwt).expect("a JWS").header.into(), &over).to_string();
             format!("{}.{}.", URL_SAFE_NO_PAD.encode(header), jwt.split('.').nth(1).expect("claims"))
         });
         assert_eq!(present(stripped).await, [400; 4], "{over}");

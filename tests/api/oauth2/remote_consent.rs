@@ -6,7 +6,10 @@ use super::{
     *,
 };
 use quorate_crypto::{
-    jose::{KeySet, decryption::DecryptionKey, encryption::Encryption},
+    jose::{
+        KeySet,
+        jwe::{DecryptionKey, Encryption},
+    },
     keys::{self, Algorithm},
 };
 

@@ -4,7 +4,7 @@ use super::{authorize::inputs, *};
 use quorate_app::app::site::Compat;
 use quorate_base::host;
 use quorate_crypto::{
-    jose::{KeySet, encryption::Encryption},
+    jose::{KeySet, jwe::Encryption},
     keys::{Algorithm, Purpose},
 };
 

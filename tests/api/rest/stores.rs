@@ -257,7 +257,7 @@ async fn a_planned_rotation_publishes_waits_signs_and_retires() {
 #[actix_web::test]
 async fn the_key_that_decrypts_is_added_to_an_old_ring_is_rotated_and_never_signs() {
     use quorate_crypto::{
-        jose::{KeySet, PublicKey, encryption::Encryption},
+        jose::{KeySet, PublicKey, jwe::Encryption},
         keys::ring::RSA_DECRYPTION,
     };
     let rig = Rig::new().await;

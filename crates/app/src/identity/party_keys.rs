@@ -22,9 +22,10 @@ use crate::{
 };
 use quorate_crypto::{
     jose::{
-        self, KeySet, PublicKey, Signed,
-        encryption::{Encryption, Recipient},
+        KeySet, PublicKey, UnverifiedJwt,
+        jwe::{Encryption, Recipient},
     },
+    pem,
     thumbprint::Thumbprint,
 };
 use std::{sync::Arc, time::Duration};
@@ -78,8 +79,8 @@ impl PartyKeys {
     }
 
     /// Returns the keys that may have signed `signed`. Fetches them if they are published elsewhere.
-    pub async fn keys_for(&self, app: &AppState, signed: &Signed<'_>) -> Arc<KeySet> {
-        match (self, signed.algorithm.of_key()) {
+    pub async fn keys_for(&self, app: &AppState, signed: &UnverifiedJwt<'_>) -> Arc<KeySet> {
+        match (self, signed.algorithm.asymmetric()) {
             (Self::Registered(keys), _) => keys.clone(),
             (Self::Published(published), Some(algorithm)) => {
                 let kid = signed.kid();
@@ -106,10 +107,10 @@ impl PartyKeys {
     }
 
     /// Whether one of the keys comes with this certificate. Fetches them if they are published elsewhere.
-    pub async fn certify(&self, app: &AppState, certificate: &Thumbprint) -> bool {
+    pub async fn has_certificate(&self, app: &AppState, certificate: &Thumbprint) -> bool {
         match self {
-            Self::Registered(keys) => keys.certify(certificate),
-            Self::Published(published) => published.find(app, |keys| keys.certify(certificate)).await.is_some(),
+            Self::Registered(keys) => keys.has_certificate(certificate),
+            Self::Published(published) => published.find(app, |keys| keys.has_certificate(certificate)).await.is_some(),
         }
     }
 }
@@ -120,9 +121,9 @@ fn parsed(set: &str) -> Option<KeySet> {
 
 /// Returns the key of a certificate in PEM, or a public key that has none.
 fn certified(pem: &str, for_encryption: bool) -> Option<PublicKey> {
-    let der = jose::pem(pem)?;
+    let der = pem::decode(pem)?;
     match X509Certificate::from_der(&der) {
-        Ok((_, certificate)) => PublicKey::of_info(certificate.public_key().raw, for_encryption),
-        Err(_) => PublicKey::of_info(&der, for_encryption),
+        Ok((_, certificate)) => PublicKey::from_spki(certificate.public_key().raw, for_encryption),
+        Err(_) => PublicKey::from_spki(&der, for_encryption),
     }
 }

@@ -19,7 +19,7 @@ use actix_web::http::header::{AUTHORIZATION, COOKIE, HeaderMap, HeaderName, Head
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_base::text::percent;
 use quorate_crypto::{
-    keys::encrypted_jwt,
+    jose::jwe::direct::HEADER_WITHOUT_KID,
     secrets::{HANDLE_CHARS, HandleKind, Presented},
 };
 use quorate_raft::{RealmPath, Session};
@@ -115,8 +115,7 @@ impl<'f> RequestFilter<'f> {
         let c66 = |byte: u8| token::c66(if byte == b' ' { '+' } else { char::from(byte) });
         let text: String = percent::decode_all(text).into_iter().map(c66).collect();
         let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '_' | '.'));
-        !text.contains(encrypted_jwt::HEADER_WITHOUT_KID)
-            && words.all(|word| self.sessions_in(word).all(|it| self.is_own(&it)))
+        !text.contains(HEADER_WITHOUT_KID) && words.all(|word| self.sessions_in(word).all(|it| self.is_own(&it)))
     }
 
     /// Returns the sessions whose tokens are part of `word`, which consists of base64url and dots.

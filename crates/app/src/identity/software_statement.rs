@@ -12,7 +12,7 @@ use crate::{
         views::{Entry, Views},
     },
 };
-use quorate_crypto::jose::{SignatureAlgorithm, Signed, validity::Validity};
+use quorate_crypto::jose::{RegisteredClaims, SignatureAlgorithm, UnverifiedJwt};
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value};
 
@@ -46,8 +46,8 @@ fn algorithm(views: &Views, publisher: &Entry) -> Option<SignatureAlgorithm> {
 /// # Errors
 /// If it does not count.
 pub async fn verified(app: &AppState, realm: &RealmPath, whole: &str) -> Result<Map<String, Value>, Refused> {
-    let signed = Signed::parse(whole).ok_or(Refused::Invalid)?;
-    let issuer = signed.says("iss").ok_or(Refused::Invalid)?;
+    let signed = UnverifiedJwt::parse(whole).ok_or(Refused::Invalid)?;
+    let issuer = signed.registered_claims().iss.value().ok_or(Refused::Invalid)?;
     let views = app.views();
     let publisher = agents::by_unique(views, realm, PUBLISHER, issuer).ok_or(Refused::Unapproved)?;
     let claims = match algorithm(views, &publisher).filter(|algorithm| *algorithm == signed.algorithm) {
@@ -62,9 +62,6 @@ pub async fn verified(app: &AppState, realm: &RealmPath, whole: &str) -> Result<
         None => None,
     };
     let claims = claims.ok_or(Refused::Invalid)?;
-    let (now, validity) = (views.now().unix_secs(), Validity::of(claims).ok_or(Refused::Invalid)?);
-    match validity.has_ended(now) || validity.is_to_come(now) {
-        true => Err(Refused::Invalid),
-        false => Ok(claims.clone()),
-    }
+    let validity = RegisteredClaims::of(claims).validity().ok_or(Refused::Invalid)?;
+    validity.contains(views.now().unix_secs()).then(|| claims.clone()).ok_or(Refused::Invalid)
 }

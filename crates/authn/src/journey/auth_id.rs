@@ -2,10 +2,10 @@
 //!
 //! | rule                                                          | implemented in       |
 //! |---------------------------------------------------------------|----------------------|
-//! | a JWS, header exactly `{"typ":"JWT","alg":"HS256"}`           | `HEADER`, [`seal`]   |
+//! | a JWS, header exactly `{"typ":"JWT","alg":"HS256"}`           | [`jws::sign_hs256`]  |
 //! | `otk`: 130 random bits in base32, new for every step          | `one_time_key`       |
 //! | `realm`, `authIndexType`, `authIndexValue`, `exp`, `iat`      | `Claims`             |
-//! | `sessionId`: `*…*` and a nested, encrypted JWT with the state | `encrypt`, `decrypt` |
+//! | `sessionId`: `*…*` and a nested, encrypted JWT with the state | [`direct`]           |
 //! | `Failed to parse JWT, …`, `AuthId JWT Signature not valid`    | [`open`]             |
 //! | each step can be submitted once                               | [`Opened::spend`]    |
 //!
@@ -14,28 +14,19 @@
 //! from the `otk`. So each step has its own key, and the state of one step cannot be used in another.
 
 use super::{failure::Failure, state::Journey};
-use aws_lc_rs::{
-    aead::{AES_256_GCM, Aad, Nonce, RandomizedNonceKey},
-    hmac,
-};
-use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::app::AppState;
 use quorate_base::host;
 use quorate_crypto::{
-    keys::{self, KeyError, encrypted_jwt::HEADER_WITHOUT_KID},
+    jose::{jwe::direct, jws},
+    keys::{self, KeyError},
     secrets::{HandleKind, hash},
 };
 use quorate_raft::{RealmPath, Stamp};
 use serde::{Deserialize, Serialize};
-
-/// `{"typ":"JWT","alg":"HS256"}`, encoded.
-pub(super) const HEADER: &str = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9";
+use zeroize::Zeroizing;
 
 /// Prefix of AM's session references: site `01`, type `JWT_AUTH`, no server.
 const REFERENCE: &str = "*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQAA*";
-
-/// Length of the AES-GCM tag, bytes.
-const TAG: usize = 16;
 
 /// Largest state of a journey, bytes. Nodes that exceed it fail.
 pub const MAX_STATE_BYTES: usize = 24 << 10;
@@ -83,49 +74,13 @@ fn one_time_key() -> String {
     host::random::<26>().iter().map(|byte| char::from(DIGITS[usize::from(byte & 31)])).collect()
 }
 
-fn mac_key(app: &AppState, realm: &RealmPath) -> Result<hmac::Key, KeyError> {
-    let key = keys::derive(&app.ring()?, &format!("authId 1 {realm}"))?;
-    Ok(hmac::Key::new(hmac::HMAC_SHA256, &*key))
+fn mac_key(app: &AppState, realm: &RealmPath) -> Result<Zeroizing<[u8; 32]>, KeyError> {
+    keys::derive(&app.ring()?, &format!("authId 1 {realm}"))
 }
 
-fn state_key(app: &AppState, realm: &RealmPath, otk: &str) -> Result<RandomizedNonceKey, KeyError> {
+fn state_key(app: &AppState, realm: &RealmPath, otk: &str) -> Result<Zeroizing<[u8; 32]>, KeyError> {
     // A one-time key contains no spaces or slashes, so labels are unique.
-    let key = keys::derive(&app.ring()?, &format!("journey 1 {otk} {realm}"))?;
-    Ok(RandomizedNonceKey::new(&AES_256_GCM, &*key)?)
-}
-
-/// Returns a compact JWE with direct encryption (RFC 7516 §7.1).
-pub(super) fn encrypt(key: &RandomizedNonceKey, mut state: Vec<u8>) -> Result<String, KeyError> {
-    let nonce = key.seal_in_place_append_tag(Aad::from(HEADER_WITHOUT_KID), &mut state)?;
-    let (text, tag) = state.split_at_checked(state.len().saturating_sub(TAG)).ok_or(KeyError::Crypto)?;
-    let mut jwe = format!("{HEADER_WITHOUT_KID}..");
-    for (part, separator) in [(nonce.as_ref().as_slice(), "."), (text, "."), (tag, "")] {
-        BASE64.encode_string(part, &mut jwe);
-        jwe.push_str(separator);
-    }
-    Ok(jwe)
-}
-
-pub fn decrypt(key: &RandomizedNonceKey, jwe: &str) -> Option<Vec<u8>> {
-    let mut parts = jwe.strip_prefix(HEADER_WITHOUT_KID)?.strip_prefix("..")?.split('.');
-    let (nonce, text, tag) = (parts.next()?, parts.next()?, parts.next()?);
-    let nonce = Nonce::try_assume_unique_for_key(&BASE64.decode(nonce).ok()?).ok()?;
-    let mut state = BASE64.decode(text).ok()?;
-    state.extend(BASE64.decode(tag).ok()?);
-    let length = key.open_in_place(nonce, Aad::from(HEADER_WITHOUT_KID), &mut state).ok()?.len();
-    state.truncate(length);
-    parts.next().is_none().then_some(state)
-}
-
-/// Signs `claims` as a compact JWS (RFC 7515 §7.1).
-pub(super) fn sign(key: &hmac::Key, claims: &impl Serialize) -> Result<String, KeyError> {
-    let claims = serde_json::to_vec(claims).map_err(|_| KeyError::Crypto)?;
-    let mut jws = format!("{HEADER}.");
-    BASE64.encode_string(claims, &mut jws);
-    let signature = hmac::sign(key, jws.as_bytes());
-    jws.push('.');
-    BASE64.encode_string(signature, &mut jws);
-    Ok(jws)
+    keys::derive(&app.ring()?, &format!("journey 1 {otk} {realm}"))
 }
 
 /// Creates the `authId` for the next step.
@@ -142,7 +97,7 @@ pub(super) fn seal_as(app: &AppState, realm: &RealmPath, journey: &Journey, otk:
     if state.len() > MAX_STATE_BYTES {
         return Err(NotSealed::TooLarge);
     }
-    let encrypted = encrypt(&state_key(app, realm, &otk)?, state)?;
+    let encrypted = direct::encrypt(&*state_key(app, realm, &otk)?, &state)?;
     let (auth_index_type, auth_index_value) = journey.index.clone().unzip();
     let claims = Claims {
         otk,
@@ -153,7 +108,7 @@ pub(super) fn seal_as(app: &AppState, realm: &RealmPath, journey: &Journey, otk:
         exp: journey.expires,
         iat: journey.started,
     };
-    Ok(sign(&mac_key(app, realm)?, &claims)?)
+    Ok(jws::sign_hs256(&*mac_key(app, realm)?, &claims)?)
 }
 
 /// Verifies and decrypts `auth_id` at time `now`.
@@ -166,24 +121,12 @@ pub fn open(app: &AppState, realm: &RealmPath, auth_id: &str, now: Stamp) -> Res
     if auth_id.len() > MAX_AUTH_ID_BYTES {
         return Err(unreadable("it is too long"));
     }
-    let (message, signature) = auth_id.rsplit_once('.').ok_or_else(|| unreadable("it has no signature"))?;
-    let (header, claims) = message.split_once('.').ok_or_else(|| unreadable("it has no claims"))?;
-    let decode = |part: &str| BASE64.decode(part).map_err(|_| unreadable("it is not base64url"));
-    let signature = decode(signature)?;
-    let is_json = |bytes: &[u8]| serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok();
-    let (head, body) = (decode(header)?, decode(claims)?);
-    if !is_json(&head) || !is_json(&body) {
-        return Err(unreadable("it is not JSON"));
-    }
-    // The algorithm is fixed; the one in the header is not trusted.
+    jws::check_syntax(auth_id).map_err(|error| unreadable(&error.to_string()))?;
     let key = mac_key(app, realm).map_err(unusable)?;
-    if header != HEADER || hmac::verify(&key, message.as_bytes(), &signature).is_err() {
-        return Err(invalid());
-    }
-    let claims: Claims = serde_json::from_slice(&body).map_err(|_| invalid())?;
+    let claims: Claims = jws::verify_hs256(&key, auth_id).ok_or_else(invalid)?;
     let state = claims.session_id.strip_prefix(REFERENCE).and_then(|encrypted| {
         let key = state_key(app, realm, &claims.otk).ok()?;
-        serde_json::from_slice::<Journey>(&decrypt(&key, encrypted)?).ok()
+        serde_json::from_slice::<Journey>(&direct::decrypt(&key, encrypted)?).ok()
     });
     let journey = state.filter(|_| claims.realm == realm.as_str()).ok_or_else(invalid)?;
     let expires = claims.exp.min(journey.expires);

@@ -9,7 +9,7 @@ use super::{
 };
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec_with_limit};
 use quorate_app::app::AppState;
-use quorate_crypto::keys::aead::{open, seal};
+use quorate_crypto::keys::aead;
 use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 
@@ -44,12 +44,12 @@ pub fn park(app: &AppState, realm: &RealmPath, auth_id: &str, address: &str) -> 
     let Opened { journey, otk, .. } = opened;
     let contents = Contents { otk, realm: realm.clone(), address: address.to_owned(), journey };
     let packed = compress_to_vec(&serde_json::to_vec(&contents).ok()?, LEVEL);
-    seal(&app.ring().ok()?, LABEL, &packed).ok().filter(|sealed| sealed.len() <= MAX_BYTES)
+    aead::encrypt(&app.ring().ok()?, LABEL, &packed).ok().filter(|sealed| sealed.len() <= MAX_BYTES)
 }
 
 /// Returns the journey in a cookie; `None` if it is over, or the cookie is not ours.
 pub fn fetch(app: &AppState, cookie: &str) -> Option<Parked> {
-    let packed = open(&app.ring().ok()?, LABEL, cookie)?;
+    let packed = aead::decrypt(&app.ring().ok()?, LABEL, cookie)?;
     let text = decompress_to_vec_with_limit(&packed, 2 * MAX_STATE_BYTES).ok()?;
     let Contents::<Journey> { otk, realm, address, journey } = serde_json::from_slice(&text).ok()?;
     let auth_id = auth_id::seal_as(app, &realm, &journey, otk).ok()?;

@@ -16,13 +16,8 @@
 //! enter the latter; knowing it is not enough to forge a cookie.
 
 use super::{
-    auth_id::{HEADER, decrypt, encrypt, sign},
     context::JourneyContext,
     state::{CustomCookie, Journey},
-};
-use aws_lc_rs::{
-    aead::{AES_256_GCM, RandomizedNonceKey},
-    hmac,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::{
@@ -31,12 +26,14 @@ use quorate_app::{
     state::{inheritance::Standing, principal::is_administrator, views::Entry},
 };
 use quorate_crypto::{
+    jose::{jwe::direct, jws},
     keys::{self, KeyError},
     secrets::sha256,
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
+use zeroize::Zeroizing;
 
 /// Value of `typ` in the claims. No other token of this server is accepted as a cookie (RFC 8725 §3.12).
 const TYP: &str = "persistent";
@@ -90,8 +87,8 @@ pub struct Opened {
 }
 
 struct Keys {
-    sign: hmac::Key,
-    encrypt: RandomizedNonceKey,
+    sign: Zeroizing<[u8; 32]>,
+    encrypt: Zeroizing<[u8; 32]>,
 }
 
 impl Keys {
@@ -100,10 +97,7 @@ impl Keys {
         let ring = app.ring()?;
         // Names of cookies and digests contain no spaces, so labels are unique.
         let derive = |what: &str| keys::derive(&ring, &format!("persistent cookie 1 {what} {secret} {name} {realm}"));
-        Ok(Self {
-            sign: hmac::Key::new(hmac::HMAC_SHA256, &*derive("sign")?),
-            encrypt: RandomizedNonceKey::new(&AES_256_GCM, &*derive("encrypt")?)?,
-        })
+        Ok(Self { sign: derive("sign")?, encrypt: derive("encrypt")? })
     }
 }
 
@@ -137,7 +131,7 @@ fn mint(
         exp: wish.until(scene.now.secs()),
         end: wish.end,
     };
-    encrypt(&keys.encrypt, sign(&keys.sign, &claims)?.into_bytes())
+    direct::encrypt(&keys.encrypt, jws::sign_hs256(&keys.sign, &claims)?.as_bytes())
 }
 
 /// Decrypts and verifies a cookie; `None` if it is not valid.
@@ -154,16 +148,11 @@ pub fn open(scene: &JourneyContext<'_>, node: &str, name: &str, cookie: &str) ->
 }
 
 fn read(scene: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
-    let jws = String::from_utf8(decrypt(&keys.encrypt, cookie)?).ok()?;
-    let (message, signature) = jws.rsplit_once('.')?;
-    let (header, claims) = message.split_once('.')?;
-    // The algorithm is fixed; the one in the header is not trusted.
-    hmac::verify(&keys.sign, message.as_bytes(), &BASE64.decode(signature).ok()?).ok()?;
-    let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
+    let signed = String::from_utf8(direct::decrypt(&keys.encrypt, cookie)?).ok()?;
+    let claims: Claims = jws::verify_hs256(&keys.sign, &signed)?;
     let key = DocumentKey::new(scene.realm, Kind::User, &claims.sub);
     let entry = scene.app.views().entry(&key)?;
-    let counts = header == HEADER
-        && claims.typ == TYP
+    let counts = claims.typ == TYP
         && claims.realm == scene.realm.as_str()
         && scene.now.secs() < claims.exp.min(claims.end)
         && standing(scene.app.views(), &key, &entry) == Standing { active: true, fence: Seq(claims.fence) }

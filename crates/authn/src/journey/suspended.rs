@@ -11,7 +11,7 @@
 //! Opening the link changes nothing, because scanners of mails do that, too. A POST with its id goes on.
 
 use super::{
-    auth_id::{MAX_STATE_BYTES, decrypt, encrypt},
+    auth_id::MAX_STATE_BYTES,
     context::JourneyContext,
     engine::{self, MAX_JOURNEY_MINUTES},
     failure::Failure,
@@ -27,12 +27,12 @@ use crate::{
     },
     profile::pretend,
 };
-use aws_lc_rs::aead::{AES_256_GCM, RandomizedNonceKey};
 use quorate_app::{
     app::AppState,
     state::{consensus::Unavailable, views::Object},
 };
 use quorate_crypto::{
+    jose::jwe::direct,
     keys::{self, KeyError},
     secrets::{HandleKind, Minted, Presented},
 };
@@ -40,6 +40,7 @@ use quorate_raft::{
     Command, FormatLevel, Outcome, RealmPath, Refusal, Span, TokenHash,
     journeys::{Resume, Suspend},
 };
+use zeroize::Zeroizing;
 
 /// Parameter of the link with its id.
 pub const SUSPENDED_ID: &str = "suspendedId";
@@ -93,10 +94,9 @@ pub struct Link {
 }
 
 /// Returns the key for the state of one journey.
-pub fn key(app: &AppState, realm: &RealmPath, id: &str) -> Result<RandomizedNonceKey, KeyError> {
+pub fn key(app: &AppState, realm: &RealmPath, id: &str) -> Result<Zeroizing<[u8; 32]>, KeyError> {
     // An id contains no spaces or slashes, so labels are unique.
-    let key = keys::derive(&app.ring()?, &format!("suspended journey 1 {id} {realm}"))?;
-    Ok(RandomizedNonceKey::new(&AES_256_GCM, &*key)?)
+    keys::derive(&app.ring()?, &format!("suspended journey 1 {id} {realm}"))
 }
 
 /// Returns the time for which a link is valid.
@@ -130,7 +130,7 @@ pub async fn suspend(
     if state.len() > MAX_STATE_BYTES {
         return Err(Fault::of(format!("the state of the journey is larger than {MAX_STATE_BYTES} bytes")));
     }
-    let state = encrypt(&key(app, realm, &id)?, state)?;
+    let state = direct::encrypt(&*key(app, realm, &id)?, &state)?;
     let life = life(scene, minutes);
     let suspend = Suspend { hash, state: state.into_bytes().into(), life };
     let Some(Link { settings, template, to, claimed, mut object }) = link else {
@@ -187,7 +187,7 @@ pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Fai
     let hash = Presented::parse(HandleKind::Journey, id).ok_or_else(over)?.hash;
     let stored = app.views().suspended_journey(&hash).ok_or_else(over)?;
     let opened = || {
-        let state = decrypt(&key(app, realm, id).ok()?, std::str::from_utf8(&stored.state).ok()?)?;
+        let state = direct::decrypt(&*key(app, realm, id).ok()?, std::str::from_utf8(&stored.state).ok()?)?;
         serde_json::from_slice::<Journey>(&state).ok()
     };
     let mut journey = opened().ok_or_else(over)?;

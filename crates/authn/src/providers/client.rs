@@ -7,7 +7,7 @@ use hyper::{Request as HttpRequest, body::Bytes};
 use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
 use quorate_base::text::json;
 use quorate_crypto::{
-    jose::Signed,
+    jose::UnverifiedJwt,
     keys::{Algorithm, Purpose, SignError},
 };
 use quorate_raft::RealmPath;
@@ -150,7 +150,7 @@ impl Provider {
         if !media_type.starts_with("application/jwt") {
             return json::object(&body, MAX_VALUES).ok_or_else(unreadable);
         }
-        let signed = std::str::from_utf8(&body).ok().and_then(Signed::parse).ok_or_else(unreadable)?;
+        let signed = std::str::from_utf8(&body).ok().and_then(UnverifiedJwt::parse).ok_or_else(unreadable)?;
         let keys = self.keys_for(app, &signed).await;
         let claims = keys.and_then(|keys| signed.verify(&keys, &Algorithm::ASYMMETRIC).cloned());
         claims.ok_or_else(|| NoProfile::of("its profile has a wrong signature"))

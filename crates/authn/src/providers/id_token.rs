@@ -11,10 +11,7 @@
 use super::{NoProfile, Provider};
 use quorate_app::app::AppState;
 use quorate_crypto::{
-    jose::{
-        Signed,
-        validity::{self, SKEW},
-    },
+    jose::{RegisteredClaims, UnverifiedJwt, validity::SKEW},
     keys::Algorithm,
 };
 use serde_json::{Map, Value};
@@ -35,8 +32,8 @@ pub async fn claims(
     if token.split('.').count() == 5 {
         return Err(wrong("is encrypted, which is not supported here"));
     }
-    let signed = Signed::parse(token).ok_or_else(|| wrong("cannot be read"))?;
-    let claims = match (signed.algorithm.of_key(), secret) {
+    let signed = UnverifiedJwt::parse(token).ok_or_else(|| wrong("cannot be read"))?;
+    let claims = match (signed.algorithm.asymmetric(), secret) {
         (Some(_), _) => {
             let keys = provider.keys_for(app, &signed).await.ok_or_else(|| wrong("is signed with an unknown key"))?;
             signed.verify(&keys, &Algorithm::ASYMMETRIC).cloned()
@@ -47,24 +44,19 @@ pub async fn claims(
     let claims = claims.ok_or_else(|| wrong("has a wrong signature"))?;
     let text = |name: &str| claims.get(name).and_then(Value::as_str);
     let client = provider.settings.client_id.as_str();
-    let is_for_client = match claims.get("aud") {
-        Some(Value::String(only)) => only == client,
-        Some(Value::Array(several)) => {
-            several.iter().any(|one| one == client) && (several.len() == 1 || text("azp") == Some(client))
-        }
-        _ => false,
-    };
+    let RegisteredClaims { iss, aud, exp, iat, .. } = RegisteredClaims::of(&claims);
+    let is_for_client = aud.single() == Some(client) || aud.any(|one| one == client) && text("azp") == Some(client);
     let now = app.views().now().unix_secs();
-    let time = |name: &str| validity::time(&claims, name);
+    let is_from_future = iat.seconds().optional().map_or(true, |issued| issued > Some(now + SKEW));
     match () {
-        () if !text("iss").is_some_and(|iss| provider.settings.is_issuer(issuer, iss)) => {
+        () if !iss.value().is_some_and(|iss| provider.settings.is_issuer(issuer, iss)) => {
             Err(wrong("has another issuer than is configured"))
         }
         () if !is_for_client || claims.get("azp").is_some_and(|party| party != client) => {
             Err(wrong("is for another client"))
         }
-        () if time("exp").flatten().is_none_or(|end| end + SKEW <= now) => Err(wrong("has expired")),
-        () if time("iat").is_none_or(|issued| issued > Some(now + SKEW)) => Err(wrong("is from the future")),
+        () if exp.seconds().value().is_none_or(|end| end + SKEW <= now) => Err(wrong("has expired")),
+        () if is_from_future => Err(wrong("is from the future")),
         () if nonce.is_some_and(|nonce| text("nonce") != Some(nonce)) => Err(wrong("belongs to another request")),
         () => Ok(claims),
     }

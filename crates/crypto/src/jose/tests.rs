@@ -1,7 +1,8 @@
 mod vectors;
 
-use super::*;
-use serde_json::json;
+use super::{algorithm::Algorithm, jwk::MAX_KEYS, strict::MAX_BYTES, *};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use serde_json::{Value, json};
 
 /// RFC 7515 appendix A.1 (RFC 7519 §3.1) and A.3: the same payload, signed with a secret and with P-256.
 const PAYLOAD: &str = "eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ";
@@ -25,18 +26,18 @@ fn examples_of_rfc_7515_verify() {
         .decode("AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0iPS4hcgUuTwjAzZr1Z9CAow");
     let jws = |(header, signature): (&str, &str)| format!("{header}.{PAYLOAD}.{signature}");
     let (by_secret, by_curve) = (jws(BY_SECRET), jws(BY_CURVE));
-    let claims = Signed::parse(&by_secret).expect("parses").verify_with_secret(&key.expect("base64")).cloned();
+    let claims = UnverifiedJwt::parse(&by_secret).expect("parses").verify_with_secret(&key.expect("base64")).cloned();
     assert_eq!(claims.map(|claims| claims["iss"].clone()), Some("joe".into()));
-    let signed = Signed::parse(&by_curve).expect("parses");
+    let signed = UnverifiedJwt::parse(&by_curve).expect("parses");
     let keys = set(&[curve()]);
     assert!(signed.verify(&keys, &[Algorithm::ES256]).is_some());
     assert!(signed.verify(&keys, &[Algorithm::RS256, Algorithm::ES384]).is_none(), "another algorithm is expected");
     assert!(signed.verify_with_secret(&[7; 64]).is_none());
     // What is signed for a public key is no HMAC with its bytes.
     let confused = jws((BY_SECRET.0, BY_CURVE.1));
-    assert!(Signed::parse(&confused).expect("parses").verify(&keys, &Algorithm::ASYMMETRIC).is_none());
+    assert!(UnverifiedJwt::parse(&confused).expect("parses").verify(&keys, &Algorithm::ASYMMETRIC).is_none());
     let zero = jws((BY_CURVE.0, &"A".repeat(86)));
-    assert!(Signed::parse(&zero).expect("parses").verify(&keys, &[Algorithm::ES256]).is_none());
+    assert!(UnverifiedJwt::parse(&zero).expect("parses").verify(&keys, &[Algorithm::ES256]).is_none());
 }
 
 #[test]
@@ -44,7 +45,7 @@ fn ambiguous_or_extended_jws_are_not_read() {
     let jws = |header: &str, claims: &str| {
         format!("{}.{}.AAAA", URL_SAFE_NO_PAD.encode(header), URL_SAFE_NO_PAD.encode(claims))
     };
-    assert!(Signed::parse(&jws(r#"{"alg":"ES256"}"#, "{}")).is_some());
+    assert!(UnverifiedJwt::parse(&jws(r#"{"alg":"ES256"}"#, "{}")).is_some());
     for (header, claims) in [
         (r#"{"alg":"none"}"#, "{}"),
         (r#"{"alg":"None"}"#, "{}"),
@@ -59,10 +60,12 @@ fn ambiguous_or_extended_jws_are_not_read() {
         (r#"{"alg":"ES256"}"#, r#"{"sub":"a","sub":"b"}"#),
         (r#"{"alg":"ES256"}"#, "[]"),
     ] {
-        assert!(Signed::parse(&jws(header, claims)).is_none(), "{header} {claims}");
+        assert!(UnverifiedJwt::parse(&jws(header, claims)).is_none(), "{header} {claims}");
     }
-    assert!(Signed::parse("a.b").is_none() && Signed::parse("").is_none());
-    assert!(Signed::parse(&jws(r#"{"alg":"ES256"}"#, &format!("{{\"a\":\"{}\"}}", "x".repeat(MAX_BYTES)))).is_none());
+    assert!(UnverifiedJwt::parse("a.b").is_none() && UnverifiedJwt::parse("").is_none());
+    assert!(
+        UnverifiedJwt::parse(&jws(r#"{"alg":"ES256"}"#, &format!("{{\"a\":\"{}\"}}", "x".repeat(MAX_BYTES)))).is_none()
+    );
 }
 
 /// RFC 7638 §3.1 and RFC 8037 appendix A.3.
@@ -86,17 +89,17 @@ fn thumbprints_are_those_of_the_standards() {
 }
 
 #[test]
-fn a_key_serves_only_what_it_is_for() {
+fn a_key_supports_only_its_use_and_algorithm() {
     let with = |member: &str, value: Value| {
         let mut jwk = curve();
         jwk[member] = value;
         jwk
     };
-    let serves = |jwk: &Value| {
-        PublicKey::parse(jwk).is_some_and(|key| key.serves(Algorithm::ES256) || key.serves(Algorithm::RS256))
+    let supports = |jwk: &Value| {
+        PublicKey::parse(jwk).is_some_and(|key| key.supports(Algorithm::ES256) || key.supports(Algorithm::RS256))
     };
     for good in [curve(), with("use", "sig".into()), with("alg", "ES256".into()), with("key_ops", json!(["verify"]))] {
-        assert!(serves(&good), "{good}");
+        assert!(supports(&good), "{good}");
     }
     for bad in [
         with("use", "enc".into()),
@@ -109,11 +112,18 @@ fn a_key_serves_only_what_it_is_for() {
         json!({ "kty": "oct", "k": "AAAA" }),
         json!({ "kty": "RSA", "n": "AQAB", "e": "AQAB" }),
     ] {
-        assert!(!serves(&bad), "{bad}");
+        assert!(!supports(&bad), "{bad}");
     }
     let keys = set(&[with("kid", "a".into()), with("kid", "b".into())]);
     let found = |kid: Option<&str>| keys.candidates(kid, Algorithm::ES256).count();
     assert_eq!([found(None), found(Some("a")), found(Some("c"))], [2, 1, 0]);
     assert_eq!(set(&[curve()]).candidates(Some("any"), Algorithm::ES256).count(), 1, "the only key has no id");
     assert!(KeySet::parse(json!({ "keys": vec![curve(); MAX_KEYS + 1] }).to_string().as_bytes()).is_none());
+}
+
+/// AM's IoT SDK signs requests with a header that the library's parser rejects.
+#[test]
+fn unknown_headers_may_have_any_type() {
+    let jws = format!("{}.e30.AAAA", URL_SAFE_NO_PAD.encode(r#"{"alg":"ES256","nonce":1}"#));
+    assert!(UnverifiedJwt::parse(&jws).is_some() && jsonwebtoken::decode_header(&jws).is_err());
 }

@@ -1,7 +1,7 @@
 //! The check of the claim `iss` that precedes every signature. All realms sign with the same keys, so this claim is all
 //! that tells a verifier which realm has issued a token.
 
-use super::KeyError;
+use crate::key_error::KeyError;
 use serde::{
     Deserialize, Deserializer,
     de::{IgnoredAny, MapAccess, Visitor},

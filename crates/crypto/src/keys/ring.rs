@@ -11,8 +11,14 @@
 //!
 //! Keys and mappings are stored in one document, so that readers always see matching ones.
 
-use super::{Algorithm, KeyError, SigningKey, derive, derived, verify_by};
-use crate::jose::decryption::DecryptionKey;
+use super::{
+    derived,
+    signing::{SigningKey, derive, verify_by},
+};
+use crate::{
+    jose::{algorithm::Algorithm, jwe::DecryptionKey},
+    key_error::KeyError,
+};
 use aws_lc_rs::hmac;
 use quorate_raft::Stamp;
 use serde_json::{Map, Value, json};
@@ -64,6 +70,15 @@ pub const LABELS: &[Label] = &[
     label("am.services.oauth2.oidc.signing.RSA", Purpose::OpenId, Algorithm::RS256, "rsajwtsigningkey"),
     label("am.services.oauth2.jwt.authenticity.signing", Purpose::Internal, Algorithm::HS256, "hmacsigningtest"),
     RSA_DECRYPTION,
+];
+
+/// Keys that are derived from each internal key: purpose, algorithm, and the name that distinguishes them.
+const DERIVED: [(Purpose, Algorithm, &str); 5] = [
+    (Purpose::OpenId, Algorithm::ES384, "ES384"),
+    (Purpose::OpenId, Algorithm::ES512, "ES512"),
+    (Purpose::OpenId, Algorithm::EdDSA, "EdDSA"),
+    (Purpose::ClientBasedTokens, Algorithm::ES384, "client-based ES384"),
+    (Purpose::ClientBasedTokens, Algorithm::ES512, "client-based ES512"),
 ];
 
 impl Label {
@@ -166,9 +181,13 @@ impl Ring {
         let refresh = derive(&keys, "refresh tokens 1").map(|key| hmac::Key::new(hmac::HMAC_SHA256, &*key));
         let mut ring = Self { keys, derived: Vec::new(), decryption: Vec::new(), rsa_decryption, refresh, mappings };
         let symmetric = || internal.into_iter().flat_map(|label| ring.keys_of(label));
-        let derived: Vec<Vec<_>> = symmetric().map(derived::keys).collect::<Result<_, _>>()?;
+        let derived = symmetric()
+            .flat_map(|from| {
+                DERIVED.map(|(purpose, algorithm, name)| Ok((purpose, derived::signing_key(from, algorithm, name)?)))
+            })
+            .collect::<Result<_, KeyError>>()?;
         let decryption = symmetric().map(derived::decryption_key).collect::<Result<_, _>>()?;
-        (ring.derived, ring.decryption) = (derived.into_iter().flatten().collect(), decryption);
+        (ring.derived, ring.decryption) = (derived, decryption);
         Ok(ring)
     }
 
@@ -183,7 +202,7 @@ impl Ring {
     /// # Errors
     /// [`KeyError::Missing`] if none is mapped.
     pub fn signer(&self, purpose: Purpose, algorithm: Algorithm) -> Result<&SigningKey, KeyError> {
-        let label = LABELS.iter().find(|label| label.purpose == purpose && label.algorithm == algorithm.of_key());
+        let label = LABELS.iter().find(|label| label.purpose == purpose && label.algorithm == algorithm.key_type());
         let mapped = label.and_then(|label| self.keys_of(label).next());
         mapped.or_else(|| self.derived_for(purpose).find(|key| key.algorithm == algorithm)).ok_or(KeyError::Missing)
     }
@@ -193,9 +212,9 @@ impl Ring {
     pub fn ages(&self, now: Stamp) -> BTreeMap<&'static str, u64> {
         let mut ages = BTreeMap::new();
         for key in LABELS.iter().filter_map(|label| self.keys_of(label).next()) {
-            if let Some(made) = key.made {
+            if let Some(created) = key.created {
                 let age = ages.entry(key.algorithm.name()).or_default();
-                *age = now.unix_secs().saturating_sub(made).max(*age);
+                *age = now.unix_secs().saturating_sub(created).max(*age);
             }
         }
         ages
@@ -227,7 +246,7 @@ impl Ring {
         self.derived.iter().filter_map(|(_, key)| key.jwk()).chain(active.map(DecryptionKey::jwk))
     }
 
-    /// Decrypts what somebody has encrypted for this server; `None` if it is something else.
+    /// Decrypts a JWE that another party has encrypted for this server; `None` for any other.
     pub fn decrypt(&self, jwe: &str) -> Option<String> {
         self.decryption.iter().chain(&self.rsa_decryption).find_map(|key| key.decrypt(jwe))
     }

@@ -111,7 +111,7 @@ impl<'s> Statement<'s> {
                 (key, Attested::By(chain.clone()))
             }
         };
-        key.has_signed_in_der(algorithm, message, self.signature).then_some(attested)
+        key.verify_der(algorithm, message, self.signature).then_some(attested)
     }
 
     /// §8.6. `relying_party` is the hash of its id.
@@ -121,12 +121,12 @@ impl<'s> Statement<'s> {
         let coordinate = |name: &str| URL_SAFE_NO_PAD.decode(credential.key.get(name)?.as_str()?).ok();
         let (x, y) = (coordinate("x")?, coordinate("y")?);
         let message = [&[0], relying_party, client_data_hash, &credential.id, &[4], &x, &y].concat();
-        key.has_signed_in_der(Algorithm::ES256, &message, self.signature).then_some(Attested::By(chain))
+        key.verify_der(Algorithm::ES256, &message, self.signature).then_some(Attested::By(chain))
     }
 }
 
 fn key_of(certificate: &X509Certificate<'_>) -> Option<PublicKey> {
-    PublicKey::of_info(certificate.public_key().raw, false)
+    PublicKey::from_spki(certificate.public_key().raw, false)
 }
 
 /// Whether the certificate is one for attestations of this model (§8.2.1).

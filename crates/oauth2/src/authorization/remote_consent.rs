@@ -28,7 +28,7 @@ use actix_web::{
 use quorate_app::identity::caller::{self, Caller};
 use quorate_base::{host, text::locales::Locales};
 use quorate_crypto::{
-    jose::validity::Validity,
+    jose::RegisteredClaims,
     secrets::{self, HandleKind},
 };
 use quorate_pages::{csrf, form_post::form_post};
@@ -137,11 +137,12 @@ impl ConsentResponse {
         // AM's guide shows the claims inside an object of this name.
         let claims = claims.get(RESPONSE).and_then(Value::as_object).unwrap_or(&claims);
         let claim = |name: &str| claims.get(name).unwrap_or(&Value::Null);
-        if claim("iss") != service.id || ![json!(asked.issuer), json!([asked.issuer])].contains(claim("aud")) {
+        let registered = RegisteredClaims::of(claims);
+        if registered.iss.value() != Some(service.id) || registered.aud.single() != Some(&*asked.issuer) {
             return Err(refused("iss and aud must be aud and iss of the consent request"));
         }
         let time = now(app).unix_secs();
-        if !Validity::of(claims).is_some_and(|it| it.end.is_some() && !it.has_ended(time) && !it.is_to_come(time)) {
+        if !registered.validity().is_some_and(|it| it.end.is_some() && it.contains(time)) {
             return Err(refused("it has expired, or has no exp"));
         }
         let (id, csrf) = claim("csrf").as_str().and_then(|csrf| csrf.split_once('.')).unwrap_or_default();

@@ -24,8 +24,8 @@ use crate::{
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl, state::settings::Attributes};
 use quorate_crypto::jose::{
-    SignatureAlgorithm, Signed,
-    encryption::Encryption,
+    RegisteredClaims, SignatureAlgorithm, UnverifiedJwt,
+    jwe::Encryption,
     validity::{SKEW, Validity},
 };
 use serde_json::{Map, Value};
@@ -36,9 +36,6 @@ const MAX_BYTES: usize = 64 << 10;
 
 /// Longest time for which an object may be valid in FAPI 2.0 Message Signing (§5.3.1), seconds.
 const HOUR: u64 = 3600;
-
-/// Claims about the object itself, which are no parameters.
-const ABOUT: [&str; 7] = ["iss", "sub", "aud", "exp", "nbf", "iat", "jti"];
 
 /// Provider settings for request objects.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,7 +88,7 @@ impl Rules {
 
     /// Checks when the object is valid.
     fn check_times(&self, claims: &Map<String, Value>, now: u64) -> Result<()> {
-        let validity = Validity::of(claims).ok_or_else(|| refused("its times are not numbers"))?;
+        let validity = RegisteredClaims::of(claims).validity().ok_or_else(|| refused("its times are not numbers"))?;
         let Validity { begin, end } = validity;
         if begin.is_none() && (self.needs_begin || self.max_age.is_some() || self.max_life.is_some()) {
             return Err(refused("nbf is missing"));
@@ -99,10 +96,10 @@ impl Rules {
         if end.is_none() && (self.needs_end || self.max_life.is_some()) {
             return Err(refused("exp is missing"));
         }
-        if validity.has_ended(now) {
+        if validity.is_expired(now) {
             return Err(refused("it has expired"));
         }
-        if validity.is_to_come(now) {
+        if validity.is_not_yet_valid(now) {
             return Err(refused("it is not valid yet"));
         }
         let is_too_old = self.max_age.zip(begin).is_some_and(|(most, begin)| begin + most + SKEW < now);
@@ -145,7 +142,8 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
     let object = object.or(fetched.as_deref()).unwrap_or_default();
     provider.algorithms.check(JwtKind::RequestObject, None, Encryption::of_jwe(object))?;
     let decrypted = app.ring()?.decrypt(object).or_else(|| client.secrets.decrypt(app, object));
-    let signed = Signed::parse(decrypted.as_deref().unwrap_or(object)).ok_or(Error::of(Code::RequestNotSupported))?;
+    let signed =
+        UnverifiedJwt::parse(decrypted.as_deref().unwrap_or(object)).ok_or(Error::of(Code::RequestNotSupported))?;
     let claims = verify(request, &client, &rules, &signed).await?;
     let object = Object { request, client_id, claims, rules: &rules };
     object.check()?;
@@ -180,7 +178,7 @@ async fn verify<'s>(
     request: &Request<'_>,
     client: &Client,
     rules: &Rules,
-    signed: &'s Signed<'_>,
+    signed: &'s UnverifiedJwt<'_>,
 ) -> Result<&'s Map<String, Value>> {
     if !rules.algorithms.contains(&signed.algorithm) || !client.request_algorithms.contains(&signed.algorithm) {
         return Err(refused("the client may not sign with this algorithm"));
@@ -201,19 +199,15 @@ impl Object<'_> {
     fn check(&self) -> Result<()> {
         let Self { request, client_id, claims, rules } = *self;
         let is = |name: &str, expected: &str| claims.get(name).is_none_or(|value| *value == *expected);
-        if !is("iss", client_id) || !is("client_id", client_id) {
+        let RegisteredClaims { iss, sub, aud, .. } = RegisteredClaims::of(claims);
+        if !(iss.is_absent() || iss.value() == Some(client_id)) || !is("client_id", client_id) {
             return Err(refused("it is from another client"));
         }
-        if claims.get("sub").is_some_and(|subject| *subject == *client_id) {
+        if sub.value() == Some(client_id) {
             return Err(refused("sub must not be the client, or whoever sees it could authenticate with it"));
         }
-        let is_ours =
-            |name: &Value| name.as_str().is_some_and(|it| BaseUrl::has_issued(request.app, &request.realm, it));
-        let is_for_us = match claims.get("aud") {
-            Some(Value::Array(several)) => several.iter().any(is_ours),
-            Some(one) => is_ours(one),
-            None => !rules.needs_audience,
-        };
+        let is_ours = |name: &str| BaseUrl::has_issued(request.app, &request.realm, name);
+        let is_for_us = aud.any(is_ours) || aud.is_absent() && !rules.needs_audience;
         if !is_for_us {
             return Err(refused("aud is not the issuer"));
         }
@@ -253,7 +247,8 @@ impl Object<'_> {
 pub fn claimed(client_id: &str, claims: &Map<String, Value>) -> Option<Params<'static>> {
     let mut params = Params::default();
     params.push("client_id", client_id.to_owned());
-    let is_param = |name: &str| consent::is_asked(name) && !ABOUT.contains(&name) && name != "client_id";
+    let is_param =
+        |name: &str| consent::is_asked(name) && !RegisteredClaims::NAMES.contains(&name) && name != "client_id";
     for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
         // AM's clients may write the scope as a list.
         let words = value.as_array().filter(|_| name == "scope");

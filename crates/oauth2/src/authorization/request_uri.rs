@@ -74,7 +74,7 @@ struct Sealed<'s> {
 impl Sealed<'_> {
     /// Decrypts a reference; `None` unless it is valid now, for this client of this realm.
     fn open(app: &AppState, realm: &RealmPath, client: &str, uri: &str) -> Option<Self> {
-        let content = aead::open(&app.ring().ok()?, LABEL, uri.strip_prefix(PREFIX)?)?;
+        let content = aead::decrypt(&app.ring().ok()?, LABEL, uri.strip_prefix(PREFIX)?)?;
         let sealed: Self = serde_json::from_slice(&content).ok()?;
         (sealed.realm == realm.as_str() && sealed.client == client && now(app) < sealed.until).then_some(sealed)
     }
@@ -124,7 +124,7 @@ impl Reference {
             params: params.map(|(name, value)| (name.into(), value.into())).collect(),
         };
         let content = serde_json::to_vec(&sealed).unwrap_or_default();
-        let uri = format!("{PREFIX}{}", aead::seal(&request.app.ring()?, LABEL, &content)?);
+        let uri = format!("{PREFIX}{}", aead::encrypt(&request.app.ring()?, LABEL, &content)?);
         if uri.len() > MAX_BYTES { Err(Error::too_large()) } else { Ok(uri) }
     }
 

@@ -16,7 +16,7 @@ use crate::{
     settings::{client::Client, provider::Provider, security_profile::Profile},
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl};
-use quorate_crypto::jose::{SignatureAlgorithm, Signed};
+use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt};
 use quorate_raft::{RealmPath, blacklist::Spend};
 
 /// Value of `client_assertion_type`.
@@ -24,14 +24,14 @@ const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
 /// Assertion of a client about itself.
 pub struct Assertion<'p> {
-    signed: Signed<'p>,
+    signed: UnverifiedJwt<'p>,
     client: Box<str>,
     whole: &'p str,
 }
 
 /// Returns the algorithms with which a client signs: the `named` one, or all that fit its method.
 pub fn algorithms(named: Option<&str>, by_secret: bool) -> Vec<SignatureAlgorithm> {
-    let fits = |algorithm: &SignatureAlgorithm| algorithm.of_key().is_none() == by_secret;
+    let fits = |algorithm: &SignatureAlgorithm| algorithm.asymmetric().is_none() == by_secret;
     match named.map(SignatureAlgorithm::parse) {
         Some(Some(one)) if fits(&one) => vec![one],
         // The usual value of the attribute is RS256, also for clients that sign with their secret.
@@ -45,9 +45,10 @@ impl<'p> Assertion<'p> {
     pub fn parse(params: &'p Params<'_>) -> Option<Self> {
         params.get("client_assertion_type").filter(|kind| kind.eq_ignore_ascii_case(TYPE))?;
         let whole = params.get("client_assertion")?;
-        let signed = Signed::parse(whole)?;
-        let client = signed.says("sub").filter(|client| !client.is_empty() && signed.says("iss") == Some(client))?;
-        let client = client.into();
+        let signed = UnverifiedJwt::parse(whole)?;
+        let claims = signed.registered_claims();
+        let client =
+            claims.sub.value().filter(|client| !client.is_empty() && claims.iss.value() == Some(client))?.into();
         Some(Self { signed, client, whole })
     }
 
@@ -58,7 +59,7 @@ impl<'p> Assertion<'p> {
 
     /// Whether it is signed with a secret, which could be guessed.
     pub fn is_by_secret(&self) -> bool {
-        self.signed.algorithm.of_key().is_none()
+        self.signed.algorithm.asymmetric().is_none()
     }
 
     /// Checks the claims.
@@ -69,7 +70,7 @@ impl<'p> Assertion<'p> {
         if !Provider::of(app, realm).assertion_algorithms.contains(&self.signed.algorithm) {
             return Err("JWT signing algorithm is not supported");
         }
-        Rules::of(app, realm).check(app, realm, self.signed.unverified(), self.whole)
+        Rules::of(app, realm).check(app, realm, self.signed.unverified_claims(), self.whole)
     }
 
     /// Checks the signature.
@@ -81,7 +82,7 @@ impl<'p> Assertion<'p> {
     ) -> Result<(), RejectionReason> {
         let is_issuer = |audience: &str| BaseUrl::has_issued(app, realm, audience);
         if let Some(profile) = Profile::of(&Provider::of(app, realm), client)
-            && !profile.accepts(self.signed.algorithm, self.signed.says("aud"), is_issuer)
+            && !profile.accepts(self.signed.algorithm, self.signed.registered_claims().aud.as_str(), is_issuer)
         {
             return Err(RejectionReason::AgainstProfile);
         }

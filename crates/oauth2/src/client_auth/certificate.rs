@@ -25,7 +25,7 @@ use quorate_app::{
     state::settings::Attributes,
 };
 use quorate_crypto::{
-    distinguished_name::DistinguishedName, jose, revocation::RevocationStatus, thumbprint::Thumbprint,
+    distinguished_name::DistinguishedName, pem, revocation::RevocationStatus, thumbprint::Thumbprint,
 };
 use quorate_raft::RealmPath;
 use rustls_pki_types::UnixTime;
@@ -57,7 +57,7 @@ impl Registered {
                 let said = Alternative::ALL.into_iter().map(|(name, kind)| Some((kind, signing.text(name)?.into())));
                 said.flatten().collect()
             },
-            own: signing.text("mTLSTrustedCert").and_then(jose::pem).map(|der| Thumbprint::of(&der)),
+            own: signing.text("mTLSTrustedCert").and_then(pem::decode).map(|der| Thumbprint::of(&der)),
         }
     }
 }
@@ -122,7 +122,7 @@ pub(super) async fn verify(
     if client.auth_method == AuthMethod::OwnCertificate {
         let thumbprint = presented.thumbprint();
         let time = i64::try_from(now).ok().and_then(|now| ASN1Time::from_timestamp(now).ok());
-        let is_own = *own == Some(thumbprint) || client.keys.certify(app, &thumbprint).await;
+        let is_own = *own == Some(thumbprint) || client.keys.has_certificate(app, &thumbprint).await;
         return match time.is_some_and(|now| parsed.validity().is_valid_at(now)) {
             _ if !is_own => Err(RejectionReason::OtherCertificate),
             true => Ok(()),

@@ -15,7 +15,10 @@ use quorate_app::{
     state::{consensus::Unavailable, settings::Attributes},
 };
 use quorate_base::telemetry::log::LogLimiter;
-use quorate_crypto::jose::{SignatureAlgorithm, decryption, encryption::Encryption};
+use quorate_crypto::jose::{
+    SignatureAlgorithm,
+    jwe::{self, Encryption},
+};
 use quorate_raft::{DocumentKey, Seq, Span, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -54,7 +57,7 @@ pub fn is_key(document: &Value) -> bool {
     let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
     let is_shared = |name: &str| {
         matches!(SignatureAlgorithm::parse(name), Some(SignatureAlgorithm::Secret(_)))
-            || Encryption::parse(Some(name), None).is_some_and(Encryption::is_shared)
+            || Encryption::parse(Some(name), None).is_some_and(Encryption::is_symmetric)
     };
     advanced.text("tokenEndpointAuthMethod") == Some("client_secret_jwt") || algorithms(document).any(is_shared)
 }
@@ -105,7 +108,7 @@ impl Secrets {
 
     /// Decrypts what the client has encrypted with its secret; `None` if it is something else.
     pub fn decrypt(&self, app: &AppState, jwe: &str) -> Option<String> {
-        self.keys(app).find_map(|secret| decryption::decrypt_with_secret(&secret, jwe))
+        self.keys(app).find_map(|secret| jwe::decrypt_with_secret(&secret, jwe))
     }
 
     /// Whether `sent` is the secret of the client with this document, or the former one while that counts.

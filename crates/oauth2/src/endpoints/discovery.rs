@@ -22,7 +22,7 @@ use actix_web::HttpResponse;
 use quorate_crypto::{
     jose::{
         SignatureAlgorithm,
-        encryption::{Content, Wrapping},
+        jwe::{ContentAlgorithm, KeyAlgorithm},
     },
     keys::Algorithm,
 };
@@ -123,11 +123,11 @@ pub fn document(request: &Request<'_>) -> Value {
         let name = format!("{endpoint}_endpoint_auth_signing_alg_values_supported");
         document.insert(name, json!(for_clients));
     }
-    document.insert("request_object_encryption_alg_values_supported".into(), json!(Wrapping::NAMES));
-    document.insert("request_object_encryption_enc_values_supported".into(), json!(Content::NAMES));
+    document.insert("request_object_encryption_alg_values_supported".into(), json!(KeyAlgorithm::NAMES));
+    document.insert("request_object_encryption_enc_values_supported".into(), json!(ContentAlgorithm::NAMES));
     for encrypted in ["id_token", "userinfo", "introspection", "authorization"] {
-        document.insert(format!("{encrypted}_encryption_alg_values_supported"), json!(Wrapping::NAMES));
-        document.insert(format!("{encrypted}_encryption_enc_values_supported"), json!(Content::NAMES));
+        document.insert(format!("{encrypted}_encryption_alg_values_supported"), json!(KeyAlgorithm::NAMES));
+        document.insert(format!("{encrypted}_encryption_enc_values_supported"), json!(ContentAlgorithm::NAMES));
     }
     document.extend(provider.consent_algorithms.0.iter().map(|(member, names)| ((*member).to_owned(), json!(names))));
     provider.algorithms.restrict(&mut document);
@@ -174,7 +174,7 @@ fn entries(key: Value, all: bool) -> Vec<Value> {
     if !all || key["kty"] != "RSA" || key["use"] != "sig" {
         return vec![key];
     }
-    let served = Algorithm::ASYMMETRIC.into_iter().filter(|algorithm| algorithm.of_key() == Algorithm::RS256);
+    let served = Algorithm::ASYMMETRIC.into_iter().filter(|algorithm| algorithm.key_type() == Algorithm::RS256);
     let entry = |algorithm: Algorithm| {
         let mut entry = key.clone();
         entry["alg"] = json!(algorithm.name());

@@ -17,7 +17,7 @@ use crate::{
     tokens::issue::now,
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use serde_json::Value;
+use quorate_crypto::jose::RegisteredClaims;
 
 /// Returns the claims of a valid ID token.
 ///
@@ -32,7 +32,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         false => None,
     };
     let mut claims = id_token::verified(app, &request.realm, token).ok_or_else(|| bad("invalid id_token"))?;
-    let audience = claims.get("aud").and_then(Value::as_str).unwrap_or_default();
+    let RegisteredClaims { aud, exp, .. } = RegisteredClaims::of(&claims);
+    let audience = aud.as_str().unwrap_or_default();
     let is_audience = match &caller {
         Some(caller) => caller.id.as_str() == audience,
         None => find(app, &request.realm, audience).is_some(),
@@ -40,7 +41,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     if !is_audience {
         return Err(Error::new(Code::InvalidClient, "no registered client matches audience of id_token"));
     }
-    if claims.get("exp").and_then(Value::as_u64).is_none_or(|exp| exp <= now(app).unix_secs()) {
+    if exp.integer().is_none_or(|exp| exp <= now(app).unix_secs()) {
         return Err(bad("id_token has expired"));
     }
     if let Some(names) = params.get("claims") {

@@ -54,7 +54,7 @@ impl IdTokenGrant {
 
     /// Reads the output of [`seal`].
     pub fn open(ring: &Ring, text: &str) -> Option<Self> {
-        serde_json::from_slice(&aead::open(ring, LABEL, text)?).ok()
+        serde_json::from_slice(&aead::decrypt(ring, LABEL, text)?).ok()
     }
 }
 
@@ -97,5 +97,5 @@ pub fn seal(ring: &Ring, authorization: &Authorization, details: &Details) -> Re
         session: details.ends_with,
         origins: details.exchanged.as_ref().map(|exchanged| exchanged.origins.clone()).unwrap_or_default(),
     };
-    aead::seal(ring, LABEL, &serde_json::to_vec(&behind).unwrap_or_default())
+    aead::encrypt(ring, LABEL, &serde_json::to_vec(&behind).unwrap_or_default())
 }

@@ -114,12 +114,12 @@ pub fn seal(ring: &Ring, origins: &[Origin]) -> Result<Option<String>, KeyError>
     if origins.is_empty() {
         return Ok(None);
     }
-    aead::seal(ring, LABEL, &serde_json::to_vec(origins).unwrap_or_default()).map(Some)
+    aead::encrypt(ring, LABEL, &serde_json::to_vec(origins).unwrap_or_default()).map(Some)
 }
 
 /// Reads the output of [`seal`].
 pub fn open(ring: &Ring, text: &str) -> Option<Vec<Origin>> {
-    serde_json::from_slice(&aead::open(ring, LABEL, text)?).ok()
+    serde_json::from_slice(&aead::decrypt(ring, LABEL, text)?).ok()
 }
 
 impl From<Revocable> for String {

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 use quorate_app::{decisions::tokens::Login, identity::caller::Caller};
-use quorate_crypto::secrets::grant_fence;
+use quorate_crypto::{jose::RegisteredClaims, secrets::grant_fence};
 use quorate_raft::{ClientId, Stamp};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -152,8 +152,9 @@ impl Presented {
         let text = |name: &str| claims.get(name).and_then(Value::as_str);
         let number = |name: &str| claims.get(name).and_then(Value::as_u64);
         let now = now(app);
-        let client = ClientId::from(text("aud").ok_or(NOT_OURS)?);
-        let life = number("iat").zip(number("exp")).ok_or(NOT_OURS)?;
+        let RegisteredClaims { aud, iat, exp, .. } = RegisteredClaims::of(&claims);
+        let client = ClientId::from(aud.as_str().ok_or(NOT_OURS)?);
+        let life = iat.integer().zip(exp.integer()).ok_or(NOT_OURS)?;
         let expires = behind::counts_until(app, &request.realm, client.as_str(), life);
         if expires <= now.unix_secs() {
             return Err(NOT_OURS);

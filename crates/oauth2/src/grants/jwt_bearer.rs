@@ -14,7 +14,7 @@ use crate::{
     tokens::{issue::TokenResponse, user_tokens::UserTokens},
 };
 use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller, state::views::Entry};
-use quorate_crypto::{jose::Signed, keys::Algorithm, secrets::new_grant_id};
+use quorate_crypto::{jose::UnverifiedJwt, keys::Algorithm, secrets::new_grant_id};
 use quorate_raft::{DocumentKey, OwnerId, grant_sets::Authorization};
 use std::sync::Arc;
 
@@ -28,8 +28,8 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let whole =
         request.params.get("assertion").ok_or_else(|| Error::invalid_request("Missing parameter, 'assertion'"))?;
     let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
-    let signed = Signed::parse(whole).ok_or_else(|| invalid("JWT is not valid"))?;
-    let name = signed.says("iss").unwrap_or_default();
+    let signed = UnverifiedJwt::parse(whole).ok_or_else(|| invalid("JWT is not valid"))?;
+    let name = signed.registered_claims().iss.value().unwrap_or_default();
     let issuer = TrustedIssuer::of_jwt(request, name).await?.ok_or_else(|| invalid("Unknown JWT issuer"))?;
     let keys = issuer.keys.keys_for(app, &signed).await;
     let claims = signed.verify(&keys, &Algorithm::ASYMMETRIC).ok_or_else(|| invalid("JWT signature is invalid"))?;

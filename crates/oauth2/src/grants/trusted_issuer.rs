@@ -23,6 +23,7 @@ use quorate_app::{
     },
     state::{inheritance, principal::resolve_user, settings::Attributes, views::Entry},
 };
+use quorate_crypto::jose::RegisteredClaims;
 use quorate_raft::{DocumentKey, RealmPath};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -102,7 +103,7 @@ impl TrustedIssuer {
     /// Returns the name of the user whom the assertion is about.
     fn owner<'c>(&self, claims: &'c Map<String, Value>) -> std::result::Result<&'c str, &'static str> {
         let text = |name: &str| claims.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
-        text("sub").ok_or("JWT is not valid")?;
+        RegisteredClaims::of(claims).sub.value().filter(|sub| !sub.is_empty()).ok_or("JWT is not valid")?;
         let owner = text(self.said().text("resourceOwnerIdentityClaim").unwrap_or("sub"));
         let owner = owner.ok_or("The assertion does not name the resource owner")?;
         let allowed = self.said().list("allowedSubjects").filter(|names| !names.is_empty());

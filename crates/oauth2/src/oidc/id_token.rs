@@ -33,6 +33,7 @@ use crate::{
     tokens::{client_based, details::Details, token_subject::TokenSubject},
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl, state::principal::user_id};
+use quorate_crypto::jose::RegisteredClaims;
 use quorate_raft::{RealmPath, Stamp, events::Whose, grant_sets::Authorization};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -175,7 +176,7 @@ pub fn verified(app: &AppState, realm: &RealmPath, token: &str) -> Option<Map<St
     let text = |name: &str| claims.get(name).and_then(Value::as_str);
     let is_ours = text("tokenName") == Some(ID_TOKEN)
         && text("realm") == Some(realm.as_str())
-        && text("iss").is_some_and(|issuer| BaseUrl::has_issued(app, realm, issuer));
+        && RegisteredClaims::of(&claims).iss.value().is_some_and(|issuer| BaseUrl::has_issued(app, realm, issuer));
     is_ours.then_some(claims)
 }
 
@@ -194,7 +195,8 @@ impl Hint {
         let claims = verified(app, realm, token)?;
         let text = |name: &str| claims.get(name).and_then(Value::as_str);
         let session = text(OPS).and_then(|ops| SessionReference::open(&*app.ring().ok()?, ops));
-        Some(Self { client: text("aud")?.to_owned(), session, subject: text("sub")?.to_owned() })
+        let RegisteredClaims { aud, sub, .. } = RegisteredClaims::of(&claims);
+        Some(Self { client: aud.as_str()?.to_owned(), session, subject: sub.value()?.to_owned() })
     }
 
     /// Returns the user that the token is about. A pairwise subject does not tell who it is.

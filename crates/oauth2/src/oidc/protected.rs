@@ -12,7 +12,7 @@ use crate::{
 };
 use quorate_app::{app::AppState, state::settings::Attributes};
 use quorate_crypto::{
-    jose::{SignatureAlgorithm, encryption::Encryption},
+    jose::{SignatureAlgorithm, jwe::Encryption},
     keys::Algorithm,
 };
 use quorate_raft::RealmPath;

@@ -87,12 +87,12 @@ impl SessionReference {
     /// # Errors
     /// [`KeyError`] if the key ring has no symmetric key.
     pub fn seal(&self, ring: &Ring) -> Result<String, KeyError> {
-        aead::seal(ring, LABEL, &self.to_bytes())
+        aead::encrypt(ring, LABEL, &self.to_bytes())
     }
 
     /// Reads the output of [`seal`](Self::seal).
     pub fn open(ring: &Ring, text: &str) -> Option<Self> {
-        Self::from_bytes(&aead::open(ring, LABEL, text)?)
+        Self::from_bytes(&aead::decrypt(ring, LABEL, text)?)
     }
 
     /// Whether this is the caller's session.

@@ -17,8 +17,9 @@ use crate::{
 use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
 use quorate_crypto::{
     jose::{
-        self, Mac, SignatureAlgorithm, Signed,
-        encryption::{Encryption, Recipient},
+        Mac, SignatureAlgorithm, UnverifiedJwt,
+        jwe::{Encryption, Recipient},
+        jws,
     },
     keys::{KeyError, Purpose, Ring, aead, issuer},
     secrets,
@@ -54,7 +55,7 @@ pub struct Signer {
 /// # Errors
 /// `server_error` if it has no key for it.
 pub async fn recipient(app: &AppState, client: &Client, how: Encryption) -> Result<Recipient> {
-    let found = match how.is_shared() {
+    let found = match how.is_symmetric() {
         true => client.secrets.current(app).and_then(|secret| how.recipient_with_secret(&secret)),
         false => client.keys.recipient(app, how).await,
     };
@@ -145,9 +146,9 @@ impl Signer {
         let Ok(Value::Object(mut claims)) = serde_json::from_slice(payload) else {
             return Err(KeyError::Crypto.into());
         };
-        let mark = aead::seal(&self.ring, LABEL, &digest(&claims))?;
+        let mark = aead::encrypt(&self.ring, LABEL, &digest(&claims))?;
         claims.insert(MARK.to_owned(), json!({ "sig": mark }));
-        Ok(jose::sign_with_secret(mac, &self.secret, r#type, &claims).ok_or(KeyError::Crypto)?)
+        Ok(jws::sign_with_secret(mac, &self.secret, r#type, &claims).ok_or(KeyError::Crypto)?)
     }
 
     /// Returns the hash of a value that an ID token with this signature refers to.
@@ -167,10 +168,10 @@ pub fn verified(app: &AppState, realm: &RealmPath, token: &str) -> Option<Map<St
     if let Some(claims) = ring.verify(Purpose::OpenId, token) {
         return if let Value::Object(claims) = claims { Some(claims) } else { None };
     }
-    let signed = Signed::parse(token).filter(|signed| signed.algorithm.of_key().is_none())?;
-    let (client, _) = client_auth::find(app, realm, signed.says("aud")?)?;
+    let signed = UnverifiedJwt::parse(token).filter(|signed| signed.algorithm.asymmetric().is_none())?;
+    let (client, _) = client_auth::find(app, realm, signed.registered_claims().aud.as_str()?)?;
     let mut claims = client.secrets.keys(app).find_map(|secret| signed.verify_with_secret(&secret).cloned())?;
     let mark = claims.remove(MARK)?;
-    let marked = aead::open(&ring, LABEL, mark.get("sig")?.as_str()?)?;
+    let marked = aead::decrypt(&ring, LABEL, mark.get("sig")?.as_str()?)?;
     secrets::equal(&marked, &digest(&claims)).then_some(claims)
 }

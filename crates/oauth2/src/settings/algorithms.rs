@@ -9,7 +9,7 @@ use crate::{
     settings::provider_schema::SCHEMA,
 };
 use quorate_app::state::settings::Attributes;
-use quorate_crypto::jose::{SignatureAlgorithm, encryption::Encryption};
+use quorate_crypto::jose::{SignatureAlgorithm, jwe::Encryption};
 use serde_json::{Map, Value};
 use std::{collections::BTreeSet, sync::LazyLock};
 
@@ -32,25 +32,25 @@ pub enum JwtKind {
 #[derive(Clone, Copy, Debug)]
 enum Header {
     Signature,
-    Wrapping,
+    KeyAlgorithm,
     Content,
 }
 
 /// Attributes with the lists. Signatures of request objects are among [their rules](crate::authorization::request_object::Rules).
 const LISTS: [(JwtKind, Header, &str); 14] = [
     (JwtKind::IdToken, Header::Signature, "supportedIDTokenSigningAlgorithms"),
-    (JwtKind::IdToken, Header::Wrapping, "supportedIDTokenEncryptionAlgorithms"),
+    (JwtKind::IdToken, Header::KeyAlgorithm, "supportedIDTokenEncryptionAlgorithms"),
     (JwtKind::IdToken, Header::Content, "supportedIDTokenEncryptionMethods"),
     (JwtKind::UserInfo, Header::Signature, "supportedUserInfoSigningAlgorithms"),
-    (JwtKind::UserInfo, Header::Wrapping, "supportedUserInfoEncryptionAlgorithms"),
+    (JwtKind::UserInfo, Header::KeyAlgorithm, "supportedUserInfoEncryptionAlgorithms"),
     (JwtKind::UserInfo, Header::Content, "supportedUserInfoEncryptionEnc"),
     (JwtKind::Introspection, Header::Signature, "supportedTokenIntrospectionResponseSigningAlgorithms"),
-    (JwtKind::Introspection, Header::Wrapping, "supportedTokenIntrospectionResponseEncryptionAlgorithms"),
+    (JwtKind::Introspection, Header::KeyAlgorithm, "supportedTokenIntrospectionResponseEncryptionAlgorithms"),
     (JwtKind::Introspection, Header::Content, "supportedTokenIntrospectionResponseEncryptionEnc"),
     (JwtKind::Authorization, Header::Signature, "supportedAuthorizationResponseSigningAlgorithms"),
-    (JwtKind::Authorization, Header::Wrapping, "supportedAuthorizationResponseEncryptionAlgorithms"),
+    (JwtKind::Authorization, Header::KeyAlgorithm, "supportedAuthorizationResponseEncryptionAlgorithms"),
     (JwtKind::Authorization, Header::Content, "supportedAuthorizationResponseEncryptionEnc"),
-    (JwtKind::RequestObject, Header::Wrapping, "supportedRequestParameterEncryptionAlgorithms"),
+    (JwtKind::RequestObject, Header::KeyAlgorithm, "supportedRequestParameterEncryptionAlgorithms"),
     (JwtKind::RequestObject, Header::Content, "supportedRequestParameterEncryptionEnc"),
 ];
 
@@ -75,7 +75,7 @@ impl Restriction {
         };
         let (header, of_response) = match self.header {
             Header::Signature => ("signing_alg", "signed_response_alg"),
-            Header::Wrapping => ("encryption_alg", "encrypted_response_alg"),
+            Header::KeyAlgorithm => ("encryption_alg", "encrypted_response_alg"),
             Header::Content => ("encryption_enc", "encrypted_response_enc"),
         };
         let of_client = if self.kind == JwtKind::RequestObject { header } else { of_response };
@@ -119,7 +119,7 @@ impl AllowedAlgorithms {
         for list in self.0.iter().filter(|list| list.kind == kind) {
             let used = match list.header {
                 Header::Signature => signed.map(SignatureAlgorithm::name),
-                Header::Wrapping => encrypted.map(|how| how.names()[0]),
+                Header::KeyAlgorithm => encrypted.map(|how| how.names()[0]),
                 Header::Content => encrypted.map(|how| how.names()[1]),
             };
             if list.forbids(used) {

@@ -40,7 +40,7 @@ use quorate_app::{
 };
 use quorate_base::text::locales::Locales;
 use quorate_crypto::{
-    jose::{SignatureAlgorithm, Signed, encryption::Encryption},
+    jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption},
     keys::Algorithm,
 };
 use quorate_raft::{RealmPath, Seq};
@@ -423,7 +423,7 @@ impl Client {
     pub async fn verify<'s>(
         &self,
         app: &AppState,
-        signed: &'s Signed<'_>,
+        signed: &'s UnverifiedJwt<'_>,
         allowed: &[SignatureAlgorithm],
     ) -> Option<&'s Map<String, Value>> {
         match signed.algorithm {

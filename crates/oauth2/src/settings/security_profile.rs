@@ -75,7 +75,7 @@ impl Profile {
 
     /// Whether JWTs may be signed in this way, by whomever.
     pub fn allows(self, algorithm: SignatureAlgorithm) -> bool {
-        algorithm.of_key().is_some_and(|algorithm| ALGORITHMS.contains(&algorithm))
+        algorithm.asymmetric().is_some_and(|algorithm| ALGORITHMS.contains(&algorithm))
     }
 
     /// Checks the algorithm with which this server signs for a client.

@@ -217,7 +217,7 @@ pub fn sign(
 ///
 /// # Errors
 /// [`KeyError`] if the key ring has no symmetric key.
-pub fn encrypt(ring: &Ring, jws: String) -> Result<String, KeyError> {
+pub fn encrypt(ring: &Ring, jws: &str) -> Result<String, KeyError> {
     encrypted_jwt::encrypt(keys::signing_key(ring, Algorithm::HS256)?, LABEL, jws)
 }
 

@@ -15,7 +15,7 @@ use actix_web::{HttpMessage, HttpRequest};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, identity::base_url::BaseUrl};
 use quorate_crypto::{
-    jose::{PublicKey, Signed, validity::SKEW},
+    jose::{PublicKey, UnverifiedJwt, validity::SKEW},
     keys::{self, KeyError, Ring},
     secrets::{self, HandleKind, hash},
     thumbprint::Thumbprint,
@@ -63,17 +63,17 @@ impl Proof {
         if headers.next().is_some() {
             return Err(invalid("There are several proofs."));
         }
-        let signed = first.to_str().ok().and_then(Signed::parse);
+        let signed = first.to_str().ok().and_then(UnverifiedJwt::parse);
         let signed = signed.ok_or_else(|| invalid("The proof is no signed JWT."))?;
         let key = check(app, realm, http, token, &signed).map_err(invalid)?;
-        let nonce = signed.says("nonce");
+        let nonce = signed.unverified_claim("nonce");
         if nonce.is_some() || needs_nonce {
             let nonces = Nonces::of(&*app.ring()?, app.views().now().unix_secs())?;
             if !nonce.is_some_and(|nonce| nonces.accept(nonce)) {
                 return Err(Error::wants_nonce(nonces.current));
             }
         }
-        let id = signed.says("jti").unwrap_or_default();
+        let id = signed.registered_claims().jti.value().unwrap_or_default();
         let hash = hash(HandleKind::ForeignJwt, &format!("dpop {} {id}", String::from(key.thumbprint)));
         let until = app.views().now() + Span::from_secs(LIFETIME + 2 * SKEW);
         if !single_use::use_up(app, http, hash, until).await? {
@@ -90,7 +90,7 @@ fn check(
     realm: &RealmPath,
     http: &HttpRequest,
     token: Option<&str>,
-    signed: &Signed<'_>,
+    signed: &UnverifiedJwt<'_>,
 ) -> std::result::Result<PublicKey, &'static str> {
     if signed.header.get("typ").is_none_or(|kind| kind != "dpop+jwt") {
         return Err("The type of the proof must be dpop+jwt.");
@@ -100,25 +100,25 @@ fn check(
     if !signed.is_signed_by(&key) {
         return Err("The signature of the proof is wrong.");
     }
-    if signed.says("htm") != Some(http.method().as_str()) {
+    if signed.unverified_claim("htm") != Some(http.method().as_str()) {
         return Err("The proof is for another method (`htm`).");
     }
-    let said = signed.says("htu").and_then(|url| url.split(['?', '#']).next()?.parse().ok());
+    let said = signed.unverified_claim("htu").and_then(|url| url.split(['?', '#']).next()?.parse().ok());
     let path = said.and_then(|url| BaseUrl::path_here(app, realm, &url));
     if path.as_deref() != Some(http.uri().path()) {
         return Err("The proof is for another address (`htu`).");
     }
     let now = app.views().now().unix_secs();
-    let claims = signed.unverified();
+    let claims = signed.registered_claims();
     let is_new = |issued: u64| issued <= now + SKEW && now <= issued + LIFETIME;
-    if !claims.get("iat").and_then(serde_json::Value::as_u64).is_some_and(is_new) {
+    if !claims.iat.integer().is_some_and(is_new) {
         return Err("The proof is too old, or from the future (`iat`).");
     }
-    if !signed.says("jti").is_some_and(|id| (1..=256).contains(&id.len())) {
+    if !claims.jti.value().is_some_and(|id| (1..=256).contains(&id.len())) {
         return Err("The proof must have an id (`jti`).");
     }
     let expected = token.map(|token| URL_SAFE_NO_PAD.encode(secrets::sha256(token.as_bytes())));
-    if expected.is_some() && signed.says("ath") != expected.as_deref() {
+    if expected.is_some() && signed.unverified_claim("ath") != expected.as_deref() {
         return Err("The proof is for another access token (`ath`).");
     }
     Ok(key)

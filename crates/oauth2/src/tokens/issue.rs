@@ -249,7 +249,7 @@ impl Grant<'_> {
                     true => key.sign_as(&issuers, "at+jwt", algorithm, &claims.standard())?,
                     false => client_based::sign(&issuers, key, algorithm, self.settings, &claims)?,
                 };
-                if self.settings.encrypted { client_based::encrypt(&ring, signed)? } else { signed }
+                if self.settings.encrypted { client_based::encrypt(&ring, &signed)? } else { signed }
             }
         };
         Ok(TokenResponse {

@@ -54,7 +54,7 @@ impl MacaroonTemplate {
 /// `server_error` if this node has no usable keys; `invalid_request` if the macaroon would be too large.
 pub fn wrap(app: &AppState, template: Option<&MacaroonTemplate>, token: String) -> Result<String> {
     let Some(MacaroonTemplate { format, caveats }) = template else { return Ok(token) };
-    let identifier = aead::seal(&app.ring()?, LABEL, token.as_bytes())?;
+    let identifier = aead::encrypt(&app.ring()?, LABEL, token.as_bytes())?;
     let mut macaroon = Macaroon::new(*format, token.as_bytes(), identifier.as_bytes());
     caveats.iter().for_each(|caveat| macaroon.add(caveat.clone()));
     macaroon
@@ -74,7 +74,7 @@ pub struct Unwrapped<'t> {
 
 /// Returns the token and the caveats of a macaroon that this cluster has issued.
 fn verified(app: &AppState, macaroon: &Macaroon) -> Result<Option<(String, Vec<VerifiedCaveat>)>> {
-    let token = aead::open(&app.ring()?, LABEL, &String::from_utf8_lossy(&macaroon.identifier));
+    let token = aead::decrypt(&app.ring()?, LABEL, &String::from_utf8_lossy(&macaroon.identifier));
     let token = token.and_then(|token| String::from_utf8(token).ok());
     let caveats = token.as_ref().and_then(|token| macaroon.verify(token.as_bytes()));
     Ok(token.zip(caveats))

@@ -21,6 +21,7 @@ use crate::{
 };
 use quorate_app::{app::AppState, identity::issuers::RealmIssuers};
 use quorate_crypto::{
+    jose::RegisteredClaims,
     keys::{Algorithm, KeyError, Purpose},
     refresh::RefreshToken,
     secrets,
@@ -133,7 +134,7 @@ fn formatted(app: &AppState, settings: &TokenSettings, token: RefreshToken) -> R
     let key = ring.signer(Purpose::ClientBasedTokens, Algorithm::HS256)?;
     let issuers = RealmIssuers::new(app, &authorization.realm);
     let signed = client_based::sign(&issuers, key, Algorithm::HS256, settings, &claims)?;
-    Ok(if settings.encrypted { client_based::encrypt(&ring, signed)? } else { signed })
+    Ok(if settings.encrypted { client_based::encrypt(&ring, &signed)? } else { signed })
 }
 
 /// Parses a refresh token of either kind; `None` if this server did not issue it. The log decides whether it is valid.
@@ -145,6 +146,6 @@ pub fn parse(app: &AppState, text: &str) -> Result<Option<RefreshToken>, KeyErro
         return Ok(RefreshToken::parse(text));
     }
     let Some(claims) = client_based::verified(app, text)? else { return Ok(None) };
-    let jti = claims["jti"].as_str().filter(|_| claims["tokenName"] == REFRESH_TOKEN);
-    Ok(jti.and_then(RefreshToken::parse))
+    let claims = claims.as_object().filter(|_| claims["tokenName"] == REFRESH_TOKEN);
+    Ok(claims.and_then(|claims| RefreshToken::parse(RegisteredClaims::of(claims).jti.value()?)))
 }

@@ -72,7 +72,7 @@ impl Ticket {
     }
 
     fn seal(&self, request: &Request<'_>) -> Result<String> {
-        Ok(aead::seal(&request.app.ring()?, LABEL, &serde_json::to_vec(self).unwrap_or_default())?)
+        Ok(aead::encrypt(&request.app.ring()?, LABEL, &serde_json::to_vec(self).unwrap_or_default())?)
     }
 
     /// Returns a ticket for a resource server.
@@ -94,7 +94,8 @@ impl Ticket {
     /// Reads the ticket that `client` presents. Only the log knows whether it was used.
     pub(super) fn presented(request: &Request<'_>, settings: &UmaSettings, client: &str) -> Result<Self> {
         let text = request.params.get("ticket").ok_or_else(|| Error::invalid_request("Missing parameter, 'ticket'"))?;
-        let ticket = aead::open(&request.app.ring()?, LABEL, text).and_then(|json| serde_json::from_slice(&json).ok());
+        let ticket =
+            aead::decrypt(&request.app.ring()?, LABEL, text).and_then(|json| serde_json::from_slice(&json).ok());
         let ticket = ticket.filter(|ticket: &Self| {
             ticket.service == settings.created
                 && ticket.expires > now(request.app)

@@ -2,7 +2,7 @@
 //! for them.
 
 use quorate_crest::schema::Place;
-use quorate_crypto::jose::encryption::Wrapping;
+use quorate_crypto::jose::jwe::KeyAlgorithm;
 use serde_json::Value;
 
 const ADVANCED: &str = "advancedOAuth2ClientConfig";
@@ -45,11 +45,11 @@ pub fn without_effect(place: Place, value: &Value, replaces_provider: bool) -> O
             | "authorizationResponseEncryptionAlgorithm",
         ) => {
             // AM writes `RSA1_5` for clients that encrypt nothing, too.
-            let is_fine = Wrapping::NAMES.contains(&text) || text == "RSA1_5";
+            let is_fine = KeyAlgorithm::NAMES.contains(&text) || text == "RSA1_5";
             (!is_fine).then_some("responses are encrypted only with the algorithms that metadata lists")
         }
         (SIGNING, "requestParameterEncryptedAlg") => {
-            let is_fine = Wrapping::NAMES.contains(&text);
+            let is_fine = KeyAlgorithm::NAMES.contains(&text);
             (!is_fine).then_some("requests can be encrypted only with the algorithms that metadata lists")
         }
         (OVERRIDES, _) if !replaces_provider => None,

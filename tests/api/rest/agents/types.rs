@@ -310,7 +310,7 @@ async fn an_issuer_shows_saml_certificates_once_it_has_some() {
 #[actix_web::test]
 async fn a_publisher_signs_with_its_secret() {
     use quorate_app::identity::software_statement::verified;
-    use quorate_crypto::jose::{SignatureAlgorithm, sign_with_secret};
+    use quorate_crypto::jose::{SignatureAlgorithm, jws::sign_with_secret};
     const SECRET: &str = "a secret of the publisher that is long enough for each of the hashes";
     let (rig, root) = (Rig::new().await, quorate_raft::RealmPath::root());
     let publisher = json!({"issuer": "https://shop.example.com", "userpassword": SECRET,

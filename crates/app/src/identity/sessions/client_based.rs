@@ -4,7 +4,7 @@
 //! | source         | requirement                                        | here                                          |
 //! |----------------|----------------------------------------------------|-----------------------------------------------|
 //! | AM             | `<id>.*<extension>.*<JWT>`, extension type `JWT`   | [`seal`], [`looks_like`]                      |
-//! | RFC 7516 §7.1  | compact serialization, `dir` and `A256GCM`         | [`encrypted_jwt`]                                       |
+//! | RFC 7516 §7.1  | compact serialization, `dir` and `A256GCM`         | [`encrypted_jwt`]                             |
 //! | RFC 7519 §11.2 | signed, then encrypted                             | [`seal`], [`open`]                            |
 //! | RFC 8725 §3.12 | no other token is accepted as a session            | `typ` in the claims; separate key             |
 //! | AM             | amAdmin always has a server-side session           | [`super::start`], [`crate::identity::caller`] |
@@ -77,7 +77,7 @@ pub fn seal(app: &AppState, data: &SessionData, created: Stamp) -> Result<Option
     let key = keys::signing_key(&ring, Algorithm::HS256)?;
     let jti = URL_SAFE_NO_PAD.encode(host::random::<20>());
     let jws = key.sign(&Claims { typ: TYP.to_owned(), jti, created: created.0, data: data.clone() })?;
-    let token = format!("{}{}", prefix(), encrypted_jwt::encrypt(key, LABEL, jws)?);
+    let token = format!("{}{}", prefix(), encrypted_jwt::encrypt(key, LABEL, &jws)?);
     Ok((token.len() <= MAX_BYTES && data.max_life <= MAX_LIFE).then_some(token))
 }
 

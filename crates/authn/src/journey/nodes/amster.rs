@@ -6,10 +6,7 @@
 use super::{Fault, Node, Step, Visit};
 use crate::{Identities, journey::callback::Callback};
 use quorate_base::host;
-use quorate_crypto::{
-    jose::{Signed, validity::Validity},
-    ssh,
-};
+use quorate_crypto::{jose::UnverifiedJwt, ssh};
 use serde::Deserialize;
 use uuid::Uuid;
 
@@ -31,12 +28,12 @@ pub fn has_keys(text: &str) -> bool {
 impl AmsterJwtDecision {
     /// Returns the user that a signed answer to `challenge` names.
     fn signer(&self, visit: &Visit<'_, '_>, challenge: &str, whole: &str) -> Option<String> {
-        let signed = Signed::parse(whole)?;
-        let (now, validity) = (visit.scene.now.unix_secs(), Validity::of(signed.unverified())?);
-        let is_current = !validity.has_ended(now) && !validity.is_to_come(now);
-        let is_answer = is_current && signed.says("nonce") == Some(challenge);
+        let signed = UnverifiedJwt::parse(whole)?;
+        let claims = signed.registered_claims();
+        let is_current = claims.validity()?.contains(visit.scene.now.unix_secs());
+        let is_answer = is_current && signed.unverified_claim("nonce") == Some(challenge);
         let is_signed = is_answer && ssh::keys(&self.authorized_keys).iter().any(|key| signed.is_signed_by(key));
-        signed.says("sub").filter(|name| is_signed && !name.is_empty()).map(str::to_owned)
+        claims.sub.value().filter(|name| is_signed && !name.is_empty()).map(str::to_owned)
     }
 }
 

@@ -21,7 +21,7 @@ use crate::{
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::app::{AppState, WriteError};
 use quorate_base::host;
-use quorate_crypto::jose::{PublicKey, Signed, kept, validity::Validity};
+use quorate_crypto::jose::{PublicKey, UnverifiedJwt, jwk::stored_fields};
 use quorate_raft::{DocumentKey, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -95,12 +95,13 @@ impl Prompted {
     }
 
     /// Checks challenge, app and time.
-    fn check(&self, signed: &Signed<'_>, challenge: Option<&str>, now: Stamp) -> Result<(), Refused> {
+    fn check(&self, signed: &UnverifiedJwt<'_>, challenge: Option<&str>, now: Stamp) -> Result<(), Refused> {
         let now = now.unix_secs();
-        let validity = Validity::of(signed.unverified()).ok_or(Refused::Claim)?;
-        let is_current = validity.end.is_some() && !validity.has_ended(now) && !validity.is_to_come(now);
-        let is_app = signed.says("iss").is_some_and(|app| self.application_ids.iter().any(|known| known == app));
-        let is_answer = challenge.is_some() && signed.says("challenge") == challenge;
+        let claims = signed.registered_claims();
+        let validity = claims.validity().ok_or(Refused::Claim)?;
+        let is_current = validity.end.is_some() && validity.contains(now);
+        let is_app = claims.iss.value().is_some_and(|app| self.application_ids.iter().any(|known| known == app));
+        let is_answer = challenge.is_some() && signed.unverified_claim("challenge") == challenge;
         (is_current && is_app && is_answer).then_some(()).ok_or(Refused::Claim)
     }
 
@@ -160,7 +161,7 @@ enum Added {
 
 impl BoundDevice {
     /// Reads the key in the header of a JWS that it has signed.
-    fn of(signed: &Signed<'_>, (id, name): (&str, &str), now: Stamp) -> Result<Self, Refused> {
+    fn of(signed: &UnverifiedJwt<'_>, (id, name): (&str, &str), now: Stamp) -> Result<Self, Refused> {
         let jwk = signed.header.get("jwk").ok_or(Refused::Key)?;
         let key = PublicKey::parse(jwk).ok_or(Refused::Key)?;
         let kid = key.kid.as_deref().filter(|kid| signed.kid().is_none_or(|named| named == *kid));
@@ -176,7 +177,7 @@ impl BoundDevice {
             id: kid.to_owned(),
             device_id: id.to_owned(),
             device_name: if name.is_empty() { UNNAMED.to_owned() } else { name },
-            key: kept(jwk),
+            key: stored_fields(jwk),
             created_date: now.unix_millis(),
             last_access_date: now.unix_millis(),
         })

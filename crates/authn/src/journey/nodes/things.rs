@@ -18,7 +18,11 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::identity::{base_url::BaseUrl, caller::BOUND_TO, software_statement};
 use quorate_base::host;
 use quorate_crypto::{
-    jose::validity::{SKEW, Validity, time},
+    jose::{
+        RegisteredClaims,
+        claims::{Audience, Claim},
+        validity::SKEW,
+    },
     thumbprint::Thumbprint,
 };
 use quorate_raft::{Kind, RealmPath, Span, Stamp};
@@ -95,37 +99,30 @@ impl Terms {
     }
 
     /// Whether all audiences are this realm.
-    fn is_for(&self, visit: &Visit<'_, '_>, audience: Option<&Value>) -> bool {
+    fn is_for(&self, visit: &Visit<'_, '_>, audience: Claim<Audience<'_>>) -> bool {
         let (app, realm) = (visit.scene.app, visit.scene.realm);
         let is_endpoint = |url: &str| {
             let issuer = url.strip_suffix("/access_token").unwrap_or(url);
             BaseUrl::has_issued(app, realm, issuer)
                 || BaseUrl::has_issued(app, &RealmPath::root(), &format!("{}/oauth2", url.trim_end_matches('/')))
         };
-        let is_ours = |value: &Value| {
-            let Some(name) = value.as_str() else { return false };
+        audience.all(|name| {
             name == realm.as_str()
                 || self.audiences.iter().any(|known| known == name)
                 || self.has_endpoints && is_endpoint(name)
-        };
-        match audience {
-            Some(Value::Array(several)) => !several.is_empty() && several.iter().all(is_ours),
-            Some(one) => is_ours(one),
-            None => false,
-        }
+        })
     }
 
-    /// Checks addressee and times. Returns when nobody accepts the JWT any more.
-    fn check(&self, visit: &Visit<'_, '_>, claims: &Map<String, Value>) -> Result<Stamp, Refused> {
+    /// Checks audience and times. Returns when nobody accepts the JWT any more.
+    fn check(&self, visit: &Visit<'_, '_>, claims: &RegisteredClaims<'_>) -> Result<Stamp, Refused> {
         let now = visit.scene.now.unix_secs();
-        let validity = Validity::of(claims).ok_or(Refused::Times)?;
-        let issued = time(claims, "iat").flatten().ok_or(Refused::Times)?;
+        let validity = claims.validity().ok_or(Refused::Times)?;
+        let issued = claims.iat.seconds().value().ok_or(Refused::Times)?;
         let end = validity.end.ok_or(Refused::Times)?;
-        let is_current = !validity.has_ended(now) && !validity.is_to_come(now);
-        if !is_current || issued > now + SKEW || end > now + MAX_LIFETIME + SKEW {
+        if !validity.contains(now) || issued > now + SKEW || end > now + MAX_LIFETIME + SKEW {
             return Err(Refused::Times);
         }
-        if !self.is_for(visit, claims.get("aud")) {
+        if !self.is_for(visit, claims.aud) {
             return Err(Refused::Audience);
         }
         Ok(visit.scene.now + Span::from_secs((end + SKEW).saturating_sub(now)))

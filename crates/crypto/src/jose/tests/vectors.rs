@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    jose::decryption::{DecryptionKey, Encrypted},
+    jose::jwe::{DecryptionKey, Jwe, decrypt_ecdh, decrypt_symmetric},
     secrets::sha256,
 };
 use aws_lc_rs::agreement::{ECDH_P256, PrivateKey};
@@ -20,26 +20,24 @@ fn bytes(text: &str) -> Vec<u8> {
     URL_SAFE_NO_PAD.decode(text).expect("base64")
 }
 
-/// Most of their payloads are prose, which [`Signed`] does not read.
+/// Most of their payloads are prose, which [`UnverifiedJwt`] does not read.
 #[test]
 fn published_signatures_verify() {
     for vector in vectors::<8>("signed") {
         let (message, signature) = text(&vector["jws"]).rsplit_once('.').expect("a JWS");
         let header: Value = serde_json::from_slice(&bytes(message.split_once('.').expect("a JWS").0)).expect("JSON");
-        let (key, signature) = (&vector["key"], bytes(signature));
+        let key = &vector["key"];
         let fits = |message: &[u8]| match SignatureAlgorithm::parse(text(&header["alg"])).expect("served") {
-            SignatureAlgorithm::Secret(mac) => mac.has_signed(&bytes(text(&key["k"])), message, &signature),
-            other => {
-                PublicKey::parse(key).expect("a key").has_signed(other.of_key().expect("one"), message, &signature)
-            }
+            SignatureAlgorithm::Secret(mac) => jws::verify_mac(mac, &bytes(text(&key["k"])), message, signature),
+            other => PublicKey::parse(key).expect("a key").verify(other.asymmetric().expect("one"), message, signature),
         };
         assert!(fits(message.as_bytes()) && !fits(&message.as_bytes()[1..]), "{}", vector["source"]);
     }
     let [unsecured] = vectors("unsecured");
-    assert!(Signed::parse(text(&unsecured)).is_none(), "RFC 7515 appendix A.5, RFC 7519 §6.1");
+    assert!(UnverifiedJwt::parse(text(&unsecured)).is_none(), "RFC 7515 appendix A.5, RFC 7519 §6.1");
 }
 
-/// Those without a text are refused: `RSA1_5`, `A256GCMKW`, `zip`.
+/// Those without a text are rejected: `RSA1_5`, `A256GCMKW`, `zip`.
 #[test]
 fn published_ciphertexts_decrypt() {
     for vector in vectors::<10>("encrypted") {
@@ -48,9 +46,9 @@ fn published_ciphertexts_decrypt() {
             [Some(pkcs8), ..] => DecryptionKey::rsa(text(&key["kid"]), &pkcs8).expect("a key").decrypt(jwe),
             [_, Some(scalar), _] => {
                 let private = PrivateKey::from_private_key(&ECDH_P256, &scalar).expect("a key");
-                Encrypted::parse(jwe).and_then(|jwe| jwe.open_agreed(&private))
+                Jwe::parse(jwe).and_then(|jwe| decrypt_ecdh(&jwe, &private))
             }
-            [.., shared] => Encrypted::parse(jwe).and_then(|jwe| jwe.open_shared(&shared.expect("a key"))),
+            [.., shared] => Jwe::parse(jwe).and_then(|jwe| decrypt_symmetric(&jwe, &shared.expect("a key"))),
         };
         assert_eq!(opened.as_deref(), vector["text"].as_str(), "{}", vector["source"]);
     }
@@ -71,10 +69,10 @@ fn of_the_published_key_sets_only_the_public_one_has_keys() {
 fn published_dpop_proofs_name_their_key_and_token() {
     let hash = URL_SAFE_NO_PAD.encode(sha256(b"Kz~8mXK1EalYznwH-LC-1fBAo.4Ljp~zsPE_NeO.gxU"));
     for (proof, token) in vectors::<2>("proofs").iter().zip([None, Some(&*hash)]) {
-        let signed = Signed::parse(text(proof)).expect("a JWS");
+        let signed = UnverifiedJwt::parse(text(proof)).expect("a JWS");
         let key = PublicKey::parse(&signed.header["jwk"]).expect("a key");
         assert!(signed.is_signed_by(&key));
         assert_eq!(String::from(key.thumbprint), "0ZcOCORZNYy-DWpqq30jZyJGHTN0d2HglBV3uiguA4I");
-        assert_eq!(signed.says("ath"), token);
+        assert_eq!(signed.unverified_claim("ath"), token);
     }
 }

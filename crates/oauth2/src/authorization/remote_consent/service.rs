@@ -13,8 +13,9 @@ use quorate_app::{
 };
 use quorate_crypto::{
     jose::{
-        self, SignatureAlgorithm, Signed, decryption,
-        encryption::{Content, Encryption, Wrapping},
+        SignatureAlgorithm, UnverifiedJwt,
+        jwe::{self, ContentAlgorithm, Encryption, KeyAlgorithm},
+        jws,
     },
     keys::Purpose,
 };
@@ -86,7 +87,7 @@ impl ConsentAlgorithms {
     /// Reads the provider's group `consent`.
     pub fn compile(group: Attributes<'_>) -> Self {
         let signatures = SignatureAlgorithm::all().map(SignatureAlgorithm::name).collect();
-        let served: [Vec<_>; 3] = [signatures, Wrapping::NAMES.into(), Content::NAMES.into()];
+        let served: [Vec<_>; 3] = [signatures, KeyAlgorithm::NAMES.into(), ContentAlgorithm::NAMES.into()];
         let all = REQUEST.into_iter().chain(RESPONSE).zip(served.into_iter().cycle()).map(|(setting, mut names)| {
             if let Some(listed) = group.list(setting.of_provider) {
                 names.retain(|name| listed.contains(name));
@@ -170,12 +171,12 @@ impl<'a> ConsentService<'a> {
                 app.ring()?.signer(Purpose::OpenId, algorithm)?.sign_with(&issuers, algorithm, claims)?
             }
             SignatureAlgorithm::Secret(mac) => secret()
-                .and_then(|secret| jose::sign_with_secret(mac, &secret, "JWT", claims))
+                .and_then(|secret| jws::sign_with_secret(mac, &secret, "JWT", claims))
                 .ok_or_else(|| lacks("set a `userpassword` that is at least as long as the algorithm's hash"))?,
         };
         if self.encrypts() {
             let recipient = match self.encryption(&REQUEST)? {
-                how if how.is_shared() => secret().and_then(|secret| how.recipient_with_secret(&secret)),
+                how if how.is_symmetric() => secret().and_then(|secret| how.recipient_with_secret(&secret)),
                 how => self.keys.recipient(app, how).await,
             };
             let recipient = recipient.ok_or_else(|| lacks("give the agent a key or secret for its encryption"))?;
@@ -191,12 +192,12 @@ impl<'a> ConsentService<'a> {
         let decrypted = match Encryption::of_jwe(sent) {
             None => (!self.encrypts()).then(|| sent.to_owned()),
             Some(how) if how != self.encryption(&RESPONSE)? => None,
-            Some(how) if how.is_shared() => secret().and_then(|secret| decryption::decrypt_with_secret(&secret, sent)),
+            Some(how) if how.is_symmetric() => secret().and_then(|secret| jwe::decrypt_with_secret(&secret, sent)),
             Some(_) => app.ring()?.decrypt(sent),
         };
         let unprotected = || refused("sign and encrypt it as the agent's profile says");
         let algorithm = self.signature(&RESPONSE)?;
-        let signed = decrypted.as_deref().and_then(Signed::parse).filter(|signed| signed.algorithm == algorithm);
+        let signed = decrypted.as_deref().and_then(UnverifiedJwt::parse).filter(|signed| signed.algorithm == algorithm);
         let signed = signed.ok_or_else(unprotected)?;
         let claims = match algorithm {
             SignatureAlgorithm::Key(algorithm) => signed.verify(&*self.keys.keys_for(app, &signed).await, &[algorithm]),

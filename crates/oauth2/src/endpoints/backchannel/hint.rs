@@ -16,8 +16,9 @@ use crate::{
     tokens::issue::now,
 };
 use quorate_app::state::principal::resolve_user;
-use quorate_crypto::jose::{Signed, validity::Validity};
+use quorate_crypto::jose::{RegisteredClaims, UnverifiedJwt};
 use quorate_raft::DocumentKey;
+use serde_json::Value;
 
 /// Longest name, bytes.
 const MAX_BYTES: usize = 512;
@@ -40,12 +41,13 @@ pub async fn user(request: &Request<'_>, provider: &Provider, asker: &Authentica
 
 fn of_id_token(request: &Request<'_>, asker: &AuthenticatedClient, token: &str) -> Option<String> {
     let claims = id_token::verified(request.app, &request.realm, token)?;
-    let text = |name: &str| claims.get(name)?.as_str();
-    text("aud").filter(|client| *client == asker.id.as_str())?;
+    let registered = RegisteredClaims::of(&claims);
+    registered.aud.as_str().filter(|client| *client == asker.id.as_str())?;
+    let grant = claims.get(behind::CLAIM).and_then(Value::as_str);
     // A pairwise subject does not lead back to its user.
-    match text(behind::CLAIM).and_then(|sealed| IdTokenGrant::open(&*request.app.ring().ok()?, sealed)) {
+    match grant.and_then(|sealed| IdTokenGrant::open(&*request.app.ring().ok()?, sealed)) {
         Some(behind) => Some(behind.owner.as_str().to_owned()),
-        None => text("sub").map(str::to_owned),
+        None => registered.sub.value().map(str::to_owned),
     }
 }
 
@@ -56,12 +58,13 @@ async fn of_hint_token(
     token: &str,
 ) -> Result<String> {
     let invalid = || Error::invalid_request("login_hint_token must be a JWT with sub and exp, signed by the client");
-    let signed = Signed::parse(token).ok_or_else(invalid)?;
+    let signed = UnverifiedJwt::parse(token).ok_or_else(invalid)?;
     let claims = asker.client.verify(request.app, &signed, &provider.backchannel.algorithms).await;
+    let claims = RegisteredClaims::of(claims.ok_or_else(invalid)?);
     let now = now(request.app).unix_secs();
-    let validity = claims.and_then(Validity::of).filter(|it| it.end.is_some() && !it.is_to_come(now));
-    if validity.ok_or_else(invalid)?.has_ended(now) {
+    let validity = claims.validity().filter(|it| it.end.is_some() && !it.is_not_yet_valid(now));
+    if validity.ok_or_else(invalid)?.is_expired(now) {
         return Err(Error::of(Code::ExpiredLoginHintToken));
     }
-    signed.says("sub").map(str::to_owned).ok_or_else(invalid)
+    claims.sub.value().map(str::to_owned).ok_or_else(invalid)
 }

@@ -95,11 +95,11 @@ fn key(request: &BackchannelRequest, n: usize) -> TokenHash {
 
 fn load(app: &AppState, request: &BackchannelRequest, n: usize) -> Option<Journey> {
     let stored = app.views().suspended_journey(&key(request, n))?;
-    serde_json::from_slice(&aead::open(&app.ring().ok()?, LABEL, std::str::from_utf8(&stored.state).ok()?)?).ok()
+    serde_json::from_slice(&aead::decrypt(&app.ring().ok()?, LABEL, std::str::from_utf8(&stored.state).ok()?)?).ok()
 }
 
 async fn store(app: &AppState, request: &BackchannelRequest, n: usize, journey: &Journey) -> Result<()> {
-    let state = aead::seal(&app.ring()?, LABEL, &serde_json::to_vec(journey).unwrap_or_default())?;
+    let state = aead::encrypt(&app.ring()?, LABEL, &serde_json::to_vec(journey).unwrap_or_default())?;
     let suspend = Suspend { hash: key(request, n), state: state.into_bytes().into(), life: request.record.request.ttl };
     if let Outcome::Refused(refusal) = app.propose(Command::Suspend(suspend)).await? {
         tracing::warn!(refusal = refusal.label(), "a backchannel journey is not stored: a new leader would repeat it");

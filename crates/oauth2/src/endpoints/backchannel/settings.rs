@@ -41,7 +41,7 @@ impl BackchannelRules {
         Self {
             ttl: Span::from_secs(group.number("cibaAuthReqIdLifetime").unwrap_or(600).clamp(1, MAX_CODE_SECS)),
             interval: Span::from_secs(group.number("cibaMinimumPollingInterval").unwrap_or(2).clamp(1, 60)),
-            algorithms: algorithms.filter(|algorithm| algorithm.of_key().is_some()).collect(),
+            algorithms: algorithms.filter(|algorithm| algorithm.asymmetric().is_some()).collect(),
         }
     }
 }

@@ -18,9 +18,8 @@ use crate::{
     settings::{provider::Provider, security_profile::Profile},
 };
 use quorate_app::identity::base_url::BaseUrl;
-use quorate_crypto::jose::{Signed, validity::Validity};
+use quorate_crypto::jose::{RegisteredClaims, UnverifiedJwt};
 use quorate_raft::RealmPath;
-use serde_json::{Map, Value};
 
 /// Longest time from `nbf` to `exp` under a security profile, seconds.
 const MAX_LIFE: u64 = 3600;
@@ -41,7 +40,7 @@ pub async fn params(
         sent => sent.unwrap_or_default(),
     };
     let says = "Request must have a 'request' parameter the value of which must be a signed jwt";
-    let signed = Signed::parse(whole).ok_or_else(|| Error::invalid_request(says))?;
+    let signed = UnverifiedJwt::parse(whole).ok_or_else(|| Error::invalid_request(says))?;
     if !provider.backchannel.algorithms.contains(&signed.algorithm)
         || client.backchannel.algorithm.is_some_and(|own| own != signed.algorithm)
         || profile.is_some_and(|profile| !profile.allows(signed.algorithm))
@@ -50,19 +49,20 @@ pub async fn params(
     }
     let claims = client.verify(app, &signed, &[signed.algorithm]).await;
     let mut claims = claims.ok_or_else(|| Error::invalid_request("JWT signature is invalid"))?.clone();
-    if signed.says("iss") != Some(asker.id.as_str()) {
+    let registered = signed.registered_claims();
+    if registered.iss.value() != Some(asker.id.as_str()) {
         return Err(Error::invalid_request("iss must be the id of the client"));
     }
     // The request authenticates nobody, so further addressees could do nothing with it.
-    if names_this_server(request, &claims) {
+    if registered.aud.any(|audience| names_this_server(request, audience)) {
         claims.insert("aud".into(), request.issuer().into());
     }
     let accepted = Rules::of(app, realm).check(app, realm, &claims, whole).map_err(Error::invalid_request)?;
-    if profile.is_some() && !follows_profile(&claims) {
+    if profile.is_some() && !follows_profile(&registered) {
         let says = "FAPI-CIBA: requests have iat, nbf and jti, and are valid for an hour at most (5.2.2)";
         return Err(Error::invalid_request(says));
     }
-    if claims.contains_key("jti")
+    if !registered.jti.is_absent()
         && !accepted.use_up((app, request.http), realm, "backchannel", asker.id.as_str()).await?
     {
         return Err(Error::invalid_request("JWT was used before"));
@@ -71,18 +71,11 @@ pub async fn params(
     params.map(Some).ok_or_else(|| Error::invalid_request("A parameter of the request is null"))
 }
 
-fn names_this_server(request: &Request<'_>, claims: &Map<String, Value>) -> bool {
-    let is_ours = |name: &Value| {
-        let name = name.as_str().unwrap_or_default();
-        [&request.realm, &RealmPath::root()].into_iter().any(|realm| BaseUrl::has_issued(request.app, realm, name))
-    };
-    match claims.get("aud") {
-        Some(Value::Array(several)) => several.iter().any(is_ours),
-        one => one.is_some_and(is_ours),
-    }
+fn names_this_server(request: &Request<'_>, audience: &str) -> bool {
+    [&request.realm, &RealmPath::root()].into_iter().any(|realm| BaseUrl::has_issued(request.app, realm, audience))
 }
 
-fn follows_profile(claims: &Map<String, Value>) -> bool {
-    let life = Validity::of(claims).and_then(|validity| Some(validity.end?.saturating_sub(validity.begin?)));
-    life.is_some_and(|life| life <= MAX_LIFE) && claims.contains_key("iat") && claims.contains_key("jti")
+fn follows_profile(claims: &RegisteredClaims<'_>) -> bool {
+    let life = claims.validity().and_then(|validity| Some(validity.end?.saturating_sub(validity.begin?)));
+    life.is_some_and(|life| life <= MAX_LIFE) && !claims.iat.is_absent() && !claims.jti.is_absent()
 }

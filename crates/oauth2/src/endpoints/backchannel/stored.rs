@@ -151,7 +151,7 @@ impl BackchannelRequest {
             let minted = Minted::new(HandleKind::Backchannel, device::hint(&slot));
             let (hint, hash, id) = (minted.hint(), minted.hash(), minted.reveal());
             contents.auth_req_id = is_notified.then(|| id.clone());
-            let sealed = aead::seal(&app.ring()?, LABEL, &serde_json::to_vec(&contents).unwrap_or_default())?;
+            let sealed = aead::encrypt(&app.ring()?, LABEL, &serde_json::to_vec(&contents).unwrap_or_default())?;
             request.details = format!("{prefix}{sealed}").into();
             let step = DeviceStep::Open(slot, Arc::new(request.clone()));
             match app.propose(Command::Device(Device { hint, hash, step })).await? {
@@ -169,7 +169,7 @@ impl BackchannelRequest {
     pub fn find(app: &AppState, hash: TokenHash) -> Option<Self> {
         let record = app.views().devices.get(&hash)?;
         let sealed = record.request.details.trim_start_matches(Devices::WITH_WORK);
-        let contents = serde_json::from_slice(&aead::open(&app.ring().ok()?, LABEL, sealed)?).ok()?;
+        let contents = serde_json::from_slice(&aead::decrypt(&app.ring().ok()?, LABEL, sealed)?).ok()?;
         Some(Self { hash, record, contents })
     }
 

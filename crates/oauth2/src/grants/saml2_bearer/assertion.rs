@@ -101,8 +101,8 @@ fn validity(element: XmlElement<'_>) -> Result<Validity> {
 
 fn check_time(validity: Validity, now: u64) -> Result<()> {
     match () {
-        () if validity.has_ended(now) => Err("Assertion expired"),
-        () if validity.is_to_come(now) => Err("Assertion is not valid yet"),
+        () if validity.is_expired(now) => Err("Assertion expired"),
+        () if validity.is_not_yet_valid(now) => Err("Assertion is not valid yet"),
         () => Ok(()),
     }
 }

@@ -6,7 +6,7 @@ use crate::journey::{
     nodes::{Fault, Node, Step, Visit},
 };
 use quorate_app::{identity::caller, state::principal::universal_id};
-use quorate_crypto::jose::Signed;
+use quorate_crypto::jose::UnverifiedJwt;
 use quorate_raft::DocumentKey;
 use serde::Deserialize;
 use serde_json::json;
@@ -57,9 +57,9 @@ impl DeviceBinding {
         named: (&str, &str),
     ) -> Result<BoundDevice, Refused> {
         let challenge = take_challenge(visit, CHALLENGE);
-        let signed = Signed::parse(whole).ok_or(Refused::Unreadable)?;
+        let signed = UnverifiedJwt::parse(whole).ok_or(Refused::Unreadable)?;
         self.prompted.check(&signed, challenge.as_deref(), visit.scene.now)?;
-        if signed.says("sub") != Some(universal_id(visit.scene.realm, key).as_str()) {
+        if signed.registered_claims().sub.value() != Some(universal_id(visit.scene.realm, key).as_str()) {
             return Err(Refused::Subject);
         }
         BoundDevice::of(&signed, named, visit.scene.now)

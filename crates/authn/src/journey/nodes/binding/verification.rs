@@ -18,12 +18,11 @@ use quorate_app::{
     },
 };
 use quorate_crypto::{
-    jose::{PublicKey, Signed},
+    jose::{PublicKey, UnverifiedJwt},
     secrets::{HandleKind, hash},
 };
 use quorate_raft::{DocumentKey, Kind, Span};
 use serde::Deserialize;
-use serde_json::Value;
 use std::sync::Arc;
 
 /// State key of the challenge.
@@ -126,9 +125,15 @@ impl DeviceSigningVerifier {
     }
 
     /// Returns the app that has signed `signed`, with its user.
-    fn signer(&self, visit: &Visit<'_, '_>, signed: &Signed<'_>, challenge: Option<&str>) -> Result<Signer, Refused> {
+    fn signer(
+        &self,
+        visit: &Visit<'_, '_>,
+        signed: &UnverifiedJwt<'_>,
+        challenge: Option<&str>,
+    ) -> Result<Signer, Refused> {
         let (views, realm) = (visit.scene.app.views(), visit.scene.realm);
-        let subject = signed.says("sub").filter(|subject| subject.starts_with("id=")).ok_or(Refused::Subject)?;
+        let subject = signed.registered_claims().sub.value();
+        let subject = subject.filter(|subject| subject.starts_with("id=")).ok_or(Refused::Subject)?;
         let key = named_user(realm, subject).map(|id| user_key(views, realm, &id)).ok_or(Refused::Subject)?;
         if Self::known(visit).is_some_and(|known| known != key) {
             return Err(Refused::Subject);
@@ -152,9 +157,9 @@ impl DeviceSigningVerifier {
 
     /// Uses up a JWS that contains no challenge of this journey. The signature may be written in several ways, what is
     /// signed in one only.
-    async fn use_up(visit: &Visit<'_, '_>, signed: &Signed<'_>, whole: &str) -> Result<bool, Fault> {
+    async fn use_up(visit: &Visit<'_, '_>, signed: &UnverifiedJwt<'_>, whole: &str) -> Result<bool, Fault> {
         let now = visit.scene.now;
-        let end = signed.unverified().get("exp").and_then(Value::as_f64).unwrap_or(f64::MAX);
+        let end = signed.registered_claims().exp.fractional_seconds().unwrap_or(f64::MAX);
         #[expect(clippy::cast_precision_loss, reason = "times are small")]
         let is_short = end <= (now.unix_secs() + MAX_LIFETIME) as f64;
         let message = whole.rsplit_once('.').map_or(whole, |(message, _)| message);
@@ -167,7 +172,7 @@ impl DeviceSigningVerifier {
             true => take_challenge(visit, CHALLENGE),
             false => Some(self.data(visit)?),
         };
-        let Some(signed) = Signed::parse(whole) else { return self.refuse(visit, Refused::Unreadable) };
+        let Some(signed) = UnverifiedJwt::parse(whole) else { return self.refuse(visit, Refused::Unreadable) };
         let (key, name, device) = match self.signer(visit, &signed, challenge.as_deref()) {
             Ok(Ok(signer)) => signer,
             Ok(Err(outcome)) => return Step::to(outcome),

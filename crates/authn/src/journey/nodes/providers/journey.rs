@@ -12,7 +12,7 @@ use crate::{
     providers::{Answer, Profile, Provider, Request},
 };
 use quorate_app::{app::AppState, scripts::contexts::EMPTY};
-use quorate_crypto::keys::aead::{open, seal};
+use quorate_crypto::keys::aead;
 use quorate_raft::{Span, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -48,7 +48,7 @@ struct Posted {
 /// Returns an answer that a provider has posted, for an address: encrypted, because it has a code in it.
 pub fn posted(app: &AppState, answer: Answer) -> Option<String> {
     let posted = Posted { until: app.views().now() + POSTED_LIFE, answer };
-    seal(&app.ring().ok()?, LABEL, &serde_json::to_vec(&posted).ok()?).ok()
+    aead::encrypt(&app.ring().ok()?, LABEL, &serde_json::to_vec(&posted).ok()?).ok()
 }
 
 /// Returns the provider's answer in the parameters of this request.
@@ -56,7 +56,7 @@ fn answer(visit: &Visit<'_, '_>) -> Option<Answer> {
     let (app, params) = (visit.scene.app, &visit.scene.request.params);
     let text = |name: &str| params.get(name).filter(|text| !text.is_empty()).map(str::to_owned);
     if let Some(posted) = params.get(POSTED) {
-        let posted: Posted = serde_json::from_slice(&open(&app.ring().ok()?, LABEL, posted)?).ok()?;
+        let posted: Posted = serde_json::from_slice(&aead::decrypt(&app.ring().ok()?, LABEL, posted)?).ok()?;
         return (app.views().now() < posted.until).then_some(posted.answer);
     }
     let answer =

@@ -15,7 +15,7 @@ use crate::{
 };
 use quorate_app::state::principal::user_key;
 use quorate_crypto::{
-    jose::Signed,
+    jose::UnverifiedJwt,
     secrets::{HandleKind, hash},
     thumbprint::Thumbprint,
 };
@@ -74,18 +74,18 @@ impl IotAuthentication {
     /// Returns the thing that has signed `whole`.
     fn signer(&self, visit: &mut Visit<'_, '_>, whole: &str) -> Result<Signer, Refused> {
         let challenge = take_challenge(visit);
-        let signed = Signed::parse(whole).ok_or(Refused::Unreadable)?;
-        let claims = signed.unverified();
-        let until = self.terms().check(visit, claims)?;
-        let name = signed.says("sub").ok_or(Refused::Subject)?;
+        let signed = UnverifiedJwt::parse(whole).ok_or(Refused::Unreadable)?;
+        let (claims, registered) = (signed.unverified_claims(), signed.registered_claims());
+        let until = self.terms().check(visit, &registered)?;
+        let name = registered.sub.value().ok_or(Refused::Subject)?;
         let kid = match self.jwt_authentication_method {
             Method::ProofOfPossession => {
-                if challenge.is_none() || signed.says("nonce") != challenge.as_deref() {
+                if challenge.is_none() || signed.unverified_claim("nonce") != challenge.as_deref() {
                     return Err(Refused::Challenge);
                 }
                 claims.get("cnf").and_then(|confirmation| confirmation.get("kid")?.as_str())
             }
-            Method::ClientAssertion if signed.says("iss") != Some(name) => return Err(Refused::Subject),
+            Method::ClientAssertion if registered.iss.value() != Some(name) => return Err(Refused::Subject),
             Method::ClientAssertion => signed.kid(),
         };
         let kid = kid.ok_or(Refused::Key)?;

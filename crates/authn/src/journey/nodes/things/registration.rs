@@ -41,7 +41,7 @@ use quorate_app::{
 };
 use quorate_base::host;
 use quorate_crypto::{
-    jose::{PublicKey, Signed},
+    jose::{PublicKey, RegisteredClaims, UnverifiedJwt},
     thumbprint::Thumbprint,
 };
 use quorate_raft::{DocumentKey, Precondition, Refusal};
@@ -135,12 +135,18 @@ fn chain(jwk: &Value) -> Option<Vec<CertificateDer<'static>>> {
 
 impl IotRegistration {
     /// Checks the certificate of a key that has signed `signed`. Returns whether it names the thing.
-    fn certified(&self, visit: &Visit<'_, '_>, signed: &Signed<'_>, jwk: &Value, name: &str) -> Result<bool, Refused> {
+    fn certified(
+        &self,
+        visit: &Visit<'_, '_>,
+        signed: &UnverifiedJwt<'_>,
+        jwk: &Value,
+        name: &str,
+    ) -> Result<bool, Refused> {
         let (app, realm) = (visit.scene.app, visit.scene.realm);
         let chain = chain(jwk).ok_or(Refused::Certificate)?;
         let (_, own) = chain.first().and_then(|der| parse_x509_certificate(der).ok()).ok_or(Refused::Certificate)?;
         // The signed text contains the JWK, so nobody can find another key that fits the same signature.
-        let certified = PublicKey::of_info(own.public_key().raw, false).ok_or(Refused::Certificate)?;
+        let certified = PublicKey::from_spki(own.public_key().raw, false).ok_or(Refused::Certificate)?;
         let authorities = ThingSettings::of(app, realm).authorities();
         let is_trusted = authorities.is_some_and(|known| known.have_issued(&chain, visit.scene.now.unix_secs()));
         if !is_trusted || !signed.is_signed_by(&certified) {
@@ -166,7 +172,7 @@ impl IotRegistration {
             Some(whole) => software_statement::verified(visit.scene.app, visit.scene.realm, whole.text()).await?,
             None => Map::new(),
         };
-        let attested_name = attested.get("sub").and_then(Value::as_str).map(str::to_owned);
+        let attested_name = RegisteredClaims::of(&attested).sub.value().map(str::to_owned);
         let attested_keys = || attested.get("jwks").map(ThingKey::of_set).unwrap_or_default();
         let Some(proof) = proof else {
             let keys = attested_keys();
@@ -176,13 +182,13 @@ impl IotRegistration {
             let name = attested_name.unwrap_or_else(|| Uuid::from_u128(host::random_id()).to_string());
             return Ok(Evidence { name, claims: attested, keys, proved: None, is_vouched: false });
         };
-        let signed = Signed::parse(proof.text()).ok_or(Refused::Unreadable)?;
-        let claims = signed.unverified();
-        Terms::of(visit).check(visit, claims)?;
-        if challenge.is_none() || signed.says("nonce") != challenge.as_deref() {
+        let signed = UnverifiedJwt::parse(proof.text()).ok_or(Refused::Unreadable)?;
+        let (claims, registered) = (signed.unverified_claims(), signed.registered_claims());
+        Terms::of(visit).check(visit, &registered)?;
+        if challenge.is_none() || signed.unverified_claim("nonce") != challenge.as_deref() {
             return Err(Refused::Challenge);
         }
-        let name = attested_name.as_deref().or_else(|| signed.says("sub")).ok_or(Refused::Subject)?;
+        let name = attested_name.as_deref().or(registered.sub.value()).ok_or(Refused::Subject)?;
         let said = claims.get("cnf").ok_or(Refused::Key)?;
         let (key, is_vouched) = if method.has_statement() {
             let kid = said.get("kid").or_else(|| said.get("jwk")?.get("kid")).and_then(Value::as_str);

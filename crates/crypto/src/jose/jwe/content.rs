@@ -1,6 +1,6 @@
-//! Encryption of contents (RFC 7518 §5): AES-GCM, and AES-CBC with HMAC.
+//! Content encryption (RFC 7518 §5): AES-GCM, and AES-CBC with HMAC.
 
-use crate::{keys::KeyError, secrets};
+use crate::{key_error::KeyError, secrets};
 use aws_lc_rs::{
     aead::{self, AES_128_GCM, AES_192_GCM, AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey},
     cipher::{
@@ -16,9 +16,9 @@ use zeroize::Zeroizing;
 /// Length of the tag of AES-GCM, bytes.
 const TAG: usize = 16;
 
-/// Encryption of the content: the header `enc`.
+/// Content encryption algorithm: the header `enc`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Content {
+pub enum ContentAlgorithm {
     /// `A128GCM`
     A128Gcm,
     /// `A192GCM`
@@ -33,7 +33,7 @@ pub enum Content {
     A256Cbc,
 }
 
-impl Content {
+impl ContentAlgorithm {
     pub(super) const ALL: [Self; 6] =
         [Self::A128Gcm, Self::A192Gcm, Self::A256Gcm, Self::A128Cbc, Self::A192Cbc, Self::A256Cbc];
 
@@ -54,20 +54,18 @@ impl Content {
             Self::A256Cbc => 64,
         }
     }
-}
 
-impl Content {
     /// Returns a random key.
-    pub(in crate::jose) fn new_key(self) -> Zeroizing<Vec<u8>> {
+    pub(super) fn new_key(self) -> Zeroizing<Vec<u8>> {
         let random = Zeroizing::new(host::random::<64>());
         Zeroizing::new(random.iter().copied().take(self.key_length()).collect())
     }
 
-    /// Encrypts `text`. Returns nonce, ciphertext and tag.
-    pub(super) fn seal(self, key: &[u8], header: &[u8], text: &str) -> Result<[Vec<u8>; 3], KeyError> {
-        let mut text = text.as_bytes().to_vec();
-        let Some(gcm) = self.gcm() else { return self.seal_with_hmac(key, header, text) };
-        // Each key encrypts one text.
+    /// Encrypts `plaintext`. Returns nonce, ciphertext and tag.
+    pub(super) fn encrypt(self, key: &[u8], header: &[u8], plaintext: &[u8]) -> Result<[Vec<u8>; 3], KeyError> {
+        let mut text = plaintext.to_vec();
+        let Some(gcm) = self.gcm() else { return self.encrypt_cbc(key, header, text) };
+        // Random, because a `dir` key encrypts many messages.
         let nonce = host::random::<NONCE_LEN>();
         let key = LessSafeKey::new(UnboundKey::new(gcm, key)?);
         key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(header), &mut text)?;
@@ -76,7 +74,7 @@ impl Content {
     }
 
     /// RFC 7518 §5.2.2.1: the first half of the key is for the HMAC, whose first half is the tag.
-    fn seal_with_hmac(self, key: &[u8], header: &[u8], mut text: Vec<u8>) -> Result<[Vec<u8>; 3], KeyError> {
+    fn encrypt_cbc(self, key: &[u8], header: &[u8], mut text: Vec<u8>) -> Result<[Vec<u8>; 3], KeyError> {
         let (for_mac, for_text) = key.split_at_checked(key.len() / 2).ok_or(KeyError::Crypto)?;
         let encrypting = PaddedBlockEncryptingKey::cbc_pkcs7(UnboundCipherKey::new(self.block_cipher(), for_text)?)?;
         let DecryptionContext::Iv128(nonce) = encrypting.encrypt(&mut text)? else { return Err(KeyError::Crypto) };
@@ -85,10 +83,10 @@ impl Content {
         Ok([nonce.to_vec(), text, tag])
     }
 
-    /// Decrypts a text; `None` if anything was changed, or the key is another one.
-    pub(in crate::jose) fn open(self, key: &[u8], header: &[u8], [nonce, sealed, tag]: [&[u8]; 3]) -> Option<Vec<u8>> {
-        let Some(gcm) = self.gcm() else { return self.open_with_hmac(key, header, [nonce, sealed, tag]) };
-        let mut text = [sealed, tag].concat();
+    /// Decrypts a ciphertext; `None` if it was modified, or the key is wrong.
+    pub(super) fn decrypt(self, key: &[u8], header: &[u8], [nonce, ciphertext, tag]: [&[u8]; 3]) -> Option<Vec<u8>> {
+        let Some(gcm) = self.gcm() else { return self.decrypt_cbc(key, header, [nonce, ciphertext, tag]) };
+        let mut text = [ciphertext, tag].concat();
         let nonce = Nonce::try_assume_unique_for_key(nonce).ok()?;
         let key = LessSafeKey::new(UnboundKey::new(gcm, key).ok()?);
         let length = key.open_in_place(nonce, Aad::from(header), &mut text).ok()?.len();
@@ -97,28 +95,28 @@ impl Content {
     }
 
     /// RFC 7518 §5.2.2.2: the tag is checked before anything is decrypted.
-    fn open_with_hmac(self, key: &[u8], header: &[u8], [nonce, sealed, tag]: [&[u8]; 3]) -> Option<Vec<u8>> {
+    fn decrypt_cbc(self, key: &[u8], header: &[u8], [nonce, ciphertext, tag]: [&[u8]; 3]) -> Option<Vec<u8>> {
         let (for_mac, for_text) = key.split_at_checked(key.len() / 2)?;
-        if !secrets::equal(&self.tag(for_mac, header, nonce, sealed), tag) {
+        if !secrets::equal(&self.tag(for_mac, header, nonce, ciphertext), tag) {
             return None;
         }
         let decrypting =
             PaddedBlockDecryptingKey::cbc_pkcs7(UnboundCipherKey::new(self.block_cipher(), for_text).ok()?);
         let nonce = DecryptionContext::Iv128(FixedLength::try_from(nonce).ok()?);
-        let mut text = sealed.to_vec();
+        let mut text = ciphertext.to_vec();
         let length = decrypting.ok()?.decrypt(&mut text, nonce).ok()?.len();
         text.truncate(length);
         Some(text)
     }
 
-    fn tag(self, key: &[u8], header: &[u8], nonce: &[u8], sealed: &[u8]) -> Vec<u8> {
+    fn tag(self, key: &[u8], header: &[u8], nonce: &[u8], ciphertext: &[u8]) -> Vec<u8> {
         let mac = match self {
             Self::A192Cbc => hmac::HMAC_SHA384,
             Self::A256Cbc => hmac::HMAC_SHA512,
             _ => hmac::HMAC_SHA256,
         };
         let bits = u64::try_from(header.len()).unwrap_or_default() * 8;
-        let whole = [header, nonce, sealed, &bits.to_be_bytes()].concat();
+        let whole = [header, nonce, ciphertext, &bits.to_be_bytes()].concat();
         let tag = hmac::sign(&hmac::Key::new(mac, key), &whole);
         tag.as_ref().get(..key.len()).unwrap_or_default().to_vec()
     }

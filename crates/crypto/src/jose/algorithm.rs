@@ -59,6 +59,9 @@ impl Algorithm {
         Self::EdDSA,
     ];
 
+    /// Algorithms of an RSA key.
+    pub(crate) const RSA: [Self; 6] = [Self::RS256, Self::RS384, Self::RS512, Self::PS256, Self::PS384, Self::PS512];
+
     /// Returns the name in a JOSE header.
     pub const fn name(self) -> &'static str {
         match self {
@@ -88,9 +91,9 @@ impl Algorithm {
         Self::ASYMMETRIC.into_iter().find(|algorithm| algorithm.name() == name)
     }
 
-    /// Returns the algorithm under which the key is stored. One RSA key serves all six RSA algorithms, and one
-    /// symmetric key all three of HMAC.
-    pub const fn of_key(self) -> Self {
+    /// Returns the key type: the algorithm under which a key is stored. One RSA key supports all six RSA algorithms,
+    /// and one symmetric key all three of HMAC.
+    pub const fn key_type(self) -> Self {
         match self {
             Self::RS384 | Self::RS512 | Self::PS256 | Self::PS384 | Self::PS512 => Self::RS256,
             Self::HS384 | Self::HS512 => Self::HS256,
@@ -99,7 +102,7 @@ impl Algorithm {
     }
 
     /// Returns how an RSA key signs; `None` for other keys.
-    pub(super) fn rsa(self) -> Option<&'static dyn RsaEncoding> {
+    pub(crate) fn rsa_encoding(self) -> Option<&'static dyn RsaEncoding> {
         Some(match self {
             Self::RS256 => &RSA_PKCS1_SHA256,
             Self::RS384 => &RSA_PKCS1_SHA384,
