@@ -33,7 +33,7 @@ fn jws(header: &Value, claims: &Value, sign: impl FnOnce(&[u8]) -> Vec<u8>) -> S
 /// Returns the private key or secret of `key`, which is part of the `stored` key ring.
 fn secret(master: &KeyRing, stored: &Value, key: &SigningKey) -> Vec<u8> {
     let entry = stored["keys"].as_array().and_then(|keys| keys.iter().find(|entry| entry["kid"] == key.kid));
-    master.open(&key.kid, entry.and_then(|entry| entry["sealed"].as_str()).expect("stored")).expect("ours").to_vec()
+    master.decrypt(&key.kid, entry.and_then(|entry| entry["sealed"].as_str()).expect("stored")).expect("ours").to_vec()
 }
 
 /// Returns the private key or secret of one of the cluster's keys.
@@ -203,8 +203,8 @@ async fn a_ring_of_another_master_key_is_told_until_it_is_replaced() {
     };
     assert!(app.ring().is_ok());
     replace(8).await;
-    assert_eq!(app.ring().err(), Some(KeyError::Sealed));
-    assert!(KeyError::Sealed.reason().contains("master key"));
+    assert_eq!(app.ring().err(), Some(KeyError::WrongMasterKey));
+    assert!(KeyError::WrongMasterKey.reason().contains("master key"));
     replace(7).await;
     assert!(app.ring().is_ok(), "the keys are of this node's master key again");
 }
@@ -216,7 +216,7 @@ fn a_foreign_master_key_adds_nothing() {
     let stored = ours.generate().expect("keys");
     let label = LABELS.first().expect("a label");
     let mapped = foreign.remap(&stored, label, vec!["new".into(), label.alias.into()], &[]);
-    assert!(matches!(mapped, Err(RemapError::Keys(KeyError::Sealed))));
+    assert!(matches!(mapped, Err(RemapError::Keys(KeyError::WrongMasterKey))));
     assert!(ours.remap(&stored, label, vec!["new".into(), label.alias.into()], &[]).is_ok());
 }
 

@@ -2,7 +2,7 @@
 
 use quorate_app::state::consensus::Unavailable;
 use quorate_base::text::spelling;
-use quorate_crypto::passwords::{NotAccepted, Passwords, is_secret};
+use quorate_crypto::passwords::{NewPasswordError, Passwords, is_secret};
 use serde_json::{Value, json};
 
 /// Attribute of a user with the questions and hashes of the answers.
@@ -46,8 +46,8 @@ pub async fn stored(passwords: &Passwords, question: &Value) -> Result<Option<Va
     let (name, question) = of;
     match passwords.hash(&answer).await {
         Ok(hash) => Ok(Some(json!({name: question, "answer": hash}))),
-        Err(NotAccepted::Overloaded(overloaded)) => Err(overloaded.into()),
-        Err(NotAccepted::Hash(_) | NotAccepted::Argon2id) => Ok(None),
+        Err(NewPasswordError::Overloaded(overloaded)) => Err(overloaded.into()),
+        Err(NewPasswordError::Hash(_) | NewPasswordError::Argon2id) => Ok(None),
     }
 }
 

@@ -149,7 +149,7 @@ impl Position {
     /// be too long.
     pub fn seal(&self, app: &AppState, of: &str) -> Option<String> {
         let text = serde_json::to_vec(self).ok()?;
-        let sealed = app.keys().seal(&label(of), &text).ok()?;
+        let sealed = app.keys().encrypt(&label(of), &text).ok()?;
         // Uses the base64url alphabet: some clients put cookies into query strings without escaping them.
         let cookie: String = sealed
             .chars()
@@ -170,7 +170,7 @@ impl Position {
         }
         let mut sealed = cookie.replace('-', "+").replace('_', "/");
         sealed.push_str(["", "", "==", "="].get(sealed.len() % 4).copied().unwrap_or_default());
-        let text = app.keys().open(&label(of), &sealed).ok()?;
+        let text = app.keys().decrypt(&label(of), &sealed).ok()?;
         serde_json::from_slice(&text).ok()
     }
 }

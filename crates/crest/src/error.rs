@@ -7,7 +7,7 @@ use quorate_app::{
     scripts::variables::{Invalid, secret::Rejected},
     state::consensus::Unavailable,
 };
-use quorate_crypto::passwords::{NotAccepted, Overloaded};
+use quorate_crypto::passwords::{NewPasswordError, Overloaded};
 use quorate_policy as policy;
 use quorate_raft::{Kind, Refusal, Span};
 use serde::{Serialize, Serializer, ser::SerializeMap};
@@ -194,10 +194,10 @@ impl Serialize for Error {
     }
 }
 
-impl From<NotAccepted> for Error {
-    fn from(error: NotAccepted) -> Self {
+impl From<NewPasswordError> for Error {
+    fn from(error: NewPasswordError) -> Self {
         match error {
-            NotAccepted::Overloaded(overloaded) => overloaded.into(),
+            NewPasswordError::Overloaded(overloaded) => overloaded.into(),
             hash => Self::bad_request(hash.to_string()),
         }
     }

@@ -35,7 +35,7 @@ impl Authorities {
 
     /// Whether one of the CAs has issued the first certificate of `chain`, and it is valid at `now`, seconds since the
     /// epoch.
-    pub fn have_issued(&self, chain: &[CertificateDer<'_>], now: u64) -> bool {
+    pub fn verify_chain(&self, chain: &[CertificateDer<'_>], now: u64) -> bool {
         let Some((own, intermediates)) = chain.split_first() else { return false };
         let now = UnixTime::since_unix_epoch(Duration::from_secs(now));
         self.0.verify_client_cert(own, intermediates, now).is_ok()

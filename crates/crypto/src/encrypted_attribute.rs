@@ -10,20 +10,20 @@ use zeroize::Zeroizing;
 pub const SUFFIX: &str = "-encrypted";
 
 /// Returns the name under which the encrypted attribute `name` is stored.
-pub fn sealed_name(name: &str) -> String {
+pub fn encrypted_name(name: &str) -> String {
     format!("{name}{SUFFIX}")
 }
 
-/// Location of a secret.
+/// Location of an encrypted secret: a document and one of its attributes.
 #[derive(Clone, Copy, Debug)]
-pub struct Place<'p> {
+pub struct EncryptedAttribute<'p> {
     /// Key of the document.
     pub key: &'p DocumentKey,
     /// Name of the attribute.
     pub attribute: &'p str,
 }
 
-impl Place<'_> {
+impl EncryptedAttribute<'_> {
     fn label(&self) -> String {
         let DocumentKey { realm, kind, id } = self.key;
         format!("configuration {kind:?} {realm} {id} {}", self.attribute)
@@ -33,17 +33,17 @@ impl Place<'_> {
     ///
     /// # Errors
     /// [`KeyError::Crypto`].
-    pub fn seal(&self, keys: &KeyRing, secret: &str) -> Result<String, KeyError> {
-        keys.seal(&self.label(), secret.as_bytes())
+    pub fn encrypt(&self, keys: &KeyRing, secret: &str) -> Result<String, KeyError> {
+        keys.encrypt(&self.label(), secret.as_bytes())
     }
 
     /// Decrypts a secret that was encrypted for this location.
     ///
     /// # Errors
-    /// [`KeyError::Sealed`] if it was encrypted for another location or with another master key.
-    pub fn open(&self, keys: &KeyRing, sealed: &str) -> Result<Zeroizing<String>, KeyError> {
-        let opened = keys.open(&self.label(), sealed)?;
-        let text = std::str::from_utf8(&opened).map_err(|_| KeyError::Sealed)?;
+    /// [`KeyError::WrongMasterKey`] if it was encrypted for another location or with another master key.
+    pub fn decrypt(&self, keys: &KeyRing, encrypted: &str) -> Result<Zeroizing<String>, KeyError> {
+        let decrypted = keys.decrypt(&self.label(), encrypted)?;
+        let text = std::str::from_utf8(&decrypted).map_err(|_| KeyError::WrongMasterKey)?;
         Ok(Zeroizing::new(text.to_owned()))
     }
 }
@@ -51,17 +51,17 @@ impl Place<'_> {
 /// Decrypts the secret `attribute` of a document, which may be `section/name`; `None` if there is none.
 ///
 /// # Errors
-/// See [`Place::open`].
-pub fn reveal(
+/// See [`EncryptedAttribute::decrypt`].
+pub fn decrypt_attribute(
     keys: &KeyRing,
     key: &DocumentKey,
     stored: &Map<String, Value>,
     attribute: &str,
 ) -> Result<Option<Zeroizing<String>>, KeyError> {
-    let sealed = match attribute.split_once('/') {
-        Some((section, name)) => stored.get(section).and_then(|section| section.get(sealed_name(name))),
-        None => stored.get(&sealed_name(attribute)),
+    let encrypted = match attribute.split_once('/') {
+        Some((section, name)) => stored.get(section).and_then(|section| section.get(encrypted_name(name))),
+        None => stored.get(&encrypted_name(attribute)),
     };
-    let sealed = sealed.and_then(Value::as_str);
-    sealed.map(|sealed| Place { key, attribute }.open(keys, sealed)).transpose()
+    let encrypted = encrypted.and_then(Value::as_str);
+    encrypted.map(|encrypted| EncryptedAttribute { key, attribute }.decrypt(keys, encrypted)).transpose()
 }

@@ -5,7 +5,7 @@
 pub enum KeyError {
     /// The keys were encrypted with another master key.
     #[error("the signing keys do not open under this node's master key")]
-    Sealed,
+    WrongMasterKey,
     /// The key ring is missing or invalid.
     #[error("the cluster has no usable signing keys")]
     Missing,
@@ -18,7 +18,7 @@ impl KeyError {
     /// Returns the reason why the node is not ready.
     pub const fn reason(self) -> &'static str {
         match self {
-            Self::Sealed => "this node's master key does not open the cluster's signing keys",
+            Self::WrongMasterKey => "this node's master key does not open the cluster's signing keys",
             Self::Missing => "the cluster has no usable signing keys",
             Self::Crypto => "the cluster's signing keys cannot be read",
         }
@@ -27,7 +27,7 @@ impl KeyError {
     /// Returns the advice for operators, for the log.
     pub(crate) const fn remedy(self) -> &'static str {
         match self {
-            Self::Sealed => {
+            Self::WrongMasterKey => {
                 "this node is not ready: it has another master key than the node that made the keys; \
                  start it with the master key of the other nodes (master_key, QUORATE_MASTER_KEY_FILE)"
             }

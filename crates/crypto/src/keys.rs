@@ -52,18 +52,19 @@ pub enum RemapError {
     Keys(#[from] KeyError),
 }
 
-/// Stored key. `sealed` is the base64 of nonce ‖ ciphertext of the private key. Key rings of older releases have no
+/// Stored key. `encrypted` is the base64 of nonce ‖ ciphertext of the private key. Key rings of older releases have no
 /// aliases.
 #[derive(Clone, Serialize, Deserialize)]
 struct StoredKey {
     alg: Algorithm,
     kid: String,
-    sealed: String,
+    #[serde(rename = "sealed")]
+    encrypted: String,
     #[serde(default)]
     alias: String,
-    /// Unix time at which the key was made, in seconds; `None` for keys of release 0.1.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    made: Option<u64>,
+    /// Unix time at which the key was created, in seconds; `None` for keys of release 0.1.
+    #[serde(rename = "made", default, skip_serializing_if = "Option::is_none")]
+    created: Option<u64>,
 }
 
 impl StoredKey {
@@ -94,25 +95,25 @@ impl KeyRing {
     ///
     /// # Errors
     /// [`KeyError::Crypto`].
-    pub fn seal(&self, label: &str, secret: &[u8]) -> Result<String, KeyError> {
-        let mut sealed = secret.to_vec();
-        let nonce = self.master.seal_in_place_append_tag(Aad::from(label.as_bytes()), &mut sealed)?;
+    pub fn encrypt(&self, label: &str, secret: &[u8]) -> Result<String, KeyError> {
+        let mut encrypted = secret.to_vec();
+        let nonce = self.master.seal_in_place_append_tag(Aad::from(label.as_bytes()), &mut encrypted)?;
         let mut bytes = nonce.as_ref().to_vec();
-        bytes.append(&mut sealed);
+        bytes.append(&mut encrypted);
         Ok(STANDARD.encode(bytes))
     }
 
-    /// Decrypts the output of [`seal`](Self::seal) for the same label.
+    /// Decrypts the output of [`encrypt`](Self::encrypt) for the same label.
     ///
     /// # Errors
-    /// [`KeyError::Sealed`] if it was encrypted with another key or label, or is damaged.
-    pub fn open(&self, label: &str, sealed: &str) -> Result<Zeroizing<Vec<u8>>, KeyError> {
-        let bytes = STANDARD.decode(sealed).map_err(|_| KeyError::Sealed)?;
-        let (nonce, body) = bytes.split_at_checked(NONCE_LEN).ok_or(KeyError::Sealed)?;
-        let nonce = Nonce::try_assume_unique_for_key(nonce).map_err(|_| KeyError::Sealed)?;
+    /// [`KeyError::WrongMasterKey`] if it was encrypted with another key or label, or is damaged.
+    pub fn decrypt(&self, label: &str, encrypted: &str) -> Result<Zeroizing<Vec<u8>>, KeyError> {
+        let bytes = STANDARD.decode(encrypted).map_err(|_| KeyError::WrongMasterKey)?;
+        let (nonce, body) = bytes.split_at_checked(NONCE_LEN).ok_or(KeyError::WrongMasterKey)?;
+        let nonce = Nonce::try_assume_unique_for_key(nonce).map_err(|_| KeyError::WrongMasterKey)?;
         let mut body = Zeroizing::new(body.to_vec());
-        let opened = self.master.open_in_place(nonce, Aad::from(label.as_bytes()), &mut body);
-        let length = opened.map_err(|_| KeyError::Sealed)?.len();
+        let decrypted = self.master.open_in_place(nonce, Aad::from(label.as_bytes()), &mut body);
+        let length = decrypted.map_err(|_| KeyError::WrongMasterKey)?.len();
         body.truncate(length);
         Ok(body)
     }
@@ -161,8 +162,8 @@ impl KeyRing {
         };
         // AM's key ids are base64 of a digest; any unique text works.
         let kid = STANDARD.encode(host::random::<20>());
-        let sealed = self.seal(&kid, &secret)?;
-        Ok(StoredKey { alg, kid, sealed, alias: alias.to_owned(), made: Some(host::now().unix_secs()) })
+        let encrypted = self.encrypt(&kid, &secret)?;
+        Ok(StoredKey { alg, kid, encrypted, alias: alias.to_owned(), created: Some(host::now().unix_secs()) })
     }
 
     /// Maps `label` to other aliases in a stored key ring, now and in the `steps` to come. Creates keys for new aliases,
@@ -209,10 +210,12 @@ impl KeyRing {
     fn load(&self, stored: &Value) -> Result<Ring, KeyError> {
         let keys = Vec::<StoredKey>::deserialize(&stored["keys"]).map_err(|_| KeyError::Missing)?;
         let mappings = Mappings::of(stored);
-        let place = |key: &StoredKey| mappings.aliases(&RSA_DECRYPTION).iter().position(|alias| alias == key.alias());
-        let (mut decrypting, signing): (Vec<_>, Vec<_>) = keys.into_iter().partition(|key| place(key).is_some());
-        decrypting.sort_by_key(place);
-        let decrypting = decrypting.iter().map(|key| DecryptionKey::rsa(&key.kid, &self.open(&key.kid, &key.sealed)?));
+        let position =
+            |key: &StoredKey| mappings.aliases(&RSA_DECRYPTION).iter().position(|alias| alias == key.alias());
+        let (mut decrypting, signing): (Vec<_>, Vec<_>) = keys.into_iter().partition(|key| position(key).is_some());
+        decrypting.sort_by_key(position);
+        let decrypting =
+            decrypting.iter().map(|key| DecryptionKey::rsa(&key.kid, &self.decrypt(&key.kid, &key.encrypted)?));
         let signing = signing.into_iter().map(|key| self.load_one(key)).collect::<Result<_, _>>()?;
         Ring::new(signing, decrypting.collect::<Result<_, _>>()?, mappings)
     }
@@ -231,11 +234,11 @@ impl KeyRing {
 
     fn load_one(&self, stored: StoredKey) -> Result<SigningKey, KeyError> {
         let alias = stored.alias().to_owned();
-        let StoredKey { alg, kid, sealed, made, .. } = stored;
+        let StoredKey { alg, kid, encrypted, created, .. } = stored;
         if ![Algorithm::HS256, Algorithm::RS256, Algorithm::ES256].contains(&alg) {
             return Err(KeyError::Missing);
         }
-        let material = Material::parse(alg, &self.open(&kid, &sealed)?)?;
-        Ok(SigningKey { algorithm: alg, kid, alias, created: made, material })
+        let material = Material::parse(alg, &self.decrypt(&kid, &encrypted)?)?;
+        Ok(SigningKey { algorithm: alg, kid, alias, created, material })
     }
 }

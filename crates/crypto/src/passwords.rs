@@ -78,7 +78,7 @@ pub enum Encoded {
 
 /// Reason why a new password or secret was not accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotAccepted {
+pub enum NewPasswordError {
     /// The value is the hash of a password, in this scheme.
     #[error("The value is a password hash of the scheme {0}, which is not supported: send the password itself")]
     Hash(String),
@@ -95,11 +95,11 @@ pub enum NotAccepted {
 }
 
 /// Rejects a hash that is sent in place of a new password or secret.
-fn check_not_hashed(password: &str) -> Result<(), NotAccepted> {
+fn check_not_hashed(password: &str) -> Result<(), NewPasswordError> {
     match password_schemes::of(password) {
         None => Ok(()),
-        Some(scheme) if scheme == "$argon2id$" => Err(NotAccepted::Argon2id),
-        Some(scheme) => Err(NotAccepted::Hash(scheme)),
+        Some(scheme) if scheme == "$argon2id$" => Err(NewPasswordError::Argon2id),
+        Some(scheme) => Err(NewPasswordError::Hash(scheme)),
     }
 }
 
@@ -204,7 +204,7 @@ impl Passwords {
     ///
     /// # Errors
     /// Same as [`start`](Self::start).
-    pub fn blind(&self) -> io::Result<Self> {
+    pub fn for_dry_run(&self) -> io::Result<Self> {
         let (jobs, queue) = sync_channel(QUEUE);
         let nobodys = self.decoy.clone();
         thread::Builder::new().name("password-trial".to_owned()).spawn(move || {
@@ -229,13 +229,13 @@ impl Passwords {
     }
 
     /// Creates a service for trials of files. It accepts no password either, but it tells a write whether its secret is
-    /// [set already](Self::is_set_already).
+    /// [unchanged](Self::is_unchanged).
     ///
     /// # Errors
     /// Same as [`start`](Self::start).
     pub fn for_files(&self, new: NewSecrets) -> io::Result<Self> {
         let (key, compared, of_files) = (self.key.clone(), self.compared.clone(), Some((self.jobs.clone(), new)));
-        Ok(Self { key, compared, of_files, ..self.blind()? })
+        Ok(Self { key, compared, of_files, ..self.for_dry_run()? })
     }
 
     /// Whether a write in a trial of files sends the secret that `verifier` holds. Such a write keeps the verifier, and so
@@ -243,7 +243,7 @@ impl Passwords {
     ///
     /// # Errors
     /// [`Overloaded`] if the queue is full.
-    pub async fn is_set_already(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Overloaded> {
+    pub async fn is_unchanged(&self, verifier: Option<&str>, secret: &str) -> Result<bool, Overloaded> {
         let (Some((threads, _)), Some(verifier)) = (&self.of_files, verifier) else { return Ok(false) };
         let is_brought = self.encoded == Encoded::Kept && secrets::equal(verifier.as_bytes(), secret.as_bytes());
         if is_brought || password_schemes::of(secret).is_some() {
@@ -274,7 +274,7 @@ impl Passwords {
     ///
     /// # Errors
     /// If `password` is a hash itself, or if the queue is full.
-    pub async fn hash(&self, password: &str) -> Result<String, NotAccepted> {
+    pub async fn hash(&self, password: &str) -> Result<String, NewPasswordError> {
         check_not_hashed(password)?;
         Ok(self.hash_verbatim(password).await?)
     }
@@ -299,7 +299,7 @@ impl Passwords {
     ///
     /// # Errors
     /// Same as [`hash`](Self::hash).
-    pub async fn verifier(&self, password: &str) -> Result<String, NotAccepted> {
+    pub async fn verifier(&self, password: &str) -> Result<String, NewPasswordError> {
         match self.encoded {
             Encoded::Kept if is_verifier(password) => Ok(password.to_owned()),
             Encoded::Kept | Encoded::Plain => self.hash(password).await,
@@ -442,8 +442,8 @@ mod tests {
         let brought = plain.hash("correct horse").await.expect("hashes");
         assert_eq!(kept.verifier(&brought).await.as_deref(), Ok(brought.as_str()));
         assert_eq!(kept.verify(Some(&brought), "correct horse").await, Ok(true));
-        assert_eq!(plain.verifier(&brought).await, Err(NotAccepted::Argon2id));
-        assert_eq!(kept.hash(&brought).await, Err(NotAccepted::Argon2id), "users cannot set a hash");
+        assert_eq!(plain.verifier(&brought).await, Err(NewPasswordError::Argon2id));
+        assert_eq!(kept.hash(&brought).await, Err(NewPasswordError::Argon2id), "users cannot set a hash");
         // Too expensive to check, of another type, or incomplete.
         for odd in [
             brought.replace(&format!("m={MEMORY_KIB}"), "m=1048576"),
@@ -452,7 +452,10 @@ mod tests {
             "$argon2id$v=19$m=256,t=2,p=1$cXVvcmF0ZQ".to_owned(),
             "{SSHA}x".to_owned(),
         ] {
-            assert!(matches!(kept.verifier(&odd).await, Err(NotAccepted::Argon2id | NotAccepted::Hash(_))), "{odd}");
+            assert!(
+                matches!(kept.verifier(&odd).await, Err(NewPasswordError::Argon2id | NewPasswordError::Hash(_))),
+                "{odd}"
+            );
         }
     }
 

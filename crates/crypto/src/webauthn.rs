@@ -38,9 +38,9 @@ const MAX_VALUES: usize = 64;
 /// Longest origin that is repeated in a message, characters.
 const MAX_ORIGIN: usize = 200;
 
-/// Reason why an answer does not count, for operators.
+/// Reason why an authenticator's response is rejected, for operators.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub enum VerificationError {
     /// The client data are no JSON object, or of another ceremony.
     #[error("the client data cannot be read, or belong to another operation")]
     ClientData,
@@ -122,30 +122,30 @@ pub struct Assertion {
 
 impl Expected<'_> {
     /// Checks client data, and returns the id of the relying party.
-    fn client_data(&self, text: &str, operation: &str) -> Result<String, Refused> {
-        let data = json::object(text.as_bytes(), MAX_VALUES).ok_or(Refused::ClientData)?;
+    fn client_data(&self, text: &str, operation: &str) -> Result<String, VerificationError> {
+        let data = json::object(text.as_bytes(), MAX_VALUES).ok_or(VerificationError::ClientData)?;
         let text = |name: &str| data.get(name).and_then(Value::as_str);
         if text("type") != Some(operation) {
-            return Err(Refused::ClientData);
+            return Err(VerificationError::ClientData);
         }
         let challenge = text("challenge").and_then(|challenge| URL_SAFE_NO_PAD.decode(challenge).ok());
         if !challenge.is_some_and(|challenge| equal(&challenge, self.challenge)) {
-            return Err(Refused::Challenge);
+            return Err(VerificationError::Challenge);
         }
         if data.get("crossOrigin").is_some_and(|crosses| *crosses != false) || data.contains_key("topOrigin") {
-            return Err(Refused::Framed);
+            return Err(VerificationError::Framed);
         }
         let origin = text("origin").unwrap_or_default();
         let told = || origin.chars().take(MAX_ORIGIN).flat_map(char::escape_debug).collect();
-        (self.relying_party)(origin).ok_or_else(|| Refused::Origin(told()))
+        (self.relying_party)(origin).ok_or_else(|| VerificationError::Origin(told()))
     }
 
     /// Checks whom the authenticator data are for, and who was there.
-    fn presence(&self, data: &Data<'_>, relying_party: &str) -> Result<(), Refused> {
+    fn presence(&self, data: &Data<'_>, relying_party: &str) -> Result<(), VerificationError> {
         match data.flags {
-            _ if !equal(data.relying_party, &sha256(relying_party.as_bytes())) => Err(Refused::RelyingParty),
-            flags if !flags.has(Flags::PRESENT) => Err(Refused::NotPresent),
-            flags if self.needs_verification && !flags.has(Flags::VERIFIED) => Err(Refused::NotVerified),
+            _ if !equal(data.relying_party, &sha256(relying_party.as_bytes())) => Err(VerificationError::RelyingParty),
+            flags if !flags.has(Flags::PRESENT) => Err(VerificationError::NotPresent),
+            flags if self.needs_verification && !flags.has(Flags::VERIFIED) => Err(VerificationError::NotVerified),
             _ => Ok(()),
         }
     }
@@ -162,15 +162,15 @@ pub fn register(
     attestation: &[u8],
     accepted: &[Algorithm],
     is_attested: bool,
-) -> Result<Credential, Refused> {
+) -> Result<Credential, VerificationError> {
     let relying_party = expected.client_data(client_data, "webauthn.create")?;
-    let object = attestation::Object::parse(attestation).ok_or(Refused::Attestation)?;
-    let data = Data::parse(object.data).ok_or(Refused::AuthenticatorData)?;
+    let object = attestation::Object::parse(attestation).ok_or(VerificationError::Attestation)?;
+    let data = Data::parse(object.data).ok_or(VerificationError::AuthenticatorData)?;
     expected.presence(&data, &relying_party)?;
-    let created = data.created.ok_or(Refused::AuthenticatorData)?;
-    let (algorithm, key) = cose::key(created.key).ok_or(Refused::Key)?;
+    let created = data.created.ok_or(VerificationError::AuthenticatorData)?;
+    let (algorithm, key) = cose::key(created.key).ok_or(VerificationError::Key)?;
     if !PublicKey::parse(&key).is_some_and(|public| accepted.contains(&algorithm) && public.supports(algorithm)) {
-        return Err(Refused::Key);
+        return Err(VerificationError::Key);
     }
     let mut credential = Credential {
         id: created.id.to_vec(),
@@ -179,11 +179,11 @@ pub fn register(
         model: *created.model,
         counter: data.counter,
         flags: data.flags,
-        attested: Attested::Not,
+        attested: Attested::None,
     };
     if is_attested {
         let attested = object.verify(&credential, &sha256(client_data.as_bytes()));
-        credential.attested = attested.ok_or(Refused::Attestation)?;
+        credential.attested = attested.ok_or(VerificationError::Attestation)?;
     }
     Ok(credential)
 }
@@ -199,14 +199,14 @@ pub fn authenticate(
     signature: &[u8],
     key: &Value,
     algorithm: Algorithm,
-) -> Result<Assertion, Refused> {
+) -> Result<Assertion, VerificationError> {
     let relying_party = expected.client_data(client_data, "webauthn.get")?;
-    let data = Data::parse(authenticator_data).ok_or(Refused::AuthenticatorData)?;
+    let data = Data::parse(authenticator_data).ok_or(VerificationError::AuthenticatorData)?;
     expected.presence(&data, &relying_party)?;
-    let key = PublicKey::parse(key).ok_or(Refused::Key)?;
+    let key = PublicKey::parse(key).ok_or(VerificationError::Key)?;
     let message = [authenticator_data, &sha256(client_data.as_bytes())].concat();
     match key.verify_der(algorithm, &message, signature) {
         true => Ok(Assertion { counter: data.counter, flags: data.flags }),
-        false => Err(Refused::Signature),
+        false => Err(VerificationError::Signature),
     }
 }

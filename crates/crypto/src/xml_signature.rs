@@ -68,9 +68,9 @@ impl<'d> EnvelopedSignature<'d> {
         (is_alone && covers_root && has_form(info)).then_some(Self(root))
     }
 
-    /// Whether the key of one of these certificates in PEM has made it. Their dates and issuers do not matter: they only
+    /// Whether the key of one of these certificates in PEM has made the signature. Their dates and issuers do not matter: they only
     /// carry a key that an administrator has registered.
-    pub fn is_by(&self, certificates: &[&str]) -> bool {
+    pub fn is_signed_by(&self, certificates: &[&str]) -> bool {
         let mut keys = KeysManager::new();
         keys.add_keys(certificates.iter().copied().filter_map(key));
         let verdict = verify_document(&DsigContext::new(keys), self.0.document);

@@ -15,7 +15,7 @@
 //! |----------------------------|------------------|---------------------------------------------------------------------------------------|
 //! | `Service`, `GlobalService` | `authentication` | settings that were set explicitly; read them with [`settings::effective`]             |
 //! | `Tree`                     | name             | the tree as it is shown                                                               |
-//! | `Node`                     | `{type}/{uuid}`  | attributes with defaults; read secrets with [`reveal`](quorate_crypto::encrypted_attribute::reveal) |
+//! | `Node`                     | `{type}/{uuid}`  | attributes with defaults; read secrets with [`decrypt_attribute`](quorate_crypto::encrypted_attribute::decrypt_attribute) |
 //! | `Chain`                    | name             | the chain as it is shown                                                              |
 //! | `AuthenticationModule`     | `{type}/{name}`  | same as nodes                                                                         |
 

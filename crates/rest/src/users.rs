@@ -370,7 +370,7 @@ impl Resource for Users {
         if let Some(password) = password {
             check_password(password)?;
             let passwords = call.app.passwords();
-            if !passwords.is_set_already(body.get(PASSWORD).and_then(Value::as_str), password).await? {
+            if !passwords.is_unchanged(body.get(PASSWORD).and_then(Value::as_str), password).await? {
                 body.insert(PASSWORD.into(), passwords.verifier(password).await?.into());
                 fence = true;
             }

@@ -134,8 +134,8 @@ async fn any_other_cookie_is_none() {
     plant(&am, &RealmPath::root(), json!({}), json!({})).await;
     let node = "PersistentCookieDecisionNode/Remember-cookie";
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, node);
-    let place = quorate_crypto::encrypted_attribute::Place { key: &key, attribute: "hmacSigningKey" };
-    let sealed = place.seal(am.rig.app.keys(), "a key of cookies").expect("seals");
+    let place = quorate_crypto::encrypted_attribute::EncryptedAttribute { key: &key, attribute: "hmacSigningKey" };
+    let sealed = place.encrypt(am.rig.app.keys(), "a key of cookies").expect("seals");
     am.put(Kind::Node, node, &json!({"hmacSigningKey-encrypted": sealed})).await;
     assert!(!is_known(&with(&am, &good).await));
     plant(&am, &RealmPath::root(), json!({}), json!({})).await;

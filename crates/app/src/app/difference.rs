@@ -3,7 +3,7 @@
 
 use crate::{audit::change::changed, state::views::Object};
 use quorate_crypto::{
-    encrypted_attribute::{Place, SUFFIX},
+    encrypted_attribute::{EncryptedAttribute, SUFFIX},
     keys::KeyRing,
     secrets::sha256,
 };
@@ -64,7 +64,9 @@ impl Secrets<'_> {
                     (Some(name), Some(sealed)) => {
                         let whole = format!("{path}{name}");
                         // Secrets of services are bound to their name, those of nodes to their path.
-                        let open = |attribute: &str| Place { key: self.key, attribute }.open(self.keys, sealed).ok();
+                        let open = |attribute: &str| {
+                            EncryptedAttribute { key: self.key, attribute }.decrypt(self.keys, sealed).ok()
+                        };
                         let opened = open(&whole).or_else(|| open(name));
                         let digest = sha256(opened.as_ref().map_or(sealed, |secret| secret.as_str()).as_bytes());
                         self.digests.insert(whole, digest);

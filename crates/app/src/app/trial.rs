@@ -173,7 +173,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> 
     let documents = app.actors().copy_of_documents().await;
     let writes = (purpose != Purpose::DryRun).then(|| Arc::new(TrialWrites::on(documents.frozen())));
     let passwords = match purpose {
-        Purpose::DryRun => app.passwords().blind()?,
+        Purpose::DryRun => app.passwords().for_dry_run()?,
         Purpose::Plan => app.passwords().for_files(NewSecrets::Dropped)?,
         Purpose::Apply => app.passwords().for_files(NewSecrets::Hashed)?,
     };

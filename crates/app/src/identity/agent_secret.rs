@@ -31,7 +31,7 @@ impl StoredSecret {
 
     /// Returns the secret itself; `None` if only its hash is stored.
     pub fn open(&self, keys: &KeyRing) -> Option<Zeroizing<Vec<u8>>> {
-        keys.open(&label(&self.verifier), self.sealed.as_deref()?).ok()
+        keys.decrypt(&label(&self.verifier), self.sealed.as_deref()?).ok()
     }
 }
 
@@ -45,5 +45,5 @@ fn label(verifier: &str) -> String {
 /// # Errors
 /// [`KeyError::Crypto`].
 pub fn seal(keys: &KeyRing, verifier: &str, secret: &str) -> Result<String, KeyError> {
-    keys.seal(&label(verifier), secret.as_bytes())
+    keys.encrypt(&label(verifier), secret.as_bytes())
 }

@@ -20,7 +20,7 @@ use quorate_app::{
         principal::is_name,
     },
 };
-use quorate_crypto::encrypted_attribute::reveal;
+use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -176,7 +176,7 @@ impl Source {
         if servers.is_empty() || bases.is_empty() {
             return Err(wrong("the directory has no server, or no DN to start the search"));
         }
-        let sealed = reveal(app.keys(), key, stored, names.password);
+        let sealed = decrypt_attribute(app.keys(), key, stored, names.password);
         let sealed = sealed.map_err(|_| wrong("the password for the directory cannot be decrypted"))?;
         // Only a script that configures the node has it in plaintext.
         let plain = stored.get(names.password).and_then(Value::as_str).map(|text| Zeroizing::new(text.to_owned()));

@@ -109,8 +109,9 @@ pub fn signing_key(app: &AppState, realm: &RealmPath, node: &str) -> Result<Opti
     let key = DocumentKey::new(realm, Kind::Node, node);
     let entry = app.views().entry(&key);
     let stored = entry.as_ref().and_then(|entry| entry.json().as_object());
-    let revealed =
-        stored.map(|stored| quorate_crypto::encrypted_attribute::reveal(app.keys(), &key, stored, "hmacSigningKey"));
+    let revealed = stored.map(|stored| {
+        quorate_crypto::encrypted_attribute::decrypt_attribute(app.keys(), &key, stored, "hmacSigningKey")
+    });
     Ok(revealed.transpose()?.flatten().map(|secret| secret.to_string()))
 }
 

@@ -132,7 +132,7 @@ impl Mail {
     /// Stores the mail. Returns its key; `None` if there is no room for it.
     async fn store(&self, app: &AppState) -> Result<Option<TokenHash>, Unavailable> {
         let packed = serde_json::to_vec(self).ok().map(|json| compress_to_vec(&json, 6));
-        let sealed = packed.and_then(|packed| app.keys().seal(PREFIX, &packed).ok());
+        let sealed = packed.and_then(|packed| app.keys().encrypt(PREFIX, &packed).ok());
         let state = sealed.map(|sealed| format!("{PREFIX}{sealed}")).filter(|state| state.len() <= MAX_JOURNEY_BYTES);
         if app.format_level() < FormatLevel::L2 {
             return Ok(None);
@@ -146,7 +146,7 @@ impl Mail {
     }
 
     fn open(app: &AppState, state: &[u8]) -> Option<Self> {
-        let packed = app.keys().open(PREFIX, str::from_utf8(state).ok()?.strip_prefix(PREFIX)?).ok()?;
+        let packed = app.keys().decrypt(PREFIX, str::from_utf8(state).ok()?.strip_prefix(PREFIX)?).ok()?;
         serde_json::from_slice(&decompress_to_vec_with_limit(&packed, MAX_UNPACKED).ok()?).ok()
     }
 

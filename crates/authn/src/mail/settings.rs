@@ -16,7 +16,7 @@ use quorate_app::{
     scripts::contexts::EMPTY,
     state::layers::{Layers, realm_key},
 };
-use quorate_crypto::encrypted_attribute::reveal;
+use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::RealmPath;
 use serde_json::Value;
 
@@ -83,7 +83,7 @@ impl MailSettings {
             value.ok_or(NotConfigured::Attribute(name))
         };
         let stored = own.as_deref().and_then(|own| own.json().as_object());
-        let password = stored.map(|stored| reveal(app.keys(), &key, stored, "password"));
+        let password = stored.map(|stored| decrypt_attribute(app.keys(), &key, stored, "password"));
         let password = password.transpose().map_err(|_| NotConfigured::Password)?.flatten();
         let username = value("username").and_then(Value::as_str).filter(|name| !name.is_empty());
         let login = username.zip(password).map(|(name, password)| Login { username: name.to_owned(), password });

@@ -3,7 +3,7 @@
 use super::{NoProfile, Request};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers};
-use quorate_crypto::{encrypted_attribute::reveal, secrets};
+use quorate_crypto::{encrypted_attribute::decrypt_attribute, secrets};
 use quorate_raft::{DocumentKey, RealmPath};
 use regex::Regex;
 use serde_json::{Map, Value};
@@ -109,7 +109,7 @@ pub enum Challenge {
 pub fn secret(app: &AppState, key: &DocumentKey, stored: &Value) -> Option<Zeroizing<String>> {
     // Some modules have it in a section.
     let attribute = if stored.get("core").is_some() { "core/clientSecret" } else { "clientSecret" };
-    reveal(app.keys(), key, stored.as_object()?, attribute).unwrap_or_else(|error| {
+    decrypt_attribute(app.keys(), key, stored.as_object()?, attribute).unwrap_or_else(|error| {
         tracing::error!(realm = %key.realm, id = &*key.id, %error, "the secret for a provider cannot be decrypted");
         None
     })

@@ -355,6 +355,6 @@ mod tests {
         let broken = master.remap(&json!({"keys": "x"}), tokens, vec!["a".into()], &[]);
         assert!(matches!(broken, Err(RemapError::Keys(KeyError::Missing))));
         let foreign = KeyRing::new(&[8; 32]).expect("a key");
-        assert!(matches!(foreign.load(&stored), Err(KeyError::Sealed)), "G5: useless without the master key");
+        assert!(matches!(foreign.load(&stored), Err(KeyError::WrongMasterKey)), "G5: useless without the master key");
     }
 }

@@ -19,12 +19,13 @@ const MODEL_EXTENSION: &str = "1.3.6.1.4.1.45724.1.1.4";
 /// Signer of a valid statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Attested {
-    /// Nobody, or the statement was not verified.
-    Not,
+    /// No attestation, or it was not verified.
+    None,
     /// The new key itself.
-    BySelf,
-    /// The owner of the first of these certificates. Anybody can make some: they count only if a trusted CA has issued them.
-    By(Vec<CertificateDer<'static>>),
+    SelfSigned,
+    /// The owner of the first of these certificates. Anyone can create certificates, so the caller must check that a
+    /// trusted CA has issued them.
+    Certificates(Vec<CertificateDer<'static>>),
 }
 
 /// Attestation object.
@@ -64,10 +65,10 @@ impl<'o> Object<'o> {
     pub fn verify(&self, credential: &Credential, client_data_hash: &[u8]) -> Option<Attested> {
         let members = Decoder::new(self.statement).map().ok()??;
         match self.format {
-            "none" => (members == 0).then_some(Attested::Not),
+            "none" => (members == 0).then_some(Attested::None),
             "packed" => Statement::parse(self.statement)?.packed(credential, &[self.data, client_data_hash].concat()),
             "fido-u2f" => Statement::parse(self.statement)?.u2f(credential, self.data.get(..32)?, client_data_hash),
-            other => (UNVERIFIED.contains(&other) && members > 0).then_some(Attested::Not),
+            other => (UNVERIFIED.contains(&other) && members > 0).then_some(Attested::None),
         }
     }
 }
@@ -103,12 +104,12 @@ impl<'s> Statement<'s> {
     fn packed(self, credential: &Credential, message: &[u8]) -> Option<Attested> {
         let algorithm = cose::algorithm(self.algorithm?)?;
         let (key, attested) = match self.chain {
-            None if algorithm == credential.algorithm => (PublicKey::parse(&credential.key)?, Attested::BySelf),
+            None if algorithm == credential.algorithm => (PublicKey::parse(&credential.key)?, Attested::SelfSigned),
             None => return None,
             Some(chain) => {
                 let (_, certificate) = parse_x509_certificate(chain.first()?).ok()?;
                 let key = key_of(&certificate).filter(|_| is_for_model(&certificate, &credential.model))?;
-                (key, Attested::By(chain.clone()))
+                (key, Attested::Certificates(chain.clone()))
             }
         };
         key.verify_der(algorithm, message, self.signature).then_some(attested)
@@ -121,7 +122,7 @@ impl<'s> Statement<'s> {
         let coordinate = |name: &str| URL_SAFE_NO_PAD.decode(credential.key.get(name)?.as_str()?).ok();
         let (x, y) = (coordinate("x")?, coordinate("y")?);
         let message = [&[0], relying_party, client_data_hash, &credential.id, &[4], &x, &y].concat();
-        key.verify_der(Algorithm::ES256, &message, self.signature).then_some(Attested::By(chain))
+        key.verify_der(Algorithm::ES256, &message, self.signature).then_some(Attested::Certificates(chain))
     }
 }
 

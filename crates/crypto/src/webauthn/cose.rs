@@ -6,7 +6,7 @@ use minicbor::{Decoder, data::Type};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// Largest number of members of a key. Those of public keys have up to five.
+/// Largest number of fields of a key. Those of public keys have up to five.
 const MAX_MEMBERS: u64 = 8;
 
 /// Returns the number of an algorithm (IANA registry "COSE Algorithms").
@@ -34,38 +34,38 @@ pub fn algorithm(named: i64) -> Option<Algorithm> {
 }
 
 /// Value of a member.
-enum Member<'k> {
+enum Field<'k> {
     Number(i64),
     Bytes(&'k [u8]),
 }
 
-fn members(key: &[u8]) -> Option<BTreeMap<i64, Member<'_>>> {
+fn fields(key: &[u8]) -> Option<BTreeMap<i64, Field<'_>>> {
     let mut decoder = Decoder::new(key);
     let count = decoder.map().ok()?.filter(|count| *count <= MAX_MEMBERS)?;
-    let mut members = BTreeMap::new();
+    let mut fields = BTreeMap::new();
     for _ in 0..count {
         let label = decoder.i64().ok()?;
         let value = match decoder.datatype().ok()? {
-            Type::Bytes => Member::Bytes(decoder.bytes().ok()?),
-            _ => Member::Number(decoder.i64().ok()?),
+            Type::Bytes => Field::Bytes(decoder.bytes().ok()?),
+            _ => Field::Number(decoder.i64().ok()?),
         };
-        if members.insert(label, value).is_some() {
+        if fields.insert(label, value).is_some() {
             return None;
         }
     }
-    (decoder.position() == key.len()).then_some(members)
+    (decoder.position() == key.len()).then_some(fields)
 }
 
 /// Converts a public key to a JWK; `None` if it is invalid, or of an unknown kind. Whether its numbers are a key, and
 /// one for this algorithm, shows when the JWK is parsed.
 pub fn key(key: &[u8]) -> Option<(Algorithm, Value)> {
-    let members = members(key)?;
-    let number_of = |label: i64| match members.get(&label) {
-        Some(Member::Number(number)) => Some(*number),
+    let fields = fields(key)?;
+    let number_of = |label: i64| match fields.get(&label) {
+        Some(Field::Number(number)) => Some(*number),
         _ => None,
     };
-    let text = |label: i64| match members.get(&label) {
-        Some(Member::Bytes(bytes)) => Some(URL_SAFE_NO_PAD.encode(bytes)),
+    let text = |label: i64| match fields.get(&label) {
+        Some(Field::Bytes(bytes)) => Some(URL_SAFE_NO_PAD.encode(bytes)),
         _ => None,
     };
     let algorithm = algorithm(number_of(3)?)?;

@@ -23,12 +23,12 @@ fn authenticator() -> Authenticator {
 }
 
 /// Registers with an attestation that was asked for.
-fn registered(authenticator: &Authenticator, format: &str) -> Result<Credential, Refused> {
+fn registered(authenticator: &Authenticator, format: &str) -> Result<Credential, VerificationError> {
     let (client_data, object) = authenticator.create(CHALLENGE, format);
     register(&expected(), &client_data, &object, &Algorithm::ASYMMETRIC, true)
 }
 
-fn signed(authenticator: &Authenticator, credential: &Credential) -> Result<Assertion, Refused> {
+fn signed(authenticator: &Authenticator, credential: &Credential) -> Result<Assertion, VerificationError> {
     let (client_data, data, signature) = authenticator.get(CHALLENGE);
     authenticate(&expected(), &client_data, &data, &signature, &credential.key, credential.algorithm)
 }
@@ -56,15 +56,23 @@ fn a_credential_of_each_kind_registers_and_signs() {
 fn each_requirement_is_checked() {
     let credential = registered(&authenticator(), "none").expect("valid");
     type Change = fn(&mut Authenticator);
-    let rows: [(&str, Change, Refused); 8] = [
-        ("origin", |it| it.origin = "https://evil.example".into(), Refused::Origin("https://evil.example".into())),
-        ("origin below", |it| it.origin += ".evil.example", Refused::Origin(format!("{ORIGIN}.evil.example"))),
-        ("escapes", |it| it.origin = "a\\nb".into(), Refused::Origin("a\\nb".into())),
-        ("frame", |it| it.origin += r#"","topOrigin":"https://evil.example"#, Refused::Framed),
-        ("relying party", |it| it.relying_party = "login.example.org".into(), Refused::RelyingParty),
-        ("presence", |it| it.flags = 0b100, Refused::NotPresent),
-        ("verification", |it| it.flags = 1, Refused::NotVerified),
-        ("backup", |it| it.flags |= 0b1_0000, Refused::AuthenticatorData),
+    let rows: [(&str, Change, VerificationError); 8] = [
+        (
+            "origin",
+            |it| it.origin = "https://evil.example".into(),
+            VerificationError::Origin("https://evil.example".into()),
+        ),
+        (
+            "origin below",
+            |it| it.origin += ".evil.example",
+            VerificationError::Origin(format!("{ORIGIN}.evil.example")),
+        ),
+        ("escapes", |it| it.origin = "a\\nb".into(), VerificationError::Origin("a\\nb".into())),
+        ("frame", |it| it.origin += r#"","topOrigin":"https://evil.example"#, VerificationError::Framed),
+        ("relying party", |it| it.relying_party = "login.example.org".into(), VerificationError::RelyingParty),
+        ("presence", |it| it.flags = 0b100, VerificationError::NotPresent),
+        ("verification", |it| it.flags = 1, VerificationError::NotVerified),
+        ("backup", |it| it.flags |= 0b1_0000, VerificationError::AuthenticatorData),
     ];
     for (what, change, refused) in rows {
         let mut changed = authenticator();
@@ -72,7 +80,7 @@ fn each_requirement_is_checked() {
         assert_eq!(registered(&changed, "none"), Err(refused.clone()), "{what}");
         assert_eq!(signed(&changed, &credential), Err(refused), "{what}");
     }
-    assert_eq!(signed(&authenticator(), &credential), Err(Refused::Signature), "another key");
+    assert_eq!(signed(&authenticator(), &credential), Err(VerificationError::Signature), "another key");
 }
 
 #[test]
@@ -88,19 +96,23 @@ fn an_answer_fits_one_operation_and_one_attempt() {
         authenticate(expected, client_data, &data, &signature, &credential.key, Algorithm::ES256).map(drop)
     };
     assert_eq!((register(&expected(), &created), authenticate(&expected(), &got)), (Ok(()), Ok(())));
-    assert_eq!(register(&expected(), &got), Err(Refused::ClientData));
-    assert_eq!(authenticate(&expected(), &created), Err(Refused::ClientData));
+    assert_eq!(register(&expected(), &got), Err(VerificationError::ClientData));
+    assert_eq!(authenticate(&expected(), &created), Err(VerificationError::ClientData));
     for challenge in [&[8; 32][..], &[7; 31], &[]] {
         let other = Expected { challenge, ..expected() };
         assert_eq!(
             (register(&other, &created), authenticate(&other, &got)),
-            (Err(Refused::Challenge), Err(Refused::Challenge))
+            (Err(VerificationError::Challenge), Err(VerificationError::Challenge))
         );
     }
     let framed = got.replace(r#""crossOrigin":false"#, r#""crossOrigin":true"#);
-    assert_eq!(authenticate(&expected(), &framed), Err(Refused::Framed));
+    assert_eq!(authenticate(&expected(), &framed), Err(VerificationError::Framed));
     let twice = got.replace(r#""other""#, r#""type""#);
-    assert_eq!(authenticate(&expected(), &twice), Err(Refused::ClientData), "parsers could read it differently");
+    assert_eq!(
+        authenticate(&expected(), &twice),
+        Err(VerificationError::ClientData),
+        "parsers could read it differently"
+    );
     let unverified = Expected { needs_verification: false, ..expected() };
     assert_eq!(authenticate(&unverified, &got), Ok(()));
 }
@@ -128,7 +140,7 @@ fn attestations_count_only_if_they_can_be_verified() {
         ("NONE", map(&[])),
     ] {
         let object = statement(format, content);
-        assert_eq!(attested(&object, true), Err(Refused::Attestation), "{format}");
+        assert_eq!(attested(&object, true), Err(VerificationError::Attestation), "{format}");
         // Nobody has asked for one, so what it says does not matter.
         assert_eq!(attested(&object, false), Ok(()), "{format}");
     }
@@ -138,14 +150,20 @@ fn attestations_count_only_if_they_can_be_verified() {
 fn security_keys_attest_with_a_certificate_for_their_model() {
     let (manufacturer, mut authenticator) = (Manufacturer::new(), authenticator());
     let signer = |authenticator: &Authenticator, format| registered(authenticator, format).map(|it| it.attested);
-    assert_eq!(signer(&authenticator, "packed"), Ok(Attested::BySelf));
-    assert_eq!(signer(&authenticator, "tpm"), Ok(Attested::Not));
+    assert_eq!(signer(&authenticator, "packed"), Ok(Attested::SelfSigned));
+    assert_eq!(signer(&authenticator, "tpm"), Ok(Attested::None));
     authenticator.series = Some(manufacturer.series(|_| {}));
     for format in ["packed", "fido-u2f"] {
-        assert!(matches!(signer(&authenticator, format), Ok(Attested::By(chain)) if chain.len() == 1), "{format}");
+        assert!(
+            matches!(signer(&authenticator, format), Ok(Attested::Certificates(chain)) if chain.len() == 1),
+            "{format}"
+        );
         let (client_data, object) = authenticator.create(CHALLENGE, format);
         let other = client_data.replace('é', "e");
-        assert_eq!(register(&expected(), &other, &object, &[Algorithm::ES256], true), Err(Refused::Attestation));
+        assert_eq!(
+            register(&expected(), &other, &object, &[Algorithm::ES256], true),
+            Err(VerificationError::Attestation)
+        );
     }
     type Change = fn(&mut CertificateParams);
     let rows: [(&str, Change); 4] = [
@@ -156,7 +174,7 @@ fn security_keys_attest_with_a_certificate_for_their_model() {
     ];
     for (what, change) in rows {
         authenticator.series = Some(manufacturer.series(change));
-        assert_eq!(signer(&authenticator, "packed"), Err(Refused::Attestation), "{what}");
+        assert_eq!(signer(&authenticator, "packed"), Err(VerificationError::Attestation), "{what}");
     }
 }
 
@@ -166,8 +184,8 @@ fn keys_are_those_of_accepted_algorithms() {
     let (client_data, object) = authenticator.create(CHALLENGE, "none");
     let accepted = |accepted: &[Algorithm]| register(&expected(), &client_data, &object, accepted, true).map(drop);
     assert_eq!(accepted(&[Algorithm::RS256, Algorithm::ES256]), Ok(()));
-    assert_eq!(accepted(&[Algorithm::RS256]), Err(Refused::Key));
-    assert_eq!(accepted(&[]), Err(Refused::Key));
+    assert_eq!(accepted(&[Algorithm::RS256]), Err(VerificationError::Key));
+    assert_eq!(accepted(&[]), Err(VerificationError::Key));
     let (x, y) = ((int(-2), bytes(&[1; 32])), (int(-3), bytes(&[1; 32])));
     let curve = [(int(1), int(2)), (int(3), int(-7)), (int(-1), int(1)), x, y];
     assert!(cose::key(&map(&curve)).is_some(), "the form is right, but no point of the curve has these numbers");
@@ -190,7 +208,7 @@ fn sizes_and_lengths_are_bounded() {
     assert!(registered(&authenticator, "packed").is_ok());
     for id in [vec![], vec![1; 1024]] {
         authenticator.id = id;
-        assert_eq!(registered(&authenticator, "none"), Err(Refused::AuthenticatorData));
+        assert_eq!(registered(&authenticator, "none"), Err(VerificationError::AuthenticatorData));
     }
     // Lengths that are larger than the input, endless items, and deep ones.
     let hostile = [

@@ -64,5 +64,5 @@ fn decode(sent: &str) -> Option<String> {
 fn verify(xml: &Xml<'_>, issuer: &TrustedIssuer) -> std::result::Result<(), &'static str> {
     xml.root().all(DSIG, "Signature").next().ok_or("Assertion is not signed")?;
     let signature = EnvelopedSignature::of(xml).ok_or(OTHER_FORM)?;
-    signature.is_by(&issuer.saml_certificates()).then_some(()).ok_or("Assertion signature is not valid")
+    signature.is_signed_by(&issuer.saml_certificates()).then_some(()).ok_or("Assertion signature is not valid")
 }

@@ -53,7 +53,7 @@ pub struct Destination {
 impl Destination {
     /// Returns the value of the header `Authorization`, if there is one.
     pub fn authorization(&self, app: &AppState) -> std::result::Result<Option<String>, KeyError> {
-        let opened = self.authorization.as_ref().map(|sealed| app.keys().open(LABEL, sealed)).transpose()?;
+        let opened = self.authorization.as_ref().map(|sealed| app.keys().decrypt(LABEL, sealed)).transpose()?;
         Ok(opened.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
@@ -71,7 +71,7 @@ impl Destination {
             None => former.filter(|former| former.url == url).and_then(|former| former.authorization.clone()),
             Some(Value::Null) => None,
             Some(Value::String(value)) if value.len() <= MAX_HEADER && HeaderValue::from_str(value).is_ok() => {
-                Some(app.keys().seal(LABEL, value.as_bytes())?)
+                Some(app.keys().encrypt(LABEL, value.as_bytes())?)
             }
             Some(_) => {
                 let says = format!("authorization_header must be one line of at most {MAX_HEADER} bytes.");

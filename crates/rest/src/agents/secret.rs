@@ -31,7 +31,7 @@ pub async fn written(
         (None, Some(_)) => false,
         (Some(former), Some(sent)) => {
             let verifier = Some(&*former.verifier);
-            passwords.is_set_already(verifier, sent).await? || passwords.verify(verifier, sent).await?
+            passwords.is_unchanged(verifier, sent).await? || passwords.verify(verifier, sent).await?
         }
     };
     let verifier = match (&former, sent) {

@@ -5,7 +5,7 @@
 use quorate_app::app::AppState;
 use quorate_crest::{Error, Object};
 use quorate_crypto::{
-    encrypted_attribute::{Place, SUFFIX, sealed_name},
+    encrypted_attribute::{EncryptedAttribute, SUFFIX, encrypted_name},
     passwords::is_secret,
 };
 use quorate_raft::DocumentKey;
@@ -68,9 +68,9 @@ fn seal_below(
                     return Err(Error::invalid_value(name));
                 }
                 sealed.insert(
-                    sealed_name(name),
-                    Place { key, attribute: &attribute }
-                        .seal(app.keys(), secret)
+                    encrypted_name(name),
+                    EncryptedAttribute { key, attribute: &attribute }
+                        .encrypt(app.keys(), secret)
                         .map_err(|_| Error::plain(500))?
                         .into(),
                 );
@@ -90,7 +90,7 @@ fn seal_below(
         }
     }
     let is_known = |name: &str| is_known(&format!("{path}{name}"));
-    content.retain(|name, value| !(sealed.contains_key(&sealed_name(name)) || (is_known(name) && value.is_null())));
+    content.retain(|name, value| !(sealed.contains_key(&encrypted_name(name)) || (is_known(name) && value.is_null())));
     for (name, value) in former.into_iter().flatten() {
         if let Some(plain) = name.strip_suffix(SUFFIX)
             && is_known(plain)

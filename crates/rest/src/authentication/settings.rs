@@ -19,7 +19,7 @@ use quorate_crest::{
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
 };
-use quorate_crypto::encrypted_attribute::{Place, sealed_name};
+use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
 use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
 use serde_json::{Value, json};
 
@@ -240,13 +240,13 @@ impl Resource for SettingsScope {
             secrets::taken(&mut groups, Some(SECRET.0), SECRET.1, "Organization Authentication Signing Secret")?;
         let mut said = read(&groups, &former)?;
         if let Some(secret) = secret {
-            let place = Place { key: &key, attribute: SECRET.1 };
+            let place = EncryptedAttribute { key: &key, attribute: SECRET.1 };
             let Value::Object(security) = said.entry(SECRET.0).or_insert_with(|| json!({})) else {
                 return Err(Error::plain(500));
             };
             security.insert(
-                sealed_name(SECRET.1),
-                place.seal(call.app.keys(), &secret).map_err(|_| Error::plain(500))?.into(),
+                encrypted_name(SECRET.1),
+                place.encrypt(call.app.keys(), &secret).map_err(|_| Error::plain(500))?.into(),
             );
         }
         let revision = call.write(put(key, when, &Value::Object(said.clone()), Vec::new(), false)).await?;

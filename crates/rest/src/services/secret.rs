@@ -5,7 +5,7 @@ use quorate_crest::{
     Error, Object,
     schema::{Form, Read, Schema},
 };
-use quorate_crypto::encrypted_attribute::{Place, sealed_name};
+use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
 use quorate_raft::DocumentKey;
 
 /// Returns the values to store in the document `key`. If the client sent no secret, that of `former` stays.
@@ -24,10 +24,10 @@ pub(super) fn with_secret(
     let Some(attribute) = attributes.into_iter().find(|attribute| matches!(attribute.form, Form::Secret)) else {
         return Ok(stored);
     };
-    let name = sealed_name(attribute.name);
+    let name = encrypted_name(attribute.name);
     let sealed = match secret {
         Some(secret) => {
-            let sealed = Place { key, attribute: attribute.name }.seal(app.keys(), &secret);
+            let sealed = EncryptedAttribute { key, attribute: attribute.name }.encrypt(app.keys(), &secret);
             Some(sealed.map_err(|_| Error::plain(500))?.into())
         }
         None => former.and_then(|former| former.get(&name)).cloned(),

@@ -8,7 +8,7 @@ use quorate_app::{
     app::directory::mock_ldap::{Entry, Mood, Offers, PASSWORD, PEOPLE, SERVICE, StandIn, element},
     identity::caller,
 };
-use quorate_crypto::encrypted_attribute::Place;
+use quorate_crypto::encrypted_attribute::EncryptedAttribute;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 
@@ -25,7 +25,9 @@ fn says(text: &str) -> Value {
 async fn tree(am: &Am, servers: &[&StandIn], more: Value) {
     let id = "LdapDecisionNode/Directory-decide";
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, id);
-    let password = Place { key: &key, attribute: "adminPassword" }.seal(am.rig.app.keys(), SERVICE.1).expect("seals");
+    let password = EncryptedAttribute { key: &key, attribute: "adminPassword" }
+        .encrypt(am.rig.app.keys(), SERVICE.1)
+        .expect("seals");
     let servers: Vec<String> = servers.iter().map(|server| format!("127.0.0.1:{}", server.port)).collect();
     let mut node = json!({"primaryServers": servers, "accountSearchBaseDn": [PEOPLE], "adminDn": SERVICE.0,
         "adminPassword-encrypted": password, "userProfileAttribute": "uid", "searchFilterAttributes": ["uid", "mail"]});
@@ -259,8 +261,8 @@ async fn a_directory_that_is_away_decides_nothing() {
 /// Stores the module `Directory`, and a chain that begins with it.
 async fn chain(am: &Am, server: &StandIn, criteria: [&str; 2]) {
     let key = DocumentKey::new(&RealmPath::root(), Kind::AuthenticationModule, "ldap/Directory");
-    let place = Place { key: &key, attribute: "userBindPassword" };
-    let password = place.seal(am.rig.app.keys(), SERVICE.1).expect("seals");
+    let place = EncryptedAttribute { key: &key, attribute: "userBindPassword" };
+    let password = place.encrypt(am.rig.app.keys(), SERVICE.1).expect("seals");
     let address = format!("am.example.com|127.0.0.1:{}", server.port);
     let module = json!({"primaryLdapServer": [address], "authenticationLevel": 3,
         "userSearchStartDN": [PEOPLE], "userBindDN": SERVICE.0, "userBindPassword-encrypted": password,

@@ -2,7 +2,7 @@
 
 use crate::support::journeys::{Am, PASSWORD, token, types};
 use quorate_app::app::mail::mock_smtp::{Offers, PostOffice};
-use quorate_crypto::encrypted_attribute::Place;
+use quorate_crypto::encrypted_attribute::EncryptedAttribute;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 
@@ -38,7 +38,8 @@ async fn one_time_passwords_come_by_mail() {
     am.user("demo", json!({"mail": ["demo@example.com"]})).await;
     let id = "OneTimePasswordSmtpSenderNode/Code-send";
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, id);
-    let password = Place { key: &key, attribute: "password" }.seal(am.rig.app.keys(), "secret").expect("seals");
+    let password =
+        EncryptedAttribute { key: &key, attribute: "password" }.encrypt(am.rig.app.keys(), "secret").expect("seals");
     code_tree(&am, office.port, json!({"username": "us", "password-encrypted": password})).await;
     let step = sent(&am).await;
     assert_eq!(types(&step), ["PasswordCallback"], "{}", step.text);

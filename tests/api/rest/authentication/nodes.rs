@@ -495,8 +495,9 @@ async fn secrets_are_sealed_and_kept() {
         let document = stored(rig, Kind::Node, &id).expect("stored");
         assert!(!document.to_string().contains("a-key"), "{document}");
         let document = document.as_object().cloned().expect("an object");
-        let secret = quorate_crypto::encrypted_attribute::reveal(rig.app.keys(), &key, &document, "hmacSigningKey")
-            .expect("opens");
+        let secret =
+            quorate_crypto::encrypted_attribute::decrypt_attribute(rig.app.keys(), &key, &document, "hmacSigningKey")
+                .expect("opens");
         secret.map(|secret| secret.to_string())
     };
     let created = rig.send("PUT", &path, json!({"hmacSigningKey": "a-key-of-cookies"})).await;

@@ -160,7 +160,7 @@ async fn the_shared_secret_is_sealed_and_never_shown() {
     let key = |realm: &str| DocumentKey::new(&RealmPath::from(realm), Kind::Service, SETTINGS);
     let security = document["security"].as_object().expect("a group");
     let reveal = |key: &DocumentKey, name: &str| {
-        quorate_crypto::encrypted_attribute::reveal(rig.app.keys(), key, security, name)
+        quorate_crypto::encrypted_attribute::decrypt_attribute(rig.app.keys(), key, security, name)
     };
     let revealed = reveal(&key("/alpha"), "sharedSecret").expect("opens").expect("is there");
     assert_eq!(revealed.as_str(), "a very shared one");

@@ -11,7 +11,7 @@
 use super::{Invalid, MAX_VALUE_BYTES, VariableInfo};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_crypto::{
-    encrypted_attribute::Place,
+    encrypted_attribute::EncryptedAttribute,
     keys::{KeyError, KeyRing},
 };
 use quorate_raft::DocumentKey;
@@ -160,7 +160,7 @@ impl Secret {
             return Err(Invalid::Encoding(self.encoding).into());
         }
         let number = self.versions.last().map_or(1, |last| last.number + 1);
-        let sealed = Place { key, attribute: &attribute(number) }.seal(keys, value)?;
+        let sealed = EncryptedAttribute { key, attribute: &attribute(number) }.encrypt(keys, value)?;
         if self.versions.len() >= MOST_VERSIONS {
             self.versions.remove(0);
         }
@@ -218,10 +218,12 @@ impl Secret {
     /// Decrypts the value that scripts get; `None` if no version is enabled. `key` is the key of the document.
     ///
     /// # Errors
-    /// [`KeyError::Sealed`] if this node has another master key than the one that encrypted it.
+    /// [`KeyError::WrongMasterKey`] if this node has another master key than the one that encrypted it.
     pub fn value(&self, keys: &KeyRing, key: &DocumentKey) -> Result<Option<Zeroizing<String>>, KeyError> {
         let active = self.active().and_then(|version| Some((version.number, version.sealed.as_deref()?)));
-        active.map(|(number, sealed)| Place { key, attribute: &attribute(number) }.open(keys, sealed)).transpose()
+        active
+            .map(|(number, sealed)| EncryptedAttribute { key, attribute: &attribute(number) }.decrypt(keys, sealed))
+            .transpose()
     }
 }
 

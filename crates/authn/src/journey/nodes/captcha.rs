@@ -12,7 +12,7 @@ use bytes::Bytes;
 use http_body_util::Full;
 use hyper::Request;
 use quorate_base::text::json;
-use quorate_crypto::encrypted_attribute::reveal;
+use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::{DocumentKey, Kind};
 use serde::Deserialize;
 use serde_json::Value;
@@ -72,7 +72,7 @@ impl Captcha {
         let key = DocumentKey::new(visit.scene.realm, Kind::Node, &format!("{TYPE}/{}", visit.id));
         let entry = visit.scene.app.views().entry(&key);
         let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
-        let stored = stored.map(|stored| reveal(visit.scene.app.keys(), &key, stored, "secretKey"));
+        let stored = stored.map(|stored| decrypt_attribute(visit.scene.app.keys(), &key, stored, "secretKey"));
         let secret = self.secret_key.clone().map(Zeroizing::new).or(stored.transpose()?.flatten());
         secret.ok_or_else(|| Fault::of("it has no secretKey"))
     }

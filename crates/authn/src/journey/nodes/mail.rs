@@ -26,7 +26,7 @@ use quorate_app::{
     scripts::identities,
     state::{principal::universal_id, views::Object},
 };
-use quorate_crypto::encrypted_attribute::reveal;
+use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::DocumentKey;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -124,7 +124,7 @@ impl OneTimePasswordSmtpSender {
         let key = DocumentKey::new(visit.scene.realm, quorate_raft::Kind::Node, &id);
         let entry = visit.scene.app.views().entry(&key);
         let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
-        let stored = stored.map(|stored| reveal(visit.scene.app.keys(), &key, stored, "password"));
+        let stored = stored.map(|stored| decrypt_attribute(visit.scene.app.keys(), &key, stored, "password"));
         let password = self.password.clone().map(Zeroizing::new).or(stored.transpose()?.flatten());
         let login = password.filter(|_| !self.username.is_empty());
         Ok(Server {

@@ -175,7 +175,7 @@ fn label(key: &DocumentKey, device: &str) -> String {
 
 impl Device {
     fn secret(&self, app: &AppState, key: &DocumentKey) -> Result<Zeroizing<Vec<u8>>, KeyError> {
-        app.keys().open(&label(key, &self.id), &self.sealed)
+        app.keys().decrypt(&label(key, &self.id), &self.sealed)
     }
 
     /// Checks `code` at time `now` (seconds), and marks it as used. Returns whether it is currently valid and was not
@@ -270,7 +270,7 @@ impl OathRegistration {
         let mut secret = Zeroizing::new(vec![0; length]);
         host::fill_random(&mut secret);
         let id = format!("{:032x}", host::random_id());
-        let sealed = visit.scene.app.keys().seal(&label(key, &id), &secret)?;
+        let sealed = visit.scene.app.keys().encrypt(&label(key, &id), &secret)?;
         let kind = if self.algorithm == Basis::Totp { "totp" } else { "hotp" };
         let account = match self.account_name.as_str() {
             "USERNAME" => visit.username()?,

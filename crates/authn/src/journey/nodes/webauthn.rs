@@ -26,7 +26,7 @@ use answer::{Declined, Done};
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::identity::{base_url::BaseUrl, origin::outside, realms};
 use quorate_base::{host, text::web::Origin};
-use quorate_crypto::webauthn::{Expected, Refused, authenticator::Flags};
+use quorate_crypto::webauthn::{Expected, VerificationError, authenticator::Flags};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -144,9 +144,9 @@ impl Ceremony {
     fn check<T>(
         &self,
         visit: &mut Visit<'_, '_>,
-        check: impl FnOnce(&Expected<'_>) -> Result<T, Refused>,
-    ) -> Result<T, Refused> {
-        let challenge = take_challenge(&mut visit.journey.state).ok_or(Refused::Challenge)?;
+        check: impl FnOnce(&Expected<'_>) -> Result<T, VerificationError>,
+    ) -> Result<T, VerificationError> {
+        let challenge = take_challenge(&mut visit.journey.state).ok_or(VerificationError::Challenge)?;
         let scene = visit.scene;
         check(&Expected {
             challenge: &challenge,

@@ -35,7 +35,7 @@ use quorate_app::{
         principal::{NameError, NewName, is_administrator, user_id, user_key},
     },
 };
-use quorate_crypto::passwords::{MIN_PASSWORD, NotAccepted, is_long_enough, is_secret};
+use quorate_crypto::passwords::{MIN_PASSWORD, NewPasswordError, is_long_enough, is_secret};
 use quorate_raft::{DocumentKey, Precondition, Refusal};
 use serde_json::{Map, Value, json};
 
@@ -278,7 +278,7 @@ async fn verifier(
     }
     match passwords.hash(password).await {
         Ok(hash) => Ok(Ok(Some(hash))),
-        Err(NotAccepted::Overloaded(overloaded)) => Err(Unavailable::from(overloaded).into()),
+        Err(NewPasswordError::Overloaded(overloaded)) => Err(Unavailable::from(overloaded).into()),
         Err(hash) => Ok(Err(hash.to_string())),
     }
 }

@@ -6,18 +6,18 @@ use base64::engine::general_purpose::STANDARD;
 use quorate_base::host;
 
 /// Sections with the result of their registration. `CA` means that the CA of the vectors vouches for the key.
-const RESULTS: [(&str, Result<&str, Refused>); 15] = [
+const RESULTS: [(&str, Result<&str, VerificationError>); 15] = [
     ("none-es256", Ok("nobody")),
     ("packed-self-es256", Ok("itself")),
-    ("none-es256-crossOrigin", Err(Refused::Framed)),
-    ("none-es256-topOrigin", Err(Refused::Framed)),
+    ("none-es256-crossOrigin", Err(VerificationError::Framed)),
+    ("none-es256-topOrigin", Err(VerificationError::Framed)),
     ("none-es256-long-credential-id", Ok("nobody")),
     ("packed-es256", Ok("CA")),
     ("packed-es384", Ok("CA")),
     ("packed-es512", Ok("CA")),
     ("packed-rs256", Ok("CA")),
     ("packed-eddsa", Ok("CA")),
-    ("packed-ed448", Err(Refused::Key)),
+    ("packed-ed448", Err(VerificationError::Key)),
     ("tpm-es256", Ok("nobody")),
     ("android-key-es256", Ok("nobody")),
     ("apple-es256", Ok("nobody")),
@@ -47,10 +47,10 @@ fn the_examples_of_the_specification_register_and_sign() {
         let object = value(creation, "attestationObject");
         let registered = register(&expected, &client_data(creation), &object, &Algorithm::ASYMMETRIC, true);
         let signer = registered.clone().map(|credential| match credential.attested {
-            Attested::Not => "nobody",
-            Attested::BySelf => "itself",
-            Attested::By(chain) if authorities.have_issued(&chain, host::now().unix_secs()) => "CA",
-            Attested::By(_) => "a stranger",
+            Attested::None => "nobody",
+            Attested::SelfSigned => "itself",
+            Attested::Certificates(chain) if authorities.verify_chain(&chain, host::now().unix_secs()) => "CA",
+            Attested::Certificates(_) => "a stranger",
         });
         assert_eq!(signer, result, "{name}");
         let Ok(Credential { id, key, algorithm, .. }) = registered else { continue };

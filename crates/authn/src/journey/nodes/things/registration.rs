@@ -148,7 +148,7 @@ impl IotRegistration {
         // The signed text contains the JWK, so nobody can find another key that fits the same signature.
         let certified = PublicKey::from_spki(own.public_key().raw, false).ok_or(Refused::Certificate)?;
         let authorities = ThingSettings::of(app, realm).authorities();
-        let is_trusted = authorities.is_some_and(|known| known.have_issued(&chain, visit.scene.now.unix_secs()));
+        let is_trusted = authorities.is_some_and(|known| known.verify_chain(&chain, visit.scene.now.unix_secs()));
         if !is_trusted || !signed.is_signed_by(&certified) {
             return Err(Refused::Certificate);
         }

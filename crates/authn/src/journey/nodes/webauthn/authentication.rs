@@ -18,7 +18,7 @@ use crate::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::state::principal::user_key;
-use quorate_crypto::webauthn::{Assertion, Refused, authenticate};
+use quorate_crypto::webauthn::{Assertion, VerificationError, authenticate};
 use quorate_raft::DocumentKey;
 use serde::Deserialize;
 
@@ -81,16 +81,20 @@ impl WebAuthnAuthentication {
     }
 
     /// Checks the answer against the user's device that it names.
-    fn assertion(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Result<Recognized, Refused>, Fault> {
+    fn assertion(
+        &self,
+        visit: &mut Visit<'_, '_>,
+        done: &Done,
+    ) -> Result<Result<Recognized, VerificationError>, Fault> {
         let signed = done.signed();
         let user = self.user(visit, signed.as_ref().and_then(|signed| signed.user))?;
         let profile = user.as_ref().and_then(|(key, _)| visit.scene.app.views().entry(key));
         let devices = profile.map(|entry| device::stored(entry.json())).unwrap_or_default();
         Ok(self.ceremony.check(visit, |expected| {
-            let signed = signed.ok_or(Refused::ClientData)?;
-            let (user, name) = user.ok_or(Refused::Unknown)?;
+            let signed = signed.ok_or(VerificationError::ClientData)?;
+            let (user, name) = user.ok_or(VerificationError::Unknown)?;
             let device = devices.into_iter().find(|device| device.credential_id == signed.credential);
-            let device = device.ok_or(Refused::Unknown)?;
+            let device = device.ok_or(VerificationError::Unknown)?;
             let (data, signature) = (&signed.authenticator_data, &signed.signature);
             let assertion = authenticate(expected, signed.client_data, data, signature, &device.key, device.algorithm)?;
             Ok(Recognized { user, name, device, assertion })

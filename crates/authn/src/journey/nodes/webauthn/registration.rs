@@ -16,7 +16,7 @@ use quorate_crypto::{
     authorities::Authorities,
     keys::Algorithm,
     secrets::sha256,
-    webauthn::{Credential, Refused, attestation::Attested, cose, register},
+    webauthn::{Credential, VerificationError, attestation::Attested, cose, register},
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -191,16 +191,18 @@ impl WebAuthnRegistration {
         visit: &mut Visit<'_, '_>,
         done: &Done,
         authorities: Option<&Authorities>,
-    ) -> Result<(Credential, Option<String>), Refused> {
-        let accepted = self.algorithms().map_err(|_| Refused::Key)?;
+    ) -> Result<(Credential, Option<String>), VerificationError> {
+        let accepted = self.algorithms().map_err(|_| VerificationError::Key)?;
         let (is_attested, now) = (self.attestation() != Attestation::None, visit.scene.now.unix_secs());
         self.ceremony.check(visit, |expected| {
-            let answer = done.registered().ok_or(Refused::ClientData)?;
+            let answer = done.registered().ok_or(VerificationError::ClientData)?;
             let credential = register(expected, answer.client_data, &answer.attestation, &accepted, is_attested)?;
             match (authorities, &credential.attested) {
                 (None, _) => Ok((credential, answer.name)),
-                (Some(known), Attested::By(chain)) if known.have_issued(chain, now) => Ok((credential, answer.name)),
-                (Some(_), _) => Err(Refused::Manufacturer),
+                (Some(known), Attested::Certificates(chain)) if known.verify_chain(chain, now) => {
+                    Ok((credential, answer.name))
+                }
+                (Some(_), _) => Err(VerificationError::Manufacturer),
             }
         })
     }
@@ -217,10 +219,10 @@ impl WebAuthnRegistration {
         if self.store_attestation_data_in_transient_state {
             let model = Uuid::from_bytes(credential.model).to_string();
             let attestation_type = match credential.attested {
-                Attested::Not => "NONE",
-                Attested::BySelf => "SELF",
-                Attested::By(_) if authorities.is_some() => "CA",
-                Attested::By(_) => "BASIC",
+                Attested::None => "NONE",
+                Attested::SelfSigned => "SELF",
+                Attested::Certificates(_) if authorities.is_some() => "CA",
+                Attested::Certificates(_) => "BASIC",
             };
             let state = &mut visit.journey.state;
             state.put_transient("webauthnAttestationInfo", facts(credential.flags, done.attachment.as_deref()));
