@@ -10,6 +10,7 @@ mod journeys;
 mod keys;
 mod microservices;
 mod oauth2;
+mod release_tokens;
 mod rest;
 mod script_requests;
 mod support;

@@ -1,4 +1,4 @@
-//! JOSE: signed and encrypted JWTs, and their keys (ADR 38).
+//! JOSE: signed and encrypted JWTs, and their keys (ADR 40).
 //!
 //! | module            | job                                                                    |
 //! |-------------------|------------------------------------------------------------------------|

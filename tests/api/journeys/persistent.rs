@@ -1,8 +1,11 @@
 //! Tests of persistent cookies, over HTTP.
 
-use crate::support::{
-    journeys::{Am, PASSWORD, Plan, named, types},
-    rest::Reply,
+use crate::{
+    release_tokens::{cookie_claims, install_samples},
+    support::{
+        journeys::{Am, PASSWORD, Plan, named, types},
+        rest::Reply,
+    },
 };
 use quorate_app::app::put;
 use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
@@ -198,4 +201,15 @@ async fn a_cookie_ends() {
     assert!((3500..=3600).contains(&seconds), "the end stays: {last}");
     an_hour().await;
     assert!(!is_known(&with(&am, last.split(';').next().expect("a value")).await), "three hours in all");
+}
+
+/// G10: a cookie of release 0.3.0 and a new one have the same keys and claims.
+#[actix_web::test]
+async fn cookies_have_the_format_of_earlier_releases() {
+    let am = remembering().await;
+    let samples = install_samples(&am.rig.app).await;
+    let old = cookie_claims(&am.rig.app, "/alpha", samples["persistentCookie"].as_str().expect("a cookie"));
+    let new = cookie_claims(&am.rig.app, "/", cookie(&am).await.trim_start_matches("session-jwt="));
+    assert_eq!([&old["sub"], &new["sub"]], ["ann", "demo"]);
+    assert!(old.as_object().expect("claims").keys().eq(new.as_object().expect("claims").keys()), "{old} {new}");
 }

@@ -1,4 +1,4 @@
-//! JSON Web Encryption (RFC 7516). Every JWE is encrypted and decrypted here; `jsonwebtoken` has no JWE (ADR 38).
+//! JSON Web Encryption (RFC 7516). Every JWE is encrypted and decrypted here; `jsonwebtoken` has no JWE (ADR 40).
 //!
 //! | source          | requirement                                                | implemented in         |
 //! |-----------------|------------------------------------------------------------|------------------------|

@@ -1,4 +1,4 @@
-//! JSON Web Signature (RFC 7515). Every JWS is signed and verified here, with `jsonwebtoken` (ADR 38).
+//! JSON Web Signature (RFC 7515). Every JWS is signed and verified here, with `jsonwebtoken` (ADR 40).
 //!
 //! | JWS                                       | signed by      | verified by      |
 //! |-------------------------------------------|----------------|------------------|
