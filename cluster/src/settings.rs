@@ -43,9 +43,6 @@ pub struct Settings {
     pub digest_interval: Option<Duration>,
     /// Limits in number and size.
     pub limits: Limits,
-    /// Whether processor time that this node does not use is lost, and not saved for later as under a quota. A busy
-    /// single node then waits for its disk without sleeping.
-    pub has_own_processors: bool,
 }
 
 /// Intervals and timeouts.
@@ -156,7 +153,6 @@ impl Settings {
             timing: Timing::default(),
             digest_interval: None,
             limits: Limits::default(),
-            has_own_processors: false,
         }
     }
 
@@ -203,7 +199,6 @@ impl fmt::Debug for Settings {
             .field("timing", &self.timing)
             .field("digest_interval", &self.digest_interval)
             .field("limits", &self.limits)
-            .field("has_own_processors", &self.has_own_processors)
             .finish_non_exhaustive()
     }
 }

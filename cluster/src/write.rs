@@ -7,11 +7,7 @@
 //!
 //! In a cluster with fast disks and busy processors, that is not enough: many small entries would take their time from
 //! the requests. So the writer then lets other threads go first. On an idle machine there are none, and nobody waits.
-//! A single node has the opposite problem: see [`awake`].
 
-mod awake;
-
-use self::awake::Awake;
 use crate::{
     Shared,
     propose::{BATCH_BYTES, BATCH_DRAFTS},
@@ -109,7 +105,6 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
     // Drafts in the last entry, and in the largest of the recent ones; that is less with each further entry.
     let (mut last, mut recent) = (0, 0);
     let mut stuck = Instant::now();
-    let mut awake = Awake::new(Instant::now());
     loop {
         let is_due = under_way.is_empty() || (under_way.len() < IN_FLIGHT && waiting.drafts >= last);
         if waiting.drafts == 0 || !is_due {
@@ -122,7 +117,6 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
                     waiting.push(submission);
                     continue;
                 }
-                never = awake.stay() => match never {},
             }
         }
         if recent > 1 && !shared.is_alone() {
@@ -135,9 +129,6 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
         if drafts > 0 {
             (last, recent, stuck) = (drafts, drafts.max(recent * 7 / 8), Instant::now() + STUCK);
             under_way.push(shared.write_entry(taken));
-            if shared.settings.has_own_processors && shared.is_alone() {
-                awake.after_entry(drafts, Instant::now());
-            }
         }
     }
 }

@@ -119,12 +119,6 @@ fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// Whether this process may use all of its cores all the time. A quota makes [`cores`] smaller than their number; with
-/// one core, it cannot be told.
-fn has_own_processors() -> bool {
-    rustix::thread::sched_getaffinity(None).is_ok_and(|allowed| (2..=cores()).contains(&(allowed.count() as usize)))
-}
-
 /// Runs a node until it is told to stop. Blocks.
 ///
 /// # Errors
@@ -385,7 +379,6 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
     settings.timing.election_max = config.raft.election_max;
     settings.digest_interval = config.digest_interval;
     settings.limits.in_flight = config.limits.max_inflight_proposals;
-    settings.has_own_processors = has_own_processors();
     settings
 }
 

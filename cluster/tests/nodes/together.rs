@@ -195,11 +195,11 @@ async fn bounds_are_kept_at_the_door() {
     }
 }
 
-/// Goal: a writer that stays awake lets Raft work on the same thread, and needs no processor when the crowd has gone.
+/// Goal: the writer does not busy-wait: a node needs no CPU time after a burst of proposals.
 #[tokio::test]
-async fn a_single_node_sleeps_again_after_a_crowd() {
+async fn a_single_node_is_idle_after_a_burst() {
     const QUIET: Duration = Duration::from_secs(1);
-    let cluster = Cluster::with(1, plaintext, |settings| settings.has_own_processors = true).await;
+    let cluster = Cluster::of(1).await;
     let node = cluster.node(1);
     for first in [0, 100, 200] {
         join_all((first..first + 100).map(|n| must_issue(node, n))).await;
