@@ -3,8 +3,9 @@
 //!
 //! Read `ids`, `token`, `time` (basic types), `command` (the log format), `grant_sets`, `blacklist`, `sessions`,
 //! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `events` and `signals` (what others
-//! are told of them), `state` (all of them together), `owners` (interface to the live state), `formats` (the format
-//! level: what older nodes can read), `store` (openraft and the disk).
+//! are told of them), `state` (all of them together), `owners` (interface to the live state), `apply` (the order
+//! in which commands are applied), `formats` (the format level: what older nodes can read), `store` (openraft and the
+//! disk), `vote_check` (linearizable reads).
 //!
 //! | id  | invariant                                                          | held by                                           |
 //! |-----|--------------------------------------------------------------------|---------------------------------------------------|
@@ -15,8 +16,9 @@
 //! | R-5 | a snapshot's position and state are taken together                 | `store::machine`                                  |
 //! | R-6 | a retried proposal gets its first answer, not a second             | `tests/replicated/scripts/*.txt`                  |
 //! | R-7 | expired items are removed: the state depends only on live items    | `tests/replicated/properties.rs`                  |
-//! | R-8 | no copy of a proposal has an effect after its outcome is forgotten | `owners::split`, `tests/replicated/properties.rs` |
+//! | R-8 | no copy of a proposal has an effect after its outcome is forgotten | `apply::split`, `tests/replicated/properties.rs`  |
 
+pub mod apply;
 pub mod attempts;
 pub mod blacklist;
 pub mod buckets;

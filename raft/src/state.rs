@@ -1,30 +1,33 @@
 //! All replicated state: as one plain value, as a frozen copy, and as the parts of a snapshot.
 
 use crate::{
-    attempts::{Attempts, Counter},
-    blacklist::Blacklist,
+    apply::{Executor, apply},
+    attempts::{AttemptCommand, Attempts, Counter},
+    blacklist::{Blacklist, BlacklistCommand},
     codec::{self, CodecError},
     command::{Command, Outcome},
-    documents::{Document, DocumentKey, Documents},
+    documents::{Document, DocumentCommand, DocumentKey, Documents},
     formats::{FormatLevel, Leveled},
     grant_sets::{
-        AccessToken, Contents, GrantSets, StoredCode, Template, devices::StoredDevice, refresh::StoredRefresh,
+        AccessToken, Contents, GrantCommand, GrantSets, StoredCode, Template, devices::StoredDevice,
+        refresh::StoredRefresh,
     },
     ids::{GrantId, ProposalId},
-    journeys::{Journeys, SuspendedJourney},
+    journeys::{JourneyCommand, Journeys, SuspendedJourney},
     limits::SHARDS,
     live_tokens::TokenId,
-    owners::{Clock, Committed, Owned, Owners, Split, join, run, settle, split},
-    sessions::{Session, Sessions},
-    signals::{Signals, Stored},
+    owners::{Clock, Committed, Decided, Owned, Owners, Reported, Task, run},
+    sessions::{Session, SessionCommand, Sessions},
+    signals::{SignalCommand, Signals, Stored},
     time::Stamp,
     token::TokenHash,
-    transactions::{Transaction, Transactions},
+    transactions::{Transact, Transaction, Transactions},
 };
+use futures_util::FutureExt;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 /// State that results from applying the log.
@@ -64,34 +67,12 @@ impl Default for State {
 }
 
 impl State {
-    /// Applies commands in log order. The owners do the same in parallel.
+    /// Applies commands in log order, on the current thread.
     pub fn apply(&mut self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
-        let Split {
-            mut grants,
-            blacklist,
-            sessions,
-            attempts,
-            transactions,
-            journeys,
-            documents,
-            signals,
-            conditional,
-            mut outcomes,
-        } = split(batch);
-        let mut blacklist = run(&mut self.blacklist, blacklist, &mut Vec::new());
-        settle(&conditional, &mut blacklist, &mut grants);
-        let grants = self.grants.iter_mut().zip(grants).map(|(shard, tasks)| run(shard, tasks, &mut Vec::new()));
-        let others = [
-            blacklist,
-            run(&mut self.sessions, sessions, &mut Vec::new()),
-            run(&mut self.attempts, attempts, &mut Vec::new()),
-            run(&mut self.transactions, transactions, &mut Vec::new()),
-            run(&mut self.journeys, journeys, &mut Vec::new()),
-            run(&mut self.documents, documents, &mut Vec::new()),
-        ];
-        let reports = join(grants.chain(others), &mut outcomes);
-        self.signals.apply(signals, reports, &mut outcomes);
-        outcomes
+        match apply(&Inline(Mutex::new(self)), batch).now_or_never() {
+            Some(outcomes) => outcomes,
+            None => unreachable!("`Inline` never waits"),
+        }
     }
 
     /// Returns the time of the next expiration. The leader writes the time to the log then.
@@ -121,6 +102,60 @@ impl State {
             documents: self.documents.frozen(),
             signals: self.signals.frozen(),
         })
+    }
+}
+
+/// Executor that runs each task at once, on the caller's thread.
+struct Inline<'s>(Mutex<&'s mut State>);
+
+impl<'s> Inline<'s> {
+    fn state(&self) -> MutexGuard<'_, &'s mut State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Executor for Inline<'_> {
+    async fn run_grants(&self, shard: usize, tasks: Vec<Task<GrantCommand>>) -> Decided {
+        run(&mut self.state().grants[shard], tasks, &mut Vec::new())
+    }
+
+    async fn run_blacklist(&self, tasks: Vec<Task<BlacklistCommand>>) -> Decided {
+        run(&mut self.state().blacklist, tasks, &mut Vec::new())
+    }
+
+    async fn run_sessions(&self, tasks: Vec<Task<SessionCommand>>) -> Decided {
+        run(&mut self.state().sessions, tasks, &mut Vec::new())
+    }
+
+    async fn run_attempts(&self, tasks: Vec<Task<AttemptCommand>>) -> Decided {
+        run(&mut self.state().attempts, tasks, &mut Vec::new())
+    }
+
+    async fn run_transactions(&self, tasks: Vec<Task<Transact>>) -> Decided {
+        run(&mut self.state().transactions, tasks, &mut Vec::new())
+    }
+
+    async fn run_journeys(&self, tasks: Vec<Task<JourneyCommand>>) -> Decided {
+        run(&mut self.state().journeys, tasks, &mut Vec::new())
+    }
+
+    async fn run_documents(&self, tasks: Vec<Task<DocumentCommand>>) -> Decided {
+        run(&mut self.state().documents, tasks, &mut Vec::new())
+    }
+
+    async fn run_signals(
+        &self,
+        tasks: Vec<Task<SignalCommand>>,
+        reports: Vec<Reported>,
+        mut outcomes: Vec<Outcome>,
+    ) -> Vec<Outcome> {
+        self.state().signals.apply(tasks, reports, &mut outcomes);
+        outcomes
+    }
+
+    fn signals_are_empty(&self) -> bool {
+        let state = self.state();
+        state.signals.feeds().is_empty() && state.signals.next_expiration().is_none()
     }
 }
 

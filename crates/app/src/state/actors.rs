@@ -1,9 +1,9 @@
-//! Owners: actors that hold the replicated state, change it in log order, and publish read views before they answer.
+//! Actors that hold the replicated state, change it in log order, and publish read views before they respond.
 //!
-//! [`Actors`] is the production implementation of [`Owners`]. It distributes each batch with [`split`], as one
-//! [`Apply`] per owner, and waits for all of them, so that `last_applied` is never ahead of a view. `Apply` messages
-//! may exceed the mailbox limit, because this wait allows only one in flight per owner. All other messages use
-//! `try_send`, which fails with `Overloaded` when a mailbox is full.
+//! [`Actors`] is the production implementation of [`Owners`]. [`apply`] decides the order of a batch, as it does in the
+//! simulation. As its [`Executor`], `Actors` sends one [`Apply`] per actor and waits for the result, so that
+//! `last_applied` is never ahead of a view. `Apply` messages may exceed the mailbox limit, because this wait allows only
+//! one in flight per actor. All other messages use `try_send`, which fails with `Overloaded` when a mailbox is full.
 //!
 //! If an owner panics, its state may be incomplete. It is not restarted: the node stops and replays the log
 //! (`owner_lost`).
@@ -26,13 +26,14 @@ use futures_util::future::join_all;
 use quorate_raft::{
     Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys, Outcome, Owned,
     Owners, Sessions, Signals, Stamp, State, Transactions,
+    apply::{Executor, apply},
     attempts::AttemptCommand,
     blacklist::BlacklistCommand,
     documents::{DocumentChange, DocumentCommand},
     grant_sets::GrantCommand,
     journeys::JourneyCommand,
     limits::SHARDS,
-    owners::{Decided, Reported, Split, Task, join, settle, split},
+    owners::{Decided, Reported, Task},
     sessions::SessionCommand,
     signals::SignalCommand,
     transactions::Transact,
@@ -176,10 +177,35 @@ impl Actors {
     pub fn next_expiration(&self) -> Option<Stamp> {
         self.expirations.iter().filter_map(NextExpiration::get).min()
     }
+}
 
-    /// Applies changes of documents. Changes that affect policy sets are forwarded to their owner within the same
-    /// apply.
-    async fn apply_documents(&self, tasks: Vec<Task<DocumentCommand>>) -> Decided {
+impl Executor for Actors {
+    async fn run_grants(&self, shard: usize, tasks: Vec<Task<GrantCommand>>) -> Decided {
+        ask(&self.grants[shard], Apply(tasks)).await
+    }
+
+    async fn run_blacklist(&self, tasks: Vec<Task<BlacklistCommand>>) -> Decided {
+        ask(&self.blacklist, Apply(tasks)).await
+    }
+
+    async fn run_sessions(&self, tasks: Vec<Task<SessionCommand>>) -> Decided {
+        ask(&self.sessions, Apply(tasks)).await
+    }
+
+    async fn run_attempts(&self, tasks: Vec<Task<AttemptCommand>>) -> Decided {
+        ask(&self.attempts, Apply(tasks)).await
+    }
+
+    async fn run_transactions(&self, tasks: Vec<Task<Transact>>) -> Decided {
+        ask(&self.transactions, Apply(tasks)).await
+    }
+
+    async fn run_journeys(&self, tasks: Vec<Task<JourneyCommand>>) -> Decided {
+        ask(&self.journeys, Apply(tasks)).await
+    }
+
+    /// Changes that affect policy sets are forwarded to their actor within the same apply.
+    async fn run_documents(&self, tasks: Vec<Task<DocumentCommand>>) -> Decided {
         let documents::Applied { decided, changed, policy } =
             ask(&self.documents, documents::ApplyDocuments(tasks)).await;
         if !policy.is_empty() {
@@ -191,80 +217,24 @@ impl Actors {
         decided
     }
 
-    /// Keeps the events of a batch, and decides its commands for streams. The owner is not asked if it has nothing to
-    /// do, and never in a cluster without streams.
-    async fn apply_signals(
+    async fn run_signals(
         &self,
         tasks: Vec<Task<SignalCommand>>,
         reports: Vec<Reported>,
         outcomes: Vec<Outcome>,
     ) -> Vec<Outcome> {
-        let is_empty = || self.views.feeds.borrow().is_empty() && self.signals_expiration.get().is_none();
-        let has_commands = tasks.iter().any(|task| matches!(task, Task::Do(..)));
-        if !has_commands && ((tasks.is_empty() && reports.is_empty()) || is_empty()) {
-            return outcomes;
-        }
         ask(&self.signals, signals::ApplySignals(tasks, reports, outcomes)).await
+    }
+
+    fn signals_are_empty(&self) -> bool {
+        self.views.feeds.borrow().is_empty() && self.signals_expiration.get().is_none()
     }
 }
 
 impl Owners for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let reached = batch.last().map(|committed| (committed.at, committed.seq));
-        let Split {
-            mut grants,
-            blacklist,
-            sessions,
-            attempts,
-            transactions,
-            journeys,
-            documents,
-            signals,
-            conditional,
-            mut outcomes,
-        } = split(batch);
-        let mut blacklist = match blacklist.is_empty() {
-            true => Decided::default(),
-            false => ask(&self.blacklist, Apply::<BlacklistCommand>(blacklist)).await,
-        };
-        settle(&conditional, &mut blacklist, &mut grants);
-        let grants = self.grants.iter().zip(grants).filter(|(_, tasks)| !tasks.is_empty());
-        let grants = join_all(grants.map(|(owner, tasks)| ask(owner, Apply::<GrantCommand>(tasks))));
-        let sessions = async {
-            match sessions.is_empty() {
-                true => Decided::default(),
-                false => ask(&self.sessions, Apply::<SessionCommand>(sessions)).await,
-            }
-        };
-        let attempts = async {
-            match attempts.is_empty() {
-                true => Decided::default(),
-                false => ask(&self.attempts, Apply::<AttemptCommand>(attempts)).await,
-            }
-        };
-        let transactions = async {
-            match transactions.is_empty() {
-                true => Decided::default(),
-                false => ask(&self.transactions, Apply::<Transact>(transactions)).await,
-            }
-        };
-        let journeys = async {
-            match journeys.is_empty() {
-                true => Decided::default(),
-                false => ask(&self.journeys, Apply::<JourneyCommand>(journeys)).await,
-            }
-        };
-        let documents = async {
-            match documents.is_empty() {
-                true => Decided::default(),
-                false => self.apply_documents(documents).await,
-            }
-        };
-        let (grants, sessions, attempts, transactions, journeys, documents) =
-            tokio::join!(grants, sessions, attempts, transactions, journeys, documents);
-        let others = [blacklist, sessions, attempts, transactions, journeys, documents];
-        let reports = join(grants.into_iter().chain(others), &mut outcomes);
-        let outcomes = self.apply_signals(signals, reports, outcomes).await;
+        let outcomes = apply(self, batch).await;
         if let Some((at, seq)) = reached {
             self.views.reach(at);
             self.views.has_applied(seq);
