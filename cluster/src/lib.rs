@@ -69,7 +69,6 @@ use crate::{
     network::Network,
     peers::{Caller, Peers, lock},
     propose::Proposals,
-    read::witness::Witnesses,
     tls::Transport,
     types::Raft,
 };
@@ -78,6 +77,7 @@ use quorate_raft::{
     Command, Draft, Outcome, Owners, Stamp,
     store::{self, Applied, Growth, Identity, Opened, Released, Saved, Snapshots},
     time::Reckoning,
+    vote_check::VoteCheck,
 };
 use std::{
     future::Future,
@@ -152,7 +152,8 @@ pub(crate) struct Shared<O: Owners> {
     pen: write::WriteQueue,
     reckoning: Reckoning,
     lanes: Lanes,
-    witnesses: Witnesses,
+    vote_check: VoteCheck,
+    vote_delays: Mutex<read::witness::Delays>,
     pulse: Pulse,
     clocks: clocks::Clocks,
     room: room::Room,
@@ -237,12 +238,11 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     });
     let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), level, transport }));
     let own_digests = machine.digests();
-    let witnesses = Witnesses::default();
-    let announced = witnesses.announced.clone();
+    let vote_check = VoteCheck::new(saved.clone());
     let network = Network {
         me: id,
         peers: peers.clone(),
-        announced,
+        vote_check: vote_check.clone(),
         restart: restart.clone(),
         saved: saved.clone(),
         append_patience: settings.timing.election_max,
@@ -272,7 +272,8 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         pen,
         reckoning: Reckoning::default(),
         lanes,
-        witnesses,
+        vote_check,
+        vote_delays: Mutex::default(),
         clocks: clocks::Clocks::default(),
         room: room::Room::default(),
         comparisons: Mutex::default(),

@@ -9,7 +9,6 @@
 
 use crate::{
     peers::{CallError, Link, Peer, Peers, Pending},
-    read::witness::Announced,
     restart::Restart,
     types::{
         AppendRequest, AppendResponse, Entry, LogId, TransferRequest, TransferResponse, TypeConfig, Vote, VoteRequest,
@@ -30,7 +29,10 @@ use openraft::{
     network::{RPCOption, RPCTypes},
     raft::{SnapshotResponse, StreamAppendResult},
 };
-use quorate_raft::store::{Peer as Place, Saved, Snapshot, SnapshotHandle};
+use quorate_raft::{
+    store::{Peer as Place, Saved, Snapshot, SnapshotHandle},
+    vote_check::VoteCheck,
+};
 use std::{collections::VecDeque, future::Future, sync::Arc, time::Duration};
 
 /// Maximum size of the entries in one `Append`, in bytes. A longer request is split, and each piece has its own answer.
@@ -53,7 +55,7 @@ type RpcError = RPCError<TypeConfig>;
 pub(crate) struct Network {
     pub me: u64,
     pub peers: Arc<Peers>,
-    pub announced: Arc<Announced>,
+    pub vote_check: VoteCheck,
     pub restart: Arc<Restart>,
     pub saved: Saved,
     /// Timeout for a follower to make entries durable.
@@ -68,7 +70,7 @@ impl Network {
             target,
             peer,
             purpose,
-            announced: self.announced.clone(),
+            vote_check: self.vote_check.clone(),
             restart: self.restart.clone(),
             saved: self.saved.clone(),
             append_patience: self.append_patience,
@@ -98,7 +100,7 @@ pub(crate) struct Client {
     target: u64,
     peer: Arc<Peer>,
     purpose: Purpose,
-    announced: Arc<Announced>,
+    vote_check: VoteCheck,
     restart: Arc<Restart>,
     saved: Saved,
     append_patience: Duration,
@@ -140,7 +142,7 @@ impl Client {
 
     /// Returns the message for `request`. From now on, a follower may apply what it calls committed.
     fn append(&self, request: AppendRequest) -> Request {
-        self.announced.raise(request.leader_commit);
+        self.vote_check.announce(&request);
         Request::Append(request)
     }
 

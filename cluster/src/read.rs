@@ -36,8 +36,9 @@
 //!
 //! A pause *during* a round is harmless. Every heartbeat that counts was acknowledged after the index was taken, by a
 //! follower that had not yet voted for a later leader. At that moment no later leader had committed anything. So the
-//! read can be ordered there, however late the acknowledgement is noticed. With a witness, the index is taken after its vote.
-//! That is enough: no later leader had committed anything when the read began, so the index covers all that was acknowledged by then.
+//! read can be ordered there, however late the acknowledgement is noticed. In a vote check, the index is taken after the
+//! vote. That is enough: no later leader had committed anything when the read began, so the index covers all that was
+//! acknowledged by then.
 
 pub(crate) mod witness;
 
@@ -167,11 +168,11 @@ impl<O: Owners> Shared<O> {
             return self.own_index(lane).await;
         }
         let peer = self.peers.get(leader)?;
-        let witnessed = match self.vote_for(leader) {
+        let by_vote = match self.vote_for(leader) {
             Some(vote) => lane.to(&peer).reads.call_if_known(&Request::ReadIndexFor(vote), ASK).await,
             None => None,
         };
-        let answer = match witnessed {
+        let answer = match by_vote {
             Some(answer) => answer,
             None => peer.control.call(&Request::ReadIndex, ASK).await,
         };

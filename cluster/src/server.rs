@@ -8,7 +8,6 @@ use crate::{
     Shared,
     membership::PATIENCE,
     peers::flush_queue,
-    read::witness::Witness,
     tls::{Reader, Writer},
     types::{AppendResponse, Vote},
     wire::{self, Answer, Blob, Frames, Hello, MAX_DRAFTS, MAX_FRAME, MAX_HELLO, Purpose, Refused, Request},
@@ -20,6 +19,7 @@ use quorate_raft::{
     FormatLevel, Owners,
     state::Part,
     store::{Snapshot, SnapshotReceiver},
+    vote_check::FollowerVote,
 };
 use std::{fmt::Display, io, sync::Arc, time::Duration};
 use tokio::{
@@ -299,7 +299,7 @@ impl<O: Owners> Shared<O> {
     fn answer_read(&self, from: Option<u64>, request: &Request) -> Option<Answer> {
         match *request {
             Request::ReadIndexFor(vote) if self.shares_log_with(from?) => {
-                self.witnessed_index(Witness { id: from?, vote }).map(Answer::ReadIndex)
+                self.index_by_vote(FollowerVote { id: from?, vote }).map(Answer::ReadIndex)
             }
             Request::SavedVote => self.vote_for(from?).map(Answer::SavedVote),
             _ => None,

@@ -40,6 +40,7 @@ pub mod store;
 pub mod time;
 pub mod token;
 pub mod transactions;
+pub mod vote_check;
 
 pub use attempts::Attempts;
 pub use blacklist::Blacklist;

@@ -1,6 +1,7 @@
 //! Simulation of the replicated core with faults, on one thread and in simulated time. Three real openraft nodes use
-//! the real log store and state machine, over disks that lose power and a network that loses messages. `oracle` lists
-//! what must never happen. `groups` is a model of several such clusters, between which realms move.
+//! the real log store, state machine, order of applying and vote check, over disks that lose power and a network that
+//! loses messages. `oracle` lists what must never happen. `groups` is a model of several such clusters, between which
+//! realms move.
 //!
 //! ```text
 //! cargo test -p quorate-raft --test replicated simulation              # new seeds each time, and old failures
@@ -131,8 +132,12 @@ fn nothing_that_was_said_becomes_untrue() {
             "proposals given up",
             "proposals untimely",
             "reads",
+            "reads confirmed by heartbeats",
+            "reads of followers confirmed by a vote",
+            "reads of leaders confirmed by a vote",
             "revocations",
             "snapshots received",
+            "vote checks failed",
             "writes that met another",
         ] {
             assert!(counts.get(what).is_some_and(|&count| count > 0), "nothing of: {what}");

@@ -15,7 +15,10 @@ use openraft::{
         VoteRequest, VoteResponse,
     },
 };
-use quorate_raft::store::{Peer, Snapshot, SnapshotHandle, TypeConfig, Vote};
+use quorate_raft::{
+    store::{Peer, Snapshot, SnapshotHandle, TypeConfig, Vote},
+    vote_check::VoteCheck,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     future::{Future, pending},
@@ -218,13 +221,14 @@ pub type Handler<Q, A> = fn(Arc<Node>, Q) -> BoxFuture<'static, Option<A>>;
 pub struct Links {
     pub network: Arc<Network>,
     pub from: Life,
+    pub vote_check: VoteCheck,
 }
 
 impl RaftNetworkFactory<TypeConfig> for Links {
     type Network = Link;
 
     async fn new_client(&mut self, target: u64, _: &Peer) -> Link {
-        Link { network: self.network.clone(), from: self.from, to: target }
+        Link { network: self.network.clone(), from: self.from, to: target, vote_check: self.vote_check.clone() }
     }
 }
 
@@ -233,6 +237,7 @@ pub struct Link {
     network: Arc<Network>,
     from: Life,
     to: u64,
+    vote_check: VoteCheck,
 }
 
 type RpcError = RPCError<TypeConfig>;
@@ -278,6 +283,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RpcError> {
+        self.vote_check.announce(&rpc);
         self.ask(RPCTypes::AppendEntries, rpc, &option, |node, rpc| {
             async move { node.note(node.raft.append_entries(rpc).await) }.boxed()
         })

@@ -18,13 +18,14 @@ use quorate_raft::{
     state::PlainOwners,
     store::{Applied, Disks, Machine, Snapshot, Snapshots, TypeConfig, Vote, open_on},
     time::{Comparison, Reading, Reckoning, Sample},
+    vote_check::{FollowerVote, VoteCheck, partners},
 };
 use std::{
     fmt::Debug,
     io,
     sync::{
         Arc, PoisonError,
-        atomic::{AtomicI64, Ordering},
+        atomic::{AtomicI64, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -77,6 +78,9 @@ const BEGIN: i64 = 2 * 365 * 86_400_000;
 const LOOK: Duration = Duration::from_millis(100);
 const COMPARE: u32 = 5;
 
+/// One read in this many skips the vote check and is confirmed by heartbeats, as all reads are in larger clusters.
+const BY_HEARTBEATS: usize = 5;
+
 /// Clock with an error in milliseconds, which can be set during the run.
 #[derive(Clone)]
 pub struct Clock {
@@ -114,6 +118,9 @@ pub struct Node {
     snapshots: Snapshots,
     clock: Clock,
     reckoning: Reckoning,
+    vote_check: VoteCheck,
+    /// Number of reads that have begun.
+    reads: AtomicUsize,
     /// Notified after each comparison of clocks.
     compared: watch::Sender<()>,
     oracle: Arc<Oracle>,
@@ -134,7 +141,8 @@ impl Node {
         opened.identity.claim_node(life.id).await?;
         let (applied, fatal, snapshots) = (opened.applied, opened.fatal, opened.snapshots);
         oracle.restored(life.id, applied.borrow().index(), applied.borrow().at);
-        let links = Links { network: network.clone(), from: life };
+        let vote_check = VoteCheck::new(opened.log.saved());
+        let links = Links { network: network.clone(), from: life, vote_check: vote_check.clone() };
         let raft = Raft::new(life.id, config, links, opened.log, opened.machine).await.map_err(io::Error::other)?;
         let node = Arc::new(Self {
             life,
@@ -145,6 +153,8 @@ impl Node {
             snapshots,
             clock,
             reckoning: Reckoning::default(),
+            vote_check,
+            reads: AtomicUsize::new(0),
             compared: watch::Sender::new(()),
             oracle: oracle.clone(),
         });
@@ -203,15 +213,65 @@ impl Node {
     /// Waits until reads from this node reflect everything that was acknowledged before the call. Returns whether this
     /// succeeded.
     pub async fn barrier(self: &Arc<Self>, network: &Arc<Network>) -> bool {
+        let visible = self.oracle.visible_index();
         let Some(leader) = self.raft.current_leader().await else { return false };
-        let index = if leader == self.life.id {
-            self.clone().read_index().await
+        let number = self.reads.fetch_add(1, Ordering::Relaxed);
+        let by_vote = !number.is_multiple_of(BY_HEARTBEATS);
+        let index = if leader != self.life.id {
+            self.index_from_leader(network, leader, by_vote).await
+        } else if by_vote && let Some(index) = self.index_from_partner(network, number).await {
+            Some(index)
         } else {
-            let ask = network.call(Mood::Plain, self.life, leader, (), |node, ()| node.read_index().boxed());
-            timeout(Duration::from_secs(1), ask).await.ok().and_then(Result::ok)
+            self.clone().read_index().await
         };
-        let Some(index) = index else { return false };
-        self.has_applied(index, Duration::from_secs(2)).await && network.lives(self.life)
+        let Some(index) = index.filter(|_| network.lives(self.life)) else { return false };
+        self.oracle.check_read_index(self.life.id, index, visible);
+        let has_passed = self.has_applied(index, Duration::from_secs(2)).await && network.lives(self.life);
+        if has_passed {
+            self.oracle.made_visible(self.applied.borrow().index().unwrap_or_default());
+        }
+        has_passed
+    }
+
+    /// Requests the read index from the leader. With `by_vote`, the request contains this follower's vote.
+    async fn index_from_leader(&self, network: &Arc<Network>, leader: u64, by_vote: bool) -> Option<u64> {
+        let vote = self.vote_check.vote().filter(|_| by_vote).map(|vote| FollowerVote { id: self.life.id, vote });
+        let call = network.call(Mood::Plain, self.life, leader, vote, |node, vote| {
+            async move {
+                match vote.and_then(|vote| node.index_by_vote(vote, "reads of followers confirmed by a vote")) {
+                    Some(index) => Some(index),
+                    None => node.read_index().await,
+                }
+            }
+            .boxed()
+        });
+        timeout(Duration::from_secs(1), call).await.ok()?.ok()
+    }
+
+    /// Requests the vote of one follower for the leader's read with this `number`, and returns the read index.
+    async fn index_from_partner(&self, network: &Arc<Network>, number: usize) -> Option<u64> {
+        let candidates: Vec<u64> = partners(&self.raft.server_metrics().borrow_watched()).collect();
+        let id = candidates[number.checked_rem(candidates.len())?];
+        let call =
+            network.call(Mood::Plain, self.life, id, (), |node, ()| async move { node.vote_check.vote() }.boxed());
+        let vote = timeout(Duration::from_millis(400), call).await.ok()?.ok()?;
+        self.index_by_vote(FollowerVote { id, vote }, "reads of leaders confirmed by a vote")
+    }
+
+    /// Returns the read index, if `follower` confirms this node as the leader. A success is counted as `event`.
+    fn index_by_vote(&self, follower: FollowerVote, event: &'static str) -> Option<u64> {
+        if self.is_overdue() {
+            return None;
+        }
+        let index = self.vote_check.read_index(&self.raft.server_metrics().borrow_watched(), follower);
+        self.oracle.count(if index.is_some() { event } else { "vote checks failed" });
+        index
+    }
+
+    /// Whether something should have expired by now, but log time has not reached that point.
+    fn is_overdue(&self) -> bool {
+        let (applied, next) = (self.applied.borrow().at, self.owners.read(State::next_expiration));
+        self.reckoning.is_overdue(self.clock.read(), applied, next)
     }
 
     /// Returns the answer, if the node can give one. A panic of the node counts as a violation.
@@ -266,15 +326,17 @@ impl Node {
         }
     }
 
-    /// Returns the index that a node must apply before a read, if this node is the leader.
-    pub async fn read_index(self: Arc<Self>) -> Option<u64> {
-        let (applied, next) = (self.applied.borrow().at, self.owners.read(State::next_expiration));
-        if self.reckoning.is_overdue(self.clock.read(), applied, next) {
+    /// Returns the index that a node must apply before a read, if heartbeats confirm this node as the leader.
+    async fn read_index(self: Arc<Self>) -> Option<u64> {
+        if self.is_overdue() {
             timeout(Duration::from_millis(500), self.clone().tick()).await.ok()?.ok()?;
         }
         let policy = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(Duration::from_millis(500));
         match self.raft.get_read_linearizer(policy).await {
-            Ok(linearizer) => Some(linearizer.read_log_id().index()),
+            Ok(linearizer) => {
+                self.oracle.count("reads confirmed by heartbeats");
+                Some(linearizer.read_log_id().index())
+            }
             Err(RaftError::APIError(
                 LinearizableReadError::ForwardToLeader(_) | LinearizableReadError::QuorumNotEnough(_),
             )) => None,

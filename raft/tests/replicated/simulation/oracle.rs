@@ -5,6 +5,7 @@
 //! | every node applies the same drafts at the same positions, with the same outcomes | `applied`             |
 //! | log time never runs backwards, on any node and after any restart (G6)            | `applied`, `restored` |
 //! | acknowledged outcomes are in the log (G1, G4)                                    | `acknowledged`        |
+//! | a read index covers every entry that was acknowledged or read before (G2)        | `check_read_index`    |
 //! | items acknowledged as issued are active in every later read (G1, G2)             | `seen`                |
 //! | items acknowledged as revoked are inactive in every later read (G3)              | `seen`                |
 //! | items that a read found inactive never become active again (G2, G3)              | `seen`                |
@@ -86,6 +87,8 @@ struct Inner {
     first: BTreeMap<ProposalId, Outcome>,
     /// Log position and time of each node.
     position: BTreeMap<u64, (u64, Stamp)>,
+    /// Highest index that a client may have seen, in an acknowledgement or a read.
+    visible: u64,
     violation: Option<String>,
     trace: VecDeque<String>,
     hash: u64,
@@ -207,6 +210,7 @@ impl Oracle {
 
     /// Checks an outcome that a client got for its draft.
     pub fn acknowledged(&self, index: u64, id: ProposalId, outcome: &Outcome) {
+        self.made_visible(index);
         let inner = self.inner();
         let written = inner.log.range(Seq::new(index, 0)..=Seq::new(index, u16::MAX)).any(|(_, known)| known.0 == id);
         let first = inner.first.get(&id).cloned();
@@ -215,6 +219,24 @@ impl Oracle {
             self.violated(format!("{id} was acknowledged at entry {index}, where nobody applied it"));
         } else if first.as_ref() != Some(outcome) {
             self.violated(format!("{id} was answered {outcome:?}, and {first:?} before that"));
+        }
+    }
+
+    /// Records that a client may have seen the effects of all entries up to `index`.
+    pub fn made_visible(&self, index: u64) {
+        let mut inner = self.inner();
+        inner.visible = inner.visible.max(index);
+    }
+
+    /// Returns the index that a read must cover if it begins now.
+    pub fn visible_index(&self) -> u64 {
+        self.inner().visible
+    }
+
+    /// Checks the read index of a read on `node`. `visible` is [`Oracle::visible_index`] at its beginning.
+    pub fn check_read_index(&self, node: u64, index: u64, visible: u64) {
+        if index < visible {
+            self.violated(format!("a read on node {node} got read index {index}, but entry {visible} was visible"));
         }
     }
 
