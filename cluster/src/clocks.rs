@@ -26,6 +26,7 @@ use quorate_raft::{
     Command, Owners, Span, Stamp,
     time::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, Reading, Sample},
 };
+use rustix::time::{ClockId, clock_gettime};
 use std::{
     sync::{
         Arc,
@@ -83,10 +84,16 @@ pub(crate) struct Clocks {
     waited: AtomicBool,
 }
 
+/// Clock that keeps running while the host is suspended, unlike the one behind [`Instant`]. On macOS, that is
+/// `CLOCK_MONOTONIC`. On a system where it stops as well, a suspension looks like a clock that was set.
+#[cfg(target_os = "linux")]
+const UPTIME: ClockId = ClockId::Boottime;
+#[cfg(not(target_os = "linux"))]
+const UPTIME: ClockId = ClockId::Monotonic;
+
 /// Returns the uptime of the host, including suspension, or `None` if it is not available.
 fn uptime() -> Option<Duration> {
-    let text = std::fs::read_to_string("/proc/uptime").ok()?;
-    Duration::try_from_secs_f64(text.split(' ').next()?.parse().ok()?).ok()
+    Duration::try_from(clock_gettime(UPTIME)).ok()
 }
 
 impl Default for Clocks {

@@ -5,6 +5,10 @@
 //! the content that was written. Data may reach the disk in any order, but the new length of a file is in the journal
 //! of the file system, which a sync commits. In this way, sled 0.34 lost pages that it had moved to the end of its file
 //! after it had overwritten their old location.
+//!
+//! Linux only: the test replaces `fsync` and `fdatasync`, and on macOS the standard library calls neither.
+
+#![cfg(target_os = "linux")]
 
 use openraft::{
     StorageHelper,

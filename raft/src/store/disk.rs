@@ -110,9 +110,19 @@ pub(super) async fn away<T: Send + 'static>(
     }
 }
 
-/// Niceness of the threads for snapshots and digests. With 5, each gets about a third of a normal share when all cores are
-/// busy.
-const NICE: i32 = 5;
+/// Lowers the priority of the current thread. At niceness 5, it gets about a third of a normal share when all cores are
+/// busy. If that is not allowed, the priority stays normal.
+#[cfg(target_os = "linux")]
+fn lower_thread_priority() {
+    const NICENESS: i32 = 5;
+    if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
+        tracing::debug!(%error, name = thread::current().name(), "cannot lower the thread's priority");
+    }
+}
+
+/// Keeps the priority: only Linux has a niceness per thread. Elsewhere, `setpriority` would slow down the whole process.
+#[cfg(not(target_os = "linux"))]
+fn lower_thread_priority() {}
 
 /// Runs long work with low priority on a separate thread, so that it does not slow down requests.
 pub(super) async fn aside<T: Send + 'static>(
@@ -131,14 +141,11 @@ pub(super) async fn in_background<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     let (done, answer) = oneshot::channel();
-    let politely = move || {
-        // Lowers the priority of this thread only. If that is not allowed, the priority stays normal.
-        if let Err(error) = rustix::process::setpriority_process(None, NICE) {
-            tracing::debug!(%error, name, "the thread keeps its priority");
-        }
+    let task = move || {
+        lower_thread_priority();
         drop(done.send(work())); // the node is stopping
     };
-    thread::Builder::new().name(name.into()).spawn(politely)?;
+    thread::Builder::new().name(name.into()).spawn(task)?;
     answer.await.map_err(|_| io::Error::other(format!("the thread {name} panicked")))?
 }
 

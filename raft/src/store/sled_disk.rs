@@ -194,7 +194,7 @@ impl Disk for SledDisk {
             return Ok(());
         }
         guarded(|| self.db.flush())?;
-        // On other systems, sled calls `fsync` itself.
+        // On other systems, sled calls `File::sync_all` itself, which is `F_FULLFSYNC` on macOS.
         #[cfg(target_os = "linux")]
         if !super::sync::is_in_place() {
             self.data.sync_data()?;
