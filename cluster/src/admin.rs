@@ -94,16 +94,16 @@ pub struct Status {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum AdminError {
     /// No leader accepted the operation. Nothing was changed, and the operator may retry.
-    #[error("no leader took the operation")]
+    #[error("no leader accepted the operation: check `quorate cluster status`, and try again")]
     NotLeader(Option<u64>),
     /// The operation is not possible in the current state. Nothing was changed. A retry does not help.
     #[error("{0}")]
     Refused(String),
     /// The operation may have happened. Check the status.
-    #[error("the outcome is not known")]
+    #[error("the outcome is unknown: check `quorate cluster status` before you try again")]
     Unknown,
     /// The node could not be reached.
-    #[error("the node cannot be reached: {0}")]
+    #[error("the node is unreachable: {0}")]
     Unreachable(String),
 }
 

@@ -114,7 +114,7 @@ pub enum BackupError {
         source: io::Error,
     },
     /// The file is not a complete backup.
-    #[error("{path} is not a whole backup: {why}")]
+    #[error("{path} is not a valid backup: {why}")]
     Damaged {
         /// Path of the file.
         path: PathBuf,
@@ -125,13 +125,13 @@ pub enum BackupError {
     #[error("{0} is not empty")]
     NotEmpty(PathBuf),
     /// The file exists already. Files are never overwritten.
-    #[error("{0} exists already")]
+    #[error("{0} already exists")]
     Exists(PathBuf),
     /// The directory is not a node's data directory, or the node never had data.
-    #[error("{0} holds no data of a node")]
+    #[error("{0} contains no node data")]
     NoData(PathBuf),
     /// A node cannot start with the restored data.
-    #[error("a node would not start with the restored data")]
+    #[error("a node cannot start with the restored data")]
     Unusable(#[source] io::Error),
 }
 
@@ -223,10 +223,10 @@ impl Input {
         let mut magic = [0; MAGIC.len()];
         input.fill(&mut magic)?;
         if magic != *MAGIC {
-            return Err(input.damaged("it does not begin like one"));
+            return Err(input.damaged("the file signature is missing"));
         }
         let header = input.record()?;
-        input.header = codec::decode(&header).map_err(|_| input.damaged("its header is unknown to this version"))?;
+        input.header = codec::decode(&header).map_err(|_| input.damaged("this release cannot read its header"))?;
         Ok(input)
     }
 
@@ -236,7 +236,7 @@ impl Input {
 
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), BackupError> {
         self.file.read_exact(bytes).map_err(|e| match e.kind() {
-            io::ErrorKind::UnexpectedEof => self.damaged("it is cut short"),
+            io::ErrorKind::UnexpectedEof => self.damaged("the file is truncated"),
             _ => failed(&self.path)(e),
         })
     }
@@ -252,7 +252,7 @@ impl Input {
         let mut bytes = vec![0; length as usize];
         self.fill(&mut bytes)?;
         if crc(&bytes) != u32::from_be_bytes(stated) {
-            return Err(self.damaged("a checksum is wrong"));
+            return Err(self.damaged("checksum mismatch"));
         }
         Ok(bytes)
     }
@@ -266,11 +266,11 @@ impl Input {
             return Ok(Some(Part(bytes)));
         }
         if self.bytes != self.header.sum.bytes {
-            return Err(self.damaged("its size is not what its header says"));
+            return Err(self.damaged("its size does not match its header"));
         }
         match self.file.read(&mut [0]).map_err(failed(&self.path))? {
             0 => Ok(None),
-            _ => Err(self.damaged("something follows its end")),
+            _ => Err(self.damaged("unexpected data after the last record")),
         }
     }
 }
@@ -416,7 +416,7 @@ async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Re
         }
         let complete = receiver.finish().await.map_err(&broken)?;
         machine.install_snapshot(&meta, complete.snapshot).await.map_err(&broken)?;
-        (input.header.cluster, meta.last_log_id.ok_or_else(|| input.damaged("it holds nothing"))?)
+        (input.header.cluster, meta.last_log_id.ok_or_else(|| input.damaged("it contains no log entries"))?)
     };
     let at = applied.borrow().at;
 
@@ -514,7 +514,7 @@ impl BackupStream {
             let parts = self.snapshot.snapshot.read(self.parts, size - piece.len()).await?;
             if parts.is_empty() {
                 if (self.parts, self.bytes) != (sum.parts, sum.bytes) {
-                    return Err(io::Error::new(io::ErrorKind::InvalidData, "the snapshot lacks parts"));
+                    return Err(io::Error::new(io::ErrorKind::InvalidData, "the snapshot is incomplete"));
                 }
                 break;
             }

@@ -218,10 +218,14 @@ impl<O: Owners> Shared<O> {
             for &id in right {
                 match self.transfer(Some(id)).await {
                     Ok(()) => {
-                        tracing::info!(node = self.settings.node_id, to = id, "leadership handed over: clock wrong");
+                        tracing::info!(
+                            node = self.settings.node_id,
+                            to = id,
+                            "leadership transferred because of clock skew"
+                        );
                         break;
                     }
-                    Err(e) => tracing::debug!(to = id, error = %e, "leadership not handed over"),
+                    Err(e) => tracing::debug!(to = id, error = %e, "leadership transfer failed"),
                 }
             }
         }
@@ -237,10 +241,11 @@ impl<O: Owners> Shared<O> {
             Comparison::Agreed { difference } if now.is_wrong() && !was_wrong => tracing::error!(
                 node,
                 ahead_ms = -difference,
-                "clock wrong: this node differs from a majority, so it is not ready and does not lead; set its clock (NTP)"
+                "clock skew: this node's clock differs from that of a quorum, so it is not ready and does not lead; \
+                 synchronize it (NTP)"
             ),
             Comparison::Agreed { .. } | Comparison::Alone { .. } if was_wrong && !now.is_wrong() => {
-                tracing::info!(node, "clock right again");
+                tracing::info!(node, "clock skew resolved");
             }
             Comparison::Alone { difference } if difference.unsigned_abs() > MAX_CLOCK_ERROR.0 => {
                 let held = matches!(before, Some(Comparison::Alone { difference }) if difference.unsigned_abs() > MAX_CLOCK_ERROR.0);
@@ -248,15 +253,15 @@ impl<O: Owners> Shared<O> {
                     tracing::warn!(
                         node,
                         by_ms = -difference,
-                        "the clock was set while the node ran; log time follows it in a minute, and what has expired by then \
-                         ends: if the clock is wrong, correct it before"
+                        "the system clock jumped; log time follows it in one minute, and tokens and sessions expire \
+                         accordingly. If the clock is wrong, correct it before then"
                     );
                 }
             }
             Comparison::Undecided if matches!(before, Some(Comparison::Agreed { .. })) => {
                 tracing::warn!(
                     node,
-                    "the clocks of no majority agree, or too few nodes answer; log time keeps its pace"
+                    "no quorum agrees on the time, or too few nodes respond; log time advances by the monotonic clock"
                 );
             }
             _ => {}
@@ -269,29 +274,25 @@ impl<O: Owners> Shared<O> {
     /// begins: everything with a lifetime expires, as if that time had passed. Documents stay.
     pub async fn reset_time(&self) -> Result<(), AdminError> {
         if self.compare().await.comparison == Comparison::Undecided {
-            return Err(AdminError::refused("the clocks of no majority agree: set them right first"));
+            return Err(AdminError::refused("no quorum agrees on the time: synchronize the clocks first"));
         }
         let ahead = self.log_time_error().unwrap_or_default();
         if ahead <= MAX_CLOCK_ERROR.0 as i64 {
-            return Err(AdminError::refused("log time is right already"));
+            return Err(AdminError::refused("log time is already correct"));
         }
         let me = self.settings.node_id;
         for id in self.members().into_iter().map(|member| member.id).filter(|id| *id != me) {
             // Builds before 0.2 would show times of the new era wrongly; and they do not know the request.
             if !matches!(self.ask_for_time(id).await, Ok(Some(_))) {
-                return Err(AdminError::refused(format!("node {id} does not answer, or is of a build before 0.2")));
+                return Err(AdminError::refused(format!("node {id} does not respond, or runs a release before 0.2")));
             }
         }
         if !self.reckoning.end_era(self.reading(), self.applied.borrow().at) {
-            return Err(AdminError::refused("the clocks of no majority agree: set them right first"));
+            return Err(AdminError::refused("no quorum agrees on the time: synchronize the clocks first"));
         }
         match self.write(vec![self.draft(Command::Tick)], 0).await {
             Written::Done { .. } => {
-                tracing::warn!(
-                    node = me,
-                    ahead_ms = ahead,
-                    "log time was set right; all tokens and sessions have ended"
-                );
+                tracing::warn!(node = me, ahead_ms = ahead, "log time was reset; all tokens and sessions have expired");
                 Ok(())
             }
             Written::NotLeader(leader) => Err(AdminError::NotLeader(leader)),
@@ -329,8 +330,8 @@ async fn follow<O: Owners>(shared: &Shared<O>) {
             tracing::warn!(
                 node = shared.settings.node_id,
                 ahead_ms = shared.log_time_error(),
-                "log time was led into the future by a wrong clock: lifetimes are kept, but times in tokens are wrong; see \
-                 `quorate cluster reset-time`"
+                "a wrong clock has moved log time into the future: lifetimes are correct, but timestamps in tokens \
+                 are wrong; see `quorate cluster reset-time`"
             );
         }
         was_ahead = ahead;

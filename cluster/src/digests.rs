@@ -66,7 +66,7 @@ pub(crate) async fn request<O: Owners>(shared: Arc<Shared<O>>, interval: Duratio
             && shared.members().len() > 1
             && let Err(error) = shared.propose(Command::ComputeDigest).await
         {
-            tracing::debug!(%error, "no state digest requested");
+            tracing::debug!(%error, "cannot request state digests");
         }
     }
 }
@@ -135,7 +135,7 @@ impl<O: Owners> Shared<O> {
                  majority, move its data directory away, start it with an empty one, and run `quorate cluster replace`"
             );
         } else if before.is_some_and(|before| before.differs) {
-            tracing::info!(node, member, "the replicated state of both nodes is the same again");
+            tracing::info!(node, member, "the replicated state of both nodes matches again");
         }
         let mut comparisons = lock(&self.comparisons);
         comparisons.last.insert(member, Compared { index: own.index, differs });

@@ -273,7 +273,7 @@ impl Told {
                 leader,
                 term,
                 "{}",
-                if leader == Some(node) { "this node leads" } else { "a node leads" }
+                if leader == Some(node) { "this node is the leader" } else { "another node is the leader" }
             );
         }
         match reason {
@@ -283,8 +283,8 @@ impl Told {
                     self.silence = true;
                     tracing::error!(
                         node,
-                        "no majority of the nodes can be reached: requests get 503 here until one can; see \
-                         `quorate cluster status`, and start the nodes that are down"
+                        "quorum lost: this node responds with 503 until a quorum is reachable; run `quorate cluster \
+                         status`, and start the nodes that are down"
                     );
                 }
             }
@@ -292,7 +292,7 @@ impl Told {
             None => {
                 self.silent_since = None;
                 if std::mem::take(&mut self.silence) {
-                    tracing::info!(node, "a majority can be reached again");
+                    tracing::info!(node, "quorum restored");
                 }
             }
         }
@@ -324,5 +324,5 @@ pub(crate) async fn recover<O: Owners>(shared: Arc<Shared<O>>) {
         }
     }
     shared.pulse.recover();
-    tracing::info!(node = shared.settings.node_id, "caught up");
+    tracing::info!(node = shared.settings.node_id, "caught up with the leader");
 }

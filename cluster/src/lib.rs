@@ -119,7 +119,7 @@ pub enum StartError {
     #[error("cannot use the data directory")]
     Store(#[source] io::Error),
     /// openraft failed to start.
-    #[error("cannot start raft: {0}")]
+    #[error("cannot start Raft: {0}")]
     Raft(String),
 }
 
@@ -130,10 +130,10 @@ pub enum Fatal {
     #[error("the store failed: {0}")]
     Store(String),
     /// The raft core ended.
-    #[error("raft ended: {0}")]
+    #[error("Raft stopped: {0}")]
     Raft(String),
     /// A background task of the node ended. This is a bug.
-    #[error("a task of the node ended")]
+    #[error("a background task of the node stopped unexpectedly")]
     Task,
 }
 
@@ -187,7 +187,7 @@ impl<O: Owners> Shared<O> {
         let identity = lock(&self.store).as_ref().map(|store| store.identity.clone());
         identity.ok_or(io::ErrorKind::NotConnected)?.claim_cluster(cluster.0).await?;
         *self.peers.caller.cluster.write().unwrap_or_else(PoisonError::into_inner) = Some(cluster);
-        tracing::info!(node = self.settings.node_id, %cluster, "joined");
+        tracing::info!(node = self.settings.node_id, %cluster, "joined the cluster");
         Ok(())
     }
 }
@@ -328,7 +328,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     let core_ended = move || {
         Fatal::Raft(match &raft.borrow_watched().running_state {
             Err(e) => e.to_string(),
-            Ok(()) => "without a reason".into(),
+            Ok(()) => "no cause reported".into(),
         })
     };
     tokio::spawn(async move {
@@ -339,7 +339,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
             () = async { while core.changed().await.is_ok() {} } => core_ended(),
             () = tasks.broken() => Fatal::Task,
         };
-        tracing::error!(node = id, error = %failure, "the node cannot go on");
+        tracing::error!(node = id, error = %failure, "fatal error; the node must stop");
         failed_is.send_replace(Some(failure));
         stop.cancelled().await;
         tasks.end().await;
@@ -351,7 +351,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
 async fn store_failure(fatal: &mut watch::Receiver<Option<store::Fatal>>) -> String {
     match fatal.wait_for(Option::is_some).await.map(|failure| failure.as_ref().map(ToString::to_string)) {
         Ok(failure) => failure.unwrap_or_default(),
-        Err(_) => "gone".into(),
+        Err(_) => "it was closed unexpectedly".into(),
     }
 }
 
@@ -523,9 +523,9 @@ impl<O: Owners> Node<O> {
         let others = self.members().iter().any(|member| member.role == Role::Voter && member.id != self.id());
         if self.0.pulse.leave() && others && self.leader() == Some(self.id()) {
             match self.0.transfer(None).await {
-                Ok(()) => tracing::info!(node = self.id(), "leadership handed over"),
+                Ok(()) => tracing::info!(node = self.id(), "leadership transferred"),
                 // Expected when all nodes stop. Otherwise the others elect a new leader after this node has stopped.
-                Err(e) => tracing::info!(node = self.id(), reason = %e, "leadership not handed over"),
+                Err(e) => tracing::info!(node = self.id(), reason = %e, "leadership transfer failed"),
             }
         }
     }
@@ -539,12 +539,12 @@ impl<O: Owners> Node<O> {
         self.0.proposals.drain(DRAIN).await;
         self.0.stop.cancel();
         if timeout(STOP, self.0.raft.shutdown()).await.is_err() {
-            tracing::warn!(node = self.id(), "raft did not stop in time");
+            tracing::warn!(node = self.id(), "Raft shutdown timed out");
         }
         self.0.peers.close();
         drop(lock(&self.0.store).take());
         if timeout(STOP, released.wait()).await.is_err() {
-            tracing::warn!(node = self.id(), "the store is still in use");
+            tracing::warn!(node = self.id(), "timed out waiting for the store to close");
         }
     }
 }

@@ -149,18 +149,18 @@ impl<O: Owners> Shared<O> {
             Operation::Replace { id, peer } => return self.replace(id, peer, &known).await.map(Answer::Replacing),
             Operation::Add { id, peer } => {
                 if id == 0 {
-                    return Err(AdminError::refused("node id 0 is not an id"));
+                    return Err(AdminError::refused("invalid node id 0: ids start at 1"));
                 }
                 if let Some(other) = known.iter().find(|member| member.peer.addr == peer.addr && member.id != id) {
-                    return Err(AdminError::refused(format!("node {} has this address already", other.id)));
+                    return Err(AdminError::refused(format!("node {} already has this address", other.id)));
                 }
                 if role(id).is_some() {
-                    return Err(AdminError::refused(format!("node {id} belongs to the cluster already")));
+                    return Err(AdminError::refused(format!("node {id} is already a member of the cluster")));
                 }
                 self.change(ChangeMembers::AddNodes(BTreeMap::from([(id, peer)]))).await?;
             }
             Operation::Promote { id } => match role(id) {
-                None => return Err(AdminError::refused(format!("node {id} does not belong to the cluster"))),
+                None => return Err(AdminError::refused(format!("node {id} is not a member of the cluster"))),
                 Some(Role::Voter) => {}
                 Some(Role::Learner) => {
                     if let Heard::Report(Report { volume: Volume::Blank | Volume::Behind, .. }) = self.hear(id).await {
@@ -173,7 +173,7 @@ impl<O: Owners> Shared<O> {
                 }
             },
             Operation::Remove { id } => match role(id) {
-                None => return Err(AdminError::refused(format!("node {id} does not belong to the cluster"))),
+                None => return Err(AdminError::refused(format!("node {id} is not a member of the cluster"))),
                 Some(Role::Learner) => self.change(ChangeMembers::RemoveNodes(BTreeSet::from([id]))).await?,
                 Some(Role::Voter) => {
                     if known.iter().filter(|member| member.role == Role::Voter).count() == 1 {
@@ -184,14 +184,14 @@ impl<O: Owners> Shared<O> {
             },
             Operation::TransferLeader { to } => {
                 if let Some(id) = to.filter(|id| role(*id) != Some(Role::Voter)) {
-                    return Err(AdminError::refused(format!("node {id} has no vote")));
+                    return Err(AdminError::refused(format!("node {id} is not a voter")));
                 }
                 self.transfer(to).await?;
             }
             Operation::ResetTime => self.reset_time().await?,
             Operation::Announce { id, peer } => {
                 if role(id).is_none() {
-                    return Err(AdminError::refused(format!("node {id} does not belong to the cluster")));
+                    return Err(AdminError::refused(format!("node {id} is not a member of the cluster")));
                 }
                 self.change(ChangeMembers::SetNodes(BTreeMap::from([(id, peer)]))).await?;
             }
@@ -260,7 +260,9 @@ impl<O: Owners> Shared<O> {
             }
         };
         let found = timeout(self.settings.timing.election_max, found).await; // a new leader has no contacts yet
-        let to = found.map_err(|_| AdminError::refused("no such voter was heard lately"))?;
+        let to = found.map_err(|_| {
+            AdminError::refused("no eligible voter has responded recently: check `quorate cluster status`")
+        })?;
         let mut leader = self.leader.clone();
         let handed_over = async {
             loop {
@@ -275,7 +277,7 @@ impl<O: Owners> Shared<O> {
         };
         let _ = timeout(TRANSFER, handed_over).await;
         match *self.leader.borrow() {
-            Some(now) if now == me => Err(AdminError::refused(format!("node {to} did not take over"))),
+            Some(now) if now == me => Err(AdminError::refused(format!("node {to} did not become the leader"))),
             now if wanted.is_some() && now != wanted => Err(AdminError::Unknown), // another node took over, or will
             _ => Ok(()),
         }

@@ -51,13 +51,13 @@ const HUNG_UP: Duration = Duration::from_secs(10);
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
     /// The request was not sent.
-    #[error("the peer cannot be reached")]
+    #[error("the peer is unreachable")]
     NotSent(#[source] io::Error),
     /// The connection broke; the request may have arrived.
-    #[error("the connection broke")]
+    #[error("the connection was lost")]
     Lost,
     /// No answer in time; the request may have arrived.
-    #[error("no answer in time")]
+    #[error("the request timed out")]
     Late,
 }
 
@@ -297,8 +297,8 @@ impl Reach {
                 peer = id,
                 address = addr,
                 error = error as &dyn std::error::Error,
-                "a node cannot be reached: see whether it runs and its peer port is open; `quorate cluster status` says what \
-                 one more failure would mean"
+                "peer unreachable: check that it is running and that its peer port is open; `quorate cluster status` \
+                 shows how many more failures the cluster tolerates"
             );
         }
         *absence = Some(known);
@@ -306,7 +306,7 @@ impl Reach {
 
     fn found(&self, id: u64) {
         if lock(&self.0).take().is_some_and(|absence| absence.told) {
-            tracing::info!(peer = id, "the node can be reached again");
+            tracing::info!(peer = id, "peer reachable again");
         }
     }
 }

@@ -57,7 +57,7 @@ const RECKONINGS: usize = 3;
 pub enum ProposeError {
     /// Rejected before it left this process: too many proposals are in flight, or the node is shutting down. It can
     /// never commit. The caller may retry later.
-    #[error("too many proposals are on their way")]
+    #[error("too many proposals are in flight")]
     Overloaded,
     /// The proposal is larger than the limit. It can never commit, and a retry does not help.
     #[error("the proposal is too large")]
@@ -70,7 +70,7 @@ pub enum ProposeError {
     NoQuorum,
     /// The proposal was sent or written, but there was no answer. It may still commit: never conclude that nothing
     /// happened.
-    #[error("the outcome is not known")]
+    #[error("the outcome is unknown")]
     Unknown,
 }
 
@@ -145,7 +145,7 @@ impl<O: Owners> Shared<O> {
             match self.submit(self.draft(command.clone())).await {
                 Ok(Outcome::Refused(Refusal::Untimely)) => {
                     let (reading, applied) = (self.reading(), self.applied.borrow().at);
-                    tracing::debug!(clock = ?reading.wall, log = ?applied, "log time is not what this node took it to be");
+                    tracing::debug!(clock = ?reading.wall, log = ?applied, "proposal rejected as untimely; correcting the estimate of log time");
                     self.reckoning.correct(reading.steady, applied);
                 }
                 answer => return answer,

@@ -125,16 +125,16 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
                 tracing::error!(
                     free_mb,
                     needed_mb,
-                    "disk nearly full: writes are refused, reads and revocations go on; free or add space"
+                    "disk nearly full: writes are rejected, reads and revocations continue; free or add disk space"
                 );
                 let leads = *shared.leader.borrow() == Some(shared.settings.node_id);
                 if leads && let Err(error) = shared.transfer(None).await {
-                    tracing::debug!(%error, "leadership stays on the full disk");
+                    tracing::debug!(%error, "cannot transfer leadership away from the full disk");
                 }
             }
-            (true, false) => tracing::info!(free_mb, "there is room on the disk again: writes are taken"),
+            (true, false) => tracing::info!(free_mb, "disk space recovered: writes are accepted again"),
             _ if now.is_nearly_short() && !before.is_nearly_short() => {
-                tracing::warn!(free_mb, needed_mb, "disk is getting full: below `needed_mb` writes are refused");
+                tracing::warn!(free_mb, needed_mb, "low disk space: writes will be rejected below `needed_mb`");
             }
             _ => {}
         }

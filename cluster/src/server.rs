@@ -86,7 +86,7 @@ where
             }
             Err(e) => {
                 // No free file descriptors, or the caller has closed the connection. An immediate retry does not help.
-                tracing::warn!(error = &e as &dyn std::error::Error, "peer not accepted");
+                tracing::warn!(error = &e as &dyn std::error::Error, "cannot accept a peer connection");
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }
@@ -107,7 +107,7 @@ async fn connection<O: Owners>(shared: Arc<Shared<O>>, (reader, writer): (Reader
     };
     let answers = Answers::start(writer);
     if let Err(why) = shared.welcome(&hello) {
-        tracing::warn!(from = hello.from, reason = %why, "peer refused");
+        tracing::warn!(from = hello.from, reason = %why, "peer rejected");
         return answers.give(id, &Answer::Refused(why)).await;
     }
     let me = Hello {

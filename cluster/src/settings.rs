@@ -103,13 +103,13 @@ impl Default for Limits {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Invalid {
     /// The node id is 0. Ids start at 1.
-    #[error("node id 0 is not an id")]
+    #[error("invalid node id 0: ids start at 1")]
     NodeId,
     /// The static list must name all members, including this node.
     #[error("node {0} is missing from the list of cluster members")]
     NotListed(u64),
     /// The node's address differs from the one in the static list.
-    #[error("node {id} is reached at {own}, but the list of cluster members says {listed}")]
+    #[error("node {id} has the address {own}, but the list of cluster members gives {listed}")]
     OtherAddress {
         /// Id of this node.
         id: u64,
@@ -123,7 +123,8 @@ pub enum Invalid {
     SharedAddress(String),
     /// The timing is invalid: followers could stand for election between two heartbeats.
     #[error(
-        "the heartbeat must be at most a third of the shortest election timeout, and that shorter than the longest"
+        "the heartbeat interval must be at most a third of the minimum election timeout, which must be less than the \
+         maximum"
     )]
     Timing,
 }

@@ -30,7 +30,7 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
             server::serve(&shared, accept).await;
         }
         Err(error) => {
-            tracing::warn!(%error, "`quorate cluster backup` cannot reach this node: give it a data directory with a short path that can hold a socket");
+            tracing::warn!(%error, "cannot create the operator socket, so `quorate cluster backup` cannot reach this node: use a data directory with a short path, on a file system that supports sockets");
             std::future::pending().await
         }
     }

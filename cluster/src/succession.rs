@@ -55,7 +55,7 @@ impl<O: Owners> Shared<O> {
     /// Stands for election, unless another node is faster.
     async fn succeed(&self, dead: u64) {
         let me = self.settings.node_id;
-        tracing::warn!(node = me, leader = dead, "the leader is gone");
+        tracing::warn!(node = me, leader = dead, "the leader is down; starting fast failover");
         if self.clocks.are_wrong() {
             return; // other nodes are preferred, see `clocks`
         }

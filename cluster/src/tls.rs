@@ -245,7 +245,7 @@ impl Transport {
         if matches!(self, Self::Closed) {
             return Err(io::ErrorKind::PermissionDenied.into());
         }
-        let mut found = Err(io::Error::new(io::ErrorKind::NotFound, "the name has no address"));
+        let mut found = Err(io::Error::new(io::ErrorKind::NotFound, "the host name resolves to no address"));
         for candidate in tokio::net::lookup_host(addr).await? {
             if matches!(self, Self::Plain) && !candidate.ip().is_loopback() {
                 found = Err(io::Error::new(io::ErrorKind::PermissionDenied, SecurityError::NotLoopback(addr.into())));

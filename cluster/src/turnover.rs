@@ -65,10 +65,10 @@ pub(crate) async fn join<O: Owners>(shared: Arc<Shared<O>>, joining: Joining) {
                 match ask_for_vote(&shared, contact).await {
                     Ok(()) => break,
                     Err(AdminError::Refused(reason)) => {
-                        tracing::warn!(node = id, %reason, "the cluster does not take this node in");
+                        tracing::warn!(node = id, %reason, "the cluster rejected this node's request to join");
                         break;
                     }
-                    Err(error) => tracing::debug!(%contact, %error, "no answer to the request for a vote"),
+                    Err(error) => tracing::debug!(%contact, %error, "no response to the request to join"),
                 }
             }
             since = Instant::now();
@@ -84,7 +84,7 @@ async fn ask_for_vote<O: Owners>(shared: &Shared<O>, contact: &str) -> Result<()
         match client.replace(id, Some(shared.settings.me.clone())).await? {
             Step::Whole => return Ok(()),
             Step::Promoted => {
-                tracing::info!(node = id, "this node has asked for a vote, and has it now");
+                tracing::info!(node = id, "this node has joined the cluster as a voter");
                 return Ok(());
             }
             Step::Removed | Step::Added | Step::CatchingUp { .. } => {}
@@ -115,8 +115,8 @@ pub(crate) async fn remove<O: Owners>(shared: Arc<Shared<O>>, removal: Removal) 
         // Platforms stop the nodes with the highest numbers first.
         if let Some(id) = unreachable().rfind(may_go).map(|seen| seen.member.id) {
             match shared.admin(Operation::Remove { id }, false).await {
-                Ok(_) => tracing::warn!(node = me, removed = id, "a member was silent for too long, and is removed"),
-                Err(error) => tracing::debug!(member = id, %error, "a silent member stays for now"),
+                Ok(_) => tracing::warn!(node = me, removed = id, "removed a member that was unreachable for too long"),
+                Err(error) => tracing::debug!(member = id, %error, "cannot remove an unreachable member yet"),
             }
         }
     }

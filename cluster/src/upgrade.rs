@@ -30,7 +30,9 @@ impl Levels {
     /// Returns why the cluster cannot rise to `level` now. A member that does not respond may return with an older build.
     pub fn obstacle_to(&self, level: FormatLevel) -> Option<String> {
         self.members.iter().find_map(|(id, supported)| match *supported {
-            None => Some(format!("node {id} does not answer: start it with this build, or remove it from the cluster")),
+            None => {
+                Some(format!("node {id} does not respond: start it with this build, or remove it from the cluster"))
+            }
             Some(supported) if supported < level.into() => Some(older_build(*id, supported, level)),
             Some(_) => None,
         })

@@ -42,7 +42,7 @@ pub(crate) async fn tick<O: Owners>(shared: Arc<Shared<O>>) {
         if (shared.settings.next_expiration)().is_some_and(|death| death <= now)
             && let Err(e) = shared.propose(Command::Tick).await
         {
-            tracing::debug!(error = %e, "no tick");
+            tracing::debug!(error = %e, "cannot advance log time");
         }
     }
 }
@@ -59,7 +59,7 @@ pub(crate) async fn snapshot<O: Owners>(shared: Arc<Shared<O>>) {
         if due && (asked != Some(taken) || since.elapsed() > NEXT_TRY) {
             (asked, since) = (Some(taken), Instant::now());
             if let Err(e) = shared.raft.trigger().snapshot().await {
-                tracing::debug!(error = %e, "no snapshot");
+                tracing::debug!(error = %e, "cannot trigger a snapshot");
             }
         }
         let (snapshot, purged) = {
@@ -72,7 +72,7 @@ pub(crate) async fn snapshot<O: Owners>(shared: Arc<Shared<O>>) {
         if needless > purged
             && let Err(e) = shared.raft.trigger().purge_log(needless).await
         {
-            tracing::debug!(error = %e, "log not purged");
+            tracing::debug!(error = %e, "cannot purge the log");
         }
     }
 }
@@ -100,10 +100,7 @@ pub(crate) async fn watch_disk<O: Owners>(shared: Arc<Shared<O>>, progress: Prog
             continue;
         }
         if since.elapsed() > HANGS {
-            tracing::error!(
-                seconds = HANGS.as_secs(),
-                "the disk does not answer: this node gives up; look at its volume"
-            );
+            tracing::error!(seconds = HANGS.as_secs(), "Raft log write timed out; stopping this node. Check its disk");
             progress.give_up();
             return;
         }
@@ -111,12 +108,12 @@ pub(crate) async fn watch_disk<O: Owners>(shared: Arc<Shared<O>>, progress: Prog
             warned = true;
             tracing::warn!(
                 seconds = SLOW.as_secs(),
-                "a write to the log takes long: leadership is handed over, if held"
+                "slow Raft log write; transferring leadership if this node is the leader"
             );
             if *shared.leader.borrow() == Some(shared.settings.node_id)
                 && let Err(error) = shared.transfer(None).await
             {
-                tracing::debug!(%error, "leadership stays on the slow disk");
+                tracing::debug!(%error, "cannot transfer leadership away from the slow disk");
             }
         }
     }

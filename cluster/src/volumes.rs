@@ -395,7 +395,8 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
         if shared.volume().await == Volume::Blank {
             tracing::info!(
                 node = me,
-                "this node belongs to no cluster yet: run `quorate cluster add`, or `replace` if it was a member"
+                "this node is not a member of a cluster yet: run `quorate cluster add`, or `replace` if it was a \
+                 member"
             );
         }
         return;
@@ -424,8 +425,8 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
                             node = me,
                             member,
                             dir = %shared.settings.data_dir.display(),
-                            "this node's data directory is empty, but node {member} has data: the directory was lost, or is not \
-                             mounted. This node does not vote. If its data are gone for good, run \
+                            "this node's data directory is empty, but node {member} has data: the directory was lost, \
+                             or is not mounted. This node does not vote. If its data is permanently lost, run \
                              `quorate cluster replace {me} --peer {peer}`"
                         );
                     }
@@ -439,7 +440,7 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
                     pause = LOOK / 2;
                     continue;
                 } else if words.due() {
-                    shared.say_missing(&others, &heard, "says whether it has data");
+                    shared.say_missing(&others, &heard, "reports whether it has data");
                 }
             }
             Volume::Founding => {
@@ -476,9 +477,9 @@ impl<O: Owners> Shared<O> {
     /// Writes the first entry, which is the same on every node.
     async fn initialise(&self, list: &BTreeMap<u64, String>) {
         match self.raft.initialize(first_members(list)).await {
-            Ok(()) => tracing::info!(node = self.settings.node_id, "cluster initialised"),
+            Ok(()) => tracing::info!(node = self.settings.node_id, "cluster initialized"),
             Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {} // another node wrote it first
-            Err(e) => tracing::error!(error = &e as &dyn std::error::Error, "cluster not initialised"),
+            Err(e) => tracing::error!(error = &e as &dyn std::error::Error, "cannot initialize the cluster"),
         }
     }
 
@@ -493,9 +494,9 @@ impl<O: Owners> Shared<O> {
             node = me,
             ?silent,
             ?older,
-            "this node's data directory is empty: it waits until every node of the `cluster` list {until}. Start the silent nodes, \
-             and upgrade those of an older build. If this node had data before, it has lost them: run `quorate cluster replace {me}` \
-             once a majority of the others is back"
+            "this node's data directory is empty: it waits until every node of the `cluster` list {until}. Start the \
+             unreachable nodes, and upgrade those of an older build. If this node had data before, that data is lost: \
+             run `quorate cluster replace {me}` once the other nodes have a quorum"
         );
     }
 }
@@ -535,8 +536,8 @@ impl<O: Owners> Shared<O> {
             (Volume::Blank, _) if lock(&self.volumes.reported).insert(report.run) => tracing::warn!(
                 node = self.settings.node_id,
                 lost = id,
-                "node {id} came back with an empty data directory. It does not vote. If its data are gone for good, run \
-                 `quorate cluster replace {id}`"
+                "node {id} restarted with an empty data directory, and does not vote. If its data is permanently \
+                 lost, run `quorate cluster replace {id}`"
             ),
             (Volume::Behind, _) if lock(&self.volumes.reported).insert(report.run) => tracing::warn!(
                 node = self.settings.node_id,
@@ -568,7 +569,7 @@ impl<O: Owners> Shared<O> {
             tracing::info!(
                 node = self.settings.node_id,
                 learner = id,
-                "node {id} was let in with an empty data directory"
+                "node {id} was admitted as a learner with an empty data directory"
             );
         }
     }
@@ -594,11 +595,11 @@ impl<O: Owners> Shared<O> {
         });
         let Some(place) = place else {
             return Err(AdminError::refused(format!(
-                "node {id} does not belong to the cluster, and its address is not known: say it behind the id"
+                "node {id} is not a member of the cluster, and its address is unknown: give the address after the id"
             )));
         };
         if let Some(other) = known.iter().find(|member| member.peer.addr == place.addr && member.id != id) {
-            return Err(AdminError::refused(format!("node {} has this address already", other.id)));
+            return Err(AdminError::refused(format!("node {} already has this address", other.id)));
         }
         self.peers.place(id, &place.addr);
         let report = self.appear(id, &place.addr).await?;
@@ -649,7 +650,8 @@ impl<O: Owners> Shared<O> {
                 }
                 Heard::Nothing if Instant::now() >= deadline => {
                     return Err(AdminError::refused(format!(
-                        "node {id} cannot be reached at {addr}: start it with an empty data directory and repeat this command"
+                        "node {id} is unreachable at {addr}: start it with an empty data directory and repeat this \
+                         command"
                     )));
                 }
                 Heard::OlderBuild | Heard::Nothing => sleep(LOOK).await,

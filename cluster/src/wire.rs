@@ -247,10 +247,10 @@ pub enum Refused {
     #[error("this node belongs to another cluster")]
     OtherCluster,
     /// The caller wants to reach another node.
-    #[error("this node has another id")]
+    #[error("this node has a different id")]
     OtherNode,
     /// The message is not allowed on this connection.
-    #[error("the message does not belong here")]
+    #[error("unexpected message on this connection")]
     OutOfPlace,
     /// This node is shutting down.
     #[error("this node is shutting down")]
@@ -302,16 +302,16 @@ pub enum WireError {
     #[error("unknown wire version {0}")]
     Version(u8),
     /// The frame is longer than allowed, or too short.
-    #[error("a frame of {0} bytes")]
+    #[error("invalid frame length: {0} bytes")]
     Length(usize),
     /// The version is known, but the content cannot be decoded.
     #[error("malformed message")]
     Malformed(#[source] Box<bincode::error::DecodeError>),
     /// The frame has extra bytes after the message.
-    #[error("{0} bytes after the end of the message")]
+    #[error("{0} trailing bytes after the message")]
     Trailing(usize),
     /// The message cannot be encoded.
-    #[error("cannot encode")]
+    #[error("cannot encode the message")]
     Encode(#[source] Box<bincode::error::EncodeError>),
 }
 

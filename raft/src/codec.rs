@@ -14,7 +14,7 @@ pub const VERSION: u8 = 2;
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum CodecError {
     /// There are no bytes.
-    #[error("nothing to decode")]
+    #[error("the input is empty")]
     Empty,
     /// Written by a newer build, or not by Quorate.
     #[error("unknown format version {0}")]
@@ -23,7 +23,7 @@ pub enum CodecError {
     #[error("malformed content: {0}")]
     Malformed(String),
     /// There are extra bytes after the value.
-    #[error("{0} bytes after the end of the value")]
+    #[error("{0} trailing bytes after the value")]
     Trailing(usize),
     /// The value cannot be encoded.
     #[error("cannot encode: {0}")]

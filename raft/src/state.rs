@@ -411,7 +411,8 @@ impl ShardParts {
     /// Returns the token with its template.
     fn token(&self, (hash, stored): (TokenHash, StoredAccess)) -> Result<Arc<AccessToken>, CodecError> {
         let StoredAccess { template, grant, issued, expires, auth_time, audit_counter } = stored;
-        let template = self.templates.get(&template).ok_or_else(|| broken("a token without template"))?.clone();
+        let template =
+            self.templates.get(&template).ok_or_else(|| broken("a token refers to a missing template"))?.clone();
         Ok(Arc::new(AccessToken { id: TokenId { grant, hash }, template, issued, expires, auth_time, audit_counter }))
     }
 }
@@ -437,7 +438,7 @@ impl StateBuilder {
             | Content::GrantAnswers(n, _)
                 if n >= SHARDS =>
             {
-                return Err(broken("a shard that does not exist"));
+                return Err(broken("shard number out of range"));
             }
             Content::Shard(n, now, revoked) => {
                 let shard = self.shards.entry(n).or_default();
@@ -489,7 +490,9 @@ impl StateBuilder {
             }
             Content::Signals(items) => {
                 for stored in items {
-                    self.signals.restore(stored).ok_or_else(|| broken("a stream or an event without feed"))?;
+                    self.signals
+                        .restore(stored)
+                        .ok_or_else(|| broken("a stream or an event refers to a missing feed"))?;
                 }
             }
             Content::Documents(documents) => self.documents.extend(documents),

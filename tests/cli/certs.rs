@@ -280,7 +280,7 @@ fn errors_quote_no_key() {
                     assert_eq!(output.status.code(), Some(2), "{said}");
                     assert!(!said.contains(&secret) && !said.contains(&bytes[1..20]), "{said}");
                     assert!(said.contains(&key_name), "{said}");
-                    let cause = if value == &file { "line breaks are missing" } else { "not the name of a file" };
+                    let cause = if value == &file { "line breaks are missing" } else { "the value is not a file name" };
                     assert!(said.contains(cause), "{said}");
                 }
             }

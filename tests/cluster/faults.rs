@@ -276,7 +276,7 @@ async fn a_disk_hangs() {
         assert!(start.elapsed() < Duration::from_secs(60), "the node waits for ever: {}", cluster.nodes[0].log_text());
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    assert!(cluster.nodes[0].log_text().contains("the disk does not answer"), "{}", cluster.nodes[0].log_text());
+    assert!(cluster.nodes[0].log_text().contains("Raft log write timed out"), "{}", cluster.nodes[0].log_text());
 
     std::fs::remove_file(&hangs).expect("the disk answers again");
     cluster.nodes[0].kill();

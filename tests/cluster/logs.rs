@@ -45,10 +45,10 @@ async fn a_node_that_is_down_is_told_once() {
     let leader = cluster.leader().await;
     let dead = (leader + 1) % 3;
     cluster.nodes[dead].kill();
-    told(&cluster, leader, "a node cannot be reached").await;
+    told(&cluster, leader, "peer unreachable").await;
     cluster.nodes[dead].start();
     cluster.ready(dead).await;
-    told(&cluster, leader, "the node can be reached again").await;
+    told(&cluster, leader, "peer reachable again").await;
     let log = cluster.nodes[leader].log_text();
     assert_eq!(alarms(&log).len(), 1, "{log}");
 }

@@ -152,7 +152,7 @@ impl Refusals {
         if let Some((error, remedy)) = error.and_then(|error| Some((error, remedy(error)?)))
             && self.is_news(peer, remedy)
         {
-            tracing::warn!(peer, %error, "peer connection refused: {remedy}");
+            tracing::warn!(peer, %error, "peer connection rejected: {remedy}");
         }
     }
 
@@ -187,19 +187,19 @@ fn remedy(error: &Error) -> Option<&'static str> {
              or add its CA to the file of peer_tls.ca"
         }
         Error::InvalidCertificate(Wrong::NotValidForName | Wrong::NotValidForNameContext { .. }) => {
-            "the peer's certificate bears none of the names in peer_tls.names; add its name there, \
-             or issue a certificate with one of them"
+            "the peer's certificate has none of the names in peer_tls.names; add its name there, or issue a \
+             certificate with one of them"
         }
         Error::InvalidCertificate(Wrong::InvalidPurpose | Wrong::InvalidPurposeContext { .. }) => {
-            "the peer's certificate is for one end only; it needs the extended key usages serverAuth and clientAuth"
+            "the peer's certificate lacks an extended key usage; it needs both serverAuth and clientAuth"
         }
         Error::InvalidCertificate(_) => "the peer's certificate cannot be used; issue a new one (quorate certs node)",
         Error::NoCertificatesPresented => {
             "the caller has no certificate; members and operators need one of the cluster's CA (quorate certs node)"
         }
         Error::AlertReceived(AlertDescription::CertificateExpired) => {
-            "the peer says that this node's certificate is not valid now; renew it (quorate certs renew), \
-             or compare the clocks of both machines"
+            "the peer reports that this node's certificate is expired or not yet valid; renew it (quorate certs \
+             renew), or compare the clocks of both machines"
         }
         Error::AlertReceived(AlertDescription::UnknownCA | AlertDescription::DecryptError) => {
             "the peer does not trust the CA of this node's certificate; add that CA to the peer's peer_tls.ca"
@@ -209,7 +209,7 @@ fn remedy(error: &Error) -> Option<&'static str> {
             | AlertDescription::CertificateUnknown
             | AlertDescription::UnsupportedCertificate
             | AlertDescription::AccessDenied,
-        ) => "the peer refuses this node's certificate; its log says why",
+        ) => "the peer rejects this node's certificate; see its log for the cause",
         _ => return None,
     })
 }

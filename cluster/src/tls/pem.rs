@@ -23,19 +23,19 @@ pub enum PemError {
     #[error("{0}")]
     Io(#[from] io::Error),
     /// The line breaks were lost, for example in an environment variable or a web form.
-    #[error("the line breaks are missing: BEGIN, the text and END must stand on lines of their own")]
+    #[error("the line breaks are missing: BEGIN, the base64 text and END must be on separate lines")]
     OneLine,
     /// The value is a key instead of a file name.
-    #[error("the value is not the name of a file: write the PEM text to a file, and name that")]
+    #[error("the value is not a file name: write the PEM text to a file, and give its path")]
     NotAName,
     /// The file has no section of this kind.
-    #[error("the file holds no {0}")]
+    #[error("the file contains no {0}")]
     Missing(&'static str),
     /// The key needs a passphrase.
     #[error("the key is protected by a passphrase: store it without one (openssl pkey -in OLD -out NEW)")]
     Passphrase,
     /// The end of the file is missing.
-    #[error("the file is cut off: the END line is missing or differs from the BEGIN line")]
+    #[error("the file is truncated: the END line is missing or does not match the BEGIN line")]
     CutOff,
     /// The file is not valid PEM for another reason.
     #[error("the file is not valid PEM")]
@@ -163,8 +163,8 @@ mod tests {
             (key.replace('\n', "\\n"), "line breaks are missing"),
             (key.replace('\n', " "), "line breaks are missing"),
             (key.replace('\n', ""), "line breaks are missing"),
-            (key.replace("-----END", "-----ENDE"), "cut off"),
-            (key.lines().take(2).collect::<Vec<_>>().join("\n"), "cut off"),
+            (key.replace("-----END", "-----ENDE"), "truncated"),
+            (key.lines().take(2).collect::<Vec<_>>().join("\n"), "truncated"),
             (key.replace(&body, &format!("{body}!")), "not valid PEM"),
             (key.replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY"), "passphrase"),
             (key.replace("PRIVATE KEY", "PUBLIC KEY"), "no private key"),

@@ -41,7 +41,7 @@ async fn assert_rejected(cluster: &Cluster, operation: Operation, reason: &str) 
 async fn the_level_waits_for_every_member() {
     let mut cluster = Cluster::of(3).await;
     cluster.stop(3).await;
-    assert_rejected(&cluster, Operation::Upgrade, "node 3 does not answer").await;
+    assert_rejected(&cluster, Operation::Upgrade, "node 3 does not respond").await;
     assert_eq!(cluster.node(1).owners().level(), FormatLevel::L1);
 
     cluster.restart(3).await;

@@ -75,7 +75,7 @@ impl Progress {
 
     /// Stops the store, because the disk hangs.
     pub fn give_up(&self) {
-        let hangs = io::Error::new(io::ErrorKind::TimedOut, "the disk does not answer");
+        let hangs = io::Error::new(io::ErrorKind::TimedOut, "the disk does not respond");
         drop(self.stop.guard::<()>("writing the log", Err(hangs)));
     }
 }

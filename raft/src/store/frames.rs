@@ -64,10 +64,10 @@ pub fn changes(start: u64, body: &[u8], mut visit: impl FnMut(&[u8], Option<Plac
     let mut rest = body;
     while let Some((&[kind, k0, k1, v0, v1, v2, v3], after)) = rest.split_first_chunk::<7>() {
         let (key, length) = (u16::from_be_bytes([k0, k1]).into(), u32::from_be_bytes([v0, v1, v2, v3]) as usize);
-        let key = after.get(..key).ok_or_else(|| corrupt("a key is cut short"))?;
-        rest = after.get(key.len() + length..).ok_or_else(|| corrupt("a value is cut short"))?;
+        let key = after.get(..key).ok_or_else(|| corrupt("truncated key"))?;
+        rest = after.get(key.len() + length..).ok_or_else(|| corrupt("truncated value"))?;
         let at = start + (body.len() - rest.len() - length) as u64;
         visit(key, (kind == PUT).then_some(Place { at, length }));
     }
-    if rest.is_empty() { Ok(()) } else { Err(corrupt("something follows the last change")) }
+    if rest.is_empty() { Ok(()) } else { Err(corrupt("trailing bytes after the last change")) }
 }

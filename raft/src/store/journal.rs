@@ -188,7 +188,7 @@ impl State {
     }
 
     fn newest(&self) -> io::Result<Arc<File>> {
-        self.parts.back().map(|part| part.file.clone()).ok_or_else(|| corrupt("a log without a file"))
+        self.parts.back().map(|part| part.file.clone()).ok_or_else(|| corrupt("the log has no file"))
     }
 
     /// Starts the next file. The previous one must be flushed completely.
@@ -268,7 +268,10 @@ fn knows_better(end: u64, after: usize, bytes: &[u8]) -> bool {
 }
 
 fn lost(path: &Path) -> io::Error {
-    corrupt(format_args!("{} lacks entries that were on the disk: it has lost what it had confirmed", path.display()))
+    corrupt(format_args!(
+        "{} lacks entries that had been flushed: the disk has lost acknowledged writes",
+        path.display()
+    ))
 }
 
 struct JournalTree {

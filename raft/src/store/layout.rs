@@ -38,7 +38,7 @@ const ALLOWED: &str = "UPGRADE";
 pub fn version(meta: &dyn Tree) -> io::Result<Option<u32>> {
     match setting(meta, meta::FORMAT.as_bytes())? {
         Some(other) if !(1..=FORMAT).contains(&other) => {
-            Err(corrupt(format_args!("data directory of version {other}, which this build does not know")))
+            Err(corrupt(format_args!("the data directory has version {other}, which this build does not support")))
         }
         known => Ok(known),
     }

@@ -212,7 +212,7 @@ fn decode(index: u64, frame: &[u8]) -> io::Result<Entry> {
     if entry.log_id.index == index {
         Ok(entry)
     } else {
-        Err(corrupt(format_args!("entry {} in the place of entry {index}", entry.log_id.index)))
+        Err(corrupt(format_args!("found entry {} instead of entry {index}", entry.log_id.index)))
     }
 }
 
@@ -347,7 +347,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         for entry in entries {
             let frame = codec::encode(&entry)?;
             if frame.len() > MAX_DECODE_BYTES {
-                let error = format!("entry {} is larger than any reader accepts", entry.log_id.index);
+                let error = format!("entry {} exceeds the maximum entry size", entry.log_id.index);
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, error));
             }
             encoded.push((entry, frame.len()));
@@ -361,7 +361,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             let mut state = self.shared.state();
             let due = (first..).zip(&encoded).all(|(index, (entry, _))| entry.log_id.index == index);
             if !due || state.last.is_some_and(|last| last.index + 1 != first) {
-                let error = format!("entries from {first} on do not follow {:?}", state.last);
+                let error = format!("gap in the log: entry {first} does not follow {:?}", state.last);
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, error));
             }
             if state.last.is_none() {
@@ -503,7 +503,9 @@ pub(super) async fn open(
         (Some(node), None) => snapshots.mark(node).await?,
         (node, marked) if node == marked => {}
         (node, marked) => {
-            return Err(corrupt(format_args!("a log of node {node:?} beside snapshots of node {marked:?}")));
+            return Err(corrupt(format_args!(
+                "the log belongs to node {node:?}, but the snapshots to node {marked:?}"
+            )));
         }
     }
     let durable = state.durable;

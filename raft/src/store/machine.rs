@@ -124,7 +124,7 @@ impl<O: Owners> Machine<O> {
         let due = group.commands.len();
         let outcomes = if due == 0 { Vec::new() } else { self.owners.apply(group.commands).await };
         if outcomes.len() != due {
-            return Err(io::Error::other(format!("{} outcomes of {due} commands", outcomes.len())));
+            return Err(io::Error::other(format!("got {} outcomes for {due} commands", outcomes.len())));
         }
         self.position = position;
         self.applied.send_replace(self.position.applied());

@@ -76,12 +76,12 @@ impl Faults {
         let number = plan.operations;
         plan.operations += 1;
         if plan.cut_at.is_some_and(|cut| number >= cut) {
-            return Err(io::Error::new(io::ErrorKind::BrokenPipe, "the power is off"));
+            return Err(io::Error::new(io::ErrorKind::BrokenPipe, "simulated power failure"));
         }
         if let Some((fatal, kind)) = plan.fail_at
             && fatal == number
         {
-            return Err(io::Error::new(kind, "planned fault"));
+            return Err(io::Error::new(kind, "injected fault"));
         }
         if let Some(history) = &mut plan.history {
             history.push(operation());

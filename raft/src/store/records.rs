@@ -59,13 +59,13 @@ pub fn seal(key: &[u8], body: &[u8]) -> Vec<u8> {
 /// # Errors
 /// `InvalidData` if the value differs from what was written under this key, or was written by a newer build.
 pub fn unseal<'v>(key: &[u8], value: &'v [u8]) -> io::Result<&'v [u8]> {
-    let (&version, rest) = value.split_first().ok_or_else(|| corrupt("an empty record"))?;
+    let (&version, rest) = value.split_first().ok_or_else(|| corrupt("empty record"))?;
     if version != VERSION {
-        return Err(corrupt(format_args!("a record of unknown version {version}")));
+        return Err(corrupt(format_args!("unknown record version {version}")));
     }
-    let (sum, body) = rest.split_first_chunk::<4>().ok_or_else(|| corrupt("a record without checksum"))?;
+    let (sum, body) = rest.split_first_chunk::<4>().ok_or_else(|| corrupt("a record has no checksum"))?;
     if u32::from_be_bytes(*sum) != checksum(key, body) {
-        return Err(corrupt(format_args!("checksum of record {key:02x?}")));
+        return Err(corrupt(format_args!("checksum mismatch in record {key:02x?}")));
     }
     Ok(body)
 }
@@ -187,12 +187,11 @@ impl Reader {
             };
         }
         if part != 0 || self.next.is_some_and(|next| next != number) {
-            return Err(corrupt(format_args!("found {number}.{part} where {:?} was due", self.next)));
+            return Err(corrupt(format_args!("found record {number}.{part}, expected {:?}", self.next)));
         }
         let (mut number, mut rest) = (number, body);
         while !rest.is_empty() {
-            let (length, after) =
-                rest.split_first_chunk::<LENGTH>().ok_or_else(|| corrupt("a frame without length"))?;
+            let (length, after) = rest.split_first_chunk::<LENGTH>().ok_or_else(|| corrupt("a frame has no length"))?;
             let length = usize::try_from(u32::from_be_bytes(*length)).map_err(io::Error::other)?;
             if let Some((frame, after)) = after.split_at_checked(length) {
                 rest = after;

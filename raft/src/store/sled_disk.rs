@@ -113,7 +113,7 @@ impl SledDisk {
                 Err(TryLockError::Error(error)) => return Err(error),
             }
         }
-        Err(io::Error::new(io::ErrorKind::ResourceBusy, "sled does not let go of its file"))
+        Err(io::Error::new(io::ErrorKind::ResourceBusy, "timed out waiting for sled to release its file"))
     }
 }
 
@@ -167,7 +167,7 @@ fn guarded<T>(call: impl FnOnce() -> sled::Result<T>) -> io::Result<T> {
         Ok(result) => result.map_err(io_error),
         Err(panic) => {
             let said = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-            Err(io::Error::other(format!("sled panicked: {}", said.unwrap_or("without a word"))))
+            Err(io::Error::other(format!("sled panicked: {}", said.unwrap_or("no message"))))
         }
     }
 }
@@ -210,7 +210,7 @@ impl Disk for SledDisk {
         };
         match found.next() {
             None => Ok(()),
-            Some(_) => Err(io::Error::other("sled wrote a side file, which no barrier covers")),
+            Some(_) => Err(io::Error::other("sled wrote a blob file, which is never fsynced")),
         }
     }
 

@@ -223,7 +223,7 @@ impl SnapshotHandle {
             visit(Part(part.to_vec()))?;
             Ok(ControlFlow::Continue(()))
         })?;
-        if sum == self.0.sum { Ok(()) } else { Err(corrupt("the parts of the snapshot are not what was written")) }
+        if sum == self.0.sum { Ok(()) } else { Err(corrupt("snapshot checksum mismatch")) }
     }
 
     /// Returns the state in the snapshot. Blocks on disk access.
@@ -380,7 +380,7 @@ impl Snapshots {
             });
             match this.survive("writing a snapshot", written) {
                 Err(error) if this.0.stop.check().is_ok() => {
-                    tracing::error!(%error, "no snapshot was written, so the log grows on: free space on the disk");
+                    tracing::error!(%error, "cannot write a snapshot, so the log keeps growing: free disk space");
                     this.former()
                 }
                 other => other,
@@ -544,7 +544,7 @@ impl SnapshotReceiver {
                     return snapshots.survive("receiving a snapshot", Err(error));
                 }
                 if incoming.sum.parts > announced.parts || incoming.sum.bytes > announced.bytes {
-                    return Err(invalid("more parts than were announced"));
+                    return Err(invalid("more parts than announced"));
                 }
             }
             Ok((incoming, builder))
@@ -561,7 +561,7 @@ impl SnapshotReceiver {
     pub async fn finish(mut self) -> io::Result<Snapshot> {
         let (incoming, builder) = self.incoming.take().ok_or_else(abandoned)?;
         if incoming.sum != self.announced {
-            return Err(invalid("the parts are not what was announced"));
+            return Err(invalid("the parts do not match the announced size and checksum"));
         }
         let snapshots = self.snapshots.clone();
         let finished = away(&self.snapshots.0.disk, move || {
@@ -573,7 +573,7 @@ impl SnapshotReceiver {
 }
 
 fn abandoned() -> io::Error {
-    invalid("an earlier part was refused")
+    invalid("an earlier part was rejected")
 }
 
 fn invalid(what: &str) -> io::Error {
