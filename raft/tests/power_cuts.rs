@@ -9,6 +9,7 @@
 //! Linux only: the test replaces `fsync` and `fdatasync`, and on macOS the standard library calls neither.
 
 #![cfg(target_os = "linux")]
+#![allow(unsafe_code, reason = "replaces functions of the C library, which pass raw file descriptors")]
 
 use openraft::{
     StorageHelper,

@@ -9,6 +9,8 @@
 //! The linker prefers this definition to the one in the C library, so each such call in this process is an
 //! `fdatasync(2)`. `tests/power_cuts.rs` fails without it.
 
+#![allow(unsafe_code, reason = "replaces a function of the C library, which passes a raw file descriptor")]
+
 use std::{
     ffi::{c_int, c_uint},
     fs::File,
@@ -34,7 +36,8 @@ pub fn put_in_place() {
 #[unsafe(no_mangle)]
 extern "C" fn sync_file_range(file: c_int, _from: i64, _count: i64, _flags: c_uint) -> c_int {
     IN_PLACE.store(true, Ordering::Relaxed);
-    // SAFETY: the caller's descriptor stays open during the call, and is not closed here.
+    // SAFETY: the only caller, sled, passes the descriptor of a `File` that it keeps open during the call.
+    // `ManuallyDrop` ensures that it is not closed here.
     let file = ManuallyDrop::new(unsafe { File::from_raw_fd(file) });
     // After a failure, `errno` is set as the caller expects.
     if file.sync_data().is_ok() { 0 } else { -1 }
