@@ -4,7 +4,7 @@ use crate::{
     health::Health,
     membership::PATIENCE,
     peers::{CallError, Connection},
-    survey::Survey,
+    status::Survey,
     tls::{Security, SecurityError, Transport},
     types::ClusterId,
     upgrade::Levels,

@@ -3,10 +3,10 @@
 //!
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
 //! (client and server side of raft messages), `propose` (how a draft gets into the log), `read` (linearizable reads),
-//! `lane` (which thread carries those two), `clocks`, `room` (disk space), `membership`, `health`, `followers`,
-//! `succession`, `volumes` (lost data directories), `restart` (old copies of them), `divergence` and `digests`
-//! (replicas that differ), `turnover` (members that come and go), `survey`, `upkeep`, `admin`, `backup` and `upgrade` (for
-//! operators), and [`start`], which connects them.
+//! `worker_queue` (which thread carries those two), `clocks`, `disk_space` (disk space), `membership`, `health`,
+//! `followers`, `fast_failover`, `volumes` (lost data directories), `restart` (old copies of them), `divergence` and
+//! `digests` (replicas that differ), `auto_membership` (members that come and go), `status`, `maintenance`, `admin`,
+//! `backup` and `upgrade` (for operators), and [`start`], which connects them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
@@ -21,43 +21,43 @@
 //! | C-9 | a node never follows a leader that lacks its committed entries     | `divergence`                          |
 
 pub mod admin;
+pub mod auto_membership;
 pub mod backup;
 mod clocks;
 mod digests;
+mod disk_space;
 mod divergence;
+mod fast_failover;
 mod followers;
 pub mod health;
 mod inquiry;
-mod lane;
+mod maintenance;
 mod membership;
 mod network;
 mod peers;
 pub mod propose;
 pub mod read;
 mod restart;
-mod room;
 mod server;
 pub mod settings;
 mod socket;
-mod succession;
-pub mod survey;
+pub mod status;
 pub mod tls;
-pub mod turnover;
 pub mod types;
 mod upgrade;
-mod upkeep;
 pub mod volumes;
 pub mod wire;
+mod worker_queue;
 mod write;
 
 pub use admin::{AdminError, Operation};
 pub use digests::Agreement;
+pub use disk_space::Space;
 pub use followers::Follower;
 pub use health::{Health, Member, Reason, Role};
 pub use propose::ProposeError;
 pub use quorate_raft::store::Peer;
 pub use read::ReadError;
-pub use room::Space;
 pub use settings::{Invalid, Limits, Settings, Timing};
 pub use tls::{Security, SecurityError};
 pub use types::ClusterId;
@@ -65,12 +65,12 @@ pub use upgrade::Levels;
 
 use crate::{
     health::Pulse,
-    lane::Lanes,
     network::Network,
     peers::{Caller, Peers, lock},
     propose::Proposals,
     tls::Transport,
     types::Raft,
+    worker_queue::Lanes,
 };
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
@@ -153,10 +153,10 @@ pub(crate) struct Shared<O: Owners> {
     reckoning: Reckoning,
     lanes: Lanes,
     vote_check: VoteCheck,
-    vote_delays: Mutex<read::witness::Delays>,
+    vote_delays: Mutex<read::vote_check::Delays>,
     pulse: Pulse,
     clocks: clocks::Clocks,
-    room: room::Room,
+    room: disk_space::Room,
     comparisons: Mutex<digests::Comparisons>,
     responder: OnceLock<inquiry::Responder>,
     volumes: volumes::Volumes,
@@ -256,7 +256,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     let (leader_is, leader) = watch::channel(None);
     let (health_is, health) = watch::channel(Health::unknown(id));
     let (failed_is, failed) = watch::channel(None);
-    let (departed, departures) = mpsc::channel(succession::DEPARTURES);
+    let (departed, departures) = mpsc::channel(fast_failover::DEPARTURES);
     let shared = Arc::new(Shared {
         pulse: Pulse::new(settings.timing.election_max),
         settings,
@@ -275,7 +275,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         vote_check,
         vote_delays: Mutex::default(),
         clocks: clocks::Clocks::default(),
-        room: room::Room::default(),
+        room: disk_space::Room::default(),
         comparisons: Mutex::default(),
         responder: OnceLock::new(),
         volumes,
@@ -295,31 +295,31 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     if matches!(shared.settings.security, Security::Closed) {
         tasks.forever(socket::run(shared.clone()));
     }
-    tasks.forever(lane::run(shared.clone(), shared.lanes.common.clone(), proposed));
+    tasks.forever(worker_queue::run(shared.clone(), shared.lanes.common.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
-    tasks.forever(succession::run(shared.clone(), departures));
-    tasks.forever(upkeep::tick(shared.clone()));
-    tasks.forever(upkeep::snapshot(shared.clone()));
+    tasks.forever(fast_failover::run(shared.clone(), departures));
+    tasks.forever(maintenance::tick(shared.clone()));
+    tasks.forever(maintenance::snapshot(shared.clone()));
     if let Some(interval) = shared.settings.digest_interval {
         tasks.forever(digests::request(shared.clone(), interval));
     }
     tasks.forever(digests::compute(shared.clone(), own_digests));
     tasks.forever(digests::compare(shared.clone()));
     tasks.forever(clocks::run(shared.clone()));
-    tasks.forever(room::run(shared.clone()));
-    tasks.forever(upkeep::watch_disk(shared.clone(), progress));
+    tasks.forever(disk_space::run(shared.clone()));
+    tasks.forever(maintenance::watch_disk(shared.clone(), progress));
     tasks.forever(health::run(shared.clone(), health_is));
-    tasks.once(upkeep::observe(shared.clone(), leader_is));
+    tasks.once(maintenance::observe(shared.clone(), leader_is));
     tasks.forever(volumes::tend(shared.clone()));
     if let Some(joining) = shared.settings.turnover.joining.clone() {
-        tasks.forever(turnover::join(shared.clone(), joining));
+        tasks.forever(auto_membership::join(shared.clone(), joining));
     }
     if let Some(removal) = shared.settings.turnover.removal {
-        tasks.forever(turnover::remove(shared.clone(), removal));
+        tasks.forever(auto_membership::remove(shared.clone(), removal));
     }
     tasks.once(restart::check(shared.clone()));
     tasks.once(restart::report_flushes(shared.clone()));
-    tasks.once(upkeep::record_committed(shared.clone()));
+    tasks.once(maintenance::record_committed(shared.clone()));
     tasks.once(volumes::found(shared.clone()));
     tasks.once(membership::announce(shared.clone()));
     tasks.once(health::recover(shared.clone()));
@@ -399,7 +399,7 @@ fn config(settings: &Settings) -> openraft::Config {
         heartbeat_interval: millis(settings.timing.heartbeat),
         election_timeout_min: millis(settings.timing.election_min),
         election_timeout_max: millis(settings.timing.election_max),
-        // `upkeep` takes snapshots, depending on the size of the log.
+        // `maintenance` takes snapshots, depending on the size of the log.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: settings.limits.keep_entries,
         purge_batch_size: 256,

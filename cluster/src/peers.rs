@@ -5,11 +5,11 @@
 //! request may have reached the peer: [`CallError::NotSent`] means that it certainly did not.
 
 use crate::{
-    lane::LANES,
     tls::{Reader, Transport, Writer},
     types::{ClusterId, LogId, Vote},
     volumes::Mark,
     wire::{self, Answer, Frames, Hello, MAX_FRAME, MAX_HELLO, Purpose, Refused, Request, WireError},
+    worker_queue::LANES,
 };
 use bytes::Bytes;
 use futures_util::StreamExt;

@@ -18,9 +18,9 @@
 
 use crate::{
     Shared,
-    lane::{Lane, Proposed},
     peers::CallError,
     wire::{Answer, Request},
+    worker_queue::{Lane, Proposed},
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
@@ -251,7 +251,7 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-/// Takes waiting drafts from the queue of `lane`, and processes them in batches, several at a time.
+/// Takes waiting drafts from the queue of `worker_queue`, and processes them in batches, several at a time.
 pub(crate) async fn run<O: Owners>(shared: &Shared<O>, lane: &Lane, mut queue: Proposed) {
     let mut on_their_way = FuturesUnordered::new();
     let mut waiting = Vec::with_capacity(BATCH_DRAFTS);

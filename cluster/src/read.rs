@@ -7,7 +7,7 @@
 //! were waiting in its lane when a round began share it. Later reads wait for the next round, because the running one may have
 //! taken its index before an acknowledgement that the later caller has already seen.
 //!
-//! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `witness`.
+//! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `vote_check`.
 //!
 //! # Why no lease
 //! With a lease, a leader could answer without asking other nodes. But a lease is only safe if the clocks and the
@@ -40,13 +40,13 @@
 //! vote. That is enough: no later leader had committed anything when the read began, so the index covers all that was
 //! acknowledged by then.
 
-pub(crate) mod witness;
+pub(crate) mod vote_check;
 
 use crate::{
     Shared,
-    lane::Lane,
     peers::{CallError, lock},
     wire::{Answer, Request},
+    worker_queue::Lane,
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
@@ -228,7 +228,7 @@ async fn requeue() {
     .await;
 }
 
-/// Runs rounds while callers wait in `lane`.
+/// Runs rounds while callers wait in `worker_queue`.
 pub(crate) async fn run<O: Owners>(shared: &Shared<O>, lane: &Lane) {
     let mut rounds = FuturesUnordered::new();
     loop {

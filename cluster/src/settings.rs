@@ -1,6 +1,6 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
-use crate::{tls::Security, turnover::Turnover};
+use crate::{auto_membership::Turnover, tls::Security};
 use quorate_raft::{Stamp, store::Peer};
 use std::{collections::BTreeMap, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 

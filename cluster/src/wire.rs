@@ -410,7 +410,7 @@ mod tests {
     use crate::{
         admin::{Operation, Status},
         health::{Health, Member, Reason, Role},
-        survey::{Condition, Seen, Survey},
+        status::{Condition, Seen, Survey},
         types::LogId,
         upgrade::Levels,
         volumes::{Step, Volume},

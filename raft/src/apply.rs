@@ -7,6 +7,7 @@
 //! 4. The signals run last, with the reports of all others.
 
 use crate::{
+    actors::{Committed, Decided, Reported, Task},
     attempts::AttemptCommand,
     blacklist::BlacklistCommand,
     command::{Command, Outcome, Refusal, is_timely},
@@ -16,7 +17,6 @@ use crate::{
     ids::{ProposalId, Seq},
     journeys::JourneyCommand,
     limits::SHARDS,
-    owners::{Committed, Decided, Reported, Task},
     sessions::SessionCommand,
     signals::SignalCommand,
     time::Stamp,
@@ -25,7 +25,7 @@ use crate::{
 use futures_util::future::join_all;
 use std::future::Future;
 
-/// Delivers tasks to the actors, which pass them to [`run`](crate::owners::run). An executor decides where an actor
+/// Delivers tasks to the actors, which pass them to [`run`](crate::actors::run). An executor decides where an actor
 /// runs, never whether or when.
 pub trait Executor: Sync {
     /// Runs tasks of one shard of the grant sets. `shard` is less than [`SHARDS`].

@@ -20,10 +20,10 @@
 //! A copy of a failure is counted again (ADR 9). This is on the safe side, and ends with the window.
 
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     command::{Outcome, Refusal},
     limits::{MAX_ATTEMPTS, MAX_COUNTS},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -2,11 +2,11 @@
 //! and have been used, until they expire.
 
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     command::{Outcome, Refusal},
     ids::ProposalId,
     limits::{DRAFT_WINDOW_MS, MAX_LIVE_PER_SHARD},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
     token::TokenHash,
 };

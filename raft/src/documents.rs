@@ -4,6 +4,7 @@
 mod reports;
 
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     codec,
     command::{Outcome, Refusal},
@@ -11,7 +12,6 @@ use crate::{
     formats::{self, FormatLevel},
     ids::{ProposalId, RealmPath, Seq},
     limits::{DRAFT_WINDOW_MS, MAX_ANSWERS},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
 };
 use serde::{Deserialize, Serialize};

@@ -26,13 +26,13 @@ use self::{
     refresh::{NewRefresh, StoredRefresh},
 };
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     command::{Outcome, Refusal},
     events::{Fact, Report, TokenName},
     ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq},
     limits::{CODE_MARGIN_MS, DRAFT_WINDOW_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD},
     live_tokens::{LiveTokens, TokenId},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
     token::{Challenge, TokenHash},
 };

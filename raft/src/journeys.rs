@@ -11,11 +11,11 @@
 //! and until no copy of the proposal that stored it can have an effect.
 
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     command::{Outcome, Refusal},
     ids::ProposalId,
     limits::{DRAFT_WINDOW_MS, MAX_JOURNEY_BYTES, MAX_JOURNEYS, MAX_JOURNEYS_BYTES},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
     token::TokenHash,
 };

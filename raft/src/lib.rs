@@ -3,14 +3,14 @@
 //!
 //! Read `ids`, `token`, `time` (basic types), `command` (the log format), `grant_sets`, `blacklist`, `sessions`,
 //! `attempts`, `transactions`, `journeys`, `documents` (the effects of commands), `events` and `signals` (what others
-//! are told of them), `state` (all of them together), `owners` (interface to the live state), `apply` (the order
+//! are told of them), `state` (all of them together), `actors` (interface to the live state), `apply` (the order
 //! in which commands are applied), `formats` (the format level: what older nodes can read), `store` (openraft and the
 //! disk), `vote_check` (linearizable reads).
 //!
 //! | id  | invariant                                                          | held by                                           |
 //! |-----|--------------------------------------------------------------------|---------------------------------------------------|
 //! | R-1 | same log, same state, wherever a replica restarted                 | `tests/replicated/properties.rs`                  |
-//! | R-2 | replicated time never runs backwards                               | `owners::Clock`, `tests/replicated/properties.rs` |
+//! | R-2 | replicated time never runs backwards                               | `actors::Clock`, `tests/replicated/properties.rs` |
 //! | R-3 | a bearer secret enters a command only as its hash                  | `TokenHash`, the only token type                  |
 //! | R-4 | command tags only ever grow, encodings never change                | `tests/replicated/pins.rs`                        |
 //! | R-5 | a snapshot's position and state are taken together                 | `store::machine`                                  |
@@ -18,6 +18,7 @@
 //! | R-7 | expired items are removed: the state depends only on live items    | `tests/replicated/properties.rs`                  |
 //! | R-8 | no copy of a proposal has an effect after its outcome is forgotten | `apply::split`, `tests/replicated/properties.rs`  |
 
+pub mod actors;
 pub mod apply;
 pub mod attempts;
 pub mod blacklist;
@@ -32,7 +33,6 @@ pub mod ids;
 pub mod journeys;
 pub mod limits;
 pub mod live_tokens;
-pub mod owners;
 pub mod sessions;
 pub mod signals;
 pub mod state;
@@ -42,6 +42,7 @@ pub mod token;
 pub mod transactions;
 pub mod vote_check;
 
+pub use actors::{Committed, Owned, Owners};
 pub use attempts::Attempts;
 pub use blacklist::Blacklist;
 pub use command::{Batch, Command, Draft, Outcome, Refusal};
@@ -51,7 +52,6 @@ pub use grant_sets::{AccessToken, GrantSets};
 pub use ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq};
 pub use journeys::Journeys;
 pub use live_tokens::{LiveTokens, TokenId};
-pub use owners::{Committed, Owned, Owners};
 pub use sessions::{Session, SessionData, Sessions};
 pub use signals::Signals;
 pub use state::{Frozen, State};

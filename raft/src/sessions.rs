@@ -8,13 +8,13 @@
 //! | all sessions of a subject end                                         | `Sessions::destroy_of` |
 
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::{DocumentKey, Kind},
     events::{Ending, Fact, Report, Whose},
     ids::{ProposalId, RealmPath, Seq},
     limits::{DRAFT_WINDOW_MS, MAX_ANSWERS, MAX_PROPERTY_BYTES, MAX_SESSIONS},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -15,6 +15,7 @@ mod feed;
 pub use feed::{Feed, Record, Status, Stream};
 
 use crate::{
+    actors::{Committed, Reported, Task},
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::{DocumentKey, Kind},
@@ -24,7 +25,6 @@ use crate::{
         DRAFT_WINDOW_MS, MAX_ACKNOWLEDGED, MAX_ANSWERS, MAX_EVENTS, MAX_STREAM_BYTES, MAX_STREAMS, MAX_STREAMS_OF,
         VERIFICATION_PAUSE_MS,
     },
-    owners::{Committed, Reported, Task},
     time::{Span, Stamp},
 };
 use serde::{Deserialize, Serialize};

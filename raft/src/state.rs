@@ -1,6 +1,7 @@
 //! All replicated state: as one plain value, as a frozen copy, and as the parts of a snapshot.
 
 use crate::{
+    actors::{Clock, Committed, Decided, Owned, Owners, Reported, Task, run},
     apply::{Executor, apply},
     attempts::{AttemptCommand, Attempts, Counter},
     blacklist::{Blacklist, BlacklistCommand},
@@ -16,7 +17,6 @@ use crate::{
     journeys::{JourneyCommand, Journeys, SuspendedJourney},
     limits::SHARDS,
     live_tokens::TokenId,
-    owners::{Clock, Committed, Decided, Owned, Owners, Reported, Task, run},
     sessions::{Session, SessionCommand, Sessions},
     signals::{SignalCommand, Signals, Stored},
     time::Stamp,

@@ -58,8 +58,8 @@ pub use runtime::Runtime;
 pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
 
 use crate::{
+    actors::Owners,
     command::{Batch, Outcome},
-    owners::Owners,
 };
 use fatal::FailStop;
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
@@ -152,7 +152,7 @@ impl Released {
     }
 }
 
-/// Opens the store in `dir`, or creates one, and puts the state of its snapshot into `owners`.
+/// Opens the store in `dir`, or creates one, and puts the state of its snapshot into `actors`.
 ///
 /// # Errors
 /// `ResourceBusy` if another process uses the directory. `InvalidData` if the data are damaged or newer than this

@@ -6,9 +6,11 @@
 //! expiration time in the previous era has expired, by the normal comparison, and no copy of a proposal from then has
 //! an effect (ADR 9, ADR 23).
 
-mod reckoning;
+mod clock_estimate;
 
-pub use reckoning::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, OVERDUE, Reading, Reckoning, SETTLING, SLOWER, Sample};
+pub use clock_estimate::{
+    Comparison, MAX_CLOCK_ERROR, MAX_STEERED, OVERDUE, Reading, Reckoning, SETTLING, SLOWER, Sample,
+};
 
 use serde::{Deserialize, Serialize};
 use std::ops::Add;

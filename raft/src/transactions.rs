@@ -12,12 +12,12 @@
 //! expired, used or not, and until no copy of the proposal that opened it can have an effect.
 
 use crate::{
+    actors::{Committed, Owned},
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::DocumentKey,
     ids::{ProposalId, RealmPath},
     limits::{DRAFT_WINDOW_MS, MAX_STRATEGY_BYTES, MAX_TRANSACTIONS, MAX_TRANSACTIONS_OF},
-    owners::{Committed, Owned},
     time::{Span, Stamp},
     token::TokenHash,
 };

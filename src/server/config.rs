@@ -74,7 +74,7 @@ pub struct Config {
     /// Settings about the other nodes.
     pub peers: Peers,
     /// Members that come and go without an operator.
-    pub turnover: quorate_cluster::turnover::Turnover,
+    pub turnover: quorate_cluster::auto_membership::Turnover,
     /// Time for which all nodes run this release before the format level is raised; `None` to wait for the command.
     pub upgrade_after: Option<Duration>,
     /// Interval at which replicas compare their state; `None` for never.

@@ -6,7 +6,7 @@ use quorate_app::{
     audit::{Audit, trail::TrailSearch},
     state::actors::Actors,
 };
-use quorate_cluster::{Node, Operation, Role, Space, admin::Answer, survey::Outlook};
+use quorate_cluster::{Node, Operation, Role, Space, admin::Answer, status::Outlook};
 use serde_json::{Value, json};
 
 fn facts(space: Space) -> Value {

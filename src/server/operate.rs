@@ -10,7 +10,7 @@ use quorate_cluster::{
     ClusterId, Levels, Member, Role, Security,
     admin::{AdminError, Client},
     backup::{self, Freshness, NewCluster, Summary},
-    survey::{Condition, Outlook, Seen, Survey},
+    status::{Condition, Outlook, Seen, Survey},
     volumes::Step,
 };
 use quorate_raft::store::Peer;

@@ -9,7 +9,7 @@ use super::{BackupError, Header, Output, Summary, failed, verify};
 use crate::{
     AdminError, Reason,
     admin::Client,
-    survey::Condition,
+    status::Condition,
     wire::{Answer, Request},
 };
 use quorate_raft::codec;

@@ -1,15 +1,15 @@
 //! Tests with up to five real nodes, in normal operation and during faults.
 
+mod auto_membership;
 mod backup;
 mod clocks;
 mod digests;
 mod failover;
 mod harness;
 mod images;
-mod lanes;
 mod levels;
 mod membership;
+mod normal_operation;
 mod security;
-mod together;
-mod turnover;
 mod volumes;
+mod worker_queues;

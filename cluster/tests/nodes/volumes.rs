@@ -7,7 +7,7 @@ use crate::harness::{
 use quorate_cluster::{
     AdminError, Health, Operation, Reason, Role,
     admin::Answer,
-    survey::{Condition, Outlook, Survey},
+    status::{Condition, Outlook, Survey},
     volumes::Step,
 };
 use quorate_raft::Outcome;

@@ -37,7 +37,7 @@ use quorate_js::{Engine, Launch};
 use quorate_policy::model::built_in;
 use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Seq, Span, Stamp, Write,
-    owners::Clock,
+    actors::Clock,
     sessions::{CreateSession, SessionData},
 };
 use rcgen::{CertificateParams, KeyPair};

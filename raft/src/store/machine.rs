@@ -10,9 +10,9 @@ use super::{
     snapshot::{Restored, SnapshotHandle, Snapshots},
 };
 use crate::{
+    actors::{Clock, Committed, Owners},
     command::{Command, Outcome},
     limits::MAX_BATCH,
-    owners::{Clock, Committed, Owners},
     state::Frozen,
     time::Stamp,
 };

@@ -14,8 +14,8 @@ use super::{
     records::{self, Packer, corrupt, seal, setting},
 };
 use crate::{
+    actors::Clock,
     codec,
-    owners::Clock,
     state::{Frozen, Part, State, StateBuilder},
 };
 use serde::{Deserialize, Serialize};

@@ -14,9 +14,9 @@ use openraft::{
 };
 use quorate_raft::{
     Command, GrantId, RealmPath, Seq, Span, Stamp, State, TokenHash,
+    actors::Clock,
     blacklist::BlacklistJti,
     grant_sets::{IssueAccess, NewAccess, Template},
-    owners::Clock,
     state::{Part, PlainOwners},
     store::{
         Disks, Entry, LogId, Opened, Peer, Snapshot, Sum, TypeConfig, Vote,

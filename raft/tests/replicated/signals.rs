@@ -5,12 +5,12 @@ use crate::support::replica::Replica;
 use quorate_raft::{
     Batch, Command, Committed, DocumentKey, Draft, GrantId, Kind, Outcome, Precondition, ProposalId, RealmPath,
     Refusal, Seq, SessionData, Signals, Span, Stamp, State, TokenHash, Write,
+    actors::{Clock, Reported},
     blacklist::BlacklistJti,
     documents::{Change, WriteDocuments},
     events::{Announce, Ending, Event, Fact, Report, Revocation, StreamId, TokenName, Whose},
     grant_sets::{IssueAccess, NewAccess, RevokeAccess, Template},
     limits::{EVENT_AGE_MS, MAX_EVENTS, MAX_STREAMS_OF},
-    owners::{Clock, Reported},
     sessions::{CreateSession, DestroySession},
     signals::{Feed, Status, StreamCommand, StreamStep},
 };

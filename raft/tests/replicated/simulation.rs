@@ -13,11 +13,11 @@
 //! same history.
 
 mod clients;
-mod dice;
 mod groups;
 mod network;
 mod node;
 mod oracle;
+mod rng;
 mod world;
 
 use std::{

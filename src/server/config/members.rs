@@ -1,7 +1,7 @@
 //! Settings for members that come and go without an operator.
 
 use super::{peers::Peers, reader::Reader};
-use quorate_cluster::turnover::{Joining, Removal, Turnover};
+use quorate_cluster::auto_membership::{Joining, Removal, Turnover};
 
 pub(super) fn read(reader: &mut Reader<'_>, peers: Option<&Peers>) -> Option<Turnover> {
     let join_after = reader.seconds_or_never("members.join_after_seconds");

@@ -24,7 +24,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::NewSecrets;
 use quorate_raft::{
-    Command, Outcome, Owned, Owners, Seq, SessionData, State, TokenHash, codec, limits::MAX_DRAFT_BYTES, owners::Clock,
+    Command, Outcome, Owned, Owners, Seq, SessionData, State, TokenHash, actors::Clock, codec, limits::MAX_DRAFT_BYTES,
     sessions::CreateSession,
 };
 use std::{

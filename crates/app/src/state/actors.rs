@@ -13,19 +13,20 @@ mod blacklist;
 pub mod documents;
 mod grant_sets;
 mod journeys;
-pub mod owner;
 pub mod policy_sets;
 pub mod sessions;
 mod signals;
+pub mod state_actor;
 mod transactions;
 
-use self::owner::Owner;
+use self::state_actor::Owner;
 use crate::state::views::Views;
 use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelope};
 use futures_util::future::join_all;
 use quorate_raft::{
     Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys, Outcome, Owned,
     Owners, Sessions, Signals, Stamp, State, Transactions,
+    actors::{Decided, Reported, Task},
     apply::{Executor, apply},
     attempts::AttemptCommand,
     blacklist::BlacklistCommand,
@@ -33,7 +34,6 @@ use quorate_raft::{
     grant_sets::GrantCommand,
     journeys::JourneyCommand,
     limits::SHARDS,
-    owners::{Decided, Reported, Task},
     sessions::SessionCommand,
     signals::SignalCommand,
     transactions::Transact,

@@ -6,8 +6,8 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::Overloaded;
 use quorate_raft::{
-    Batch, Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Seq, Span, Stamp, limits::DRAFT_WINDOW_MS,
-    owners::Clock,
+    Batch, Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Seq, Span, Stamp, actors::Clock,
+    limits::DRAFT_WINDOW_MS,
 };
 use serde_json::Value;
 use std::sync::Arc;

@@ -19,6 +19,10 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_app::scripts", "quorate::scripts"),
     ("quorate_app::state", "quorate::state"),
     ("quorate_authn", "quorate::authn"),
+    ("quorate_cluster::auto_membership", "quorate_cluster::turnover"),
+    ("quorate_cluster::disk_space", "quorate_cluster::room"),
+    ("quorate_cluster::fast_failover", "quorate_cluster::succession"),
+    ("quorate_cluster::maintenance", "quorate_cluster::upkeep"),
     ("quorate_crest", "quorate::crest"),
     ("quorate_crypto", "quorate::crypto"),
     ("quorate_js", "quorate::javascript"),
@@ -162,6 +166,7 @@ mod tests {
             ("quorate_authn::attempts", "quorate::attempts"),
             ("quorate_authn::lockout", "quorate::authn::lockout"),
             ("quorate::decision", "quorate::decision"),
+            ("quorate_cluster::auto_membership", "quorate_cluster::turnover"),
             ("quorate", "quorate"),
             ("openraft::core", "openraft::core"),
         ] {
@@ -186,6 +191,9 @@ mod tests {
             ("quorate=debug,quorate::api::rest=off", "quorate_rest::users", false),
             ("quorate=debug,quorate::api::rest=off", "quorate_app::state::views", true),
             ("quorate::api=debug", "quorate::web::login", true),
+            ("info,quorate_cluster::turnover=debug", "quorate_cluster::auto_membership", true),
+            ("info,quorate_cluster::turnover=debug", "quorate_cluster::maintenance", false),
+            ("info,quorate_cluster=debug", "quorate_cluster::maintenance", true),
             ("info,quorate_rest=debug", "quorate_rest::registration", true),
             ("info,quorate_rest::users=debug", "quorate_rest::users", true),
         ] {

@@ -2,10 +2,10 @@
 //! answer.
 
 use super::{
-    dice::Dice,
     network::{Life, Lost, Mood, Network},
     node::{Node, Unsettled},
     oracle::Oracle,
+    rng::Dice,
 };
 use crate::support::words;
 use futures_util::FutureExt;

@@ -4,7 +4,7 @@
 //! replicated state, and moves as a real snapshot. Messages are lost, repeated and late, routes are out of date, clocks
 //! differ, and the mover repeats any step at any time, as one does that has crashed.
 
-use super::dice::Dice;
+use super::rng::Dice;
 use crate::support::{replica::Replica, words};
 use quorate_raft::{Batch, Command, Draft, Outcome, ProposalId, Span, Stamp};
 use std::collections::BTreeMap;

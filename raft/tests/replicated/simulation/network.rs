@@ -4,7 +4,7 @@
 //! or meets a cut. A node that is down refuses messages at once. A copy of a message may arrive seconds later, even
 //! after its sender has crashed.
 
-use super::{dice::Dice, node::Node, oracle::Oracle};
+use super::{node::Node, oracle::Oracle, rng::Dice};
 use futures_util::future::{BoxFuture, FutureExt};
 use openraft::{
     AnyError, OptionalSend, RaftNetworkFactory, RaftNetworkV2,

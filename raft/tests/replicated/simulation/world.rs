@@ -2,10 +2,10 @@
 
 use super::{
     clients::Clients,
-    dice::Dice,
     network::{Life, Network, Weather},
     node::{Clock, Node},
     oracle::Oracle,
+    rng::Dice,
 };
 use openraft::{Config, SnapshotPolicy};
 use quorate_raft::{

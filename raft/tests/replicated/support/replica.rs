@@ -2,7 +2,7 @@
 
 use quorate_raft::{
     Batch, Outcome, State,
-    owners::Clock,
+    actors::Clock,
     state::{Part, StateBuilder},
 };
 

@@ -1,6 +1,6 @@
 //! Publishes failed attempts: every counter.
 
-use super::owner::{Published, replaced};
+use super::state_actor::{Published, replaced};
 use crate::state::views::Views;
 use quorate_raft::{Attempts, attempts::AttemptChange};
 

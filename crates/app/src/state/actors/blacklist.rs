@@ -1,6 +1,6 @@
 //! Publishes the blacklist of client-based tokens.
 
-use super::owner::{Published, replaced};
+use super::state_actor::{Published, replaced};
 use crate::state::views::Views;
 use quorate_raft::{Blacklist, blacklist::BlacklistChange};
 

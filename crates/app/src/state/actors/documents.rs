@@ -5,8 +5,8 @@ use crate::state::views::{Entry, LoginNames, Ordered, Views};
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
     Documents, Kind, RealmPath,
+    actors::{Decided, Owned, Task, run},
     documents::{DocumentChange, DocumentCommand},
-    owners::{Decided, Owned, Task, run},
 };
 use std::{
     collections::{HashMap, HashSet},

@@ -1,6 +1,6 @@
 //! Publishes a shard of grant sets: valid tokens, codes in any state, revoked grants, requests of devices.
 
-use super::owner::{Published, replaced};
+use super::state_actor::{Published, replaced};
 use crate::state::views::Views;
 use quorate_raft::{GrantSets, grant_sets::GrantChange};
 

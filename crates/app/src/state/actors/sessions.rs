@@ -1,6 +1,6 @@
 //! Publishes valid sessions, and lists sessions by means of the owner's indexes.
 
-use super::owner::{Owner, Published, replaced};
+use super::state_actor::{Owner, Published, replaced};
 use crate::state::views::Views;
 use actix::{AsyncContext, Handler, Message, MessageResult, fut::wrap_future};
 use quorate_raft::{DocumentKey, RealmPath, Session, Sessions, TokenHash, sessions::SessionChange};

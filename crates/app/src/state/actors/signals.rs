@@ -5,7 +5,7 @@ use crate::state::views::Views;
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
     Outcome, Signals,
-    owners::{Reported, Task},
+    actors::{Reported, Task},
     signals::SignalCommand,
 };
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Publishes all transactions.
 
-use super::owner::{Published, replaced};
+use super::state_actor::{Published, replaced};
 use crate::state::views::Views;
 use quorate_raft::{Transactions, transactions::TransactionChange};
 

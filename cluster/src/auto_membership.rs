@@ -12,7 +12,7 @@ use crate::{
     Shared,
     admin::{AdminError, Client, Operation},
     health::Role,
-    survey::{Condition, Seen},
+    status::{Condition, Seen},
     volumes::Step,
 };
 use quorate_raft::Owners;

@@ -3,7 +3,7 @@
 use super::{Apply, Freeze, Install, NextExpiration};
 use crate::state::views::Views;
 use actix::{Actor, Context, Handler, MessageResult};
-use quorate_raft::owners::{Owned, run};
+use quorate_raft::actors::{Owned, run};
 use std::sync::Arc;
 
 /// State that is published to [`Views`].

@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, must_issue, plaintext, revoke};
 use quorate_cluster::{
     Health, Role, Settings,
-    turnover::{Joining, Removal, Turnover},
+    auto_membership::{Joining, Removal, Turnover},
 };
 use quorate_raft::Outcome;
 use std::{fs, time::Duration};

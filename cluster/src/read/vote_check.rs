@@ -11,10 +11,10 @@
 use super::ASK;
 use crate::{
     Shared,
-    lane::Lane,
     peers::lock,
     types::Vote,
     wire::{Answer, Request},
+    worker_queue::Lane,
 };
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_raft::{
