@@ -2,9 +2,9 @@
 
 use crate::{
     health::Health,
-    membership::PATIENCE,
+    membership::ADMIN_TIMEOUT,
     peers::{CallError, Connection},
-    status::Survey,
+    status::ClusterStatus,
     tls::{Security, SecurityError, Transport},
     types::ClusterId,
     upgrade::Levels,
@@ -57,7 +57,7 @@ pub enum Operation {
         peer: Option<Peer>,
     },
     /// Returns the state of every member, as seen by the node that is asked.
-    Survey,
+    ClusterStatus,
     /// Corrects log time after wrong clocks have moved it into the future. Everything with a lifetime expires.
     ResetTime,
     /// Raises the cluster to the format level of this release, if every member supports it.
@@ -68,15 +68,15 @@ pub enum Operation {
 
 /// Result of an operation. The order of the variants is part of the format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Answer {
+pub enum AdminResponse {
     /// The operation is done.
     Done,
     /// To [`Operation::Status`].
     Status(Status),
     /// To [`Operation::Replace`].
     Replacing(Step),
-    /// To [`Operation::Survey`].
-    Survey(Survey),
+    /// To [`Operation::ClusterStatus`].
+    ClusterStatus(ClusterStatus),
     /// To [`Operation::Levels`].
     Levels(Levels),
 }
@@ -98,7 +98,7 @@ pub enum AdminError {
     NotLeader(Option<u64>),
     /// The operation is not possible in the current state. Nothing was changed. A retry does not help.
     #[error("{0}")]
-    Refused(String),
+    Rejected(String),
     /// The operation may have happened. Check the status.
     #[error("the outcome is unknown: check `quorate cluster status` before you try again")]
     Unknown,
@@ -108,8 +108,8 @@ pub enum AdminError {
 }
 
 impl AdminError {
-    pub(crate) fn refused(why: impl Into<String>) -> Self {
-        Self::Refused(why.into())
+    pub(crate) fn rejected(why: impl Into<String>) -> Self {
+        Self::Rejected(why.into())
     }
 }
 
@@ -176,22 +176,22 @@ impl Client {
     ///
     /// # Errors
     /// See [`AdminError`].
-    pub async fn ask(&self, operation: Operation) -> Result<Answer, AdminError> {
-        match self.call(&Request::Admin(operation), PATIENCE + PATIENCE / 4).await? {
-            wire::Answer::Admin(answer) => answer,
-            wire::Answer::Refused(why) => Err(AdminError::refused(why.to_string())),
+    pub async fn ask(&self, operation: Operation) -> Result<AdminResponse, AdminError> {
+        match self.call(&Request::Admin(operation), ADMIN_TIMEOUT + ADMIN_TIMEOUT / 4).await? {
+            wire::PeerResponse::Admin(response) => response,
+            wire::PeerResponse::Rejected(why) => Err(AdminError::rejected(why.to_string())),
             _ => Err(AdminError::Unknown),
         }
     }
 
     /// Sends a request of any kind.
-    pub(crate) async fn call(&self, request: &Request, patience: Duration) -> Result<wire::Answer, AdminError> {
-        Ok(self.connection.call(request, patience).await?)
+    pub(crate) async fn call(&self, request: &Request, time_limit: Duration) -> Result<wire::PeerResponse, AdminError> {
+        Ok(self.connection.call(request, time_limit).await?)
     }
 
     async fn done(&self, operation: Operation) -> Result<(), AdminError> {
         match self.ask(operation).await? {
-            Answer::Done => Ok(()),
+            AdminResponse::Done => Ok(()),
             _ => Err(AdminError::Unknown),
         }
     }
@@ -202,7 +202,7 @@ impl Client {
     /// See [`AdminError`].
     pub async fn status(&self) -> Result<Status, AdminError> {
         match self.ask(Operation::Status).await? {
-            Answer::Status(status) => Ok(status),
+            AdminResponse::Status(status) => Ok(status),
             _ => Err(AdminError::Unknown),
         }
     }
@@ -212,9 +212,9 @@ impl Client {
     ///
     /// # Errors
     /// See [`AdminError`].
-    pub async fn survey(&self) -> Result<Survey, AdminError> {
-        match self.ask(Operation::Survey).await? {
-            Answer::Survey(survey) => Ok(survey),
+    pub async fn cluster_status(&self) -> Result<ClusterStatus, AdminError> {
+        match self.ask(Operation::ClusterStatus).await? {
+            AdminResponse::ClusterStatus(cluster_status) => Ok(cluster_status),
             _ => Err(AdminError::Unknown),
         }
     }
@@ -225,7 +225,7 @@ impl Client {
     /// See [`AdminError`].
     pub async fn replace(&self, id: u64, peer: Option<Peer>) -> Result<Step, AdminError> {
         match self.ask(Operation::Replace { id, peer }).await? {
-            Answer::Replacing(step) => Ok(step),
+            AdminResponse::Replacing(step) => Ok(step),
             _ => Err(AdminError::Unknown),
         }
     }
@@ -276,7 +276,7 @@ impl Client {
     /// See [`AdminError`]. Builds before 0.3 close the connection: [`AdminError::Unknown`].
     pub async fn levels(&self) -> Result<Levels, AdminError> {
         match self.ask(Operation::Levels).await? {
-            Answer::Levels(levels) => Ok(levels),
+            AdminResponse::Levels(levels) => Ok(levels),
             _ => Err(AdminError::Unknown),
         }
     }

@@ -1,27 +1,27 @@
 //! Members that come and go without an operator, for platforms that start and stop nodes by themselves.
 //!
-//! | situation                                               | who acts   | what happens after the stated time        |
-//! |---------------------------------------------------------|------------|-------------------------------------------|
-//! | a node is new, has lost its data, or had been removed   | that node  | it asks for the steps of a replacement    |
-//! | a member does not answer                                | the leader | it is removed, while enough voters remain |
+//! | situation                                             | who acts   | what happens after the stated time        |
+//! |-------------------------------------------------------|------------|-------------------------------------------|
+//! | a node is new, has lost its data, or had been removed | that node  | it asks for the steps of a replacement    |
+//! | a member does not respond                             | the leader | it is removed, while enough voters remain |
 //!
-//! Both use the operations that an operator would. Each is a change of the membership, which a majority has to commit.
+//! Both use the operations that an operator would. Each is a change of the membership, which a quorum has to commit.
 //! So a minority changes nothing, and the rules of `volumes` hold.
 
 use crate::{
     Shared,
     admin::{AdminError, Client, Operation},
     health::Role,
-    status::{Condition, Seen},
+    status::{Condition, MemberStatus},
     volumes::Step,
 };
-use quorate_raft::Owners;
+use quorate_raft::ActorSet;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
 /// Settings for members that come and go by themselves.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Turnover {
+pub struct AutoMembership {
     /// When this node asks for a vote; `None` for never.
     pub joining: Option<Joining>,
     /// When this node, as the leader, removes others; `None` for never.
@@ -40,7 +40,7 @@ pub struct Joining {
 /// Settings of a leader that removes silent members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Removal {
-    /// Time for which a member has not answered.
+    /// Time for which a member has not responded.
     pub after: Duration,
     /// Number of voters that always remain.
     pub fewest_voters: usize,
@@ -52,7 +52,7 @@ fn interval(time: Duration) -> Duration {
 }
 
 /// Asks for a vote whenever this node has been without one for long enough.
-pub(crate) async fn join<O: Owners>(shared: Arc<Shared<O>>, joining: Joining) {
+pub(crate) async fn join<A: ActorSet>(shared: Arc<Shared<A>>, joining: Joining) {
     let (id, mut since) = (shared.settings.node_id, Instant::now());
     loop {
         sleep(interval(joining.after)).await;
@@ -64,7 +64,7 @@ pub(crate) async fn join<O: Owners>(shared: Arc<Shared<O>>, joining: Joining) {
             for contact in &joining.contacts {
                 match ask_for_vote(&shared, contact).await {
                     Ok(()) => break,
-                    Err(AdminError::Refused(reason)) => {
+                    Err(AdminError::Rejected(reason)) => {
                         tracing::warn!(node = id, %reason, "the cluster rejected this node's request to join");
                         break;
                     }
@@ -77,12 +77,12 @@ pub(crate) async fn join<O: Owners>(shared: Arc<Shared<O>>, joining: Joining) {
 }
 
 /// Asks the node at `contact` for one step after the other, until this node votes.
-async fn ask_for_vote<O: Owners>(shared: &Shared<O>, contact: &str) -> Result<(), AdminError> {
+async fn ask_for_vote<A: ActorSet>(shared: &Shared<A>, contact: &str) -> Result<(), AdminError> {
     let id = shared.settings.node_id;
     let client = Client::connect(contact, &shared.settings.security).await?;
     loop {
         match client.replace(id, Some(shared.settings.me.clone())).await? {
-            Step::Whole => return Ok(()),
+            Step::Complete => return Ok(()),
             Step::Promoted => {
                 tracing::info!(node = id, "this node has joined the cluster as a voter");
                 return Ok(());
@@ -93,7 +93,7 @@ async fn ask_for_vote<O: Owners>(shared: &Shared<O>, contact: &str) -> Result<()
 }
 
 /// Removes members that have been silent for long enough, while this node is the leader.
-pub(crate) async fn remove<O: Owners>(shared: Arc<Shared<O>>, removal: Removal) {
+pub(crate) async fn remove<A: ActorSet>(shared: Arc<Shared<A>>, removal: Removal) {
     let me = shared.settings.node_id;
     let mut silent: BTreeMap<u64, Instant> = BTreeMap::new();
     loop {
@@ -103,17 +103,17 @@ pub(crate) async fn remove<O: Owners>(shared: Arc<Shared<O>>, removal: Removal) 
             silent.clear();
             continue;
         }
-        let survey = shared.survey().await;
-        let unreachable = || survey.members.iter().filter(|seen| seen.condition == Condition::Unreachable);
+        let cluster_status = shared.cluster_status().await;
+        let unreachable = || cluster_status.members.iter().filter(|state| state.condition == Condition::Unreachable);
         let since = |id| silent.get(&id).copied().unwrap_or_else(Instant::now);
-        silent = unreachable().map(|seen| (seen.member.id, since(seen.member.id))).collect();
-        let (voters, _) = survey.voters();
-        let may_go = |seen: &&Seen| {
-            let is_needed = seen.member.role == Role::Voter && voters <= removal.fewest_voters;
-            !is_needed && silent[&seen.member.id].elapsed() >= removal.after
+        silent = unreachable().map(|state| (state.member.id, since(state.member.id))).collect();
+        let (voters, _) = cluster_status.voters();
+        let may_go = |state: &&MemberStatus| {
+            let is_needed = state.member.role == Role::Voter && voters <= removal.fewest_voters;
+            !is_needed && silent[&state.member.id].elapsed() >= removal.after
         };
         // Platforms stop the nodes with the highest numbers first.
-        if let Some(id) = unreachable().rfind(may_go).map(|seen| seen.member.id) {
+        if let Some(id) = unreachable().rfind(may_go).map(|state| state.member.id) {
             match shared.admin(Operation::Remove { id }, false).await {
                 Ok(_) => tracing::warn!(node = me, removed = id, "removed a member that was unreachable for too long"),
                 Err(error) => tracing::debug!(member = id, %error, "cannot remove an unreachable member yet"),

@@ -1,4 +1,4 @@
-//! Backups: a snapshot of the cluster in one file. A new cluster can be made from a backup, or, when a majority is lost
+//! Backups: a snapshot of the cluster in one file. A new cluster can be made from a backup, or, when a quorum is lost
 //! for good, from the data directory of a remaining node.
 //!
 //! ```text
@@ -18,7 +18,7 @@
 //! have any id, because it starts in a later term than the old cluster.
 //!
 //! **From a data directory**, every entry of the log is used, even if the node does not know that it was committed: the
-//! lost majority may have acknowledged it. The directory is only read, and keeps its data.
+//! lost quorum may have acknowledged it. The directory is only read, and keeps its data.
 
 mod download;
 
@@ -35,12 +35,12 @@ use openraft::{
     storage::{RaftLogReader as _, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine},
 };
 use quorate_raft::{
-    Committed, DocumentKey, GrantSets, Kind, Owned, Owners, Precondition, ProposalId, RealmPath, Seq, Sessions, Span,
-    Stamp, State, codec,
+    ActorSet, ActorState, Committed, DocumentKey, GrantSets, Kind, Precondition, ProposalId, RealmPath, Seq, Sessions,
+    Span, Stamp, State, codec,
     documents::{Change, DocumentCommand, WriteDocuments},
     grant_sets::{GrantCommand, RevokeGrant},
-    limits::DRAFT_WINDOW_MS,
-    state::{Part, PlainOwners, StateBuilder},
+    limits::PROPOSAL_WINDOW_MS,
+    state::{Part, PlainActors, StateBuilder},
     store::{self, Machine, Opened, Peer, Snapshot, Sum},
 };
 use serde::{Deserialize, Serialize};
@@ -346,7 +346,7 @@ pub async fn restore(source: &Path, data_dir: &Path, new: NewCluster) -> Result<
     fs::DirBuilder::new().recursive(true).mode(0o700).create(&aside).map_err(failed(&aside))?;
     let restored = async {
         let summary = fill(source, from_node, &aside, new).await?;
-        try_out(&aside).await.map_err(BackupError::Unusable)?;
+        check_store(&aside).await.map_err(BackupError::Unusable)?;
         put_in_place(&aside, data_dir).map_err(failed(data_dir))?;
         Ok::<_, BackupError>(taken.unwrap_or(summary))
     }
@@ -358,8 +358,8 @@ pub async fn restore(source: &Path, data_dir: &Path, new: NewCluster) -> Result<
 }
 
 /// Checks the new data: opens the store as a starting node does.
-async fn try_out(dir: &Path) -> io::Result<()> {
-    let Opened { released, .. } = store::open(dir, Arc::new(PlainOwners::default())).await?;
+async fn check_store(dir: &Path) -> io::Result<()> {
+    let Opened { released, .. } = store::open(dir, Arc::new(PlainActors::default())).await?;
     timeout(CLOSE, released.wait()).await.map_err(|_| io::ErrorKind::TimedOut.into())
 }
 
@@ -370,7 +370,7 @@ fn put_in_place(aside: &Path, data_dir: &Path) -> io::Result<()> {
         return sync_parent(data_dir);
     }
     let mut names: Vec<_> = fs::read_dir(aside)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
-    // The log is moved last: if this process ends half-way, the store refuses snapshots without a log.
+    // The log is moved last: if this process ends half-way, the store rejects snapshots without a log.
     names.sort_by_key(|name| name == "log");
     for name in names {
         fs::rename(aside.join(&name), data_dir.join(&name))?;
@@ -382,15 +382,15 @@ fn put_in_place(aside: &Path, data_dir: &Path) -> io::Result<()> {
 /// Writes the data of the new cluster to the empty directory `dir`.
 async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Result<Summary, BackupError> {
     let broken = failed(dir);
-    let owners = Arc::new(PlainOwners::default());
-    let opened = store::open(dir, owners.clone()).await.map_err(&broken)?;
+    let actors = Arc::new(PlainActors::default());
+    let opened = store::open(dir, actors.clone()).await.map_err(&broken)?;
     let Opened { mut log, mut machine, snapshots, identity, released, applied, .. } = opened;
     identity.claim_node(new.node_id).await.map_err(&broken)?;
     identity.claim_cluster(new.cluster.0).await.map_err(&broken)?;
 
     let (cluster, last) = if from_node {
         let broken = failed(source);
-        let mut old = store::open(source, Arc::new(PlainOwners::default())).await.map_err(&broken)?;
+        let mut old = store::open(source, Arc::new(PlainActors::default())).await.map_err(&broken)?;
         let replayed = replay(&mut old, &mut machine).await.map_err(&broken);
         let (cluster, released) = (old.identity.cluster().map(ClusterId), old.released);
         drop((old.log, old.machine, old.snapshots, old.identity));
@@ -425,7 +425,7 @@ async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Re
     let members = Membership::new(vec![[new.node_id].into()], BTreeMap::from([(new.node_id, new.peer)]));
     let alone = Entry::new(next, EntryPayload::Membership(members.map_err(|e| broken(io::Error::other(e)))?));
     machine.apply(stream::iter([Ok((alone, None))])).await.map_err(&broken)?;
-    forget_bearers(&mut owners.0.lock().unwrap_or_else(PoisonError::into_inner));
+    forget_bearers(&mut actors.0.lock().unwrap_or_else(PoisonError::into_inner));
     let kept = machine.get_snapshot_builder().await.build_snapshot().await.map_err(&broken)?;
     let sum = kept.snapshot.sum();
     drop(kept);
@@ -440,7 +440,7 @@ async fn fill(source: &Path, from_node: bool, dir: &Path, new: NewCluster) -> Re
 }
 
 /// Applies the snapshot and the whole log of another node to `machine`. Returns the last entry, if there is one.
-async fn replay(old: &mut Opened<PlainOwners>, machine: &mut Machine<PlainOwners>) -> io::Result<Option<LogId>> {
+async fn replay(old: &mut Opened<PlainActors>, machine: &mut Machine<PlainActors>) -> io::Result<Option<LogId>> {
     let mut last = None;
     if let Some(Snapshot { meta, snapshot }) = old.snapshots.current() {
         machine.install_snapshot(&meta, snapshot).await?;
@@ -476,11 +476,11 @@ fn forget_bearers(state: &mut State) {
         *shard = kept;
     }
     state.sessions = Sessions::default();
-    state.signals = state.signals.after_a_loss();
+    state.signals = state.signals.after_restore();
     let root = RealmPath::root();
-    // The new cluster does not need answers to proposals of the old one. The time is late enough that all of them are
-    // forgotten.
-    let at = state.documents.now() + Span(DRAFT_WINDOW_MS);
+    // The new cluster does not need the outcomes of proposals of the old one. The time is late enough that all of them
+    // are forgotten.
+    let at = state.documents.now() + Span(PROPOSAL_WINDOW_MS);
     let keys = state.documents.collection(&root, Kind::Keys);
     for (n, id) in (0u128..).zip(keys.keys()) {
         let change = Change::Delete;
@@ -492,7 +492,7 @@ fn forget_bearers(state: &mut State) {
     }
 }
 
-/// The bytes of a backup file, read from a node's snapshot piece by piece. It needs no room on the disk, and no second
+/// The bytes of a backup file, read from a node's snapshot piece by piece. It needs no space on the disk, and no second
 /// copy of the state in memory.
 pub struct BackupStream {
     snapshot: Snapshot,
@@ -528,7 +528,7 @@ impl BackupStream {
     }
 }
 
-impl<O: Owners> Node<O> {
+impl<A: ActorSet> Node<A> {
     /// Begins a backup: takes a snapshot that contains every write that was acknowledged before this call.
     ///
     /// # Errors

@@ -1,29 +1,29 @@
 //! Compares the clocks of the nodes, and excludes a node whose clock is wrong from leadership (ADR 23).
 //!
 //! Each node asks the voters for their time every few seconds. It asks at once when its own clock was set, which it
-//! detects by comparison with the monotonic clock. A node that differs by more than [`MAX_CLOCK_ERROR`] from a majority
+//! detects by comparison with the monotonic clock. A node that differs by more than [`MAX_CLOCK_ERROR`] from a quorum
 //! is not ready, transfers leadership and does not stand for election until its clock is right again. Log time is not
 //! affected: a leader continues from the current log time at the pace of its monotonic clock. Only the time of a
-//! majority corrects log time, never the leader's clock alone.
+//! quorum corrects log time, never the leader's clock alone.
 //!
-//! | situation                              | decision                                                               |
-//! |----------------------------------------|------------------------------------------------------------------------|
-//! | no majority agrees, or can be asked    | no clock counts as wrong; log time keeps its pace                      |
-//! | a node of a build that does not answer | counts as not reached; it is asked again after a minute                |
-//! | a leader that has just started         | waits until clocks agree, at most [`FIRST`], before its first entry    |
-//! | no other node can lead                 | the node with the wrong clock leads, and uses the time of the majority |
-//! | a single voter                         | its clock counts, see [`SETTLING`](quorate_raft::time::SETTLING)       |
+//! | situation                               | decision                                                             |
+//! |-----------------------------------------|----------------------------------------------------------------------|
+//! | no quorum agrees, or can be asked       | no clock counts as wrong; log time keeps its pace                    |
+//! | a node of a build that does not respond | counts as not reached; it is asked again after a minute              |
+//! | a leader that has just started          | waits until clocks agree, at most [`FIRST`], before its first entry  |
+//! | no other node can lead                  | the node with the wrong clock leads, and uses the time of the quorum |
+//! | a single voter                          | its clock counts, see [`SETTLING`](quorate_raft::time::SETTLING)     |
 
 use crate::{
     Node, Shared,
     admin::AdminError,
     health::Role,
-    wire::{Answer, Request},
+    wire::{PeerResponse, Request},
     write::Written,
 };
 use futures_util::future::join_all;
 use quorate_raft::{
-    Command, Owners, Span, Stamp,
+    ActorSet, Command, Span, Stamp,
     time::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, Reading, Sample},
 };
 use rustix::time::{ClockId, clock_gettime};
@@ -40,19 +40,19 @@ use tokio::{
 };
 
 /// Interval at which a node checks its own clock and log time.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Interval between comparisons: normally, and while the last comparison found a problem.
 const ROUTINE: Duration = Duration::from_secs(5);
 const URGENT: Duration = Duration::from_secs(1);
 
-/// Timeout for the answer of a node.
-const PATIENCE: Duration = Duration::from_millis(500);
+/// Timeout for the response of a node.
+const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Longest time that the first entry of a restarted node waits until clocks agree.
 const FIRST: Duration = Duration::from_secs(2);
 
-/// During this time after its start, a node concludes nothing if no other node answers.
+/// During this time after its start, a node concludes nothing if no other node responds.
 const START: Span = Span::from_secs(10);
 
 /// How long a node with a wrong clock waits for another leader before it may stand for election itself.
@@ -110,7 +110,7 @@ impl Default for Clocks {
 }
 
 impl Clocks {
-    /// Whether this node's clock differs from that of a majority by more than the allowed error.
+    /// Whether this node's clock differs from that of a quorum by more than the allowed error.
     pub fn are_wrong(&self) -> bool {
         self.last.borrow().is_some_and(Comparison::is_wrong)
     }
@@ -131,9 +131,9 @@ impl Clocks {
     }
 }
 
-impl<O: Owners> Node<O> {
-    /// Returns how far this node's clock is ahead of the time of a majority, in milliseconds, or `None` when no
-    /// majority agrees.
+impl<A: ActorSet> Node<A> {
+    /// Returns how far this node's clock is ahead of the time of a quorum, in milliseconds, or `None` when no
+    /// quorum agrees.
     pub fn clock_error(&self) -> Option<i64> {
         match *self.0.clocks.last.borrow() {
             Some(Comparison::Agreed { difference } | Comparison::Alone { difference }) => Some(-difference),
@@ -150,13 +150,13 @@ impl<O: Owners> Node<O> {
         self.0.reset_time().await
     }
 
-    /// Returns how far log time is ahead of the time of a majority, in milliseconds. Times in tokens are log times.
+    /// Returns how far log time is ahead of the time of a quorum, in milliseconds. Times in tokens are log times.
     pub fn log_time_error(&self) -> Option<i64> {
         self.0.log_time_error()
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Reads both clocks of this host.
     pub fn reading(&self) -> Reading {
         Reading { wall: (self.settings.clock)(), steady: self.clocks.steady() }
@@ -164,17 +164,17 @@ impl<O: Owners> Shared<O> {
 
     /// See [`Node::log_time_error`].
     fn log_time_error(&self) -> Option<i64> {
-        self.reckoning.ahead(self.reading(), self.applied.borrow().at)
+        self.clock_estimate.ahead(self.reading(), self.applied.borrow().at)
     }
 
-    /// Returns the time stamp for the next entry of this node.
-    pub async fn stamp(&self) -> Stamp {
-        if !self.reckoning.is_sure() && !self.clocks.waited.load(Ordering::Relaxed) {
+    /// Returns the timestamp for the next entry of this node.
+    pub async fn timestamp(&self) -> Stamp {
+        if !self.clock_estimate.is_sure() && !self.clocks.waited.load(Ordering::Relaxed) {
             let mut last = self.clocks.last.subscribe();
-            let _ = timeout(FIRST, last.wait_for(|_| self.reckoning.is_sure())).await; // else uses the current estimate
+            let _ = timeout(FIRST, last.wait_for(|_| self.clock_estimate.is_sure())).await; // else uses the current estimate
             self.clocks.waited.store(true, Ordering::Relaxed);
         }
-        self.reckoning.stamp(self.reading(), self.applied.borrow().at)
+        self.clock_estimate.timestamp(self.reading(), self.applied.borrow().at)
     }
 
     fn leads(&self) -> bool {
@@ -188,10 +188,10 @@ impl<O: Owners> Shared<O> {
             return Err(());
         }
         // The time to connect must not count as round trip.
-        let Ok(Ok(_)) = timeout(PATIENCE, peer.news.connection()).await else { return Ok(None) };
+        let Ok(Ok(_)) = timeout(TIMEOUT, peer.news.connection()).await else { return Ok(None) };
         let asked = self.clocks.steady();
-        match peer.news.call_if_known(&Request::Clock, PATIENCE).await.ok_or(())? {
-            Ok(Answer::Clock(theirs)) => Ok(Some(Sample::new(theirs, asked, self.clocks.steady()))),
+        match peer.news.call_if_known(&Request::Clock, TIMEOUT).await.ok_or(())? {
+            Ok(PeerResponse::Clock(theirs)) => Ok(Some(Sample::new(theirs, asked, self.clocks.steady()))),
             Ok(_) | Err(_) => Ok(None),
         }
     }
@@ -202,18 +202,19 @@ impl<O: Owners> Shared<O> {
         let voters: Vec<u64> =
             self.members().iter().filter(|member| member.role == Role::Voter).map(|member| member.id).collect();
         let asked = voters.iter().copied().filter(|id| *id != me);
-        let answers = join_all(asked.map(|id| async move { (id, self.ask_for_time(id).await) })).await;
-        let has_older_build = answers.iter().any(|(_, answer)| answer.is_err());
-        let samples: Vec<_> = answers.into_iter().filter_map(|(id, answer)| Some((id, answer.ok()??))).collect();
+        let responses = join_all(asked.map(|id| async move { (id, self.ask_for_time(id).await) })).await;
+        let has_older_build = responses.iter().any(|(_, response)| response.is_err());
+        let samples: Vec<_> = responses.into_iter().filter_map(|(id, response)| Some((id, response.ok()??))).collect();
         let others: Vec<Sample> = samples.iter().map(|(_, sample)| *sample).collect();
-        let comparison = self.reckoning.compare(self.reading(), voters.contains(&me), &others, voters.len());
+        let comparison = self.clock_estimate.compare(self.reading(), voters.contains(&me), &others, voters.len());
         let heard = !others.is_empty() || has_older_build || matches!(comparison, Comparison::Alone { .. });
-        let right = samples.iter().filter(|(_, sample)| self.reckoning.confirms(sample)).map(|(id, _)| *id).collect();
+        let right =
+            samples.iter().filter(|(_, sample)| self.clock_estimate.confirms(sample)).map(|(id, _)| *id).collect();
         Compared { comparison, right, heard }
     }
 
     /// Gives up leadership because this node's clock is wrong, unless no other node can lead.
-    async fn stand_back(&self, right: &[u64]) {
+    async fn step_down(&self, right: &[u64]) {
         if self.leads() {
             for &id in right {
                 match self.transfer(Some(id)).await {
@@ -234,7 +235,7 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Logs changes since the last comparison.
-    fn tell(&self, before: Option<Comparison>, now: Comparison) {
+    fn log_changes(&self, before: Option<Comparison>, now: Comparison) {
         let node = self.settings.node_id;
         let was_wrong = before.is_some_and(Comparison::is_wrong);
         match now {
@@ -269,28 +270,28 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Corrects log time after wrong clocks have moved it into the future, if this node is the leader. A new era
     /// begins: everything with a lifetime expires, as if that time had passed. Documents stay.
     pub async fn reset_time(&self) -> Result<(), AdminError> {
         if self.compare().await.comparison == Comparison::Undecided {
-            return Err(AdminError::refused("no quorum agrees on the time: synchronize the clocks first"));
+            return Err(AdminError::rejected("no quorum agrees on the time: synchronize the clocks first"));
         }
         let ahead = self.log_time_error().unwrap_or_default();
         if ahead <= MAX_CLOCK_ERROR.0 as i64 {
-            return Err(AdminError::refused("log time is already correct"));
+            return Err(AdminError::rejected("log time is already correct"));
         }
         let me = self.settings.node_id;
         for id in self.members().into_iter().map(|member| member.id).filter(|id| *id != me) {
             // Builds before 0.2 would show times of the new era wrongly; and they do not know the request.
             if !matches!(self.ask_for_time(id).await, Ok(Some(_))) {
-                return Err(AdminError::refused(format!("node {id} does not respond, or runs a release before 0.2")));
+                return Err(AdminError::rejected(format!("node {id} does not respond, or runs a release before 0.2")));
             }
         }
-        if !self.reckoning.end_era(self.reading(), self.applied.borrow().at) {
-            return Err(AdminError::refused("no quorum agrees on the time: synchronize the clocks first"));
+        if !self.clock_estimate.end_era(self.reading(), self.applied.borrow().at) {
+            return Err(AdminError::rejected("no quorum agrees on the time: synchronize the clocks first"));
         }
-        match self.write(vec![self.draft(Command::Tick)], 0).await {
+        match self.write(vec![self.new_proposal(Command::Tick)], 0).await {
             Written::Done { .. } => {
                 tracing::warn!(node = me, ahead_ms = ahead, "log time was reset; all tokens and sessions have expired");
                 Ok(())
@@ -302,7 +303,7 @@ impl<O: Owners> Shared<O> {
 }
 
 /// Compares clocks while the node runs.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
     let caught_up = async {
         while shared.read_barrier().await.is_err() {
             if shared.stop.is_cancelled() {
@@ -315,16 +316,16 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
     tokio::join!(caught_up, follow(&shared), compare(&shared));
 }
 
-/// Keeps the reckoning up to date with log time.
-async fn follow<O: Owners>(shared: &Shared<O>) {
-    let mut look = interval(LOOK);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+/// Keeps the clock estimate up to date with log time.
+async fn follow<A: ActorSet>(shared: &Shared<A>) {
+    let mut ticker = interval(POLL_INTERVAL);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut was_ahead = false;
     loop {
-        look.tick().await;
+        ticker.tick().await;
         let applied = shared.applied.borrow().at;
         let live = shared.clocks.live.load(Ordering::Relaxed);
-        shared.reckoning.follow(shared.clocks.steady(), applied, live, shared.leads());
+        shared.clock_estimate.follow(shared.clocks.steady(), applied, live, shared.leads());
         let ahead = live && shared.log_time_error().is_some_and(|ahead| ahead > MAX_STEERED.0 as i64);
         if ahead && !was_ahead {
             tracing::warn!(
@@ -338,13 +339,13 @@ async fn follow<O: Owners>(shared: &Shared<O>) {
     }
 }
 
-async fn compare<O: Owners>(shared: &Shared<O>) {
-    let mut look = interval(LOOK);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+async fn compare<A: ActorSet>(shared: &Shared<A>) {
+    let mut ticker = interval(POLL_INTERVAL);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut due = Instant::now();
     let mut before = shared.reading();
     loop {
-        look.tick().await;
+        ticker.tick().await;
         let now = shared.reading();
         let passed = now.steady.0 - before.steady.0;
         let was_set = now.wall.0.abs_diff(before.wall.0 + passed) > SET.0;
@@ -360,10 +361,10 @@ async fn compare<O: Owners>(shared: &Shared<O>) {
             continue; // no conclusion yet: the others may also be starting
         }
         let former = shared.clocks.last.send_replace(Some(comparison));
-        shared.tell(former, comparison);
+        shared.log_changes(former, comparison);
         let pressing = comparison.is_wrong() || comparison == Comparison::Undecided;
         if comparison.is_wrong() {
-            shared.stand_back(&right).await;
+            shared.step_down(&right).await;
         } else if former.is_some_and(Comparison::is_wrong) {
             shared.raft.runtime_config().elect(true);
         }

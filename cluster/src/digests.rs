@@ -7,11 +7,11 @@
 use crate::{
     Node, Shared,
     peers::lock,
-    wire::{Answer, Request},
+    wire::{PeerResponse, Request},
 };
 use futures_util::future::join_all;
 use quorate_raft::{
-    Command, Owners,
+    ActorSet, Command,
     store::{Digest, Digests},
 };
 use std::{
@@ -59,7 +59,7 @@ struct Compared {
 }
 
 /// While this node is the leader: writes an entry that asks for digests, once in each `interval`.
-pub(crate) async fn request<O: Owners>(shared: Arc<Shared<O>>, interval: Duration) {
+pub(crate) async fn request<A: ActorSet>(shared: Arc<Shared<A>>, interval: Duration) {
     loop {
         sleep(interval).await;
         if *shared.leader.borrow() == Some(shared.settings.node_id)
@@ -72,7 +72,7 @@ pub(crate) async fn request<O: Owners>(shared: Arc<Shared<O>>, interval: Duratio
 }
 
 /// Computes this node's digests.
-pub(crate) async fn compute<O: Owners>(shared: Arc<Shared<O>>, digests: Digests) {
+pub(crate) async fn compute<A: ActorSet>(shared: Arc<Shared<A>>, digests: Digests) {
     loop {
         match digests.next().await {
             Ok(digest) => {
@@ -88,7 +88,7 @@ pub(crate) async fn compute<O: Owners>(shared: Arc<Shared<O>>, digests: Digests)
 }
 
 /// Compares this node's recent digests with those of the other members.
-pub(crate) async fn compare<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn compare<A: ActorSet>(shared: Arc<Shared<A>>) {
     loop {
         sleep(RETRY).await;
         let others = shared.members().into_iter().map(|member| member.id).filter(|id| *id != shared.settings.node_id);
@@ -98,7 +98,7 @@ pub(crate) async fn compare<O: Owners>(shared: Arc<Shared<O>>) {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Returns the digests that this node keeps, oldest first.
     pub fn digests(&self) -> Vec<Digest> {
         lock(&self.comparisons).own.iter().map(|(digest, _)| *digest).collect()
@@ -115,7 +115,8 @@ impl<O: Owners> Shared<O> {
             }
             before
         };
-        let Ok(Answer::Digests(theirs)) = self.peers.get(member)?.news.call(&Request::Digests, TIMEOUT).await else {
+        let Ok(PeerResponse::Digests(theirs)) = self.peers.get(member)?.news.call(&Request::Digests, TIMEOUT).await
+        else {
             return None;
         };
         let counterpart =
@@ -144,7 +145,7 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-impl<O: Owners> Node<O> {
+impl<A: ActorSet> Node<A> {
     /// Returns whether this node's state agreed with that of the other members when it was last compared.
     pub fn agreement(&self) -> Agreement {
         let comparisons = lock(&self.0.comparisons);

@@ -1,4 +1,4 @@
-//! Disk space of the data directory. Writes are refused while there is still enough space to take a snapshot (which
+//! Disk space of the data directory. Writes are rejected while there is still enough space to take a snapshot (which
 //! lets the log shrink), to stop, and to start again.
 //!
 //! | free space                       | effect                                                                           |
@@ -8,7 +8,7 @@
 //! | less than a quarter of [`FLOOR`] | as follower, accepts no entries either; the leader sends them again later        |
 
 use crate::Shared;
-use quorate_raft::{Command, Owners, documents::Change, signals::StreamStep};
+use quorate_raft::{ActorSet, Command, documents::Change, signals::StreamStep};
 use std::{
     sync::{
         Arc,
@@ -33,7 +33,7 @@ const MEASURE: Duration = Duration::from_secs(1);
 pub struct Space {
     /// Free space for this process.
     pub free: u64,
-    /// Free space below which writes are refused.
+    /// Free space below which writes are rejected.
     pub needed: u64,
 }
 
@@ -48,20 +48,20 @@ impl Space {
 }
 
 /// Result of the last check.
-pub(crate) struct Room {
+pub(crate) struct DiskMonitor {
     free: AtomicU64,
     needed: AtomicU64,
     /// Free space below which a follower accepts no entries, in bytes.
     last: AtomicU64,
 }
 
-impl Default for Room {
+impl Default for DiskMonitor {
     fn default() -> Self {
         Self { free: AtomicU64::new(u64::MAX), needed: AtomicU64::new(0), last: AtomicU64::new(0) }
     }
 }
 
-impl Room {
+impl DiskMonitor {
     pub fn space(&self) -> Space {
         Space { free: self.free.load(Ordering::Relaxed), needed: self.needed.load(Ordering::Relaxed) }
     }
@@ -71,8 +71,8 @@ impl Room {
         !self.space().is_short() || !adds(command)
     }
 
-    /// Whether a follower must refuse entries.
-    pub fn is_used_up(&self) -> bool {
+    /// Whether a follower must reject entries.
+    pub fn is_exhausted(&self) -> bool {
         self.space().free < self.last.load(Ordering::Relaxed)
     }
 }
@@ -103,12 +103,12 @@ fn adds(command: &Command) -> bool {
 }
 
 /// Checks the disk space while the node runs.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
-    let mut look = interval(MEASURE);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
+    let mut ticker = interval(MEASURE);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut before = Space { free: u64::MAX, needed: 0 };
     loop {
-        look.tick().await;
+        ticker.tick().await;
         let Ok(disk) = rustix::fs::statvfs(&shared.settings.data_dir) else { continue };
         let next_snapshot = shared.growth.snapshot_bytes() + shared.growth.since_snapshot();
         let floor = FLOOR.min(disk.f_blocks * disk.f_frsize / SMALL);
@@ -116,9 +116,9 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
         if before.is_short() {
             now.needed += floor / 2; // avoids switching back and forth every second
         }
-        shared.room.last.store(floor / 4, Ordering::Relaxed);
-        shared.room.free.store(now.free, Ordering::Relaxed);
-        shared.room.needed.store(now.needed, Ordering::Relaxed);
+        shared.disk_space.last.store(floor / 4, Ordering::Relaxed);
+        shared.disk_space.free.store(now.free, Ordering::Relaxed);
+        shared.disk_space.needed.store(now.needed, Ordering::Relaxed);
         let (free_mb, needed_mb) = (now.free >> 20, now.needed >> 20);
         match (before.is_short(), now.is_short()) {
             (false, true) => {
@@ -151,24 +151,24 @@ mod tests {
     };
 
     #[test]
-    fn what_removes_something_needs_no_room() {
+    fn deletions_need_no_disk_space() {
         let write = |change| {
             let key = DocumentKey::new(&RealmPath::root(), Kind::Settings, "a");
             Command::WriteDocuments(WriteDocuments(vec![Write { key, when: Precondition::Any, change }]))
         };
         let revoke = Command::BlacklistJti(BlacklistJti { jti: TokenHash([1; 32]), until: Stamp(1) });
-        let put = write(Change::Put { body: [].into(), references: vec![], fence: false });
-        let room = Room::default();
-        assert!(room.allows(&put) && !room.is_used_up(), "before the first measurement");
-        room.free.store(8, Ordering::Relaxed);
-        room.needed.store(32, Ordering::Relaxed);
-        room.last.store(8, Ordering::Relaxed);
-        assert!(!room.allows(&put));
+        let put = write(Change::Put { body: [].into(), references: vec![], new_generation: false });
+        let disk_space = DiskMonitor::default();
+        assert!(disk_space.allows(&put) && !disk_space.is_exhausted(), "before the first measurement");
+        disk_space.free.store(8, Ordering::Relaxed);
+        disk_space.needed.store(32, Ordering::Relaxed);
+        disk_space.last.store(8, Ordering::Relaxed);
+        assert!(!disk_space.allows(&put));
         for command in [Command::Tick, revoke, write(Change::Delete)] {
-            assert!(room.allows(&command), "{}", command.label());
+            assert!(disk_space.allows(&command), "{}", command.label());
         }
-        assert!(!room.is_used_up());
-        room.free.store(7, Ordering::Relaxed);
-        assert!(room.is_used_up());
+        assert!(!disk_space.is_exhausted());
+        disk_space.free.store(7, Ordering::Relaxed);
+        assert!(disk_space.is_exhausted());
     }
 }

@@ -5,13 +5,13 @@
 //! refuses new ones. A follower that sees both does not wait: it ends its own lease to the leader and asks for votes.
 //!
 //! Safety does not depend on this check being right. Votes still follow Raft's rules, and no read relies on a lease
-//! (C-5). A pre-vote comes first, and every node that still hears from the leader refuses it. So a single node behind a
+//! (C-5). A pre-vote comes first, and every node that still hears from the leader rejects it. So a single node behind a
 //! firewall, or a mistake of an operator, cannot replace a working leader. If there are no such signs (a suspended
 //! process, a lost host, a cut cable), the normal election timeout applies.
 
 use crate::{Shared, health::Role};
 use openraft::async_runtime::watch::WatchReceiver;
-use quorate_raft::Owners;
+use quorate_raft::ActorSet;
 use std::{io, sync::Arc, time::Duration};
 use tokio::{sync::mpsc, time::sleep};
 
@@ -19,8 +19,8 @@ use tokio::{sync::mpsc, time::sleep};
 pub(crate) const DEPARTURES: usize = 64;
 
 /// Number of checks after a peer has closed its connection, and the pause between them. Its port may close a little later.
-const LOOKS: u32 = 5;
-const BETWEEN_LOOKS: Duration = Duration::from_millis(5);
+const CHECKS: u32 = 5;
+const BETWEEN_CHECKS: Duration = Duration::from_millis(5);
 
 /// Number of requests for votes, and the time between them. Other nodes may detect the failure a little later.
 const CALLS: u32 = 5;
@@ -30,30 +30,30 @@ const BETWEEN_CALLS: Duration = Duration::from_millis(60);
 const HEAD_START: Duration = Duration::from_millis(15);
 
 /// Checks peers that have closed their connection to this node.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut departed: mpsc::Receiver<u64>) {
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut departed: mpsc::Receiver<u64>) {
     while let Some(peer) = departed.recv().await {
         if *shared.leader.borrow() == Some(peer) && shared.is_gone(peer).await {
-            shared.succeed(peer).await;
+            shared.campaign(peer).await;
         }
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Whether the port of `peer` refuses connections. Any other result is no proof that the process has ended.
     async fn is_gone(&self, peer: u64) -> bool {
         let Some(peer) = self.peers.get(peer) else { return false };
-        for _ in 0..LOOKS {
+        for _ in 0..CHECKS {
             match peer.control.dial().await {
                 Ok(_) => return false,
                 Err(e) if e.kind() == io::ErrorKind::ConnectionRefused => return true,
-                Err(_) => sleep(BETWEEN_LOOKS).await,
+                Err(_) => sleep(BETWEEN_CHECKS).await,
             }
         }
         false
     }
 
     /// Stands for election, unless another node is faster.
-    async fn succeed(&self, dead: u64) {
+    async fn campaign(&self, dead: u64) {
         let me = self.settings.node_id;
         tracing::warn!(node = me, leader = dead, "the leader is down; starting fast failover");
         if self.clocks.are_wrong() {

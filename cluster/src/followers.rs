@@ -2,7 +2,7 @@
 
 use crate::{Node, health::members};
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::Owners;
+use quorate_raft::ActorSet;
 use std::time::Duration;
 
 /// Another member of the cluster, as seen by its leader.
@@ -12,11 +12,11 @@ pub struct Follower {
     pub id: u64,
     /// Number of entries in the leader's log that the member is not known to have.
     pub lacks: u64,
-    /// Time since the member last answered; `None` if it has not answered this leader yet.
+    /// Time since the member last responded; `None` if it has not responded to this leader yet.
     pub silent: Option<Duration>,
 }
 
-impl<O: Owners> Node<O> {
+impl<A: ActorSet> Node<A> {
     /// Returns all other members if this node leads, else none.
     pub fn followers(&self) -> Vec<Follower> {
         let metrics = self.0.raft.metrics();

@@ -7,7 +7,7 @@
 
 use crate::{Shared, types::Metrics};
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::{Owners, store::Peer};
+use quorate_raft::{ActorSet, store::Peer};
 use serde::{Deserialize, Serialize};
 use std::{
     sync::{
@@ -19,7 +19,7 @@ use std::{
 use tokio::{sync::watch, time::Instant};
 
 /// How often [`Node::watch_health`](crate::Node::watch_health) checks.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// State of a node, as it reports it. The fields are part of the format, because it is sent in
 /// [`Status`](crate::admin::Status).
@@ -90,7 +90,7 @@ pub enum Reason {
     NoQuorum,
     /// The data directory is empty, but the cluster knows this node: its data were lost, or is not mounted.
     VolumeLost,
-    /// The clock differs from those of a majority.
+    /// The clock differs from those of a quorum.
     ClockWrong,
     /// The data directory is empty, and no other node has said yet whether it has data.
     VolumeBlank,
@@ -138,7 +138,7 @@ pub enum Role {
 }
 
 /// Events since the start of the node that its health depends on.
-pub(crate) struct Pulse {
+pub(crate) struct HealthState {
     began: Instant,
     /// Time of the last contact with a leader, in milliseconds since `began`, plus one. 0 means never.
     heard: AtomicU64,
@@ -147,7 +147,7 @@ pub(crate) struct Pulse {
     fresh: Duration,
 }
 
-impl Pulse {
+impl HealthState {
     /// Creates the initial state. A contact with a leader counts as recent for the duration `fresh`.
     pub fn new(fresh: Duration) -> Self {
         let (heard, recovered, leaving) = (AtomicU64::new(0), AtomicBool::new(false), AtomicBool::new(false));
@@ -155,7 +155,7 @@ impl Pulse {
     }
 
     /// Records a contact with a leader.
-    pub fn hear(&self) {
+    pub fn record_contact(&self) {
         let now = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX - 1);
         self.heard.store(now + 1, Ordering::Relaxed);
     }
@@ -178,7 +178,7 @@ impl Pulse {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Returns the current health of this node.
     pub fn health(&self) -> Health {
         let metrics = self.raft.metrics();
@@ -212,7 +212,7 @@ impl<O: Owners> Shared<O> {
         if self.failed.borrow().is_some() {
             return Some(Reason::Failed);
         }
-        if self.pulse.leaving.load(Ordering::Relaxed) {
+        if self.health_state.leaving.load(Ordering::Relaxed) {
             return Some(Reason::ShuttingDown);
         }
         if let Some(excluded) = self.excluded() {
@@ -223,14 +223,14 @@ impl<O: Owners> Shared<O> {
         }
         if metrics.state == ServerState::Leader {
             let alone = metrics.membership_config.membership().voter_ids().eq([self.settings.node_id]);
-            let heard = metrics.last_quorum_acked.as_ref().is_some_and(|at| at.elapsed() < self.pulse.fresh);
+            let heard = metrics.last_quorum_acked.as_ref().is_some_and(|at| at.elapsed() < self.health_state.fresh);
             if !alone && !heard {
                 return Some(Reason::NoQuorum);
             }
-        } else if metrics.current_leader.is_none() || !self.pulse.heard_lately() {
+        } else if metrics.current_leader.is_none() || !self.health_state.heard_lately() {
             return Some(Reason::NoLeader);
         }
-        (!self.pulse.recovered.load(Ordering::Relaxed)).then_some(Reason::Starting)
+        (!self.health_state.recovered.load(Ordering::Relaxed)).then_some(Reason::Starting)
     }
 }
 
@@ -254,17 +254,17 @@ pub(crate) fn members(metrics: &Metrics) -> Vec<Member> {
 
 /// State of the log messages about leader changes and lost quorum.
 #[derive(Default)]
-struct Told {
+struct HealthLog {
     leader: Option<u64>,
     silent_since: Option<Instant>,
     silence: bool,
 }
 
-impl Told {
+impl HealthLog {
     /// How long there may be no leader before this is logged. Elections take less time.
     const ELECTION: Duration = Duration::from_secs(3);
 
-    fn tell(&mut self, now: &Health) {
+    fn log_changes(&mut self, now: &Health) {
         let Health { id: node, term, leader, reason, .. } = *now;
         if leader.is_some() && leader != self.leader {
             self.leader = leader;
@@ -300,14 +300,14 @@ impl Told {
 }
 
 /// Publishes changes of health, and logs those that matter to operators.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, health: watch::Sender<Health>) {
-    let mut look = tokio::time::interval(LOOK);
-    look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let mut told = Told::default();
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, health: watch::Sender<Health>) {
+    let mut ticker = tokio::time::interval(POLL_INTERVAL);
+    ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut health_log = HealthLog::default();
     loop {
-        look.tick().await;
+        ticker.tick().await;
         let now = shared.health();
-        told.tell(&now);
+        health_log.log_changes(&now);
         health.send_if_modified(|before| {
             let news = *before != now;
             *before = now;
@@ -317,12 +317,12 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, health: watch::Sender
 }
 
 /// Waits until everything that was acknowledged before this node started is applied on this node.
-pub(crate) async fn recover<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn recover<A: ActorSet>(shared: Arc<Shared<A>>) {
     while shared.read_barrier().await.is_err() {
         if shared.stop.is_cancelled() {
             return;
         }
     }
-    shared.pulse.recover();
+    shared.health_state.recover();
     tracing::info!(node = shared.settings.node_id, "caught up with the leader");
 }

@@ -2,16 +2,16 @@
 //! OAuth, and leaves every decision that must be replicated to the log.
 //!
 //! Read `wire` (messages), `tls` (who may connect), `peers` (connections to other nodes), `network` and `server`
-//! (client and server side of raft messages), `propose` (how a draft gets into the log), `read` (linearizable reads),
-//! `worker_queue` (which thread carries those two), `clocks`, `disk_space` (disk space), `membership`, `health`,
-//! `followers`, `fast_failover`, `volumes` (lost data directories), `restart` (old copies of them), `divergence` and
-//! `digests` (replicas that differ), `auto_membership` (members that come and go), `status`, `maintenance`, `admin`,
-//! `backup` and `upgrade` (for operators), and [`start`], which connects them.
+//! (client and server side of raft messages), `propose` (how a proposal gets into the log), `read` (linearizable
+//! reads), `worker_queue` (which thread carries those two), `clocks`, `disk_space`, `membership`,
+//! `health`, `followers`, `fast_failover`, `volumes` (lost data directories), `restart` (old copies of them),
+//! `divergence` and `digests` (replicas that differ), `auto_membership`, `status`,
+//! `maintenance`, `admin`, `backup` and `upgrade` (for operators), and [`start`], which connects them.
 //!
 //! | id  | invariant                                                          | held by                               |
 //! |-----|--------------------------------------------------------------------|---------------------------------------|
-//! | C-1 | outcomes are returned after a majority flush and the local apply   | `propose::Shared::carry`              |
-//! | C-2 | a retry has the same id and the same deadline                      | `propose::Shared::carry`              |
+//! | C-1 | outcomes are returned after a quorum flush and the local apply     | `propose::Shared::send_batch`         |
+//! | C-2 | a retry has the same id and the same deadline                      | `propose::Shared::send_batch`         |
 //! | C-3 | "certainly not written": nothing was given to a socket or appended | `CallError`, `write::Written`         |
 //! | C-4 | a caller only uses a read barrier that began after its request     | `read::Reads`                         |
 //! | C-5 | reads never rely on a leader lease                                 | `read`                                |
@@ -64,19 +64,19 @@ pub use types::ClusterId;
 pub use upgrade::Levels;
 
 use crate::{
-    health::Pulse,
+    health::HealthState,
     network::Network,
     peers::{Caller, Peers, lock},
-    propose::Proposals,
+    propose::Admission,
     tls::Transport,
     types::Raft,
-    worker_queue::Lanes,
+    worker_queue::WorkerQueues,
 };
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
-    Command, Draft, Outcome, Owners, Stamp,
+    ActorSet, Command, Outcome, Proposal, Stamp,
     store::{self, Applied, Growth, Identity, Opened, Released, Saved, Snapshots},
-    time::Reckoning,
+    time::ClockEstimate,
     vote_check::VoteCheck,
 };
 use std::{
@@ -138,25 +138,25 @@ pub enum Fatal {
 }
 
 /// State that the modules of this crate share.
-pub(crate) struct Shared<O: Owners> {
+pub(crate) struct Shared<A: ActorSet> {
     settings: Settings,
     peer_addr: SocketAddr,
-    raft: Raft<O>,
-    owners: Arc<O>,
+    raft: Raft<A>,
+    actors: Arc<A>,
     peers: Arc<Peers>,
     applied: watch::Receiver<Applied>,
     growth: Arc<Growth>,
     leader: watch::Receiver<Option<u64>>,
     health: watch::Receiver<Health>,
-    proposals: Proposals,
-    pen: write::WriteQueue,
-    reckoning: Reckoning,
-    lanes: Lanes,
+    admission: Admission,
+    write_queue: write::WriteQueue,
+    clock_estimate: ClockEstimate,
+    queues: WorkerQueues,
     vote_check: VoteCheck,
     vote_delays: Mutex<read::vote_check::Delays>,
-    pulse: Pulse,
+    health_state: HealthState,
     clocks: clocks::Clocks,
-    room: disk_space::Room,
+    disk_space: disk_space::DiskMonitor,
     comparisons: Mutex<digests::Comparisons>,
     responder: OnceLock<inquiry::Responder>,
     volumes: volumes::Volumes,
@@ -177,7 +177,7 @@ struct Store {
     identity: Identity,
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     fn snapshots(&self) -> Option<Snapshots> {
         lock(&self.store).as_ref().map(|store| store.snapshots.clone())
     }
@@ -193,9 +193,9 @@ impl<O: Owners> Shared<O> {
 }
 
 /// A running node. Cheap to clone; all clones are the same node.
-pub struct Node<O: Owners>(Arc<Shared<O>>);
+pub struct Node<A: ActorSet>(Arc<Shared<A>>);
 
-impl<O: Owners> Clone for Node<O> {
+impl<A: ActorSet> Clone for Node<A> {
     fn clone(&self) -> Self {
         Self(self.0.clone())
     }
@@ -206,7 +206,7 @@ impl<O: Owners> Clone for Node<O> {
 ///
 /// # Errors
 /// See [`StartError`]. The peer port is bound first, so a port in use is found before anything is written.
-pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node<O>, StartError> {
+pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<Node<A>, StartError> {
     settings.check()?;
     let transport = Transport::open(&settings.security)?;
     let addr = settings.listen;
@@ -216,7 +216,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
 
     let id = settings.node_id;
     volumes::protect(&settings.data_dir).map_err(StartError::Store)?;
-    let opened = store::open(&settings.data_dir, owners.clone()).await.map_err(StartError::Store)?;
+    let opened = store::open(&settings.data_dir, actors.clone()).await.map_err(StartError::Store)?;
     let Opened { mut log, machine, snapshots, identity, mut fatal, applied, growth, progress, released } = opened;
     identity.claim_node(id).await.map_err(StartError::Store)?;
     let cluster = match (identity.cluster(), &settings.bootstrap) {
@@ -233,8 +233,8 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     let volumes = volumes::Volumes::new(&settings.data_dir, (settings.random)());
     let (restart, saved) = (Arc::new(restart::Restart::new(id, held)), log.saved());
     let level = Box::new({
-        let owners = owners.clone();
-        move || owners.level()
+        let actors = actors.clone();
+        move || actors.level()
     });
     let peers = Arc::new(Peers::new(Caller { id, cluster: RwLock::new(cluster), level, transport }));
     let own_digests = machine.digests();
@@ -245,37 +245,37 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
         vote_check: vote_check.clone(),
         restart: restart.clone(),
         saved: saved.clone(),
-        append_patience: settings.timing.election_max,
+        append_timeout: settings.timing.election_max,
     };
     let config = Arc::new(config(&settings).validate().map_err(|e| StartError::Raft(e.to_string()))?);
-    let raft = Raft::<O>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
+    let raft = Raft::<A>::new(id, config, network, log, machine).await.map_err(|e| StartError::Raft(e.to_string()))?;
 
-    let proposals = Proposals::new(settings.limits.in_flight);
-    let (lanes, proposed) = Lanes::new();
-    let (pen, submitted) = mpsc::unbounded_channel();
+    let admission = Admission::new(settings.limits.in_flight);
+    let (queues, proposed) = WorkerQueues::new();
+    let (write_queue, submitted) = mpsc::unbounded_channel();
     let (leader_is, leader) = watch::channel(None);
     let (health_is, health) = watch::channel(Health::unknown(id));
     let (failed_is, failed) = watch::channel(None);
     let (departed, departures) = mpsc::channel(fast_failover::DEPARTURES);
     let shared = Arc::new(Shared {
-        pulse: Pulse::new(settings.timing.election_max),
+        health_state: HealthState::new(settings.timing.election_max),
         settings,
         peer_addr,
         raft,
-        owners,
+        actors,
         peers,
         applied,
         growth,
         leader,
         health,
-        proposals,
-        pen,
-        reckoning: Reckoning::default(),
-        lanes,
+        admission,
+        write_queue,
+        clock_estimate: ClockEstimate::default(),
+        queues,
         vote_check,
         vote_delays: Mutex::default(),
         clocks: clocks::Clocks::default(),
-        room: disk_space::Room::default(),
+        disk_space: disk_space::DiskMonitor::default(),
         comparisons: Mutex::default(),
         responder: OnceLock::new(),
         volumes,
@@ -295,7 +295,7 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     if matches!(shared.settings.security, Security::Closed) {
         tasks.forever(socket::run(shared.clone()));
     }
-    tasks.forever(worker_queue::run(shared.clone(), shared.lanes.common.clone(), proposed));
+    tasks.forever(worker_queue::run(shared.clone(), shared.queues.common.clone(), proposed));
     tasks.forever(write::run(shared.clone(), submitted));
     tasks.forever(fast_failover::run(shared.clone(), departures));
     tasks.forever(maintenance::tick(shared.clone()));
@@ -310,17 +310,17 @@ pub async fn start<O: Owners>(settings: Settings, owners: Arc<O>) -> Result<Node
     tasks.forever(maintenance::watch_disk(shared.clone(), progress));
     tasks.forever(health::run(shared.clone(), health_is));
     tasks.once(maintenance::observe(shared.clone(), leader_is));
-    tasks.forever(volumes::tend(shared.clone()));
-    if let Some(joining) = shared.settings.turnover.joining.clone() {
+    tasks.forever(volumes::monitor_members(shared.clone()));
+    if let Some(joining) = shared.settings.auto_membership.joining.clone() {
         tasks.forever(auto_membership::join(shared.clone(), joining));
     }
-    if let Some(removal) = shared.settings.turnover.removal {
+    if let Some(removal) = shared.settings.auto_membership.removal {
         tasks.forever(auto_membership::remove(shared.clone(), removal));
     }
     tasks.once(restart::check(shared.clone()));
     tasks.once(restart::report_flushes(shared.clone()));
     tasks.once(maintenance::record_committed(shared.clone()));
-    tasks.once(volumes::found(shared.clone()));
+    tasks.once(volumes::bootstrap(shared.clone()));
     tasks.once(membership::announce(shared.clone()));
     tasks.once(health::recover(shared.clone()));
     let (mut core, stop) = (shared.raft.server_metrics(), shared.stop.clone());
@@ -412,7 +412,7 @@ fn config(settings: &Settings) -> openraft::Config {
     }
 }
 
-impl<O: Owners> Node<O> {
+impl<A: ActorSet> Node<A> {
     /// Returns this node's id.
     pub fn id(&self) -> u64 {
         self.0.settings.node_id
@@ -423,49 +423,49 @@ impl<O: Owners> Node<O> {
         self.0.peer_addr
     }
 
-    /// Returns the owners of the live state.
-    pub fn owners(&self) -> &Arc<O> {
-        &self.0.owners
+    /// Returns the actors of the live state.
+    pub fn actors(&self) -> &Arc<A> {
+        &self.0.actors
     }
 
     /// Proposes `command` with a new id. Returns the outcome from the log, after this node has applied it.
     ///
     /// # Errors
-    /// See [`ProposeError`]; a refusal is an outcome.
+    /// See [`ProposeError`]; a rejection is an outcome.
     pub async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
         self.0.propose(command).await
     }
 
-    /// Returns a draft of `command` with a new id, and the deadline that [`propose`](Self::propose) would give it.
-    pub fn draft(&self, command: Command) -> Draft {
-        self.0.draft(command)
+    /// Returns a proposal of `command` with a new id, and the deadline that [`propose`](Self::propose) would give it.
+    pub fn new_proposal(&self, command: Command) -> Proposal {
+        self.0.new_proposal(command)
     }
 
     /// Whether the disk has space for `command`. Checked on the leader only, because other nodes forward the command.
-    pub fn has_room_for(&self, command: &Command) -> bool {
-        self.0.room.allows(command) || self.leader() != Some(self.id())
+    pub fn has_space_for(&self, command: &Command) -> bool {
+        self.0.disk_space.allows(command) || self.leader() != Some(self.id())
     }
 
     /// Disk space of the data directory, measured within the last second.
     pub fn space(&self) -> Space {
-        self.0.room.space()
+        self.0.disk_space.space()
     }
 
-    /// Proposes a draft that already has its id and deadline. A caller that repeats a draft gets its first outcome
-    /// (G4), or the refusal [`Untimely`](quorate_raft::Refusal::Untimely): then no copy that this call sent had an
-    /// effect.
+    /// Proposes a proposal that already has its id and deadline. A caller that repeats a proposal gets its first
+    /// outcome (G4), or the rejection [`Untimely`](quorate_raft::Refusal::Untimely): then no copy that this call sent
+    /// had an effect.
     ///
     /// # Errors
     /// See [`ProposeError`].
-    pub async fn propose_draft(&self, draft: Draft) -> Result<Outcome, ProposeError> {
-        self.0.require_level(&draft.command)?;
-        self.0.submit(draft).await
+    pub async fn submit(&self, proposal: Proposal) -> Result<Outcome, ProposeError> {
+        self.0.require_level(&proposal.command)?;
+        self.0.submit(proposal).await
     }
 
-    /// Waits until reads from this node's owners reflect everything that any node acknowledged before the call (G2).
+    /// Waits until reads from this node's actors reflect everything that any node acknowledged before the call (G2).
     ///
     /// # Errors
-    /// See [`ReadError`]; on an error the caller must not answer from local state (G7).
+    /// See [`ReadError`]; on an error the caller must not respond from local state (G7).
     pub async fn read_barrier(&self) -> Result<(), ReadError> {
         self.0.read_barrier().await
     }
@@ -504,11 +504,11 @@ impl<O: Owners> Node<O> {
     ///
     /// # Errors
     /// See [`AdminError`].
-    pub async fn admin(&self, operation: Operation) -> Result<admin::Answer, AdminError> {
+    pub async fn admin(&self, operation: Operation) -> Result<admin::AdminResponse, AdminError> {
         self.0.admin(operation, true).await
     }
 
-    /// Returns only after a fatal error: the process has to end, because it can neither write nor answer.
+    /// Returns only after a fatal error: the process has to end, because it can neither write nor respond.
     pub async fn fatal(&self) -> Fatal {
         let mut failed = self.0.failed.clone();
         match failed.wait_for(Option::is_some).await.map(|failure| failure.clone()) {
@@ -521,7 +521,7 @@ impl<O: Owners> Node<O> {
     /// First half of a shutdown: reports not ready, and transfers leadership. Requests are still served.
     pub async fn retire(&self) {
         let others = self.members().iter().any(|member| member.role == Role::Voter && member.id != self.id());
-        if self.0.pulse.leave() && others && self.leader() == Some(self.id()) {
+        if self.0.health_state.leave() && others && self.leader() == Some(self.id()) {
             match self.0.transfer(None).await {
                 Ok(()) => tracing::info!(node = self.id(), "leadership transferred"),
                 // Expected when all nodes stop. Otherwise the others elect a new leader after this node has stopped.
@@ -536,7 +536,7 @@ impl<O: Owners> Node<O> {
         self.retire().await;
         let mut released = self.0.released.lock().await;
         let Some(released) = released.take() else { return };
-        self.0.proposals.drain(DRAIN).await;
+        self.0.admission.drain(DRAIN).await;
         self.0.stop.cancel();
         if timeout(STOP, self.0.raft.shutdown()).await.is_err() {
             tracing::warn!(node = self.id(), "Raft shutdown timed out");

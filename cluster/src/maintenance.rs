@@ -2,7 +2,7 @@
 
 use crate::{Shared, types::LogId};
 use openraft::async_runtime::watch::WatchReceiver;
-use quorate_raft::{Command, Owners, store::Progress};
+use quorate_raft::{ActorSet, Command, store::Progress};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
@@ -30,16 +30,16 @@ const HANGS: Duration = Duration::from_secs(20);
 const RECORD: Duration = Duration::from_millis(10);
 
 /// Advances log time when an item should expire and no other entry does it.
-pub(crate) async fn tick<O: Owners>(shared: Arc<Shared<O>>) {
-    let mut look = interval(TICK);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+pub(crate) async fn tick<A: ActorSet>(shared: Arc<Shared<A>>) {
+    let mut ticker = interval(TICK);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        look.tick().await;
+        ticker.tick().await;
         if *shared.leader.borrow() != Some(shared.settings.node_id) {
             continue;
         }
-        let now = shared.reckoning.now(shared.reading(), shared.applied.borrow().at);
-        if (shared.settings.next_expiration)().is_some_and(|death| death <= now)
+        let now = shared.clock_estimate.now(shared.reading(), shared.applied.borrow().at);
+        if (shared.settings.next_expiration)().is_some_and(|expiration| expiration <= now)
             && let Err(e) = shared.propose(Command::Tick).await
         {
             tracing::debug!(error = %e, "cannot advance log time");
@@ -49,12 +49,12 @@ pub(crate) async fn tick<O: Owners>(shared: Arc<Shared<O>>) {
 
 /// Takes a snapshot when the log has grown enough, and purges the entries that it contains. openraft limits the log by
 /// the number of entries, this task by their size.
-pub(crate) async fn snapshot<O: Owners>(shared: Arc<Shared<O>>) {
-    let mut look = interval(MEASURE);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+pub(crate) async fn snapshot<A: ActorSet>(shared: Arc<Shared<A>>) {
+    let mut ticker = interval(MEASURE);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut asked, mut since) = (None, Instant::now());
     loop {
-        look.tick().await;
+        ticker.tick().await;
         let (taken, due) = (shared.growth.snapshots(), shared.growth.is_due(shared.settings.limits.snapshot_after));
         if due && (asked != Some(taken) || since.elapsed() > NEXT_TRY) {
             (asked, since) = (Some(taken), Instant::now());
@@ -79,7 +79,7 @@ pub(crate) async fn snapshot<O: Owners>(shared: Arc<Shared<O>>) {
 
 /// Writes the committed position soon after it changes. Otherwise it waits for the next entry, and a node that is killed
 /// before then would not know that it had applied its last entries.
-pub(crate) async fn record_committed<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn record_committed<A: ActorSet>(shared: Arc<Shared<A>>) {
     let mut applied = shared.applied.clone();
     while applied.changed().await.is_ok() {
         shared.saved.record_committed();
@@ -88,12 +88,12 @@ pub(crate) async fn record_committed<O: Owners>(shared: Arc<Shared<O>>) {
 }
 
 /// Monitors the log's writer. A node with a slow disk must not be leader, and one with a hanging disk must stop.
-pub(crate) async fn watch_disk<O: Owners>(shared: Arc<Shared<O>>, progress: Progress) {
-    let mut look = interval(TICK);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+pub(crate) async fn watch_disk<A: ActorSet>(shared: Arc<Shared<A>>, progress: Progress) {
+    let mut ticker = interval(TICK);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut writing, mut since, mut warned) = (None, Instant::now(), false);
     loop {
-        look.tick().await;
+        ticker.tick().await;
         let now = progress.current();
         if now.is_none() || now != writing {
             (writing, since, warned) = (now, Instant::now(), false);
@@ -121,20 +121,20 @@ pub(crate) async fn watch_disk<O: Owners>(shared: Arc<Shared<O>>, progress: Prog
 
 /// Publishes the current leader, and updates the addresses of the peers. An excluded node has no leader, so all its
 /// reads and proposals fail.
-pub(crate) async fn observe<O: Owners>(shared: Arc<Shared<O>>, leader: watch::Sender<Option<u64>>) {
+pub(crate) async fn observe<A: ActorSet>(shared: Arc<Shared<A>>, leader: watch::Sender<Option<u64>>) {
     let mut metrics = shared.raft.server_metrics();
     loop {
         {
             let now = metrics.borrow_and_update();
             let current = now.current_leader.filter(|_| !shared.volumes.is_behind());
             if *leader.borrow() != current {
-                shared.peers.renew_lanes();
+                shared.peers.renew_queue_links();
             }
             // A follower still reports a leader that no longer responds. This is enough to know which node to ask.
             leader.send_if_modified(|before| std::mem::replace(before, current) != current);
             for (id, peer) in now.membership_config.membership().nodes() {
                 if *id != shared.settings.node_id {
-                    shared.peers.place(*id, &peer.addr);
+                    shared.peers.register(*id, &peer.addr);
                 }
             }
         }

@@ -14,10 +14,10 @@
 
 use crate::{
     Shared,
-    admin::{AdminError, Answer, Operation, Status},
+    admin::{AdminError, AdminResponse, Operation, Status},
     health::{Role, members},
     types::{ClusterId, Metrics},
-    volumes::{Heard, Report, Volume},
+    volumes::{Report, ReportResult, Volume},
     wire,
 };
 use openraft::{
@@ -25,7 +25,7 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     errors::{ChangeMembershipError, ClientWriteError, RaftError},
 };
-use quorate_raft::{Owners, store::Peer};
+use quorate_raft::{ActorSet, store::Peer};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -34,7 +34,7 @@ use std::{
 use tokio::time::{Instant, sleep, timeout};
 
 /// Timeout of an operation on the cluster, including forwarding.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const ADMIN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Timeout of a leadership transfer.
 const TRANSFER: Duration = Duration::from_secs(2);
@@ -43,7 +43,7 @@ const TRANSFER: Duration = Duration::from_secs(2);
 pub(crate) const NEARLY: u64 = 1000;
 
 /// Interval at which conditions without a notification are checked.
-pub(crate) const LOOK: Duration = Duration::from_millis(50);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 type Result<T> = std::result::Result<T, AdminError>;
 
@@ -58,9 +58,9 @@ pub(crate) fn cluster_id(list: &BTreeMap<u64, String>) -> ClusterId {
 }
 
 /// Updates this node's addresses in the membership, until they are right.
-pub(crate) async fn announce<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn announce<A: ActorSet>(shared: Arc<Shared<A>>) {
     let id = shared.settings.node_id;
-    let mut pause = LOOK;
+    let mut pause = POLL_INTERVAL;
     loop {
         let stated = {
             let metrics = shared.raft.metrics();
@@ -82,23 +82,23 @@ pub(crate) async fn announce<O: Owners>(shared: Arc<Shared<O>>) {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Runs `operation`, on this node or, if `pass_on` is set, on the leader.
-    pub async fn admin(&self, operation: Operation, pass_on: bool) -> Result<Answer> {
+    pub async fn admin(&self, operation: Operation, pass_on: bool) -> Result<AdminResponse> {
         if let Operation::Status = operation {
-            return Ok(Answer::Status(self.status()));
+            return Ok(AdminResponse::Status(self.status()));
         }
-        if let Operation::Survey = operation {
-            return Ok(Answer::Survey(self.survey().await));
+        if let Operation::ClusterStatus = operation {
+            return Ok(AdminResponse::ClusterStatus(self.cluster_status().await));
         }
         // Not passed on: the leader may run a build that does not know these operations, or has a lower level.
         if let Operation::Levels = operation {
-            return Ok(Answer::Levels(self.levels().await));
+            return Ok(AdminResponse::Levels(self.levels().await));
         }
         if let Operation::Upgrade = operation {
-            return self.raise_level().await.map(|()| Answer::Done);
+            return self.raise_level().await.map(|()| AdminResponse::Done);
         }
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + ADMIN_TIMEOUT;
         loop {
             // An excluded node has no contact with a leader, but must still accept the request to replace it.
             let leader = match pass_on && self.excluded().is_some() {
@@ -116,7 +116,9 @@ impl<O: Owners> Shared<O> {
             };
             match done {
                 // Nothing was changed, so a retry is safe.
-                Err(AdminError::NotLeader(_)) if pass_on && Instant::now() + LOOK < deadline => self.settle(LOOK).await,
+                Err(AdminError::NotLeader(_)) if pass_on && Instant::now() + POLL_INTERVAL < deadline => {
+                    self.settle(POLL_INTERVAL).await
+                }
                 done => return done,
             }
         }
@@ -127,17 +129,17 @@ impl<O: Owners> Shared<O> {
         Status { cluster: self.peers.caller.cluster(), health: self.health() }
     }
 
-    async fn pass_on(&self, leader: u64, operation: Operation) -> Result<Answer> {
+    async fn pass_on(&self, leader: u64, operation: Operation) -> Result<AdminResponse> {
         let peer = self.peers.get(leader).ok_or(AdminError::NotLeader(None))?;
-        match peer.control.call(&wire::Request::Admin(operation), PATIENCE).await {
-            Ok(wire::Answer::Admin(answer)) => answer,
+        match peer.control.call(&wire::Request::Admin(operation), ADMIN_TIMEOUT).await {
+            Ok(wire::PeerResponse::Admin(response)) => response,
             Err(crate::peers::CallError::NotSent(_)) => Err(AdminError::NotLeader(None)),
             Ok(_) | Err(_) => Err(AdminError::Unknown),
         }
     }
 
     /// Runs `operation` as leader.
-    async fn administrate(&self, operation: Operation) -> Result<Answer> {
+    async fn administrate(&self, operation: Operation) -> Result<AdminResponse> {
         let known = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
@@ -145,58 +147,62 @@ impl<O: Owners> Shared<O> {
         };
         let role = |id| known.iter().find(|member| member.id == id).map(|member| member.role);
         match operation {
-            Operation::Status | Operation::Survey | Operation::Upgrade | Operation::Levels => {}
-            Operation::Replace { id, peer } => return self.replace(id, peer, &known).await.map(Answer::Replacing),
+            Operation::Status | Operation::ClusterStatus | Operation::Upgrade | Operation::Levels => {}
+            Operation::Replace { id, peer } => {
+                return self.replace(id, peer, &known).await.map(AdminResponse::Replacing);
+            }
             Operation::Add { id, peer } => {
                 if id == 0 {
-                    return Err(AdminError::refused("invalid node id 0: ids start at 1"));
+                    return Err(AdminError::rejected("invalid node id 0: ids start at 1"));
                 }
                 if let Some(other) = known.iter().find(|member| member.peer.addr == peer.addr && member.id != id) {
-                    return Err(AdminError::refused(format!("node {} already has this address", other.id)));
+                    return Err(AdminError::rejected(format!("node {} already has this address", other.id)));
                 }
                 if role(id).is_some() {
-                    return Err(AdminError::refused(format!("node {id} is already a member of the cluster")));
+                    return Err(AdminError::rejected(format!("node {id} is already a member of the cluster")));
                 }
                 self.change(ChangeMembers::AddNodes(BTreeMap::from([(id, peer)]))).await?;
             }
             Operation::Promote { id } => match role(id) {
-                None => return Err(AdminError::refused(format!("node {id} is not a member of the cluster"))),
+                None => return Err(AdminError::rejected(format!("node {id} is not a member of the cluster"))),
                 Some(Role::Voter) => {}
                 Some(Role::Learner) => {
-                    if let Heard::Report(Report { volume: Volume::Blank | Volume::Behind, .. }) = self.hear(id).await {
-                        return Err(AdminError::refused(format!("node {id} has lost its data: replace it")));
+                    if let ReportResult::Report(Report { volume: Volume::Blank | Volume::Behind, .. }) =
+                        self.request_report(id).await
+                    {
+                        return Err(AdminError::rejected(format!("node {id} has lost its data: replace it")));
                     }
-                    if timeout(PATIENCE / 2, self.until(|metrics| has_nearly_all(metrics, id))).await.is_err() {
-                        return Err(AdminError::refused(format!("node {id} has not caught up")));
+                    if timeout(ADMIN_TIMEOUT / 2, self.until(|metrics| has_nearly_all(metrics, id))).await.is_err() {
+                        return Err(AdminError::rejected(format!("node {id} has not caught up")));
                     }
                     self.change(ChangeMembers::AddVoterIds(BTreeSet::from([id]))).await?;
                 }
             },
             Operation::Remove { id } => match role(id) {
-                None => return Err(AdminError::refused(format!("node {id} is not a member of the cluster"))),
+                None => return Err(AdminError::rejected(format!("node {id} is not a member of the cluster"))),
                 Some(Role::Learner) => self.change(ChangeMembers::RemoveNodes(BTreeSet::from([id]))).await?,
                 Some(Role::Voter) => {
                     if known.iter().filter(|member| member.role == Role::Voter).count() == 1 {
-                        return Err(AdminError::refused("the last voter cannot be removed"));
+                        return Err(AdminError::rejected("the last voter cannot be removed"));
                     }
                     self.change(ChangeMembers::RemoveVoters(BTreeSet::from([id]))).await?;
                 }
             },
             Operation::TransferLeader { to } => {
                 if let Some(id) = to.filter(|id| role(*id) != Some(Role::Voter)) {
-                    return Err(AdminError::refused(format!("node {id} is not a voter")));
+                    return Err(AdminError::rejected(format!("node {id} is not a voter")));
                 }
                 self.transfer(to).await?;
             }
             Operation::ResetTime => self.reset_time().await?,
             Operation::Announce { id, peer } => {
                 if role(id).is_none() {
-                    return Err(AdminError::refused(format!("node {id} is not a member of the cluster")));
+                    return Err(AdminError::rejected(format!("node {id} is not a member of the cluster")));
                 }
                 self.change(ChangeMembers::SetNodes(BTreeMap::from([(id, peer)]))).await?;
             }
         }
-        Ok(Answer::Done)
+        Ok(AdminResponse::Done)
     }
 
     /// Writes a membership change. Waits for a change that is in progress.
@@ -215,8 +221,10 @@ impl<O: Owners> Shared<O> {
             };
             match error {
                 ClientWriteError::ForwardToLeader(forward) => return Err(AdminError::NotLeader(forward.leader_id)),
-                ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_)) => sleep(LOOK).await,
-                ClientWriteError::ChangeMembershipError(why) => return Err(AdminError::refused(why.to_string())),
+                ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_)) => {
+                    sleep(POLL_INTERVAL).await
+                }
+                ClientWriteError::ChangeMembershipError(why) => return Err(AdminError::rejected(why.to_string())),
                 ClientWriteError::PreconditionFailed(_) | ClientWriteError::LogEntryDiscarded(_) => {
                     return Err(AdminError::Unknown);
                 }
@@ -238,7 +246,7 @@ impl<O: Owners> Shared<O> {
         let Ok(_changing) = self.changing.try_lock() else { return };
         if is_stuck() {
             let done = self.raft.change_membership(ChangeMembers::AddVoterIds(BTreeSet::new()), false);
-            if matches!(timeout(PATIENCE, done).await, Ok(Ok(_))) {
+            if matches!(timeout(ADMIN_TIMEOUT, done).await, Ok(Ok(_))) {
                 tracing::info!(node = self.settings.node_id, "completed a membership change that was interrupted");
             }
         }
@@ -253,15 +261,15 @@ impl<O: Owners> Shared<O> {
         // A transfer makes the leader stop leading. So begin it only if another voter can take over.
         let found = async {
             loop {
-                match self.heir(wanted) {
-                    Some(heir) => return heir,
-                    None => sleep(LOOK).await,
+                match self.successor(wanted) {
+                    Some(successor) => return successor,
+                    None => sleep(POLL_INTERVAL).await,
                 }
             }
         };
         let found = timeout(self.settings.timing.election_max, found).await; // a new leader has no contacts yet
         let to = found.map_err(|_| {
-            AdminError::refused("no eligible voter has responded recently: check `quorate cluster status`")
+            AdminError::rejected("no eligible voter has responded recently: check `quorate cluster status`")
         })?;
         let mut leader = self.leader.clone();
         let handed_over = async {
@@ -277,14 +285,14 @@ impl<O: Owners> Shared<O> {
         };
         let _ = timeout(TRANSFER, handed_over).await;
         match *self.leader.borrow() {
-            Some(now) if now == me => Err(AdminError::refused(format!("node {to} did not become the leader"))),
+            Some(now) if now == me => Err(AdminError::rejected(format!("node {to} did not become the leader"))),
             now if wanted.is_some() && now != wanted => Err(AdminError::Unknown), // another node took over, or will
             _ => Ok(()),
         }
     }
 
     /// Returns another voter with recent contact: `wanted`, or the one that lacks the fewest entries.
-    fn heir(&self, wanted: Option<u64>) -> Option<u64> {
+    fn successor(&self, wanted: Option<u64>) -> Option<u64> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let heard = |id: &u64| metrics.heartbeat.as_ref().and_then(|all| *all.get(id)?);
@@ -306,7 +314,7 @@ impl<O: Owners> Shared<O> {
                     return;
                 }
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }
@@ -325,7 +333,7 @@ mod tests {
     use super::ports::free_port;
     use crate::{Node, Security, Settings, start};
     use openraft::{EntryPayload, Membership, async_runtime::watch::WatchReceiver};
-    use quorate_raft::{Stamp, state::PlainOwners, store::Peer};
+    use quorate_raft::{Stamp, state::PlainActors, store::Peer};
     use std::{
         collections::{BTreeMap, BTreeSet},
         net::SocketAddr,
@@ -351,11 +359,11 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let addrs: Vec<_> = (0..3).map(|_| SocketAddr::from(([127, 0, 0, 1], free_port()))).collect();
         let list: BTreeMap<u64, String> = (1..).zip(addrs.iter().map(ToString::to_string)).collect();
-        let mut nodes: BTreeMap<u64, Node<PlainOwners>> = BTreeMap::new();
+        let mut nodes: BTreeMap<u64, Node<PlainActors>> = BTreeMap::new();
         for (id, addr) in (1..).zip(&addrs) {
             let me = Peer { addr: addr.to_string(), http: String::new() };
-            let dice = AtomicU64::new(id << 32);
-            let random = Arc::new(move || u128::from(dice.fetch_add(1, Ordering::Relaxed)));
+            let rng = AtomicU64::new(id << 32);
+            let random = Arc::new(move || u128::from(rng.fetch_add(1, Ordering::Relaxed)));
             let (data, clock) = (dir.path().join(id.to_string()), Arc::new(|| Stamp(1)));
             let mut settings = Settings::new(id, data, *addr, me, Security::PlaintextLoopback, clock, random);
             settings.bootstrap = Some(list.clone());
@@ -379,7 +387,7 @@ mod tests {
             if completes == "the next leader" {
                 let _ = nodes[&leader].0.transfer(None).await; // the change may be complete already
             }
-            let voters = |node: &Node<PlainOwners>| {
+            let voters = |node: &Node<PlainActors>| {
                 let metrics = node.0.raft.metrics();
                 let metrics = metrics.borrow_watched();
                 metrics.committed_membership_config.membership().get_joint_config().clone()

@@ -14,8 +14,8 @@ use crate::{
         AppendRequest, AppendResponse, Entry, LogId, TransferRequest, TransferResponse, TypeConfig, Vote, VoteRequest,
         VoteResponse,
     },
-    volumes::{ASK, Heard},
-    wire::{self, Answer, Blob, Purpose, Refused, Request},
+    volumes::{REQUEST_TIMEOUT, ReportResult},
+    wire::{self, Blob, PeerRejection, PeerResponse, Purpose, Request},
 };
 use futures_util::{
     Stream, StreamExt,
@@ -30,12 +30,13 @@ use openraft::{
     raft::{SnapshotResponse, StreamAppendResult},
 };
 use quorate_raft::{
-    store::{Peer as Place, Saved, Snapshot, SnapshotHandle},
+    store::{Peer as PeerAddress, Saved, Snapshot, SnapshotHandle},
     vote_check::VoteCheck,
 };
 use std::{collections::VecDeque, future::Future, sync::Arc, time::Duration};
 
-/// Maximum size of the entries in one `Append`, in bytes. A longer request is split, and each piece has its own answer.
+/// Maximum size of the entries in one `Append`, in bytes. A longer request is split, and each piece has its own
+/// response.
 const PIECE: usize = 1 << 20;
 
 /// Maximum number of pieces in flight.
@@ -44,10 +45,10 @@ const DEPTH: usize = 32;
 /// Size of a message with snapshot parts, maximum number of them in flight, and timeout of one.
 const PART: usize = 512 << 10;
 const PARTS_AHEAD: usize = 4;
-const PART_PATIENCE: Duration = Duration::from_secs(30);
+const PART_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Timeout for the receiver to check, decode and install a snapshot.
-const INSTALL_PATIENCE: Duration = Duration::from_secs(300);
+const INSTALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 type RpcError = RPCError<TypeConfig>;
 
@@ -59,12 +60,12 @@ pub(crate) struct Network {
     pub restart: Arc<Restart>,
     pub saved: Saved,
     /// Timeout for a follower to make entries durable.
-    pub append_patience: Duration,
+    pub append_timeout: Duration,
 }
 
 impl Network {
-    fn client(&self, target: u64, place: &Place, purpose: Purpose) -> Client {
-        let peer = self.peers.place(target, &place.addr);
+    fn client(&self, target: u64, place: &PeerAddress, purpose: Purpose) -> Client {
+        let peer = self.peers.register(target, &place.addr);
         Client {
             me: self.me,
             target,
@@ -73,7 +74,7 @@ impl Network {
             vote_check: self.vote_check.clone(),
             restart: self.restart.clone(),
             saved: self.saved.clone(),
-            append_patience: self.append_patience,
+            append_timeout: self.append_timeout,
         }
     }
 }
@@ -81,15 +82,15 @@ impl Network {
 impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Client;
 
-    async fn new_client(&mut self, target: u64, node: &Place) -> Client {
+    async fn new_client(&mut self, target: u64, node: &PeerAddress) -> Client {
         self.client(target, node, Purpose::Append)
     }
 
-    async fn new_heartbeat_client(&mut self, target: u64, node: &Place) -> Client {
+    async fn new_heartbeat_client(&mut self, target: u64, node: &PeerAddress) -> Client {
         self.client(target, node, Purpose::Control)
     }
 
-    async fn new_snapshot_client(&mut self, target: u64, node: &Place) -> Client {
+    async fn new_snapshot_client(&mut self, target: u64, node: &PeerAddress) -> Client {
         self.client(target, node, Purpose::Snapshot)
     }
 }
@@ -103,7 +104,7 @@ pub(crate) struct Client {
     vote_check: VoteCheck,
     restart: Arc<Restart>,
     saved: Saved,
-    append_patience: Duration,
+    append_timeout: Duration,
 }
 
 impl Client {
@@ -116,28 +117,28 @@ impl Client {
     }
 
     /// Returns the timeout. A late heartbeat is useless, but entries may have to wait for the follower's disk.
-    fn patience(&self, option: &RPCOption) -> Duration {
+    fn time_limit(&self, option: &RPCOption) -> Duration {
         match self.purpose {
-            Purpose::Append => option.soft_ttl().max(self.append_patience),
+            Purpose::Append => option.soft_ttl().max(self.append_timeout),
             Purpose::Control | Purpose::Snapshot | Purpose::Operator => option.soft_ttl(),
         }
     }
 
-    fn error(&self, action: RPCTypes, patience: Duration, error: CallError) -> RpcError {
+    fn error(&self, action: RPCTypes, time_limit: Duration, error: CallError) -> RpcError {
         match error {
             CallError::NotSent(e) => Unreachable::new(&e).into(),
             CallError::Lost => NetworkError::new(&error).into(),
-            CallError::Late => Timeout { action, id: self.me, target: self.target, timeout: patience }.into(),
+            CallError::Late => Timeout { action, id: self.me, target: self.target, timeout: time_limit }.into(),
         }
     }
 
-    async fn ask(&self, action: RPCTypes, request: Request, patience: Duration) -> Result<Answer, RpcError> {
+    async fn ask(&self, action: RPCTypes, request: Request, time_limit: Duration) -> Result<PeerResponse, RpcError> {
         if let Request::Vote(rpc) | Request::PreVote(rpc) = &request
             && !self.restart.allows_election(rpc)
         {
-            return Err(Unreachable::new(&Refused::Unavailable).into());
+            return Err(Unreachable::new(&PeerRejection::Unavailable).into());
         }
-        self.peer.control.call(&request, patience).await.map_err(|e| self.error(action, patience, e))
+        self.peer.control.call(&request, time_limit).await.map_err(|e| self.error(action, time_limit, e))
     }
 
     /// Returns the message for `request`. From now on, a follower may apply what it calls committed.
@@ -147,29 +148,29 @@ impl Client {
     }
 
     /// Sends one piece. Pieces are sent in the order of these calls.
-    async fn send_piece(&self, request: AppendRequest, patience: Duration) -> Result<Sent, RpcError> {
+    async fn send_piece(&self, request: AppendRequest, time_limit: Duration) -> Result<Sent, RpcError> {
         let (vote, prev) = (request.vote, request.prev_log_id);
         let last = request.entries.last().map(|entry| entry.log_id).or(prev);
         let request = self.append(request);
         let sent = async { self.link().connection().await?.send(&request).await };
-        match tokio::time::timeout(patience, sent).await {
+        match tokio::time::timeout(time_limit, sent).await {
             Ok(Ok(pending)) => Ok(Sent { vote, prev, last, pending }),
-            Ok(Err(e)) => Err(self.error(RPCTypes::AppendEntries, patience, e)),
-            Err(_) => Err(self.error(RPCTypes::AppendEntries, patience, CallError::Late)),
+            Ok(Err(e)) => Err(self.error(RPCTypes::AppendEntries, time_limit, e)),
+            Err(_) => Err(self.error(RPCTypes::AppendEntries, time_limit, CallError::Late)),
         }
     }
 
-    /// Waits until the follower has made a piece durable, or has refused it.
+    /// Waits until the follower has made a piece durable, or has rejected it.
     async fn settle_piece(
         &self,
         sent: Result<Sent, RpcError>,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Result<StreamAppendResult<TypeConfig>, RpcError> {
         let Sent { vote, prev, last, pending } = sent?;
-        match pending.wait(patience).await {
+        match pending.wait(time_limit).await {
             // Nothing precedes the very first entry, so nothing can conflict with it.
-            Ok(Answer::Append(AppendResponse::Conflict)) if prev.is_none() => Err(out_of_place()),
-            Ok(Answer::Append(response)) => {
+            Ok(PeerResponse::Append(AppendResponse::Conflict)) if prev.is_none() => Err(out_of_place()),
+            Ok(PeerResponse::Append(response)) => {
                 let result = response.into_stream_result(prev, last);
                 if let Ok(last) = result {
                     self.peer.confirm(vote, last);
@@ -177,24 +178,24 @@ impl Client {
                 Ok(result)
             }
             Ok(_) => Err(out_of_place()),
-            Err(e) => Err(self.error(RPCTypes::AppendEntries, patience, e)),
+            Err(e) => Err(self.error(RPCTypes::AppendEntries, time_limit, e)),
         }
     }
 
     /// Sends the follower the log id that this leader has at the follower's applied index. A snapshot does not contain
     /// it, and without it the follower cannot check that the snapshot includes its committed entries.
     async fn send_log_id_at_applied(&self, vote: Vote) -> Result<(), RpcError> {
-        let applied = match self.peer.news.call(&Request::Volume, ASK).await.into() {
-            Heard::Report(report) => report.applied,
-            Heard::OlderBuild => return Ok(()),
-            Heard::Nothing => return Err(Unreachable::new(&Refused::Unavailable).into()),
+        let applied = match self.peer.news.call(&Request::Volume, REQUEST_TIMEOUT).await.into() {
+            ReportResult::Report(report) => report.applied,
+            ReportResult::OlderBuild => return Ok(()),
+            ReportResult::Nothing => return Err(Unreachable::new(&PeerRejection::Unavailable).into()),
         };
         // A node that has applied nothing reports 0, too.
         let Some(own) = self.saved.log_id_at(applied).filter(|_| applied > 0) else { return Ok(()) };
         let probe = AppendRequest { vote, prev_log_id: Some(own), entries: Vec::new(), leader_commit: None };
-        match self.ask(RPCTypes::AppendEntries, Request::Append(probe), PART_PATIENCE).await? {
-            Answer::Append(_) => Ok(()),
-            _ => Err(Unreachable::new(&Refused::Unavailable).into()),
+        match self.ask(RPCTypes::AppendEntries, Request::Append(probe), PART_TIMEOUT).await? {
+            PeerResponse::Append(_) => Ok(()),
+            _ => Err(Unreachable::new(&PeerRejection::Unavailable).into()),
         }
     }
 
@@ -208,7 +209,7 @@ impl Client {
         let connection = self.peer.snapshot.dial().await.map_err(unreachable)?;
         let sum = snapshot.snapshot.sum();
         let begin = Request::SnapshotBegin { vote, meta: snapshot.meta.clone(), sum };
-        go_on(connection.call(&begin, PART_PATIENCE).await.map_err(failed)?)?;
+        expect_continue(connection.call(&begin, PART_TIMEOUT).await.map_err(failed)?)?;
 
         let mut ahead: VecDeque<Pending> = VecDeque::new();
         let mut next = 0;
@@ -229,8 +230,8 @@ impl Client {
         while !ahead.is_empty() {
             settle(&mut ahead, &failed).await?;
         }
-        match connection.call(&Request::SnapshotEnd, INSTALL_PATIENCE).await.map_err(failed)? {
-            Answer::Installed(vote) => Ok(vote),
+        match connection.call(&Request::SnapshotEnd, INSTALL_TIMEOUT).await.map_err(failed)? {
+            PeerResponse::Installed(vote) => Ok(vote),
             _ => Err(out_of_place().into()),
         }
     }
@@ -244,28 +245,28 @@ struct Sent {
     pending: Pending,
 }
 
-/// Error if the peer has violated the protocol, or has refused the request.
+/// Error if the peer has violated the protocol, or has rejected the request.
 fn out_of_place() -> RpcError {
-    NetworkError::new(&Refused::OutOfPlace).into()
+    NetworkError::new(&PeerRejection::OutOfPlace).into()
 }
 
-/// Waits for the answer to the oldest message in flight.
+/// Waits for the response to the oldest message in flight.
 async fn settle(
     ahead: &mut VecDeque<Pending>,
     failed: &impl Fn(CallError) -> StreamingError<TypeConfig>,
 ) -> Result<(), StreamingError<TypeConfig>> {
     match ahead.pop_front() {
-        Some(pending) => go_on(pending.wait(PART_PATIENCE).await.map_err(failed)?),
+        Some(pending) => expect_continue(pending.wait(PART_TIMEOUT).await.map_err(failed)?),
         None => Ok(()),
     }
 }
 
 /// Checks that the receiver accepts more parts.
-fn go_on(answer: Answer) -> Result<(), StreamingError<TypeConfig>> {
-    match answer {
-        Answer::Continue => Ok(()),
+fn expect_continue(response: PeerResponse) -> Result<(), StreamingError<TypeConfig>> {
+    match response {
+        PeerResponse::Continue => Ok(()),
         // The receiver has no disk space, or cannot accept it now. So retry later, not at once.
-        _ => Err(StreamingError::Unreachable(Unreachable::new(&Refused::Unavailable))),
+        _ => Err(StreamingError::Unreachable(Unreachable::new(&PeerRejection::Unavailable))),
     }
 }
 
@@ -301,18 +302,18 @@ impl RaftNetworkV2<TypeConfig> for Client {
     type SnapshotData = SnapshotHandle;
 
     async fn append_entries(&mut self, rpc: AppendRequest, option: RPCOption) -> Result<AppendResponse, RpcError> {
-        let patience = self.patience(&option);
+        let time_limit = self.time_limit(&option);
         let (vote, last) = (rpc.vote, entry_before(&rpc.entries, rpc.prev_log_id));
         let request = self.append(rpc);
-        match self.link().call(&request, patience).await {
-            Ok(Answer::Append(response)) => {
+        match self.link().call(&request, time_limit).await {
+            Ok(PeerResponse::Append(response)) => {
                 if matches!(response, AppendResponse::Success) {
                     self.peer.confirm(vote, last);
                 }
                 Ok(response)
             }
             Ok(_) => Err(out_of_place()),
-            Err(e) => Err(self.error(RPCTypes::AppendEntries, patience, e)),
+            Err(e) => Err(self.error(RPCTypes::AppendEntries, time_limit, e)),
         }
     }
 
@@ -324,26 +325,26 @@ impl RaftNetworkV2<TypeConfig> for Client {
     where
         S: Stream<Item = AppendRequest> + OptionalSend + Unpin + 'static,
     {
-        let patience = self.patience(&option);
+        let time_limit = self.time_limit(&option);
         let this: &'s Self = self;
-        let answers = input
+        let responses = input
             .flat_map(|request| stream::iter(pieces(request)))
-            .then(move |piece| this.send_piece(piece, patience))
-            .map(move |sent| this.settle_piece(sent, patience))
+            .then(move |piece| this.send_piece(piece, time_limit))
+            .map(move |sent| this.settle_piece(sent, time_limit))
             .buffered(DEPTH)
-            .scan(false, |over, answer| {
-                // After a refused piece, the following ones cannot be accepted either.
-                let item = (!*over).then_some(answer);
+            .scan(false, |over, response| {
+                // After a rejected piece, the following ones cannot be accepted either.
+                let item = (!*over).then_some(response);
                 *over = !matches!(item, Some(Ok(Ok(_))));
                 ready(item)
             });
-        Box::pin(ready(Ok(answers.boxed())))
+        Box::pin(ready(Ok(responses.boxed())))
     }
 
     async fn vote(&mut self, rpc: VoteRequest, option: RPCOption) -> Result<VoteResponse, RpcError> {
         let vote = rpc.vote;
         match self.ask(RPCTypes::Vote, Request::Vote(rpc), option.soft_ttl()).await? {
-            Answer::Vote(response) => {
+            PeerResponse::Vote(response) => {
                 if response.vote_granted && response.vote == vote {
                     self.peer.confirm(vote, None);
                 }
@@ -355,14 +356,14 @@ impl RaftNetworkV2<TypeConfig> for Client {
 
     async fn pre_vote(&mut self, rpc: VoteRequest, option: RPCOption) -> Result<VoteResponse, RpcError> {
         match self.ask(RPCTypes::Vote, Request::PreVote(rpc), option.soft_ttl()).await? {
-            Answer::Vote(response) => Ok(response),
+            PeerResponse::Vote(response) => Ok(response),
             _ => Err(out_of_place()),
         }
     }
 
     async fn transfer_leader(&mut self, req: TransferRequest, option: RPCOption) -> Result<TransferResponse, RpcError> {
         match self.ask(RPCTypes::TransferLeader, Request::TransferLeader(req), option.soft_ttl()).await? {
-            Answer::TransferLeader(response) => Ok(response),
+            PeerResponse::TransferLeader(response) => Ok(response),
             _ => Err(out_of_place()),
         }
     }

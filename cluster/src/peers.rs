@@ -1,15 +1,15 @@
 //! Connections to other nodes: one [`Link`] for each peer and purpose. It connects when needed, and again after the
 //! connection breaks.
 //!
-//! A [`Connection`] carries many requests at once; each answer has the id of its request. Errors tell exactly whether a
-//! request may have reached the peer: [`CallError::NotSent`] means that it certainly did not.
+//! A [`Connection`] carries many requests at once; each response has the id of its request. Errors tell exactly whether
+//! a request may have reached the peer: [`CallError::NotSent`] means that it certainly did not.
 
 use crate::{
     tls::{Reader, Transport, Writer},
     types::{ClusterId, LogId, Vote},
     volumes::Mark,
-    wire::{self, Answer, Frames, Hello, MAX_FRAME, MAX_HELLO, Purpose, Refused, Request, WireError},
-    worker_queue::LANES,
+    wire::{self, Frames, Hello, MAX_FRAME, MAX_HELLO, PeerRejection, PeerResponse, Purpose, Request, WireError},
+    worker_queue::QUEUES,
 };
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -37,8 +37,8 @@ const DIAL: Duration = Duration::from_secs(2);
 /// Number of requests that may wait for the socket. Further callers have to wait.
 const OUTBOX: usize = 256;
 
-/// Number of consecutive timeouts without any answer after which a connection is closed.
-const STRIKES: u32 = 4;
+/// Number of consecutive timeouts without any response after which a connection is closed.
+const MAX_TIMEOUTS: u32 = 4;
 
 /// First and longest pause after a failed connection attempt. The pause doubles each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -47,7 +47,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 /// Time for which a peer that closed the connection gets no request that older builds do not know.
 const HUNG_UP: Duration = Duration::from_secs(10);
 
-/// Error of a call without an answer.
+/// Error of a call without a response.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
     /// The request was not sent.
@@ -56,7 +56,7 @@ pub(crate) enum CallError {
     /// The connection broke; the request may have arrived.
     #[error("the connection was lost")]
     Lost,
-    /// No answer in time; the request may have arrived.
+    /// No response in time; the request may have arrived.
     #[error("the request timed out")]
     Late,
 }
@@ -66,25 +66,25 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Requests that wait for their answers.
+/// Requests that wait for their responses.
 #[derive(Default)]
-struct Waiting(Mutex<HashMap<u64, oneshot::Sender<Answer>>>);
+struct Waiting(Mutex<HashMap<u64, oneshot::Sender<PeerResponse>>>);
 
 /// Open connection to a peer.
 pub(crate) struct Connection {
     outbox: mpsc::Sender<Bytes>,
     waiting: Arc<Waiting>,
     next: AtomicU64,
-    strikes: Arc<AtomicU32>,
+    timeouts: Arc<AtomicU32>,
     gone: CancellationToken,
 }
 
 /// Request in flight.
 pub(crate) struct Pending {
     id: u64,
-    answer: oneshot::Receiver<Answer>,
+    response: oneshot::Receiver<PeerResponse>,
     waiting: Arc<Waiting>,
-    strikes: Arc<AtomicU32>,
+    timeouts: Arc<AtomicU32>,
     gone: CancellationToken,
 }
 
@@ -106,11 +106,13 @@ impl Connection {
         let broken = |e: WireError| io::Error::new(io::ErrorKind::InvalidData, e);
         writer.write_all(&wire::frame(0, &Request::Hello(hello)).map_err(broken)?).await?;
         writer.flush().await?;
-        let mut frames = FramedRead::new(reader, Frames::<Answer>::new(MAX_HELLO));
+        let mut frames = FramedRead::new(reader, Frames::<PeerResponse>::new(MAX_HELLO));
         let welcome = match frames.next().await {
-            Some(Ok((0, Answer::Welcome(welcome)))) => welcome,
-            Some(Ok((_, Answer::Refused(why)))) => return Err(io::Error::new(io::ErrorKind::PermissionDenied, why)),
-            Some(Ok(_)) => return Err(io::Error::new(io::ErrorKind::InvalidData, Refused::OutOfPlace)),
+            Some(Ok((0, PeerResponse::Welcome(welcome)))) => welcome,
+            Some(Ok((_, PeerResponse::Rejected(why)))) => {
+                return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
+            }
+            Some(Ok(_)) => return Err(io::Error::new(io::ErrorKind::InvalidData, PeerRejection::OutOfPlace)),
             Some(Err(e)) => return Err(broken(e)),
             None => return Err(io::ErrorKind::UnexpectedEof.into()),
         };
@@ -119,10 +121,10 @@ impl Connection {
         let (outbox, queue) = mpsc::channel(OUTBOX);
         let gone = CancellationToken::new();
         let waiting = Arc::<Waiting>::default();
-        let strikes = Arc::<AtomicU32>::default();
+        let timeouts = Arc::<AtomicU32>::default();
         tokio::spawn(gone.clone().run_until_cancelled_owned(send(writer, queue, gone.clone())));
-        tokio::spawn(receive(frames, waiting.clone(), strikes.clone(), gone.clone()));
-        Ok((Self { outbox, waiting, next: AtomicU64::new(1), strikes, gone }, welcome))
+        tokio::spawn(receive(frames, waiting.clone(), timeouts.clone(), gone.clone()));
+        Ok((Self { outbox, waiting, next: AtomicU64::new(1), timeouts, gone }, welcome))
     }
 
     /// Whether the stream is known to be broken.
@@ -135,14 +137,14 @@ impl Connection {
         let id = self.next.fetch_add(1, Ordering::Relaxed);
         let frame =
             wire::frame(id, request).map_err(|e| CallError::NotSent(io::Error::new(io::ErrorKind::InvalidInput, e)))?;
-        let (sender, answer) = oneshot::channel();
+        let (sender, response) = oneshot::channel();
         lock(&self.waiting.0).insert(id, sender);
         // From here on `pending` removes the entry in any case.
         let pending = Pending {
             id,
-            answer,
+            response,
             waiting: self.waiting.clone(),
-            strikes: self.strikes.clone(),
+            timeouts: self.timeouts.clone(),
             gone: self.gone.clone(),
         };
         let sent = self.gone.run_until_cancelled(self.outbox.send(frame)).await;
@@ -152,9 +154,9 @@ impl Connection {
         }
     }
 
-    /// Sends a request and waits for its answer.
-    pub async fn call(&self, request: &Request, patience: Duration) -> Result<Answer, CallError> {
-        self.send(request).await?.wait(patience).await
+    /// Sends a request and waits for its response.
+    pub async fn call(&self, request: &Request, time_limit: Duration) -> Result<PeerResponse, CallError> {
+        self.send(request).await?.wait(time_limit).await
     }
 }
 
@@ -165,13 +167,13 @@ impl Drop for Connection {
 }
 
 impl Pending {
-    /// Waits for the answer.
-    pub async fn wait(mut self, patience: Duration) -> Result<Answer, CallError> {
-        match timeout(patience, &mut self.answer).await {
-            Ok(Ok(answer)) => Ok(answer),
+    /// Waits for the response.
+    pub async fn wait(mut self, time_limit: Duration) -> Result<PeerResponse, CallError> {
+        match timeout(time_limit, &mut self.response).await {
+            Ok(Ok(response)) => Ok(response),
             Ok(Err(_)) => Err(CallError::Lost),
             Err(_) => {
-                if self.strikes.fetch_add(1, Ordering::Relaxed) + 1 >= STRIKES {
+                if self.timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= MAX_TIMEOUTS {
                     self.gone.cancel();
                 }
                 Err(CallError::Late)
@@ -221,21 +223,21 @@ pub(crate) async fn flush_queue(writer: &mut Writer, queue: &mut mpsc::Receiver<
     }
 }
 
-/// Passes answers to the callers that wait for them.
+/// Passes responses to the callers that wait for them.
 async fn receive(
-    mut frames: FramedRead<Reader, Frames<Answer>>,
+    mut frames: FramedRead<Reader, Frames<PeerResponse>>,
     waiting: Arc<Waiting>,
-    strikes: Arc<AtomicU32>,
+    timeouts: Arc<AtomicU32>,
     gone: CancellationToken,
 ) {
     let _end = gone.clone().drop_guard();
     while let Some(Some(frame)) = gone.run_until_cancelled(frames.next()).await {
         match frame {
-            Ok((id, answer)) => {
-                strikes.store(0, Ordering::Relaxed);
+            Ok((id, response)) => {
+                timeouts.store(0, Ordering::Relaxed);
                 let waiter = lock(&waiting.0).remove(&id);
                 if let Some(waiter) = waiter {
-                    let _ = waiter.send(answer); // the caller has stopped waiting
+                    let _ = waiter.send(response); // the caller has stopped waiting
                 }
             }
             // A peer that stops or dies ends its connections, in one way or another. If it stays away, that is told.
@@ -261,12 +263,12 @@ pub(crate) struct Link {
     level: FormatLevel,
     caller: Arc<Caller>,
     /// Runtime that serves the connection, so that votes and heartbeats never wait for whichever thread has opened it. `None`
-    /// for a link of a lane, which serves it itself.
+    /// for a link of a worker queue, which serves it itself.
     runtime: Option<Handle>,
     addr: RwLock<String>,
     open: RwLock<Option<Arc<Connection>>>,
     dialing: tokio::sync::Mutex<Pause>,
-    reach: Arc<Reach>,
+    reachability: Arc<Reachability>,
     /// When the peer last closed the connection in [`call_if_known`](Self::call_if_known).
     hung_up: Mutex<Option<Instant>>,
 }
@@ -276,23 +278,23 @@ const ABSENCE: Duration = Duration::from_secs(5);
 
 /// Whether a peer can be reached, according to all links to it. Each absence is logged once.
 #[derive(Default)]
-struct Reach(Mutex<Option<Absence>>);
+struct Reachability(Mutex<Option<Absence>>);
 
 struct Absence {
     since: Instant,
     last: Instant,
-    told: bool,
+    logged: bool,
 }
 
-impl Reach {
+impl Reachability {
     fn missed(&self, id: u64, addr: &str, error: &io::Error) {
         let (mut absence, now) = (lock(&self.0), Instant::now());
         // Two failures far apart, without an attempt between them, may be two separate restarts.
-        let known = absence.take().filter(|absence| absence.told || now - absence.last < ABSENCE);
-        let mut known = known.unwrap_or(Absence { since: now, last: now, told: false });
+        let known = absence.take().filter(|absence| absence.logged || now - absence.last < ABSENCE);
+        let mut known = known.unwrap_or(Absence { since: now, last: now, logged: false });
         known.last = now;
-        if !known.told && now - known.since >= ABSENCE {
-            known.told = true;
+        if !known.logged && now - known.since >= ABSENCE {
+            known.logged = true;
             tracing::warn!(
                 peer = id,
                 address = addr,
@@ -305,7 +307,7 @@ impl Reach {
     }
 
     fn found(&self, id: u64) {
-        if lock(&self.0).take().is_some_and(|absence| absence.told) {
+        if lock(&self.0).take().is_some_and(|absence| absence.logged) {
             tracing::info!(peer = id, "peer reachable again");
         }
     }
@@ -374,7 +376,7 @@ impl Link {
         match Box::pin(self.dial()).await {
             Ok(open) => {
                 *pause = Pause::default();
-                self.reach.found(self.target);
+                self.reachability.found(self.target);
                 let open = Arc::new(open);
                 *self.open.write().unwrap_or_else(PoisonError::into_inner) = Some(open.clone());
                 Ok(open)
@@ -382,7 +384,7 @@ impl Link {
             Err(e) => {
                 pause.length = (pause.length * 2).clamp(FIRST_PAUSE, LONGEST_PAUSE);
                 pause.until = Some(Instant::now() + pause.length);
-                self.reach.missed(self.target, &self.addr(), &e);
+                self.reachability.missed(self.target, &self.addr(), &e);
                 Err(CallError::NotSent(e))
             }
         }
@@ -401,14 +403,14 @@ impl Link {
         let opened = runtime.spawn(async move { Connection::open(&caller.transport, &addr, hello).await });
         let (connection, welcome) = opened.await??;
         if welcome.from != Some(self.target) {
-            return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, Refused::OtherNode));
+            return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, PeerRejection::OtherNode));
         }
         Ok(connection)
     }
 
-    /// Sends a request and waits for its answer. Connects first if necessary. A request that the peer may not know gets a
-    /// separate connection, because the peer would close this one.
-    pub async fn call(&self, request: &Request, patience: Duration) -> Result<Answer, CallError> {
+    /// Sends a request and waits for its response. Connects first if necessary. A request that the peer may not know
+    /// gets a separate connection, because the peer would close this one.
+    pub async fn call(&self, request: &Request, time_limit: Duration) -> Result<PeerResponse, CallError> {
         let start = Instant::now();
         let is_known = request.level() <= self.level || request.level() <= (self.caller.level)();
         let connect = async {
@@ -418,8 +420,8 @@ impl Link {
             }
         };
         let open =
-            timeout(patience, connect).await.map_err(|_| CallError::NotSent(io::ErrorKind::TimedOut.into()))??;
-        open.call(request, patience.saturating_sub(start.elapsed())).await
+            timeout(time_limit, connect).await.map_err(|_| CallError::NotSent(io::ErrorKind::TimedOut.into()))??;
+        open.call(request, time_limit.saturating_sub(start.elapsed())).await
     }
 
     /// Whether the peer has recently closed the connection, as older builds do on a request that they do not know.
@@ -428,22 +430,26 @@ impl Link {
     }
 
     /// As [`call`](Self::call), for a request that older builds do not know. `None` if the peer may be one of them.
-    pub async fn call_if_known(&self, request: &Request, patience: Duration) -> Option<Result<Answer, CallError>> {
+    pub async fn call_if_known(
+        &self,
+        request: &Request,
+        time_limit: Duration,
+    ) -> Option<Result<PeerResponse, CallError>> {
         if self.has_hung_up() {
             return None;
         }
-        match self.call(request, patience).await {
+        match self.call(request, time_limit).await {
             Err(CallError::Lost) => {
                 *lock(&self.hung_up) = Some(Instant::now());
                 None
             }
-            answer => Some(answer),
+            response => Some(response),
         }
     }
 }
 
-/// Links of one lane to one peer.
-pub(crate) struct LaneLinks {
+/// Links of one queue to one peer.
+pub(crate) struct QueueLinks {
     /// Older builds close this connection; they are asked on [`Peer::control`].
     pub reads: Link,
     pub proposals: Link,
@@ -461,8 +467,8 @@ pub(crate) struct Peer {
     pub news: Link,
     /// `Flushed` messages. Builds that know the requests on `news` may still close this connection.
     pub flushes: Link,
-    /// Reads and proposals, by lane.
-    pub lanes: [LaneLinks; LANES],
+    /// Reads and proposals, by queue.
+    pub queues: [QueueLinks; QUEUES],
     /// Newest vote and entry that the peer has confirmed to this node, since this process started.
     mark: Mutex<Option<Mark>>,
     /// Newest term of which the peer has confirmed an entry, while this node led that term.
@@ -470,8 +476,8 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    fn links_of_lanes(&self) -> impl Iterator<Item = &Link> {
-        self.lanes.iter().flat_map(|lane| [&lane.reads, &lane.proposals])
+    fn queue_links(&self) -> impl Iterator<Item = &Link> {
+        self.queues.iter().flat_map(|queue| [&queue.reads, &queue.proposals])
     }
 
     /// Records that the peer has accepted this node's `vote`, and has saved the log up to `last`.
@@ -526,23 +532,23 @@ impl Peers {
         Self { caller: Arc::new(caller), runtime: Handle::current(), known: RwLock::default() }
     }
 
-    /// Returns the peer, if [`place`](Self::place) was called for it.
+    /// Returns the peer, if [`place`](Self::register) was called for it.
     pub fn get(&self, id: u64) -> Option<Arc<Peer>> {
         self.known.read().unwrap_or_else(PoisonError::into_inner).get(&id).cloned()
     }
 
     /// Returns the peer, and adds it if necessary. If its address has changed, its links are moved to the new one.
-    pub fn place(&self, id: u64, addr: &str) -> Arc<Peer> {
+    pub fn register(&self, id: u64, addr: &str) -> Arc<Peer> {
         if let Some(peer) = self.get(id) {
             let shared = [&peer.control, &peer.append, &peer.snapshot, &peer.news, &peer.flushes];
-            for link in shared.into_iter().chain(peer.links_of_lanes()) {
+            for link in shared.into_iter().chain(peer.queue_links()) {
                 if !link.is_at(addr) {
                     link.move_to(addr);
                 }
             }
             return peer;
         }
-        let reach = Arc::<Reach>::default();
+        let reachability = Arc::<Reachability>::default();
         let link = |purpose| Link {
             target: id,
             purpose,
@@ -552,19 +558,19 @@ impl Peers {
             addr: RwLock::new(addr.into()),
             open: RwLock::default(),
             dialing: tokio::sync::Mutex::default(),
-            reach: reach.clone(),
+            reachability: reachability.clone(),
             hung_up: Mutex::default(),
         };
-        let of_lane = || Link { runtime: None, ..link(Purpose::Control) };
+        let of_queue = || Link { runtime: None, ..link(Purpose::Control) };
         let peer = Arc::new(Peer {
             control: link(Purpose::Control),
             append: link(Purpose::Append),
             snapshot: link(Purpose::Snapshot),
             news: Link { level: FormatLevel::L2, ..link(Purpose::Control) },
             flushes: Link { level: FormatLevel::L3, ..link(Purpose::Control) },
-            lanes: std::array::from_fn(|_| LaneLinks {
-                reads: Link { level: FormatLevel::L2, ..of_lane() },
-                proposals: of_lane(),
+            queues: std::array::from_fn(|_| QueueLinks {
+                reads: Link { level: FormatLevel::L2, ..of_queue() },
+                proposals: of_queue(),
             }),
             mark: Mutex::default(),
             matched_term: watch::Sender::new(None),
@@ -573,11 +579,11 @@ impl Peers {
         known.entry(id).or_insert(peer).clone()
     }
 
-    /// Renews the connections of all lanes. Nothing checks them while they are idle: one to an earlier leader may lead to a
-    /// machine that is gone.
-    pub fn renew_lanes(&self) {
+    /// Renews the connections of all worker queues. Nothing checks them while they are idle: one to an earlier leader
+    /// may lead to a machine that is gone.
+    pub fn renew_queue_links(&self) {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        known.values().flat_map(|peer| peer.links_of_lanes()).for_each(Link::renew);
+        known.values().flat_map(|peer| peer.queue_links()).for_each(Link::renew);
     }
 
     /// Closes every connection.

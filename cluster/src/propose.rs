@@ -1,31 +1,32 @@
-//! Writes drafts to the log, and returns their outcomes.
+//! Writes proposals to the log, and returns their outcomes.
 //!
-//! Waiting drafts are sent in batches: drafts that arrive while earlier ones are in flight go into the next batch. So a
-//! single client never waits for others, and many clients share one log entry. One task per lane does this, and each
-//! draft needs one channel.
+//! Waiting proposals are sent in batches: proposals that arrive while earlier ones are in flight go into the next
+//! batch. So a single client never waits for others, and many clients share one log entry. One task per worker queue
+//! does this, and each proposal needs one channel.
 //!
-//! | where the leader is | what happens                                                                                  |
-//! |---------------------|-----------------------------------------------------------------------------------------------|
-//! | this node           | the batch gets a time stamp and is written, together with drafts of other nodes (`write`)     |
-//! | another node        | one `Propose` sends the batch there; its answer is used after this node has applied the entry |
-//! | unknown, or changed | the *same* drafts are retried for a while; a repeated id gets its first outcome (G4)          |
+//! | where the leader is | what happens                                                                                    |
+//! |---------------------|-------------------------------------------------------------------------------------------------|
+//! | this node           | the batch gets a timestamp and is written, together with proposals of other nodes (`write`)     |
+//! | another node        | one `Propose` sends the batch there; its response is used after this node has applied the entry |
+//! | unknown, or changed | the *same* proposals are retried for a while; a repeated id gets its first outcome (G4)         |
 //!
-//! No answer does not mean that nothing was written: see [`ProposeError`].
+//! No response does not mean that nothing was written: see [`ProposeError`].
 //!
-//! A draft gets its deadline, in log time, before it is sent (ADR 9). If the log refuses it as untimely, this node's
-//! estimate of log time was wrong, and is corrected by the log. If no other copy can have been written, a new draft
-//! replaces the refused one. Otherwise the outcome of the other copies is unknown.
+//! A proposal gets its deadline, in log time, before it is sent (ADR 9). If the log rejects it as untimely, this node's
+//! estimate of log time was wrong, and is corrected by the log. If no other copy can have been written, a new proposal
+//! replaces the rejected one. Otherwise the outcome of the other copies is unknown.
 
 use crate::{
     Shared,
     peers::CallError,
-    wire::{Answer, Request},
-    worker_queue::{Lane, Proposed},
+    wire::{PeerResponse, Request},
+    worker_queue::{Proposed, WorkerQueue},
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use quorate_raft::{
-    Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Refusal, formats::Leveled, limits::MAX_DRAFT_BYTES,
+    ActorSet, Command, FormatLevel, Outcome, Proposal, ProposalId, Refusal, formats::Leveled,
+    limits::MAX_PROPOSAL_BYTES,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::{
@@ -33,12 +34,12 @@ use tokio::{
     time::{Instant, sleep, timeout_at},
 };
 
-/// Maximum number of drafts, and of bytes, in one batch.
-pub(crate) const BATCH_DRAFTS: usize = 512;
+/// Maximum number of proposals, and of bytes, in one batch.
+pub(crate) const BATCH_PROPOSALS: usize = 512;
 pub(crate) const BATCH_BYTES: usize = 1 << 20;
 
-/// Maximum number of batches in flight, in each lane. A draft that waits for a place misses an entry, so there are enough
-/// for all batches of the entries that are under way.
+/// Maximum number of batches in flight, in each worker queue. A proposal that waits for a place misses an entry, so
+/// there are enough for all batches of the entries that are under way.
 const PIPELINE: usize = 16;
 
 /// Timeout of a forwarded batch, after which it is sent again.
@@ -48,11 +49,11 @@ const FORWARD: Duration = Duration::from_secs(2);
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
-/// Maximum number of new drafts for a proposal that was refused because log time was estimated wrongly. One is enough,
-/// unless the leader changes meanwhile.
-const RECKONINGS: usize = 3;
+/// Maximum number of retries, each with a new id, of a command that was rejected because log time was estimated
+/// wrongly. One is enough, unless the leader changes meanwhile.
+const MAX_CORRECTIONS: usize = 3;
 
-/// Error of a proposal without an outcome. Refusals are outcomes, not errors.
+/// Error of a proposal without an outcome. Rejections are outcomes, not errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Rejected before it left this process: too many proposals are in flight, or the node is shutting down. It can
@@ -68,7 +69,7 @@ pub enum ProposeError {
     /// No leader accepted it in time. It can never commit. The caller may retry later.
     #[error("the cluster has no quorum")]
     NoQuorum,
-    /// The proposal was sent or written, but there was no answer. It may still commit: never conclude that nothing
+    /// The proposal was sent or written, but there was no response. It may still commit: never conclude that nothing
     /// happened.
     #[error("the outcome is unknown")]
     Unknown,
@@ -76,54 +77,54 @@ pub enum ProposeError {
 
 type Result<T> = std::result::Result<T, ProposeError>;
 
-/// A draft that waits for its outcome.
+/// A proposal that waits for its outcome.
 pub(crate) struct Waiting {
-    draft: Draft,
+    proposal: Proposal,
     bytes: usize,
     since: Instant,
     caller: Caller,
 }
 
-/// Channel to the waiting caller, and the permit that it holds until it gets an answer.
+/// Channel to the waiting caller, and the permit that it holds until it gets a response.
 struct Caller {
-    answer: oneshot::Sender<Result<Outcome>>,
-    _room: OwnedSemaphorePermit,
+    response: oneshot::Sender<Result<Outcome>>,
+    _permit: OwnedSemaphorePermit,
 }
 
 /// Admission control: limits proposals in flight.
-pub(crate) struct Proposals {
-    room: Arc<Semaphore>,
+pub(crate) struct Admission {
+    permits: Arc<Semaphore>,
     capacity: u32,
 }
 
-impl Proposals {
-    /// Creates the admission control for `capacity` proposals, in all lanes together.
+impl Admission {
+    /// Creates the admission control for `capacity` proposals, in all worker queues together.
     pub fn new(capacity: usize) -> Self {
         let capacity = u32::try_from(capacity).unwrap_or(u32::MAX).max(1);
-        let room = Arc::new(Semaphore::new(capacity as usize));
-        Self { room, capacity }
+        let permits = Arc::new(Semaphore::new(capacity as usize));
+        Self { permits, capacity }
     }
 
-    async fn submit(&self, lane: &Lane, draft: Draft) -> Result<Outcome> {
-        let room = self.room.clone().try_acquire_owned().map_err(|_| ProposeError::Overloaded)?;
-        let bytes = crate::wire::encoded_len(&draft).map_err(|_| ProposeError::TooLarge)?;
-        if bytes > MAX_DRAFT_BYTES {
+    async fn submit(&self, queue: &WorkerQueue, proposal: Proposal) -> Result<Outcome> {
+        let permit = self.permits.clone().try_acquire_owned().map_err(|_| ProposeError::Overloaded)?;
+        let bytes = crate::wire::encoded_len(&proposal).map_err(|_| ProposeError::TooLarge)?;
+        if bytes > MAX_PROPOSAL_BYTES {
             return Err(ProposeError::TooLarge);
         }
-        let (answer, outcome) = oneshot::channel();
-        let waiting = Waiting { draft, bytes, since: Instant::now(), caller: Caller { answer, _room: room } };
-        lane.proposals.send(waiting).map_err(|_| ProposeError::Overloaded)?;
+        let (response, outcome) = oneshot::channel();
+        let waiting = Waiting { proposal, bytes, since: Instant::now(), caller: Caller { response, _permit: permit } };
+        queue.proposals.send(waiting).map_err(|_| ProposeError::Overloaded)?;
         outcome.await.unwrap_or(Err(ProposeError::Unknown))
     }
 
-    /// Rejects new proposals, and waits until all proposals in flight have an answer, at most for `patience`.
-    pub async fn drain(&self, patience: Duration) {
-        let _ = tokio::time::timeout(patience, self.room.acquire_many(self.capacity)).await;
-        self.room.close();
+    /// Rejects new proposals, and waits until all proposals in flight have a response, at most for `time_limit`.
+    pub async fn drain(&self, time_limit: Duration) {
+        let _ = tokio::time::timeout(time_limit, self.permits.acquire_many(self.capacity)).await;
+        self.permits.close();
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Proposes `command` with a new id, and waits until it is applied on this node.
     pub async fn propose(&self, command: Command) -> Result<Outcome> {
         self.require_level(&command)?;
@@ -134,47 +135,47 @@ impl<O: Owners> Shared<O> {
     /// fails alone, and does not stop older nodes.
     pub fn require_level(&self, command: &Command) -> Result<()> {
         match command.level() {
-            needed if needed == FormatLevel::L1 || needed <= self.owners.level() => Ok(()),
+            needed if needed == FormatLevel::L1 || needed <= self.actors.level() => Ok(()),
             needed => Err(ProposeError::NeedsLevel(needed)),
         }
     }
 
     /// As [`propose`](Self::propose), without the check of the level. Only for the command that raises it.
     pub async fn propose_at_any_level(&self, command: Command) -> Result<Outcome> {
-        for _ in 0..RECKONINGS {
-            match self.submit(self.draft(command.clone())).await {
+        for _ in 0..MAX_CORRECTIONS {
+            match self.submit(self.new_proposal(command.clone())).await {
                 Ok(Outcome::Refused(Refusal::Untimely)) => {
                     let (reading, applied) = (self.reading(), self.applied.borrow().at);
                     tracing::debug!(clock = ?reading.wall, log = ?applied, "proposal rejected as untimely; correcting the estimate of log time");
-                    self.reckoning.correct(reading.steady, applied);
+                    self.clock_estimate.correct(reading.steady, applied);
                 }
-                answer => return answer,
+                response => return response,
             }
         }
         Err(ProposeError::Unknown)
     }
 
-    /// Returns a new draft, with a new id and a deadline.
-    pub fn draft(&self, command: Command) -> Draft {
-        let deadline = self.reckoning.deadline(self.reading(), self.applied.borrow().at);
-        Draft { id: ProposalId((self.settings.random)()), deadline, command }
+    /// Returns a new proposal, with a new id and a deadline.
+    pub fn new_proposal(&self, command: Command) -> Proposal {
+        let deadline = self.clock_estimate.deadline(self.reading(), self.applied.borrow().at);
+        Proposal { id: ProposalId((self.settings.random)()), deadline, command }
     }
 
-    /// Proposes a draft that already has its id and deadline.
-    pub async fn submit(&self, draft: Draft) -> Result<Outcome> {
-        self.proposals.submit(self.lanes.here(), draft).await
+    /// Proposes a proposal that already has its id and deadline.
+    pub async fn submit(&self, proposal: Proposal) -> Result<Outcome> {
+        self.admission.submit(self.queues.here(), proposal).await
     }
 
-    /// Sends drafts to the leader `to`.
-    async fn forward(&self, lane: &Lane, to: u64, drafts: &Arc<Vec<Draft>>) -> Written {
+    /// Sends proposals to the leader `to`.
+    async fn forward(&self, queue: &WorkerQueue, to: u64, proposals: &Arc<Vec<Proposal>>) -> Written {
         let Some(peer) = self.peers.get(to) else { return Written::NotLeader(None) };
-        let link = &lane.to(&peer).proposals;
-        match link.call(&Request::Propose(drafts.clone()), FORWARD).await {
-            Ok(Answer::Proposed { index, outcomes }) if outcomes.len() == drafts.len() => {
+        let link = &queue.to(&peer).proposals;
+        match link.call(&Request::Propose(proposals.clone()), FORWARD).await {
+            Ok(PeerResponse::Proposed { index, outcomes }) if outcomes.len() == proposals.len() => {
                 Written::Done { index, outcomes }
             }
-            Ok(Answer::NotLeader(leader)) => Written::NotLeader(leader),
-            Ok(Answer::Refused(_)) | Err(CallError::NotSent(_)) => Written::NotLeader(None),
+            Ok(PeerResponse::NotLeader(leader)) => Written::NotLeader(leader),
+            Ok(PeerResponse::Rejected(_)) | Err(CallError::NotSent(_)) => Written::NotLeader(None),
             Ok(_) | Err(CallError::Lost) => Written::Unknown,
             Err(CallError::Late) => {
                 link.renew(); // there is time for few attempts, and this connection may be why
@@ -183,15 +184,15 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    /// Makes one attempt. Stops when the leader changes, because then an answer may never come.
-    async fn attempt(&self, lane: &Lane, drafts: &Arc<Vec<Draft>>, bytes: usize) -> Written {
+    /// Makes one attempt. Stops when the leader changes, because then a response may never come.
+    async fn attempt(&self, queue: &WorkerQueue, proposals: &Arc<Vec<Proposal>>, bytes: usize) -> Written {
         let mut leader = self.leader.clone();
         let Some(at) = *leader.borrow_and_update() else { return Written::NotLeader(None) };
         let written = async {
             if at == self.settings.node_id {
-                self.write(drafts.to_vec(), bytes).await
+                self.write(proposals.to_vec(), bytes).await
             } else {
-                self.forward(lane, at, drafts).await
+                self.forward(queue, at, proposals).await
             }
         };
         tokio::select! {
@@ -201,23 +202,30 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Retries one batch until it has an outcome, or until its deadline.
-    async fn carry(&self, lane: &Lane, drafts: Vec<Draft>, bytes: usize, callers: Vec<Caller>, deadline: Instant) {
-        let drafts = Arc::new(drafts);
+    async fn send_batch(
+        &self,
+        queue: &WorkerQueue,
+        proposals: Vec<Proposal>,
+        bytes: usize,
+        callers: Vec<Caller>,
+        deadline: Instant,
+    ) {
+        let proposals = Arc::new(proposals);
         let (mut perhaps_written, mut pause) = (false, FIRST_PAUSE);
         loop {
-            let attempt = timeout_at(deadline, self.attempt(lane, &drafts, bytes)).await;
+            let attempt = timeout_at(deadline, self.attempt(queue, &proposals, bytes)).await;
             match attempt {
                 Ok(Written::Done { index, outcomes }) => {
                     let is_applied = timeout_at(deadline, self.applied(index)).await.is_ok();
                     for (caller, outcome) in callers.into_iter().zip(outcomes) {
-                        let answer = match outcome {
+                        let response = match outcome {
                             // Callers take the outcome as proof that this node's views show the entry (ADR 8).
                             _ if !is_applied => Err(ProposeError::Unknown),
                             // This copy had no effect; an earlier copy may have had one.
                             Outcome::Refused(Refusal::Untimely) if perhaps_written => Err(ProposeError::Unknown),
                             outcome => Ok(outcome),
                         };
-                        let _ = caller.answer.send(answer); // the caller may have stopped waiting
+                        let _ = caller.response.send(response); // the caller may have stopped waiting
                     }
                     return;
                 }
@@ -226,7 +234,7 @@ impl<O: Owners> Shared<O> {
             }
             if Instant::now() + pause >= deadline {
                 let error = if perhaps_written { ProposeError::Unknown } else { ProposeError::NoQuorum };
-                callers.into_iter().for_each(|caller| drop(caller.answer.send(Err(error))));
+                callers.into_iter().for_each(|caller| drop(caller.response.send(Err(error))));
                 return;
             }
             self.settle(pause).await;
@@ -251,26 +259,26 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-/// Takes waiting drafts from the queue of `worker_queue`, and processes them in batches, several at a time.
-pub(crate) async fn run<O: Owners>(shared: &Shared<O>, lane: &Lane, mut queue: Proposed) {
-    let mut on_their_way = FuturesUnordered::new();
-    let mut waiting = Vec::with_capacity(BATCH_DRAFTS);
+/// Takes waiting proposals from `queue`, and processes them in batches, several at a time.
+pub(crate) async fn run<A: ActorSet>(shared: &Shared<A>, queue: &WorkerQueue, mut proposed: Proposed) {
+    let mut in_flight = FuturesUnordered::new();
+    let mut waiting = Vec::with_capacity(BATCH_PROPOSALS);
     loop {
         tokio::select! {
-            Some(()) = on_their_way.next() => {}
-            taken = queue.recv_many(&mut waiting, BATCH_DRAFTS), if on_their_way.len() < PIPELINE => {
+            Some(()) = in_flight.next() => {}
+            taken = proposed.recv_many(&mut waiting, BATCH_PROPOSALS), if in_flight.len() < PIPELINE => {
                 if taken == 0 {
                     return;
                 }
                 let mut rest = waiting.drain(..).peekable();
                 while let Some(oldest) = rest.peek().map(|first| first.since) {
-                    let (mut drafts, mut callers, mut bytes) = (Vec::new(), Vec::new(), 0);
-                    while let Some(next) = rest.next_if(|next| drafts.is_empty() || bytes + next.bytes <= BATCH_BYTES) {
+                    let (mut proposals, mut callers, mut bytes) = (Vec::new(), Vec::new(), 0);
+                    while let Some(next) = rest.next_if(|next| proposals.is_empty() || bytes + next.bytes <= BATCH_BYTES) {
                         bytes += next.bytes;
-                        drafts.push(next.draft);
+                        proposals.push(next.proposal);
                         callers.push(next.caller);
                     }
-                    on_their_way.push(shared.carry(lane, drafts, bytes, callers, oldest + shared.settings.timing.propose));
+                    in_flight.push(shared.send_batch(queue, proposals, bytes, callers, oldest + shared.settings.timing.propose));
                 }
             }
         }

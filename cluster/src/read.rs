@@ -4,13 +4,13 @@
 //! A round asks the leader for its *read index*: the index up to which it knows the log to be committed, at least its
 //! own first entry. Then the leader confirms with a heartbeat round to a quorum, **begun after the request arrived**,
 //! that there was no other leader at that time. The round ends when this node has applied that index. All reads that
-//! were waiting in its lane when a round began share it. Later reads wait for the next round, because the running one may have
-//! taken its index before an acknowledgement that the later caller has already seen.
+//! were waiting in its queue when a round began share it. Later reads wait for the next round, because the running one
+//! may have taken its index before an acknowledgement that the later caller has already seen.
 //!
 //! One follower's vote replaces the heartbeats if that follower and the leader are a quorum: see `vote_check`.
 //!
 //! # Why no lease
-//! With a lease, a leader could answer without asking other nodes. But a lease is only safe if the clocks and the
+//! With a lease, a leader could respond without asking other nodes. But a lease is only safe if the clocks and the
 //! memory of the nodes that granted it are right, and both fail in practice:
 //! - A virtual machine that is suspended and resumed (live migration, a suspended laptop) may not notice that time has
 //!   passed. Its lease looks valid although another leader was elected long ago. (After `SIGSTOP` alone, a later check
@@ -24,7 +24,7 @@
 //! # Time
 //! Reads use log time to decide whether something has expired. Log time advances with entries. While there are no other
 //! writes, the leader writes the time when the next item expires. After a time without a leader, this has not happened
-//! yet. So a leader that finds something overdue writes the time before it answers (`is_overdue`), and no read shows
+//! yet. So a leader that finds something overdue writes the time before it responds (`is_overdue`), and no read shows
 //! what has expired meanwhile.
 //!
 //! # Single node
@@ -45,8 +45,8 @@ pub(crate) mod vote_check;
 use crate::{
     Shared,
     peers::{CallError, lock},
-    wire::{Answer, Request},
-    worker_queue::Lane,
+    wire::{PeerResponse, Request},
+    worker_queue::WorkerQueue,
     write::Written,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
@@ -56,28 +56,28 @@ use openraft::{
     errors::{LinearizableReadError, RaftError},
     raft::linearizable_read::LinearizerOption,
 };
-use quorate_raft::{Command, Owners};
+use quorate_raft::{ActorSet, Command};
 use std::{future::poll_fn, sync::Mutex, task::Poll, time::Duration};
 use tokio::{
     sync::{Notify, oneshot},
     time::timeout,
 };
 
-/// Maximum number of rounds in flight, in each lane.
+/// Maximum number of rounds in flight, in each worker queue.
 const ROUNDS: usize = 2;
 
 /// Timeouts of one attempt: to get the index, and to apply up to it.
-const ASK: Duration = Duration::from_millis(400);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
 const APPLY: Duration = Duration::from_secs(1);
 
 /// Pause before a round is retried.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Error of a read that cannot be linearizable now. The caller may retry later. It must not answer from local state
+/// Error of a read that cannot be linearizable now. The caller may retry later. It must not respond from local state
 /// (G7).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// No leader with a quorum answered in time.
+    /// No leader with a quorum responded in time.
     #[error("the cluster has no quorum")]
     NoQuorum,
     /// This node is shutting down.
@@ -100,8 +100,8 @@ impl Reads {
     }
 }
 
-impl<O: Owners> Shared<O> {
-    /// Waits until reads from this node's owners reflect everything that any node acknowledged before this call.
+impl<A: ActorSet> Shared<A> {
+    /// Waits until reads from this node's actors reflect everything that any node acknowledged before this call.
     pub async fn read_barrier(&self) -> Result<(), ReadError> {
         if self.stop.is_cancelled() {
             return Err(ReadError::ShuttingDown);
@@ -109,7 +109,7 @@ impl<O: Owners> Shared<O> {
         if self.is_alone() && !self.is_overdue() {
             return Ok(());
         }
-        let (reads, (waiter, done)) = (&self.lanes.here().reads, oneshot::channel());
+        let (reads, (waiter, done)) = (&self.queues.here().reads, oneshot::channel());
         lock(&reads.waiting).push(waiter);
         // The requests that this thread has already received join in before a round begins.
         requeue().await;
@@ -140,22 +140,22 @@ impl<O: Owners> Shared<O> {
 
     /// Whether something should have expired by now, but log time has not reached that point.
     fn is_overdue(&self) -> bool {
-        self.reckoning.is_overdue(self.reading(), self.applied.borrow().at, (self.settings.next_expiration)())
+        self.clock_estimate.is_overdue(self.reading(), self.applied.borrow().at, (self.settings.next_expiration)())
     }
 
     /// Returns the index that a node must apply before a read, if this node is the leader. Else returns the leader, if
     /// known.
     pub async fn read_index(&self) -> Result<u64, Option<u64>> {
         if self.is_overdue() && *self.leader.borrow() == Some(self.settings.node_id) {
-            // Written before the read is answered: otherwise the read would show expired items.
-            let tick = self.draft(Command::Tick);
-            match timeout(ASK, self.write(vec![tick], 0)).await {
+            // Written before the read index is returned: otherwise the read would show expired items.
+            let tick = self.new_proposal(Command::Tick);
+            match timeout(REQUEST_TIMEOUT, self.write(vec![tick], 0)).await {
                 Ok(Written::Done { .. }) => {}
                 Ok(Written::NotLeader(leader)) => return Err(leader),
                 Ok(Written::Unknown) | Err(_) => return Err(None),
             }
         }
-        let policy = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(ASK);
+        let policy = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(REQUEST_TIMEOUT);
         match self.raft.get_read_linearizer(policy).await {
             Ok(linearizer) => Ok(linearizer.read_log_id().index()),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => Err(forward.leader_id),
@@ -163,31 +163,31 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    async fn ask_for_index(&self, lane: &Lane, leader: u64) -> Option<u64> {
+    async fn ask_for_index(&self, queue: &WorkerQueue, leader: u64) -> Option<u64> {
         if leader == self.settings.node_id {
-            return self.own_index(lane).await;
+            return self.own_index(queue).await;
         }
         let peer = self.peers.get(leader)?;
         let by_vote = match self.vote_for(leader) {
-            Some(vote) => lane.to(&peer).reads.call_if_known(&Request::ReadIndexFor(vote), ASK).await,
+            Some(vote) => queue.to(&peer).reads.call_if_known(&Request::ReadIndexFor(vote), REQUEST_TIMEOUT).await,
             None => None,
         };
-        let answer = match by_vote {
-            Some(answer) => answer,
-            None => peer.control.call(&Request::ReadIndex, ASK).await,
+        let response = match by_vote {
+            Some(response) => response,
+            None => peer.control.call(&Request::ReadIndex, REQUEST_TIMEOUT).await,
         };
-        match answer {
-            Ok(Answer::ReadIndex(index)) => Some(index),
+        match response {
+            Ok(PeerResponse::ReadIndex(index)) => Some(index),
             Ok(_) | Err(CallError::NotSent(_) | CallError::Lost | CallError::Late) => None,
         }
     }
 
     /// Makes one attempt of a round. Returns whether it succeeded.
-    async fn try_round(&self, lane: &Lane) -> bool {
+    async fn try_round(&self, queue: &WorkerQueue) -> bool {
         let mut leader = self.leader.clone();
         let Some(at) = *leader.borrow_and_update() else { return false };
         let index = tokio::select! {
-            index = self.ask_for_index(lane, at) => index,
+            index = self.ask_for_index(queue, at) => index,
             _ = leader.wait_for(|now| *now != Some(at)) => None,
         };
         match index {
@@ -196,21 +196,21 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    async fn round(&self, lane: &Lane) {
-        let mut sharing = lane.reads.take();
+    async fn round(&self, queue: &WorkerQueue) {
+        let mut sharing = queue.reads.take();
         loop {
             sharing.retain(|waiter| !waiter.is_closed());
             if sharing.is_empty() {
                 return;
             }
-            if self.try_round(lane).await {
+            if self.try_round(queue).await {
                 for waiter in sharing {
                     let _ = waiter.send(()); // the caller may have stopped waiting
                 }
                 return;
             }
             self.settle(PAUSE).await;
-            sharing.append(&mut lane.reads.take()); // the next attempt begins after their arrival
+            sharing.append(&mut queue.reads.take()); // the next attempt begins after their arrival
         }
     }
 }
@@ -228,13 +228,13 @@ async fn requeue() {
     .await;
 }
 
-/// Runs rounds while callers wait in `worker_queue`.
-pub(crate) async fn run<O: Owners>(shared: &Shared<O>, lane: &Lane) {
+/// Runs rounds while callers wait in `queue`.
+pub(crate) async fn run<A: ActorSet>(shared: &Shared<A>, queue: &WorkerQueue) {
     let mut rounds = FuturesUnordered::new();
     loop {
         tokio::select! {
             Some(()) = rounds.next() => {}
-            () = lane.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round(lane)),
+            () = queue.reads.came.notified(), if rounds.len() < ROUNDS => rounds.push(shared.round(queue)),
         }
     }
 }

@@ -20,12 +20,12 @@ use crate::{
     Shared,
     peers::Peer,
     types::VoteRequest,
-    volumes::{ASK, Heard, Mark, Report, Volume},
+    volumes::{Mark, REQUEST_TIMEOUT, Report, ReportResult, Volume},
     wire::Request,
 };
 use futures_util::future::join_all;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
-use quorate_raft::Owners;
+use quorate_raft::ActorSet;
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     future::pending,
@@ -116,7 +116,7 @@ impl Restart {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Whether this node takes part in the cluster, and `peer` has found nothing missing in its data directory.
     pub fn is_recognised_by(&self, peer: u64) -> bool {
         self.excluded().is_none() && self.restart.has_passed(peer)
@@ -135,9 +135,10 @@ impl<O: Owners> Shared<O> {
             (Some(peer), _) => Some(peer),
             // The raft core has not started yet.
             (None, members) if members.is_empty() => return false,
-            (None, members) => {
-                members.iter().find(|member| member.id == from).map(|member| self.peers.place(from, &member.peer.addr))
-            }
+            (None, members) => members
+                .iter()
+                .find(|member| member.id == from)
+                .map(|member| self.peers.register(from, &member.peer.addr)),
         };
         // A peer that joined while this node was down has no known address yet, and cannot be asked.
         let mut stops_asking = true;
@@ -155,24 +156,24 @@ impl<O: Owners> Shared<O> {
     /// Requests this node's mark from the peer `id`, and compares it with the data directory.
     async fn check_with(&self, id: u64, peer: &Peer) {
         // Uses a new connection, so that the link's pause after a failed attempt does not delay the check.
-        let request = async || match timeout(ASK, peer.news.dial()).await {
-            Ok(Ok(connection)) => connection.call(&Request::Volume, ASK).await.into(),
+        let request = async || match timeout(REQUEST_TIMEOUT, peer.news.dial()).await {
+            Ok(Ok(connection)) => connection.call(&Request::Volume, REQUEST_TIMEOUT).await.into(),
             Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
                 self.restart.write().down.insert(id);
-                Heard::Nothing
+                ReportResult::Nothing
             }
-            Ok(Err(_)) | Err(_) => Heard::Nothing,
+            Ok(Err(_)) | Err(_) => ReportResult::Nothing,
         };
-        let mut heard = request().await;
-        if matches!(heard, Heard::OlderBuild) {
+        let mut result = request().await;
+        if matches!(result, ReportResult::OlderBuild) {
             // An older build closes the connection on this request. So does a peer that stops at this moment.
-            heard = request().await;
+            result = request().await;
         }
         if self.restart.has_passed(id) {
             return; // a concurrent check was faster, so the mark may include what this run has confirmed since
         }
-        match heard {
-            Heard::Report(Report { mark: Some(mark), .. }) if mark.is_after(&self.restart.held) => {
+        match result {
+            ReportResult::Report(Report { mark: Some(mark), .. }) if mark.is_after(&self.restart.held) => {
                 let (me, held) = (self.settings.node_id, self.restart.held);
                 self.exclude(&format!(
                     "this node's data directory is outdated: it is an old copy, or the disk has lost writes. It has \
@@ -181,15 +182,15 @@ impl<O: Owners> Shared<O> {
                      `quorate cluster replace {me}`"
                 ));
             }
-            Heard::Report(report) => {
+            ReportResult::Report(report) => {
                 let mut checks = self.restart.write();
                 checks.passed.insert(id);
                 if report.volume == Volume::Member {
                     checks.applied = checks.applied.max(report.applied);
                 }
             }
-            Heard::OlderBuild => drop(self.restart.write().passed.insert(id)),
-            Heard::Nothing => {}
+            ReportResult::OlderBuild => drop(self.restart.write().passed.insert(id)),
+            ReportResult::Nothing => {}
         }
     }
 
@@ -198,7 +199,7 @@ impl<O: Owners> Shared<O> {
         let mut members = self.members();
         members.retain(|member| member.id != self.settings.node_id && !self.restart.has_passed(member.id));
         let peers: Vec<_> =
-            members.iter().map(|member| (member.id, self.peers.place(member.id, &member.peer.addr))).collect();
+            members.iter().map(|member| (member.id, self.peers.register(member.id, &member.peer.addr))).collect();
         join_all(peers.iter().map(|(id, peer)| self.check_with(*id, peer))).await;
     }
 
@@ -245,7 +246,7 @@ impl<O: Owners> Shared<O> {
                 && let Some(peer) = self.peers.get(id)
             {
                 let request = Request::Flushed(Mark { vote: point.vote, last: point.last_log_id });
-                drop(peer.flushes.call_if_known(&request, ASK).await); // repeated in any case
+                drop(peer.flushes.call_if_known(&request, REQUEST_TIMEOUT).await); // repeated in any case
             }
             sleep(FLUSHED_PAUSE).await;
             let _ = timeout(FLUSHED_REPEAT, progress.wait_until(|now| *now != flushed)).await;
@@ -254,14 +255,14 @@ impl<O: Owners> Shared<O> {
 }
 
 /// Runs the checks of a restarted node. Peers that do not respond are asked again for as long as the node runs.
-pub(crate) async fn check<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn check<A: ActorSet>(shared: Arc<Shared<A>>) {
     if shared.restart.began_empty() || shared.volumes.is_behind() {
         return;
     }
     // A single voter requests no votes, so only this keeps it from leading before it has asked its learners.
     shared.raft.runtime_config().elect(false);
     let began = Instant::now();
-    while shared.members().is_empty() && began.elapsed() < ASK {
+    while shared.members().is_empty() && began.elapsed() < REQUEST_TIMEOUT {
         sleep(Duration::from_millis(5)).await; // the raft core has not started yet
     }
     let voters = shared.raft.metrics().borrow_watched().membership_config.membership().get_joint_config().clone();
@@ -278,7 +279,7 @@ pub(crate) async fn check<O: Owners>(shared: Arc<Shared<O>>) {
 }
 
 /// While this node leads, reports to all other members what it has flushed.
-pub(crate) async fn report_flushes<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn report_flushes<A: ActorSet>(shared: Arc<Shared<A>>) {
     let mut metrics = shared.raft.server_metrics();
     loop {
         let followers: Vec<u64> = {

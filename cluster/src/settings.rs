@@ -1,10 +1,10 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
-use crate::{auto_membership::Turnover, tls::Security};
+use crate::{auto_membership::AutoMembership, tls::Security};
 use quorate_raft::{Stamp, store::Peer};
 use std::{collections::BTreeMap, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-/// Clock of the host, in milliseconds since the Unix epoch. The leader uses it for the time stamps of entries (G6).
+/// Clock of the host, in milliseconds since the Unix epoch. The leader uses it for the timestamps of entries (G6).
 pub type Clock = Arc<dyn Fn() -> Stamp + Send + Sync>;
 /// Source of unpredictable numbers.
 pub type Random = Arc<dyn Fn() -> u128 + Send + Sync>;
@@ -28,14 +28,14 @@ pub struct Settings {
     /// With `None`, the node waits until a cluster adds it.
     pub bootstrap: Option<BTreeMap<u64, String>>,
     /// Members that come and go without an operator.
-    pub turnover: Turnover,
+    pub auto_membership: AutoMembership,
     /// How nodes authenticate each other.
     pub security: Security,
     /// Clock of the host.
     pub clock: Clock,
     /// Random number generator of the host.
     pub random: Random,
-    /// Time of the next expiration, according to the owners of the state.
+    /// Time of the next expiration, according to the actors of the state.
     pub next_expiration: NextExpiration,
     /// Intervals and timeouts.
     pub timing: Timing,
@@ -146,7 +146,7 @@ impl Settings {
             listen,
             me,
             bootstrap: None,
-            turnover: Turnover::default(),
+            auto_membership: AutoMembership::default(),
             security,
             clock,
             random,
@@ -195,7 +195,7 @@ impl fmt::Debug for Settings {
             .field("listen", &self.listen)
             .field("me", &self.me)
             .field("bootstrap", &self.bootstrap)
-            .field("turnover", &self.turnover)
+            .field("auto_membership", &self.auto_membership)
             .field("security", &self.security)
             .field("timing", &self.timing)
             .field("digest_interval", &self.digest_interval)

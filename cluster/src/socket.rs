@@ -5,7 +5,7 @@ use crate::{
     Shared, server,
     tls::{Reader, Writer},
 };
-use quorate_raft::Owners;
+use quorate_raft::ActorSet;
 use std::{
     fs::{self, Permissions},
     io,
@@ -19,7 +19,7 @@ const DIRECTORY: &str = "operator";
 const SOCKET: &str = "socket";
 
 /// Serves operators until the node stops. A node without the socket still serves its clients.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
     match listen(&shared.settings.data_dir) {
         Ok(listener) => {
             let listener = &listener;

@@ -3,24 +3,24 @@
 //! | rule                                                  | held by                                |
 //! |-------------------------------------------------------|----------------------------------------|
 //! | both sides present a certificate of the cluster's CA  | [`members`]                            |
-//! | TLS 1.3 only, one crypto provider, named explicitly   | `Ends::open`                           |
-//! | every connection is verified: no session is resumed   | `Ends::open`                           |
+//! | TLS 1.3 only, one crypto provider, named explicitly   | `TlsConfigs::open`                     |
+//! | every connection is verified: no session is resumed   | `TlsConfigs::open`                     |
 //! | plaintext is allowed only between loopback addresses  | `Transport::listen`, `Transport::dial` |
 //! | new connections use renewed files; open ones continue | [`Node::reload_certificates`]          |
 //!
 //! **A certificate proves membership, not identity.** The CA signs only for cluster members and operators, and every
 //! member can read and write everything. So any holder of a certificate may state any node id in a `Hello`, and the
 //! name in a certificate is not compared with the address of the connection. The id is only checked to find mistakes: a
-//! node refuses a caller that wants to reach another id or another cluster. If the CA also signs for others,
+//! node rejects a caller that wants to reach another id or another cluster. If the CA also signs for others,
 //! [`Security::MtlsNamed`] lists the names that members have.
 
 pub mod members;
 pub mod pem;
 
 use crate::{Node, peers::lock};
-use members::{Refusals, Verifier};
+use members::{RejectionLog, Verifier};
 use pem::{FileName, Validity};
-use quorate_raft::Owners;
+use quorate_raft::ActorSet;
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
     client::{Resumption, WebPkiServerVerifier},
@@ -110,7 +110,7 @@ pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 /// Opens and accepts connections of the peer port, according to [`Security`].
 #[derive(Clone)]
 pub(crate) enum Transport {
-    /// Refuses all connections. Binds a free loopback port instead of the configured one.
+    /// Rejects all connections. Binds a free loopback port instead of the configured one.
     Closed,
     Plain,
     Tls(Arc<Credentials>),
@@ -119,12 +119,12 @@ pub(crate) enum Transport {
 /// Certificates in use, and the settings that name their files.
 pub(crate) struct Credentials {
     security: Security,
-    ends: Mutex<Arc<Ends>>,
-    refusals: Refusals,
+    configs: Mutex<Arc<TlsConfigs>>,
+    rejections: RejectionLog,
 }
 
 /// TLS configuration for new connections, as server and as client.
-struct Ends {
+struct TlsConfigs {
     acceptor: TlsAcceptor,
     connector: TlsConnector,
     expirations: Vec<Expiration>,
@@ -147,7 +147,7 @@ impl Expiration {
     }
 }
 
-impl Ends {
+impl TlsConfigs {
     /// Reads the files and builds the TLS configuration.
     fn open(ca: &Path, cert: &Path, key: &Path, names: &[String]) -> Result<Self, SecurityError> {
         let unusable = |e: rustls::Error| SecurityError::Unusable(Box::new(e));
@@ -201,15 +201,15 @@ impl Ends {
 }
 
 impl Credentials {
-    fn ends(&self) -> Arc<Ends> {
-        lock(&self.ends).clone()
+    fn configs(&self) -> Arc<TlsConfigs> {
+        lock(&self.configs).clone()
     }
 
     /// Reads the files again. If they cannot be used, the current certificates stay in use.
     fn reload(&self) -> Result<(), SecurityError> {
-        if let Some(ends) = Ends::of(&self.security)? {
-            *lock(&self.ends) = Arc::new(ends);
-            self.refusals.forget();
+        if let Some(configs) = TlsConfigs::of(&self.security)? {
+            *lock(&self.configs) = Arc::new(configs);
+            self.rejections.forget();
         }
         Ok(())
     }
@@ -218,11 +218,11 @@ impl Credentials {
 impl Transport {
     /// Reads the files of `security`.
     pub fn open(security: &Security) -> Result<Self, SecurityError> {
-        Ok(match (Ends::of(security)?, security) {
-            (Some(ends), _) => Self::Tls(Arc::new(Credentials {
+        Ok(match (TlsConfigs::of(security)?, security) {
+            (Some(configs), _) => Self::Tls(Arc::new(Credentials {
                 security: security.clone(),
-                ends: Mutex::new(Arc::new(ends)),
-                refusals: Refusals::default(),
+                configs: Mutex::new(Arc::new(configs)),
+                rejections: RejectionLog::default(),
             })),
             (None, Security::PlaintextLoopback) => Self::Plain,
             (None, _) => Self::Closed,
@@ -265,8 +265,8 @@ impl Transport {
             Self::Tls(credentials) => {
                 // rustls requires a name, but it is not compared. See the module documentation.
                 let name = ServerName::from(stream.peer_addr()?.ip());
-                let shaken = timeout(HANDSHAKE, credentials.ends().connector.connect(name, stream)).await?;
-                let stream = shaken.inspect_err(|error| credentials.refusals.tell(addr, error))?;
+                let shaken = timeout(HANDSHAKE, credentials.configs().connector.connect(name, stream)).await?;
+                let stream = shaken.inspect_err(|error| credentials.rejections.log(addr, error))?;
                 let (stream, writer) = tokio::io::split(stream);
                 let reader = Watched { stream, addr: addr.into(), credentials: credentials.clone() };
                 Ok((Box::new(reader), Box::new(writer)))
@@ -282,8 +282,8 @@ impl Transport {
             Self::Plain => Ok(halves(stream)),
             Self::Tls(credentials) => {
                 let from = stream.peer_addr()?.ip();
-                let shaken = timeout(HANDSHAKE, credentials.ends().acceptor.accept(stream)).await?;
-                let stream = shaken.inspect_err(|error| credentials.refusals.tell(&from.to_string(), error))?;
+                let shaken = timeout(HANDSHAKE, credentials.configs().acceptor.accept(stream)).await?;
+                let stream = shaken.inspect_err(|error| credentials.rejections.log(&from.to_string(), error))?;
                 let (reader, writer) = tokio::io::split(stream);
                 Ok((Box::new(reader), Box::new(writer)))
             }
@@ -292,7 +292,7 @@ impl Transport {
 }
 
 /// Reading half of an outgoing connection. In TLS 1.3, the client finishes its handshake before the server has checked
-/// the client's certificate. So a refusal arrives with the first read.
+/// the client's certificate. So a rejection arrives with the first read.
 struct Watched<S> {
     stream: S,
     addr: String,
@@ -302,11 +302,11 @@ struct Watched<S> {
 impl<S: AsyncRead + Unpin> AsyncRead for Watched<S> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let read = ready!(Pin::new(&mut self.stream).poll_read(cx, buffer));
-        Poll::Ready(read.inspect_err(|error| self.credentials.refusals.tell(&self.addr, error)))
+        Poll::Ready(read.inspect_err(|error| self.credentials.rejections.log(&self.addr, error)))
     }
 }
 
-impl<O: Owners> Node<O> {
+impl<A: ActorSet> Node<A> {
     /// Reads the certificate files of the peer port again. New connections use the new certificates, open connections
     /// continue. Files that cannot be used change nothing.
     ///
@@ -322,7 +322,7 @@ impl<O: Owners> Node<O> {
     /// Returns the certificates that the peer port uses.
     pub fn certificates(&self) -> Vec<Expiration> {
         match &self.0.peers.caller.transport {
-            Transport::Tls(credentials) => credentials.ends().expirations.clone(),
+            Transport::Tls(credentials) => credentials.configs().expirations.clone(),
             Transport::Plain | Transport::Closed => Vec::new(),
         }
     }

@@ -7,25 +7,25 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// Raft handle of a node.
-pub type Raft<O> = openraft::Raft<TypeConfig, Machine<O>>;
+pub type Raft<A> = openraft::Raft<TypeConfig, Machine<A>>;
 /// Metrics that openraft reports for a node.
 pub type Metrics = openraft::RaftMetrics<TypeConfig>;
 /// One log entry.
 pub type Entry = alias::EntryOf<TypeConfig>;
 /// Entries for a follower.
 pub type AppendRequest = openraft::raft::AppendEntriesRequest<TypeConfig>;
-/// Answer to an [`AppendRequest`].
+/// Response to an [`AppendRequest`].
 pub type AppendResponse = openraft::raft::AppendEntriesResponse<TypeConfig>;
 /// Request of a candidate for a vote.
 pub type VoteRequest = openraft::raft::VoteRequest<TypeConfig>;
-/// Answer to a [`VoteRequest`].
+/// Response to a [`VoteRequest`].
 pub type VoteResponse = openraft::raft::VoteResponse<TypeConfig>;
 /// Request of a leader to transfer leadership.
 pub type TransferRequest = openraft::raft::TransferLeaderRequest<TypeConfig>;
-/// Answer to a [`TransferRequest`].
+/// Response to a [`TransferRequest`].
 pub type TransferResponse = openraft::raft::TransferLeaderResponse<TypeConfig>;
 
-/// Id of a cluster, used to refuse nodes of other clusters. Not a secret.
+/// Id of a cluster, used to reject nodes of other clusters. Not a secret.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClusterId(pub u128);
 

@@ -6,10 +6,10 @@ use crate::{
     admin::AdminError,
     peers::{CallError, Connection},
     propose::ProposeError,
-    wire::{Answer, Hello, Purpose, Request},
+    wire::{Hello, PeerResponse, Purpose, Request},
 };
 use futures_util::future::join_all;
-use quorate_raft::{Command, FormatLevel, Outcome, Owners};
+use quorate_raft::{ActorSet, Command, FormatLevel, Outcome};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -28,7 +28,7 @@ pub struct Levels {
 
 impl Levels {
     /// Returns why the cluster cannot rise to `level` now. A member that does not respond may return with an older build.
-    pub fn obstacle_to(&self, level: FormatLevel) -> Option<String> {
+    pub fn blocker_for(&self, level: FormatLevel) -> Option<String> {
         self.members.iter().find_map(|(id, supported)| match *supported {
             None => {
                 Some(format!("node {id} does not respond: start it with this build, or remove it from the cluster"))
@@ -43,14 +43,14 @@ fn older_build(id: u64, supported: u16, needed: FormatLevel) -> String {
     format!("node {id} runs an older build, which supports format level {supported} but not {needed}: upgrade it first")
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Asks every member for the highest level that it supports.
     pub async fn levels(&self) -> Levels {
         let members = self.members();
         let asked =
             members.iter().map(async |member| (member.id, self.supported_by(member.id, &member.peer.addr).await));
         let members = join_all(asked).await.into_iter().collect();
-        Levels { cluster: self.owners.level().into(), members }
+        Levels { cluster: self.actors.level().into(), members }
     }
 
     /// Returns the highest level that a node supports, or `None` if it does not respond.
@@ -67,8 +67,8 @@ impl<O: Owners> Shared<O> {
         for request in [Request::SupportedLevel, Request::Clock] {
             let (connection, _) = Connection::open(&caller.transport, addr, hello.clone()).await.ok()?;
             match connection.call(&request, TIMEOUT).await {
-                Ok(Answer::SupportedLevel(level)) => return Some(level),
-                Ok(Answer::Clock(_)) => return Some(FormatLevel::L2.into()),
+                Ok(PeerResponse::SupportedLevel(level)) => return Some(level),
+                Ok(PeerResponse::Clock(_)) => return Some(FormatLevel::L2.into()),
                 Err(CallError::Lost) => {}
                 Ok(_) | Err(CallError::NotSent(_) | CallError::Late) => return None,
             }
@@ -79,9 +79,9 @@ impl<O: Owners> Shared<O> {
     /// Rejects a new member whose build cannot read this cluster's log. A node that has not started yet is accepted: if its
     /// build turns out to be too old, it never catches up, and so cannot be promoted.
     pub async fn require_support(&self, id: u64, addr: &str) -> Result<(), AdminError> {
-        let level = self.owners.level();
+        let level = self.actors.level();
         match self.supported_by(id, addr).await {
-            Some(supported) if supported < level.into() => Err(AdminError::Refused(older_build(id, supported, level))),
+            Some(supported) if supported < level.into() => Err(AdminError::Rejected(older_build(id, supported, level))),
             Some(_) | None => Ok(()),
         }
     }
@@ -90,11 +90,11 @@ impl<O: Owners> Shared<O> {
     pub async fn raise_level(&self) -> Result<(), AdminError> {
         // A node that lags may not know all members.
         self.read_barrier().await.map_err(|_| AdminError::NotLeader(None))?;
-        if self.owners.level() == FormatLevel::LATEST {
+        if self.actors.level() == FormatLevel::LATEST {
             return Ok(());
         }
-        if let Some(obstacle) = self.levels().await.obstacle_to(FormatLevel::LATEST) {
-            return Err(AdminError::Refused(obstacle));
+        if let Some(obstacle) = self.levels().await.blocker_for(FormatLevel::LATEST) {
+            return Err(AdminError::Rejected(obstacle));
         }
         match self.propose_at_any_level(Command::RaiseLevel(FormatLevel::LATEST)).await {
             Ok(Outcome::Done) => Ok(()),
@@ -104,7 +104,7 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-impl<O: Owners> Node<O> {
+impl<A: ActorSet> Node<A> {
     /// Returns the level of the cluster, and asks every member for the highest one that it supports.
     pub async fn levels(&self) -> Levels {
         self.0.levels().await

@@ -1,6 +1,6 @@
 //! Lost and outdated data directories. A node whose data directory was emptied, or replaced by an older copy, has
-//! forgotten votes that it gave and entries that it confirmed. With its old id it could help to form a majority that
-//! lacks entries that another majority acknowledged (in Raft, votes and entries must be persistent). So it takes no
+//! forgotten votes that it gave and entries that it confirmed. With its old id it could help to form a quorum that
+//! lacks entries that another quorum acknowledged (in Raft, votes and entries must be persistent). So it takes no
 //! part in the cluster until it is replaced.
 //!
 //! | state    | the data directory                                                   | takes part                         |
@@ -21,7 +21,7 @@
 //! cluster.
 //!
 //! **Inviting.** The leader admits a blank node while it is a learner, under a committed membership in which it has no
-//! vote. A majority without this node knows that membership. So the votes and entries that the node has forgotten can
+//! vote. A quorum without this node knows that membership. So the votes and entries that the node has forgotten can
 //! neither elect a leader nor commit anything. An invitation names the run of the process that was found blank. An
 //! invitation that arrives late therefore has no effect on a directory that was emptied again.
 //!
@@ -32,10 +32,10 @@ use crate::{
     Shared,
     admin::AdminError,
     health::{Member, Reason, Role, members},
-    membership::{LOOK, first_members, has_nearly_all},
+    membership::{POLL_INTERVAL, first_members, has_nearly_all},
     peers::{CallError, lock},
     types::{ClusterId, LogId, Vote},
-    wire::{Answer, Request},
+    wire::{PeerResponse, Request},
 };
 use futures_util::future::join_all;
 use openraft::{
@@ -45,7 +45,7 @@ use openraft::{
     storage::{RaftLogReader as _, RaftLogStorage as _},
 };
 use quorate_raft::{
-    Owners,
+    ActorSet,
     store::{LogStore, Peer},
 };
 use serde::{Deserialize, Serialize};
@@ -71,7 +71,7 @@ use tokio::{
 const BEHIND: &str = "BEHIND";
 
 /// Timeout of one request to another node.
-pub(crate) const ASK: Duration = Duration::from_millis(1000);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
 
 /// Longest pause between two rounds of requests while a cluster is created.
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
@@ -80,15 +80,15 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 const GRACE: Duration = Duration::from_secs(3);
 
 /// Time until a node that waits for others logs a warning, and the interval at which it repeats the warning.
-const FIRST_WORD: Duration = Duration::from_secs(5);
+const FIRST_WARNING: Duration = Duration::from_secs(5);
 const REPEAT: Duration = Duration::from_secs(300);
 
-/// Interval at which the leader checks members that do not answer, and interrupted membership changes.
-const TEND: Duration = Duration::from_millis(250);
+/// Interval at which the leader checks members that do not respond, and interrupted membership changes.
+const MONITOR_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long [`Operation::Replace`](crate::Operation::Replace) waits for the node to answer, and to catch up, before it
+/// How long [`Operation::Replace`](crate::Operation::Replace) waits for the node to respond, and to catch up, before it
 /// returns.
-const APPEAR: Duration = Duration::from_secs(12);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(12);
 const CATCH_UP: Duration = Duration::from_secs(2);
 
 /// State of a data directory. The order of the variants is part of the format.
@@ -162,7 +162,7 @@ pub struct Report {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Step {
     /// The node has its data and votes: there is nothing to do.
-    Whole,
+    Complete,
     /// The node was removed from the cluster.
     Removed,
     /// The node was added without a vote.
@@ -208,7 +208,7 @@ impl Volumes {
     }
 
     /// Marks the directory as outdated, durably: after a restart, the peer that showed it may be unreachable.
-    fn condemn(&self, reason: &str) -> io::Result<()> {
+    fn mark_outdated(&self, reason: &str) -> io::Result<()> {
         let mut file = File::create(self.dir.join(BEHIND))?;
         writeln!(file, "{reason}")?;
         file.sync_all()?;
@@ -252,24 +252,24 @@ fn close(dir: &Path, mode: u32) {
 }
 
 /// Result of asking another node for its [`Report`].
-pub(crate) enum Heard {
+pub(crate) enum ReportResult {
     Report(Report),
-    /// The node answers, but does not know the request.
+    /// The node responds, but does not know the request.
     OlderBuild,
     Nothing,
 }
 
-impl From<Result<Answer, CallError>> for Heard {
-    fn from(answer: Result<Answer, CallError>) -> Self {
-        match answer {
-            Ok(Answer::Volume(report)) => Self::Report(report),
+impl From<Result<PeerResponse, CallError>> for ReportResult {
+    fn from(response: Result<PeerResponse, CallError>) -> Self {
+        match response {
+            Ok(PeerResponse::Volume(report)) => Self::Report(report),
             Ok(_) | Err(CallError::Lost) => Self::OlderBuild,
             Err(CallError::NotSent(_) | CallError::Late) => Self::Nothing,
         }
     }
 }
 
-impl Heard {
+impl ReportResult {
     /// Returns the report, if there is one.
     pub fn report(&self) -> Option<&Report> {
         match self {
@@ -283,7 +283,7 @@ impl Heard {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Returns the state of this node's data directory.
     pub async fn volume(&self) -> Volume {
         if self.volumes.is_behind() {
@@ -324,10 +324,10 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Asks another node for its report.
-    pub async fn hear(&self, id: u64) -> Heard {
+    pub async fn request_report(&self, id: u64) -> ReportResult {
         match self.peers.get(id) {
-            Some(peer) => peer.news.call(&Request::Volume, ASK).await.into(),
-            None => Heard::Nothing,
+            Some(peer) => peer.news.call(&Request::Volume, REQUEST_TIMEOUT).await.into(),
+            None => ReportResult::Nothing,
         }
     }
 
@@ -336,8 +336,13 @@ impl<O: Owners> Shared<O> {
         let me = self.settings.node_id;
         let listed = self.settings.bootstrap.iter().flat_map(BTreeMap::keys).copied();
         let others: BTreeSet<u64> = listed.chain(self.members().iter().map(|member| member.id)).collect();
-        let heard = join_all(others.into_iter().filter(|id| *id != me).map(|id| self.hear(id))).await;
-        heard.iter().filter_map(Heard::report).find(|report| report.reason.is_none())?.leader.filter(|id| *id != me)
+        let results = join_all(others.into_iter().filter(|id| *id != me).map(|id| self.request_report(id))).await;
+        results
+            .iter()
+            .filter_map(ReportResult::report)
+            .find(|report| report.reason.is_none())?
+            .leader
+            .filter(|id| *id != me)
     }
 
     /// Takes this node out of the cluster until its data directory is emptied. `reason` tells the operator what to do.
@@ -349,7 +354,7 @@ impl<O: Owners> Shared<O> {
         self.raft.runtime_config().tick(false); // no heartbeats and no elections
         let node = self.settings.node_id;
         tracing::error!(node, "{reason}");
-        if let Err(error) = self.volumes.condemn(reason) {
+        if let Err(error) = self.volumes.mark_outdated(reason) {
             tracing::error!(node, %error, "cannot mark the data directory as outdated: do not start this node with it again");
         }
     }
@@ -365,20 +370,20 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Joins `cluster` with a blank data directory, if this is the run of the process that the leader invited.
-    pub async fn accept_invitation(&self, cluster: ClusterId, run: u128) -> Answer {
+    pub async fn accept_invitation(&self, cluster: ClusterId, run: u128) -> PeerResponse {
         if run == self.volumes.run && self.volume().await == Volume::Blank && self.join(cluster).await.is_err() {
-            return Answer::Refused(crate::wire::Refused::Unavailable);
+            return PeerResponse::Rejected(crate::wire::PeerRejection::Unavailable);
         }
-        Answer::Volume(self.report(None).await)
+        PeerResponse::Volume(self.report(None).await)
     }
 }
 
-/// Limits how often a waiting node logs a warning: first after [`FIRST_WORD`], then every [`REPEAT`].
-struct Words {
+/// Limits how often a waiting node logs a warning: first after [`FIRST_WARNING`], then every [`REPEAT`].
+struct WarningTimer {
     next: Instant,
 }
 
-impl Words {
+impl WarningTimer {
     fn due(&mut self) -> bool {
         let due = Instant::now() >= self.next;
         if due {
@@ -389,7 +394,7 @@ impl Words {
 }
 
 /// Creates a cluster of the listed nodes, unless it exists already. See the module documentation.
-pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
+pub(crate) async fn bootstrap<A: ActorSet>(shared: Arc<Shared<A>>) {
     let me = shared.settings.node_id;
     let Some(list) = &shared.settings.bootstrap else {
         if shared.volume().await == Volume::Blank {
@@ -403,22 +408,22 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
     };
     let others: Vec<u64> = list.keys().copied().filter(|id| *id != me).collect();
     for (id, addr) in list.iter().filter(|(id, _)| **id != me) {
-        shared.peers.place(*id, addr);
+        shared.peers.register(*id, addr);
     }
-    let (mut pause, mut words) = (LOOK / 2, Words { next: Instant::now() + FIRST_WORD });
-    // Answers stay valid. A node that is emptied after its answer has not voted yet, so it may start again.
+    let (mut pause, mut warnings) = (POLL_INTERVAL / 2, WarningTimer { next: Instant::now() + FIRST_WARNING });
+    // Responses stay valid. A node that is emptied after its response has not voted yet, so it may start again.
     let (mut claimed, mut deadline) = (BTreeSet::new(), None);
     loop {
         match shared.volume().await {
             Volume::Member | Volume::Behind => return,
             Volume::Blank => {
-                let heard = join_all(others.iter().map(|id| shared.hear(*id))).await;
-                let volumes: Vec<_> = heard.iter().map(Heard::volume).collect();
+                let results = join_all(others.iter().map(|id| shared.request_report(*id))).await;
+                let volumes: Vec<_> = results.iter().map(ReportResult::volume).collect();
                 if let Some(at) =
                     volumes.iter().position(|volume| matches!(volume, Some(Volume::Member | Volume::Behind)))
                 {
-                    if !shared.volumes.lost.swap(true, Ordering::Relaxed) || words.due() {
-                        words.next = Instant::now() + REPEAT;
+                    if !shared.volumes.lost.swap(true, Ordering::Relaxed) || warnings.due() {
+                        warnings.next = Instant::now() + REPEAT;
                         let member = others.get(at).copied().unwrap_or_default();
                         let peer = list.get(&member).map_or("", String::as_str);
                         tracing::warn!(
@@ -437,17 +442,17 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
                     {
                         tracing::error!(node = me, %error, "the data directory cannot be used");
                     }
-                    pause = LOOK / 2;
+                    pause = POLL_INTERVAL / 2;
                     continue;
-                } else if words.due() {
-                    shared.say_missing(&others, &heard, "reports whether it has data");
+                } else if warnings.due() {
+                    shared.log_missing(&others, &results, "reports whether it has data");
                 }
             }
             Volume::Founding => {
                 let missing: Vec<u64> = others.iter().copied().filter(|id| !claimed.contains(id)).collect();
-                let heard = join_all(missing.iter().map(|id| shared.hear(*id))).await;
-                for (id, heard) in missing.iter().zip(&heard) {
-                    match heard.volume() {
+                let results = join_all(missing.iter().map(|id| shared.request_report(*id))).await;
+                for (id, results) in missing.iter().zip(&results) {
+                    match results.volume() {
                         Some(Volume::Founding) => drop(claimed.insert(*id)),
                         // The first entry exists already. This node receives it from there.
                         Some(Volume::Member | Volume::Behind) => return,
@@ -462,9 +467,9 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
                         shared.initialise(list).await;
                         return;
                     }
-                    pause = LOOK;
-                } else if words.due() {
-                    shared.say_missing(&missing, &heard, "is ready for the new cluster");
+                    pause = POLL_INTERVAL;
+                } else if warnings.due() {
+                    shared.log_missing(&missing, &results, "is ready for the new cluster");
                 }
             }
         }
@@ -473,7 +478,7 @@ pub(crate) async fn found<O: Owners>(shared: Arc<Shared<O>>) {
     }
 }
 
-impl<O: Owners> Shared<O> {
+impl<A: ActorSet> Shared<A> {
     /// Writes the first entry, which is the same on every node.
     async fn initialise(&self, list: &BTreeMap<u64, String>) {
         match self.raft.initialize(first_members(list)).await {
@@ -483,12 +488,14 @@ impl<O: Owners> Shared<O> {
         }
     }
 
-    fn say_missing(&self, asked: &[u64], heard: &[Heard], until: &str) {
-        let of = |wanted: fn(&Heard) -> bool| -> Vec<u64> {
-            asked.iter().zip(heard).filter(|(_, heard)| wanted(heard)).map(|(id, _)| *id).collect()
+    fn log_missing(&self, asked: &[u64], results: &[ReportResult], until: &str) {
+        let of = |wanted: fn(&ReportResult) -> bool| -> Vec<u64> {
+            asked.iter().zip(results).filter(|(_, results)| wanted(results)).map(|(id, _)| *id).collect()
         };
-        let (silent, older) =
-            (of(|heard| matches!(heard, Heard::Nothing)), of(|heard| matches!(heard, Heard::OlderBuild)));
+        let (silent, older) = (
+            of(|results| matches!(results, ReportResult::Nothing)),
+            of(|results| matches!(results, ReportResult::OlderBuild)),
+        );
         let me = self.settings.node_id;
         tracing::warn!(
             node = me,
@@ -501,11 +508,11 @@ impl<O: Owners> Shared<O> {
     }
 }
 
-/// While this node leads: checks members that do not answer, and completes interrupted membership changes.
-pub(crate) async fn tend<O: Owners>(shared: Arc<Shared<O>>) {
+/// While this node leads: checks members that do not respond, and completes interrupted membership changes.
+pub(crate) async fn monitor_members<A: ActorSet>(shared: Arc<Shared<A>>) {
     let me = shared.settings.node_id;
     loop {
-        sleep(TEND).await;
+        sleep(MONITOR_INTERVAL).await;
         // A learner may have started again without data. It does not vote, so its mark is not needed.
         for learner in shared.members().iter().filter(|member| member.role == Role::Learner) {
             if let Some(peer) = shared.peers.get(learner.id) {
@@ -519,17 +526,18 @@ pub(crate) async fn tend<O: Owners>(shared: Arc<Shared<O>>) {
         let silent = {
             let metrics = shared.raft.metrics();
             let metrics = metrics.borrow_watched();
-            let heard = |id: &u64| metrics.heartbeat.as_ref().and_then(|all| *all.get(id)?);
-            let lately = |id: &u64| heard(id).is_some_and(|at| at.elapsed() < shared.settings.timing.election_max * 2);
+            let results = |id: &u64| metrics.heartbeat.as_ref().and_then(|all| *all.get(id)?);
+            let lately =
+                |id: &u64| results(id).is_some_and(|at| at.elapsed() < shared.settings.timing.election_max * 2);
             members(&metrics).into_iter().filter(|member| member.id != me && !lately(&member.id)).collect::<Vec<_>>()
         };
-        join_all(silent.iter().map(|member| shared.look_after(member))).await;
+        join_all(silent.iter().map(|member| shared.check_member(member))).await;
     }
 }
 
-impl<O: Owners> Shared<O> {
-    async fn look_after(&self, member: &Member) {
-        let Heard::Report(report) = self.hear(member.id).await else { return };
+impl<A: ActorSet> Shared<A> {
+    async fn check_member(&self, member: &Member) {
+        let ReportResult::Report(report) = self.request_report(member.id).await else { return };
         let id = member.id;
         match (report.volume, member.role) {
             (Volume::Blank, Role::Learner) if !self.has_confirmed(id) => self.invite(id, report.run).await,
@@ -565,7 +573,7 @@ impl<O: Owners> Shared<O> {
         let (Some(peer), Some(cluster), true) = (self.peers.get(id), self.peers.caller.cluster(), is_learner) else {
             return;
         };
-        if let Ok(Answer::Volume(_)) = peer.news.call(&Request::Invite { cluster, run }, ASK).await {
+        if let Ok(PeerResponse::Volume(_)) = peer.news.call(&Request::Invite { cluster, run }, REQUEST_TIMEOUT).await {
             tracing::info!(
                 node = self.settings.node_id,
                 learner = id,
@@ -585,7 +593,7 @@ impl<O: Owners> Shared<O> {
     /// Takes one step of a replacement, as leader. The membership shows the progress, so any leader can continue.
     pub async fn replace(&self, id: u64, place: Option<Peer>, known: &[Member]) -> Result<Step, AdminError> {
         if id == self.settings.node_id {
-            return Ok(Step::Whole);
+            return Ok(Step::Complete);
         }
         let member = known.iter().find(|member| member.id == id);
         let place = place.or_else(|| member.map(|member| member.peer.clone())).or_else(|| {
@@ -594,17 +602,17 @@ impl<O: Owners> Shared<O> {
             Some(Peer { addr, http: String::new() })
         });
         let Some(place) = place else {
-            return Err(AdminError::refused(format!(
+            return Err(AdminError::rejected(format!(
                 "node {id} is not a member of the cluster, and its address is unknown: give the address after the id"
             )));
         };
         if let Some(other) = known.iter().find(|member| member.peer.addr == place.addr && member.id != id) {
-            return Err(AdminError::refused(format!("node {} already has this address", other.id)));
+            return Err(AdminError::rejected(format!("node {} already has this address", other.id)));
         }
-        self.peers.place(id, &place.addr);
-        let report = self.appear(id, &place.addr).await?;
+        self.peers.register(id, &place.addr);
+        let report = self.wait_for_report(id, &place.addr).await?;
         if report.volume == Volume::Behind {
-            return Err(AdminError::refused(format!(
+            return Err(AdminError::rejected(format!(
                 "node {id} has an outdated data directory: stop it, move the directory away, start it again and repeat this command"
             )));
         }
@@ -613,7 +621,7 @@ impl<O: Owners> Shared<O> {
                 self.change(ChangeMembers::RemoveVoters(BTreeSet::from([id]))).await?;
                 Ok(Step::Removed)
             }
-            (Some(Role::Voter), _) => Ok(Step::Whole),
+            (Some(Role::Voter), _) => Ok(Step::Complete),
             (None, _) => {
                 self.change(ChangeMembers::AddNodes(BTreeMap::from([(id, place)]))).await?;
                 Ok(Step::Added)
@@ -624,7 +632,7 @@ impl<O: Owners> Shared<O> {
             }
             (Some(Role::Learner), volume) => {
                 if volume == Volume::Blank {
-                    self.invite(id, report.run).await; // `tend` also does it, a little later
+                    self.invite(id, report.run).await; // `monitor_members` also does it, a little later
                 }
                 if timeout(CATCH_UP, self.until(|metrics| has_nearly_all(metrics, id))).await.is_err() {
                     let metrics = self.raft.metrics();
@@ -640,21 +648,21 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Waits until the node reports its state.
-    async fn appear(&self, id: u64, addr: &str) -> Result<Report, AdminError> {
-        let deadline = Instant::now() + APPEAR;
+    async fn wait_for_report(&self, id: u64, addr: &str) -> Result<Report, AdminError> {
+        let deadline = Instant::now() + REPORT_TIMEOUT;
         loop {
-            match self.hear(id).await {
-                Heard::Report(report) => return Ok(report),
-                Heard::OlderBuild if Instant::now() >= deadline => {
-                    return Err(AdminError::refused(format!("node {id} runs an older build: upgrade it first")));
+            match self.request_report(id).await {
+                ReportResult::Report(report) => return Ok(report),
+                ReportResult::OlderBuild if Instant::now() >= deadline => {
+                    return Err(AdminError::rejected(format!("node {id} runs an older build: upgrade it first")));
                 }
-                Heard::Nothing if Instant::now() >= deadline => {
-                    return Err(AdminError::refused(format!(
+                ReportResult::Nothing if Instant::now() >= deadline => {
+                    return Err(AdminError::rejected(format!(
                         "node {id} is unreachable at {addr}: start it with an empty data directory and repeat this \
                          command"
                     )));
                 }
-                Heard::OlderBuild | Heard::Nothing => sleep(LOOK).await,
+                ReportResult::OlderBuild | ReportResult::Nothing => sleep(POLL_INTERVAL).await,
             }
         }
     }

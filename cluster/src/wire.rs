@@ -1,11 +1,11 @@
-//! Wire protocol between nodes: frames on a stream, many requests in flight, answers in any order.
+//! Wire protocol between nodes: frames on a stream, many requests in flight, responses in any order.
 //!
 //! ```text
 //! length u32 BE | version u8 | request id u64 BE | message (bincode)
 //! ```
 //! `length` counts all bytes after the length field. A connection starts with [`Request::Hello`], answered by
-//! [`Answer::Welcome`]. Any other first message, a frame that is too long, or one that cannot be decoded closes the
-//! connection.
+//! [`PeerResponse::Welcome`]. Any other first message, a frame that is too long, or one that cannot be decoded closes
+//! the connection.
 //!
 //! The previous and the next version must be able to read the messages (G10): variants are only appended, never
 //! reordered, and their fields never change. Each has a format level (see `levels`). The tests at the end of this file
@@ -14,9 +14,9 @@
 //! | messages                                         | purpose                                                       |
 //! |--------------------------------------------------|---------------------------------------------------------------|
 //! | `Hello` → `Welcome`                              | identify the caller, and check the cluster                    |
-//! | `Append`, `Vote`, `PreVote`, `TransferLeader`    | raft messages; each has its own answer                        |
+//! | `Append`, `Vote`, `PreVote`, `TransferLeader`    | raft messages; each has its own response                      |
 //! | `SnapshotBegin`, `SnapshotParts`*, `SnapshotEnd` | send a snapshot, on its own connection                        |
-//! | `Propose` → `Proposed`                           | a follower forwards drafts to the leader                      |
+//! | `Propose` → `Proposed`                           | a follower forwards proposals to the leader                   |
 //! | `ReadIndex` → `ReadIndex`                        | a follower asks up to which entry it must apply before a read |
 //! | `ReadIndexFor` → `ReadIndex`                     | the same, with the follower's vote, which counts for a quorum |
 //! | `SavedVote` → `SavedVote`                        | the leader asks one follower for its vote, before a read      |
@@ -42,7 +42,7 @@ use crate::{
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use quorate_raft::{
-    Draft, Outcome, Stamp,
+    Outcome, Proposal, Stamp,
     store::{Digest, Sum},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -52,14 +52,14 @@ use tokio_util::codec::Decoder;
 /// Protocol version of this build.
 pub const VERSION: u8 = 2;
 
-/// Longest frame accepted from a known peer. An entry is at most a batch and one draft.
+/// Longest frame accepted from a known peer. An entry is at most a batch and one proposal.
 pub const MAX_FRAME: usize = 8 << 20;
 
 /// Longest frame accepted before the caller has identified itself.
 pub const MAX_HELLO: usize = 4 << 10;
 
-/// Maximum number of drafts in one `Propose`.
-pub const MAX_DRAFTS: usize = quorate_raft::limits::MAX_BATCH;
+/// Maximum number of proposals in one `Propose`.
+pub const MAX_PROPOSALS: usize = quorate_raft::limits::MAX_BATCH;
 
 const LENGTH: usize = 4;
 const HEADER: usize = 1 + 8;
@@ -116,8 +116,8 @@ pub enum Request {
     SnapshotParts(Vec<Blob>),
     /// Ends the snapshot: the receiver installs it.
     SnapshotEnd,
-    /// Drafts for the leader's log. In an `Arc`, because a retry sends the same drafts.
-    Propose(Arc<Vec<Draft>>),
+    /// Proposals for the leader's log. In an `Arc`, because a retry sends the same proposals.
+    Propose(Arc<Vec<Proposal>>),
     /// Asks up to which index the caller must apply the log before it reads. From an operator: asks the node to pass a
     /// read barrier itself, before a backup.
     ReadIndex,
@@ -185,9 +185,9 @@ impl Request {
     }
 }
 
-/// Answer to a [`Request`]. The order of the variants is part of the format.
+/// Response to a [`Request`]. The order of the variants is part of the format.
 #[derive(Debug, Serialize, Deserialize)]
-pub enum Answer {
+pub enum PeerResponse {
     /// To [`Request::Hello`].
     Welcome(Hello),
     /// To [`Request::Append`].
@@ -202,15 +202,15 @@ pub enum Answer {
     Installed(Vote),
     /// To [`Request::Propose`].
     Proposed {
-        /// Index of the entry that holds the drafts.
+        /// Index of the entry that holds the proposals.
         index: u64,
-        /// One outcome per draft, in order.
+        /// One outcome per proposal, in order.
         outcomes: Vec<Outcome>,
     },
     /// To [`Request::ReadIndex`] and [`Request::ReadIndexFor`].
     ReadIndex(u64),
     /// To [`Request::Admin`].
-    Admin(Result<admin::Answer, AdminError>),
+    Admin(Result<admin::AdminResponse, AdminError>),
     /// To [`Request::BackupOpen`].
     Backup {
         /// Log position and membership of the snapshot.
@@ -224,8 +224,8 @@ pub enum Answer {
     NotLeader(Option<u64>),
     /// The outcome is unknown.
     Unknown,
-    /// The request was refused.
-    Refused(Refused),
+    /// The request was rejected.
+    Rejected(PeerRejection),
     /// To [`Request::Clock`]: time of the node's own clock, which may be wrong.
     Clock(Stamp),
     /// To [`Request::Volume`] and [`Request::Invite`].
@@ -240,9 +240,9 @@ pub enum Answer {
     Digests(Vec<Digest>),
 }
 
-/// Reason why a well-formed message was refused.
+/// Reason why a well-formed message was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum Refused {
+pub enum PeerRejection {
     /// The caller belongs to another cluster.
     #[error("this node belongs to another cluster")]
     OtherCluster,
@@ -410,7 +410,7 @@ mod tests {
     use crate::{
         admin::{Operation, Status},
         health::{Health, Member, Reason, Role},
-        status::{Condition, Seen, Survey},
+        status::{ClusterStatus, Condition, MemberStatus},
         types::LogId,
         upgrade::Levels,
         volumes::{Step, Volume},
@@ -426,8 +426,8 @@ mod tests {
         Peer { addr: "a:1".into(), http: "h".into() }
     }
 
-    fn drafts() -> Vec<Draft> {
-        vec![Draft { id: ProposalId(5), deadline: Stamp(6), command: Command::Tick }]
+    fn proposals() -> Vec<Proposal> {
+        vec![Proposal { id: ProposalId(5), deadline: Stamp(6), command: Command::Tick }]
     }
 
     fn meta() -> SnapshotMeta {
@@ -449,7 +449,7 @@ mod tests {
     fn requests() -> Vec<(Request, &'static str)> {
         let entry = openraft::Entry::new(
             log_id(2, 8),
-            openraft::EntryPayload::Normal(Batch { at: Stamp(7), drafts: drafts() }),
+            openraft::EntryPayload::Normal(Batch { at: Stamp(7), proposals: proposals() }),
         );
         let vote = Vote::new_committed(2, 1);
         let append = AppendRequest {
@@ -473,7 +473,7 @@ mod tests {
             ),
             (Request::SnapshotParts(vec![Blob(vec![1, 2])]), "0601020102"),
             (Request::SnapshotEnd, "07"),
-            (Request::Propose(Arc::new(drafts())), "0801050600"),
+            (Request::Propose(Arc::new(proposals())), "0801050600"),
             (Request::ReadIndex, "09"),
             (Request::Admin(Operation::Status), "0a00"),
             (Request::Admin(Operation::Add { id: 4, peer: peer() }), "0a010403613a310168"),
@@ -493,14 +493,14 @@ mod tests {
             (Request::SavedVote, "12"),
             (Request::Flushed(Mark { vote, last: Some(log_id(2, 8)) }), "1302010101020108"),
             (Request::Admin(Operation::Replace { id: 4, peer: Some(peer()) }), "0a06040103613a310168"),
-            (Request::Admin(Operation::Survey), "0a07"),
+            (Request::Admin(Operation::ClusterStatus), "0a07"),
             (Request::Admin(Operation::Levels), "0a0a"),
             (Request::SupportedLevel, "14"),
             (Request::Digests, "15"),
         ]
     }
 
-    fn answers() -> Vec<(Answer, &'static str)> {
+    fn responses() -> Vec<(PeerResponse, &'static str)> {
         let hello = Hello { cluster: None, from: Some(3), to: None, purpose: Purpose::Operator };
         let vote = Vote::new(3, 2);
         let sum = Sum { parts: 1, bytes: 2, crc: 3 };
@@ -514,57 +514,60 @@ mod tests {
             last_log: 8,
             applied: 7,
         };
-        let seen = Seen {
+        let seen = MemberStatus {
             member: Member { id: 2, role: Role::Voter, peer: peer(), matched: None },
             condition: Condition::OlderBuild,
             reason: Some(Reason::VolumeBehind),
             last_log: Some(8),
             lacks: Some(1),
         };
-        let survey = Survey { status: status.clone(), leader: Some(1), members: vec![seen] };
+        let cluster_status = ClusterStatus { status: status.clone(), leader: Some(1), members: vec![seen] };
         vec![
-            (Answer::Welcome(hello), "000001030003"),
-            (Answer::Append(AppendResponse::Success), "0100"),
-            (Answer::Append(AppendResponse::Conflict), "0102"),
-            (Answer::Append(AppendResponse::HigherVote(vote)), "0103030200"),
-            (Answer::Vote(VoteResponse::new(vote, Some(log_id(2, 8)), true)), "020302000101020108"),
-            (Answer::TransferLeader(Ok(())), "0300"),
-            (Answer::Continue, "04"),
-            (Answer::Installed(vote), "05030200"),
-            (Answer::Proposed { index: 9, outcomes: vec![Outcome::Done] }, "06090100"),
-            (Answer::ReadIndex(9), "0709"),
-            (Answer::Admin(Ok(admin::Answer::Done)), "080000"),
+            (PeerResponse::Welcome(hello), "000001030003"),
+            (PeerResponse::Append(AppendResponse::Success), "0100"),
+            (PeerResponse::Append(AppendResponse::Conflict), "0102"),
+            (PeerResponse::Append(AppendResponse::HigherVote(vote)), "0103030200"),
+            (PeerResponse::Vote(VoteResponse::new(vote, Some(log_id(2, 8)), true)), "020302000101020108"),
+            (PeerResponse::TransferLeader(Ok(())), "0300"),
+            (PeerResponse::Continue, "04"),
+            (PeerResponse::Installed(vote), "05030200"),
+            (PeerResponse::Proposed { index: 9, outcomes: vec![Outcome::Done] }, "06090100"),
+            (PeerResponse::ReadIndex(9), "0709"),
+            (PeerResponse::Admin(Ok(admin::AdminResponse::Done)), "080000"),
             (
-                Answer::Admin(Ok(admin::Answer::Status(status))),
+                PeerResponse::Admin(Ok(admin::AdminResponse::Status(status))),
                 "08000101010100010401000000000000000001010103613a31016801fb2c01",
             ),
-            (Answer::Admin(Err(AdminError::NotLeader(Some(2)))), "0801000102"),
-            (Answer::Admin(Err(AdminError::Refused("no".into()))), "080101026e6f"),
-            (Answer::Admin(Err(AdminError::Unknown)), "080102"),
-            (Answer::Backup { meta: meta(), sum }, "090102010901010103010101020103613a3101680203613a31016800010203"),
-            (Answer::BackupParts(vec![Blob(vec![1, 2])]), "0a01020102"),
-            (Answer::NotLeader(Some(2)), "0b0102"),
-            (Answer::Unknown, "0c"),
-            (Answer::Refused(Refused::OtherCluster), "0d00"),
-            (Answer::Refused(Refused::Unavailable), "0d04"),
-            (Answer::Clock(Stamp(6)), "0e06"),
-            (Answer::Volume(report), "0f02050103020001020108010701010807"),
-            (Answer::Inquiry(Blob(vec![7])), "100107"),
-            (Answer::SavedVote(vote), "11030200"),
-            (Answer::Admin(Ok(admin::Answer::Replacing(Step::CatchingUp { lacks: 4 }))), "0800020304"),
+            (PeerResponse::Admin(Err(AdminError::NotLeader(Some(2)))), "0801000102"),
+            (PeerResponse::Admin(Err(AdminError::Rejected("no".into()))), "080101026e6f"),
+            (PeerResponse::Admin(Err(AdminError::Unknown)), "080102"),
             (
-                Answer::Admin(Ok(admin::Answer::Survey(survey))),
+                PeerResponse::Backup { meta: meta(), sum },
+                "090102010901010103010101020103613a3101680203613a31016800010203",
+            ),
+            (PeerResponse::BackupParts(vec![Blob(vec![1, 2])]), "0a01020102"),
+            (PeerResponse::NotLeader(Some(2)), "0b0102"),
+            (PeerResponse::Unknown, "0c"),
+            (PeerResponse::Rejected(PeerRejection::OtherCluster), "0d00"),
+            (PeerResponse::Rejected(PeerRejection::Unavailable), "0d04"),
+            (PeerResponse::Clock(Stamp(6)), "0e06"),
+            (PeerResponse::Volume(report), "0f02050103020001020108010701010807"),
+            (PeerResponse::Inquiry(Blob(vec![7])), "100107"),
+            (PeerResponse::SavedVote(vote), "11030200"),
+            (PeerResponse::Admin(Ok(admin::AdminResponse::Replacing(Step::CatchingUp { lacks: 4 }))), "0800020304"),
+            (
+                PeerResponse::Admin(Ok(admin::AdminResponse::ClusterStatus(cluster_status))),
                 "08000301010100010401000000000000000001010103613a31016801fb2c01010101020003613a3101680006010801080101",
             ),
             (
-                Answer::Admin(Ok(admin::Answer::Levels(Levels {
+                PeerResponse::Admin(Ok(admin::AdminResponse::Levels(Levels {
                     cluster: 2,
                     members: [(1, Some(3)), (2, None)].into(),
                 }))),
                 "08000402020101030200",
             ),
-            (Answer::SupportedLevel(3), "1203"),
-            (Answer::Digests(vec![Digest { index: 9, encoding: 3, bytes: 4, crc: 5 }]), "130109030405"),
+            (PeerResponse::SupportedLevel(3), "1203"),
+            (PeerResponse::Digests(vec![Digest { index: 9, encoding: 3, bytes: 4, crc: 5 }]), "130109030405"),
         ]
     }
 
@@ -595,8 +598,8 @@ mod tests {
     }
 
     #[test]
-    fn answers_keep_their_encoding() {
-        check(answers());
+    fn responses_keep_their_encoding() {
+        check(responses());
     }
 
     /// A message has the level of the first release that knew its tag. The arrays hold the number of variants in the
@@ -618,10 +621,10 @@ mod tests {
             let expected = if is_admin { level(pinned, 1, [6, 10]) } else { level(pinned, 0, [13, 19]) };
             assert_eq!(request.level(), expected, "{request:?}");
         }
-        for (answer, pinned) in answers() {
-            let is_admin = matches!(answer, Answer::Admin(Ok(_)));
+        for (response, pinned) in responses() {
+            let is_admin = matches!(response, PeerResponse::Admin(Ok(_)));
             let expected = if is_admin { level(pinned, 2, [2, 4]) } else { level(pinned, 0, [14, 18]) };
-            assert_eq!(answer.level(), expected, "{answer:?}");
+            assert_eq!(response.level(), expected, "{response:?}");
         }
     }
 
@@ -632,8 +635,8 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_that_comes_in_drops_is_read_when_it_is_whole() {
-        let bytes = frame(7, &Request::Propose(Arc::new(drafts()))).expect("fits");
+    fn a_fragmented_frame_is_decoded_when_complete() {
+        let bytes = frame(7, &Request::Propose(Arc::new(proposals()))).expect("fits");
         let mut frames = Frames::<Request>::new(MAX_FRAME);
         let mut buffer = BytesMut::new();
         for byte in &bytes[..bytes.len() - 1] {
@@ -680,8 +683,8 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_nobody_would_accept_is_not_sent() {
-        let large = Answer::BackupParts(vec![Blob(vec![0; MAX_FRAME])]);
+    fn an_oversized_message_is_not_sent() {
+        let large = PeerResponse::BackupParts(vec![Blob(vec![0; MAX_FRAME])]);
         assert!(frame(1, &large).is_err());
     }
 }

@@ -10,11 +10,11 @@
 
 use crate::{
     Shared,
-    propose::{BATCH_BYTES, BATCH_DRAFTS},
+    propose::{BATCH_BYTES, BATCH_PROPOSALS},
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::errors::{ClientWriteError, RaftError};
-use quorate_raft::{Batch, Draft, Outcome, Owners};
+use quorate_raft::{ActorSet, Batch, Outcome, Proposal};
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, oneshot},
@@ -35,7 +35,7 @@ const TURNS_TIME: Duration = Duration::from_millis(3);
 /// Timeout of an entry. It may still be committed later, but callers no longer wait for it.
 const COMMIT: Duration = Duration::from_secs(5);
 
-/// Result of writing drafts to the log.
+/// Result of writing proposals to the log.
 #[derive(Clone)]
 pub(crate) enum Written {
     /// Committed and applied by the leader.
@@ -46,23 +46,23 @@ pub(crate) enum Written {
     Unknown,
 }
 
-/// Batch of drafts, with the caller that waits for their outcomes.
+/// Batch of proposals, with the caller that waits for their outcomes.
 pub(crate) struct Submission {
-    drafts: Vec<Draft>,
+    proposals: Vec<Proposal>,
     bytes: usize,
-    answer: oneshot::Sender<Written>,
+    reply: oneshot::Sender<Written>,
 }
 
 /// Queue for the log. Its length is limited indirectly: each node limits its proposals in flight, and each connection
 /// its requests.
 pub(crate) type WriteQueue = mpsc::UnboundedSender<Submission>;
 
-impl<O: Owners> Shared<O> {
-    /// Writes drafts with a time stamp, if this node is the leader. `bytes` is the encoded size of `drafts`. If the
-    /// caller stops waiting, drafts that are not in flight yet are dropped.
-    pub async fn write(&self, drafts: Vec<Draft>, bytes: usize) -> Written {
-        let (answer, written) = oneshot::channel();
-        match self.pen.send(Submission { drafts, bytes, answer }) {
+impl<A: ActorSet> Shared<A> {
+    /// Writes proposals with a timestamp, if this node is the leader. `bytes` is the encoded size of `proposals`. If
+    /// the caller stops waiting, proposals that are not in flight yet are dropped.
+    pub async fn write(&self, proposals: Vec<Proposal>, bytes: usize) -> Written {
+        let (reply, written) = oneshot::channel();
+        match self.write_queue.send(Submission { proposals, bytes, reply }) {
             Ok(()) => written.await.unwrap_or(Written::Unknown),
             Err(_) => Written::NotLeader(None), // stopping
         }
@@ -70,20 +70,20 @@ impl<O: Owners> Shared<O> {
 
     /// Writes one entry, and sends the outcomes to the callers.
     async fn write_entry(&self, taken: Vec<Submission>) {
-        let (mut drafts, mut waiting) = (Vec::new(), Vec::with_capacity(taken.len()));
+        let (mut proposals, mut waiting) = (Vec::new(), Vec::with_capacity(taken.len()));
         for submission in taken {
-            waiting.push((submission.drafts.len(), submission.answer));
-            drafts.extend(submission.drafts);
+            waiting.push((submission.proposals.len(), submission.reply));
+            proposals.extend(submission.proposals);
         }
-        let expected = drafts.len();
-        let batch = Batch { at: self.stamp().await, drafts };
+        let expected = proposals.len();
+        let batch = Batch { at: self.timestamp().await, proposals };
         let failed = match timeout(COMMIT, self.raft.client_write(batch)).await {
             Ok(Ok(response)) if response.data.0.len() == expected => {
                 let index = response.log_id.index;
                 let mut outcomes = response.data.0.into_iter();
-                for (count, answer) in waiting {
+                for (count, reply) in waiting {
                     let outcomes = outcomes.by_ref().take(count).collect();
-                    let _ = answer.send(Written::Done { index, outcomes }); // the caller may have stopped waiting
+                    let _ = reply.send(Written::Done { index, outcomes }); // the caller may have stopped waiting
                 }
                 return;
             }
@@ -92,26 +92,26 @@ impl<O: Owners> Shared<O> {
             }
             Ok(Ok(_) | Err(_)) | Err(_) => Written::Unknown,
         };
-        for (_, answer) in waiting {
-            let _ = answer.send(failed.clone());
+        for (_, reply) in waiting {
+            let _ = reply.send(failed.clone());
         }
     }
 }
 
-/// Writes submitted drafts, in entries as large as allowed.
-pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::UnboundedReceiver<Submission>) {
-    let mut under_way = FuturesUnordered::new();
+/// Writes submitted proposals, in entries as large as allowed.
+pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>, mut queue: mpsc::UnboundedReceiver<Submission>) {
+    let mut in_flight = FuturesUnordered::new();
     let mut waiting = Waiting::default();
-    // Drafts in the last entry, and in the largest of the recent ones; that is less with each further entry.
+    // Proposals in the last entry, and in the largest of the recent ones; that is less with each further entry.
     let (mut last, mut recent) = (0, 0);
     let mut stuck = Instant::now();
     loop {
-        let is_due = under_way.is_empty() || (under_way.len() < IN_FLIGHT && waiting.drafts >= last);
-        if waiting.drafts == 0 || !is_due {
+        let is_due = in_flight.is_empty() || (in_flight.len() < IN_FLIGHT && waiting.proposals >= last);
+        if waiting.proposals == 0 || !is_due {
             tokio::select! {
                 biased;
-                Some(()) = under_way.next() => continue,
-                () = sleep_until(stuck), if waiting.drafts > 0 => {}
+                Some(()) = in_flight.next() => continue,
+                () = sleep_until(stuck), if waiting.proposals > 0 => {}
                 submission = queue.recv() => {
                     let Some(submission) = submission else { return };
                     waiting.push(submission);
@@ -120,25 +120,25 @@ pub(crate) async fn run<O: Owners>(shared: Arc<Shared<O>>, mut queue: mpsc::Unbo
             }
         }
         if recent > 1 && !shared.is_alone() {
-            let_others_go_first(&queue).await;
+            yield_to_other_threads(&queue).await;
         }
         while let Ok(submission) = queue.try_recv() {
             waiting.push(submission);
         }
-        let (taken, drafts) = waiting.take_entry();
-        if drafts > 0 {
-            (last, recent, stuck) = (drafts, drafts.max(recent * 7 / 8), Instant::now() + STUCK);
-            under_way.push(shared.write_entry(taken));
+        let (taken, proposals) = waiting.take_entry();
+        if proposals > 0 {
+            (last, recent, stuck) = (proposals, proposals.max(recent * 7 / 8), Instant::now() + STUCK);
+            in_flight.push(shared.write_entry(taken));
         }
     }
 }
 
 /// Gives the processor to the tasks and threads that wait for it, as long as that brings more submissions.
-async fn let_others_go_first(queue: &mpsc::UnboundedReceiver<Submission>) {
+async fn yield_to_other_threads(queue: &mpsc::UnboundedReceiver<Submission>) {
     let (until, mut fruitless) = (Instant::now() + TURNS_TIME, 0);
     while fruitless < FRUITLESS_TURNS && Instant::now() < until {
         let before = queue.len();
-        // Answers to other nodes leave before this thread pauses, and their proposals are read afterwards.
+        // Responses to other nodes leave before this thread pauses, and their proposals are read afterwards.
         tokio::task::yield_now().await;
         std::thread::yield_now();
         tokio::task::yield_now().await;
@@ -146,36 +146,36 @@ async fn let_others_go_first(queue: &mpsc::UnboundedReceiver<Submission>) {
     }
 }
 
-/// Submissions that wait for an entry, the oldest first, and the number of their drafts.
+/// Submissions that wait for an entry, the oldest first, and the number of their proposals.
 #[derive(Default)]
 struct Waiting {
     submissions: VecDeque<Submission>,
-    drafts: usize,
+    proposals: usize,
 }
 
 impl Waiting {
     fn push(&mut self, submission: Submission) {
-        self.drafts += submission.drafts.len();
+        self.proposals += submission.proposals.len();
         self.submissions.push_back(submission);
     }
 
-    /// Takes as many submissions as one entry may hold. Returns them, and the number of their drafts. Leaves out those
-    /// whose callers have stopped waiting.
+    /// Takes as many submissions as one entry may hold. Returns them, and the number of their proposals. Leaves out
+    /// those whose callers have stopped waiting.
     fn take_entry(&mut self) -> (Vec<Submission>, usize) {
-        let (mut taken, mut drafts, mut bytes) = (Vec::new(), 0, 0);
+        let (mut taken, mut proposals, mut bytes) = (Vec::new(), 0, 0);
         while let Some(submission) = self.submissions.pop_front() {
-            let (more, size) = (drafts + submission.drafts.len(), bytes + submission.bytes);
-            if !taken.is_empty() && (more > BATCH_DRAFTS || size > BATCH_BYTES) {
+            let (more, size) = (proposals + submission.proposals.len(), bytes + submission.bytes);
+            if !taken.is_empty() && (more > BATCH_PROPOSALS || size > BATCH_BYTES) {
                 self.submissions.push_front(submission);
                 break;
             }
-            self.drafts -= submission.drafts.len();
-            if !submission.answer.is_closed() {
-                (drafts, bytes) = (more, size);
+            self.proposals -= submission.proposals.len();
+            if !submission.reply.is_closed() {
+                (proposals, bytes) = (more, size);
                 taken.push(submission);
             }
         }
-        (taken, drafts)
+        (taken, proposals)
     }
 }
 
@@ -185,15 +185,15 @@ mod tests {
     use quorate_raft::{Command, ProposalId, Stamp};
 
     fn submission(count: usize, bytes: usize) -> (Submission, oneshot::Receiver<Written>) {
-        let (answer, written) = oneshot::channel();
-        let drafts = (0..count)
-            .map(|n| Draft { id: ProposalId(n as u128), deadline: Stamp(1), command: Command::Tick })
+        let (reply, written) = oneshot::channel();
+        let proposals = (0..count)
+            .map(|n| Proposal { id: ProposalId(n as u128), deadline: Stamp(1), command: Command::Tick })
             .collect();
-        (Submission { drafts, bytes, answer }, written)
+        (Submission { proposals, bytes, reply }, written)
     }
 
-    /// Returns the submissions and drafts that one entry takes, and those that are left. Each item is a number of drafts
-    /// and their size.
+    /// Returns the submissions and proposals that one entry takes, and those that are left. Each item is a number of
+    /// proposals and their size.
     fn taken(submitted: &[(usize, usize)]) -> ((usize, usize), (usize, usize)) {
         let (mut waiting, mut callers) = (Waiting::default(), Vec::new());
         for &(count, bytes) in submitted {
@@ -201,28 +201,28 @@ mod tests {
             callers.push(caller);
             waiting.push(submission);
         }
-        let (taken, drafts) = waiting.take_entry();
-        ((taken.len(), drafts), (waiting.submissions.len(), waiting.drafts))
+        let (taken, proposals) = waiting.take_entry();
+        ((taken.len(), proposals), (waiting.submissions.len(), waiting.proposals))
     }
 
     #[test]
-    fn an_entry_takes_whoever_waits_up_to_its_bounds() {
+    fn an_entry_takes_waiting_submissions_up_to_its_limits() {
         assert_eq!(taken(&[(1, 10)]), ((1, 1), (0, 0)));
         assert_eq!(taken(&[(1, 10), (20, 200), (3, 30)]), ((3, 24), (0, 0)));
-        assert_eq!(taken(&[(BATCH_DRAFTS - 1, 10), (1, 10), (1, 10)]), ((2, BATCH_DRAFTS), (1, 1)));
+        assert_eq!(taken(&[(BATCH_PROPOSALS - 1, 10), (1, 10), (1, 10)]), ((2, BATCH_PROPOSALS), (1, 1)));
         assert_eq!(taken(&[(1, BATCH_BYTES), (2, 1), (3, 1)]), ((1, 1), (2, 5)));
         // A submission that fills an entry is written alone.
         assert_eq!(taken(&[(1, BATCH_BYTES + 1), (2, 1)]), ((1, 1), (1, 2)));
     }
 
     #[test]
-    fn who_has_given_up_is_not_written() {
+    fn abandoned_submissions_are_not_written() {
         let mut waiting = Waiting::default();
         let (second, _waits) = submission(2, 10);
         for submission in [submission(1, 10).0, second, submission(4, 10).0] {
             waiting.push(submission);
         }
-        let (taken, drafts) = waiting.take_entry();
-        assert_eq!((taken.len(), drafts, waiting.drafts), (1, 2, 0));
+        let (taken, proposals) = waiting.take_entry();
+        assert_eq!((taken.len(), proposals, waiting.proposals), (1, 2, 0));
     }
 }

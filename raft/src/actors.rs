@@ -1,5 +1,5 @@
-//! Interface between the log and the live state. Each part of the state belongs to one actor. [`Owners`] is implemented
-//! by actix actors in production, and by a plain value in tests and the simulation.
+//! Interface between the log and the live state. Each part of the state belongs to one actor. [`ActorSet`] is
+//! implemented by actix actors in production, and by a plain value in tests and the simulation.
 
 use crate::{
     command::{Batch, Command, Outcome},
@@ -20,14 +20,14 @@ pub struct Committed<C> {
     pub at: Stamp,
     /// Identifies the attempt.
     pub id: ProposalId,
-    /// Deadline of the draft, which [`apply`](crate::apply::apply) has checked.
+    /// Deadline of the proposal, which [`apply`](crate::apply::apply) has checked.
     pub deadline: Stamp,
     /// Command to apply.
     pub command: C,
 }
 
 /// Holds the live state, and applies changes to it in log order, one call at a time.
-pub trait Owners: Send + Sync + 'static {
+pub trait ActorSet: Send + Sync + 'static {
     /// Applies committed commands with [`apply`](crate::apply::apply), and returns their outcomes in the same order.
     /// Afterwards, read views show the changes.
     fn apply(&self, batch: Vec<Committed<Command>>) -> impl Future<Output = Vec<Outcome>> + Send;
@@ -42,7 +42,7 @@ pub trait Owners: Send + Sync + 'static {
     fn level(&self) -> FormatLevel;
 }
 
-/// Log time. Entries have the time stamps of their leaders, and a new leader's may be behind the old one's.
+/// Log time. Entries have the timestamps of their leaders, and a new leader's may be behind the old one's.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clock(Stamp);
 
@@ -57,22 +57,22 @@ impl Clock {
         self.0
     }
 
-    /// Returns the drafts of the entry at `index`, with their positions and times.
+    /// Returns the proposals of the entry at `index`, with their positions and times.
     pub fn commit(&mut self, index: u64, batch: Batch) -> impl Iterator<Item = Committed<Command>> + use<> {
         self.0 = self.0.max(batch.at);
         let at = self.0;
-        (0u16..).zip(batch.drafts).map(move |(position, draft)| Committed {
+        (0u16..).zip(batch.proposals).map(move |(position, proposal)| Committed {
             seq: Seq::new(index, position),
             at,
-            id: draft.id,
-            deadline: draft.deadline,
-            command: draft.command,
+            id: proposal.id,
+            deadline: proposal.deadline,
+            command: proposal.command,
         })
     }
 }
 
-/// Part of the state that a single owner holds and changes.
-pub trait Owned: Default {
+/// Part of the state that a single actor holds and changes.
+pub trait ActorState: Default {
     /// Command for this part.
     type Command;
     /// Change, as reported to read views.
@@ -84,7 +84,7 @@ pub trait Owned: Default {
     /// Advances log time, and removes expired items.
     fn advance(&mut self, at: Stamp, changed: &mut Vec<Self::Change>);
 
-    /// Returns the log time of this owner. It is behind that of the log while the owner gets no commands.
+    /// Returns the log time of this actor. It is behind that of the log while the actor gets no commands.
     fn now(&self) -> Stamp;
 
     /// Returns the time of the next expiration.
@@ -99,7 +99,7 @@ pub trait Owned: Default {
     }
 }
 
-/// Report of an owner, with the command that caused it.
+/// Report of an actor, with the command that caused it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reported {
     /// Position of the command in its batch.
@@ -110,17 +110,17 @@ pub struct Reported {
     pub report: Report,
 }
 
-/// Result of an owner's tasks.
+/// Result of an actor's tasks.
 #[derive(Debug, Default)]
 pub struct Decided {
-    /// Outcomes, with their positions in the answer.
+    /// Outcomes, with their positions in the batch.
     pub outcomes: Vec<(usize, Outcome)>,
     /// Reports, in order.
     pub reports: Vec<Reported>,
 }
 
-/// Runs the tasks of an owner in order.
-pub fn run<S: Owned>(state: &mut S, tasks: Vec<Task<S::Command>>, changed: &mut Vec<S::Change>) -> Decided {
+/// Runs the tasks of an actor in order.
+pub fn run<S: ActorState>(state: &mut S, tasks: Vec<Task<S::Command>>, changed: &mut Vec<S::Change>) -> Decided {
     let mut decided = Decided { outcomes: Vec::with_capacity(tasks.len()), reports: Vec::new() };
     for task in tasks {
         let place = task.place();
@@ -134,12 +134,12 @@ pub fn run<S: Owned>(state: &mut S, tasks: Vec<Task<S::Command>>, changed: &mut 
     decided
 }
 
-/// Task of one owner.
+/// Task of one actor.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Task<C> {
     /// Only advances log time. The number is the position of the tick in its batch.
     Tick(usize, Stamp),
-    /// Applies a command. The number is the position of its outcome in the answer.
+    /// Applies a command. The number is the position of the command in its batch.
     Do(usize, Committed<C>),
 }
 

@@ -111,11 +111,11 @@ where
     if tasks.is_empty() { Decided::default() } else { run(tasks).await }
 }
 
-/// Puts the outcomes of all owners at their positions, and returns their reports. The owners come in the order of
+/// Puts the outcomes of all actors at their positions, and returns their reports. The actors come in the order of
 /// [`Split`], so that all replicas keep the same events in the same order (G9).
-fn join(owners: impl IntoIterator<Item = Decided>, outcomes: &mut [Outcome]) -> Vec<Reported> {
+fn join(actors: impl IntoIterator<Item = Decided>, outcomes: &mut [Outcome]) -> Vec<Reported> {
     let mut reports = Vec::new();
-    for decided in owners {
+    for decided in actors {
         for (place, outcome) in decided.outcomes {
             if let Some(slot) = outcomes.get_mut(place) {
                 *slot = outcome;
@@ -126,7 +126,7 @@ fn join(owners: impl IntoIterator<Item = Decided>, outcomes: &mut [Outcome]) -> 
     reports
 }
 
-/// Tasks of a batch, grouped by owner. Each list is in log order. One owner decides each command, except
+/// Tasks of a batch, grouped by actor. Each list is in log order. One actor decides each command, except
 /// for those in [`conditional`](Self::conditional).
 #[derive(Clone, Debug, PartialEq)]
 struct Split {
@@ -148,23 +148,23 @@ struct Split {
     signals: Vec<Task<SignalCommand>>,
     /// Positions of commands on which the blacklist decides before their shard does: see [`settle`].
     conditional: Vec<usize>,
-    /// One outcome per command. The owners' outcomes are inserted at their positions. Already final are
-    /// [`Outcome::Done`] for a tick, and [`Refusal::Untimely`] for commands that no owner gets.
+    /// One outcome per command. The actors' outcomes are inserted at their positions. Already final are
+    /// [`Outcome::Done`] for a tick, and [`Refusal::Untimely`] for commands that no actor gets.
     outcomes: Vec<Outcome>,
 }
 
-/// Leaves one owner for each conditional command. If the blacklist has refused it, its shard does not get it. Otherwise
-/// the shard's outcome is that of the command.
+/// Leaves one actor for each conditional command. If the blacklist has rejected it, its shard does not get it.
+/// Otherwise the shard's outcome is that of the command.
 fn settle(conditional: &[usize], blacklist: &mut Decided, grants: &mut [Vec<Task<GrantCommand>>]) {
     let is_conditional = |place: &usize| conditional.binary_search(place).is_ok();
     blacklist.outcomes.retain(|(place, outcome)| !is_conditional(place) || *outcome != Outcome::Done);
-    let is_refused = |place: usize| blacklist.outcomes.binary_search_by_key(&place, |(place, _)| *place).is_ok();
+    let is_rejected = |place: usize| blacklist.outcomes.binary_search_by_key(&place, |(place, _)| *place).is_ok();
     for tasks in grants {
-        tasks.retain(|task| !is_refused(task.place()));
+        tasks.retain(|task| !is_rejected(task.place()));
     }
 }
 
-/// Position and metadata of a command for an owner.
+/// Position and metadata of a command for an actor.
 #[derive(Clone, Copy)]
 struct Slot {
     place: usize,
@@ -181,8 +181,8 @@ impl Slot {
     }
 }
 
-/// Distributes a batch to the owners. Untimely drafts are refused here, in the same way for all owners (ADR 9). A tick
-/// is always timely: it only advances log time, so copies have no further effect.
+/// Distributes a batch to the actors. Untimely proposals are rejected here, in the same way for all actors (ADR 9). A
+/// tick is always timely: it only advances log time, so copies have no further effect.
 fn split(batch: Vec<Committed<Command>>) -> Split {
     let mut split = Split {
         grants: (0..SHARDS).map(|_| Vec::new()).collect(),

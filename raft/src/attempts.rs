@@ -5,12 +5,12 @@
 //! was hashed. A counter counts failures within a window that begins with the first one. At the limit, a pause begins.
 //! Until it ends, attempts are blocked and not counted, so further failures do not extend it.
 //!
-//! | property                                                          | held by                                          |
-//! |-------------------------------------------------------------------|--------------------------------------------------|
-//! | at most `limit` failures within one window                        | `Attempts::count`                                |
-//! | a correct guess at the same time as the last wrong one is refused | `Attempts::clear`                                |
-//! | G8 counters expire                                                | `Attempts::advance`                              |
-//! | G8 there are at most [`MAX_ATTEMPTS`] counters                    | `Attempts::count` evicts the least important one |
+//! | property                                                           | held by                                          |
+//! |--------------------------------------------------------------------|--------------------------------------------------|
+//! | at most `limit` failures within one window                         | `Attempts::count`                                |
+//! | a correct guess at the same time as the last wrong one is rejected | `Attempts::clear`                                |
+//! | G8 counters expire                                                 | `Attempts::advance`                              |
+//! | G8 there are at most [`MAX_ATTEMPTS`] counters                     | `Attempts::count` evicts the least important one |
 //!
 //! At capacity, a counter without a pause and with the fewest failures is evicted; of those, the one that ends first.
 //! An attacker who wants to evict the counter of a target must fail against more than a hundred thousand other
@@ -20,7 +20,7 @@
 //! A copy of a failure is counted again (ADR 9). This is on the safe side, and ends with the window.
 
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
     limits::{MAX_ATTEMPTS, MAX_COUNTS},
@@ -47,12 +47,12 @@ pub struct Count {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NoteFailure(pub Vec<Count>);
 
-/// Command to reset counters after a successful attempt. Refused if any of the keys has a pause.
+/// Command to reset counters after a successful attempt. Rejected if any of the keys has a pause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClearFailures {
     /// Keys of the counters to reset.
     pub clear: Vec<TokenHash>,
-    /// Further keys whose pause causes a refusal.
+    /// Further keys whose pause causes a rejection.
     pub unless: Vec<TokenHash>,
 }
 
@@ -90,7 +90,7 @@ pub struct Attempts {
     ranks: BTreeSet<(Counter, TokenHash)>,
 }
 
-impl Owned for Attempts {
+impl ActorState for Attempts {
     type Command = AttemptCommand;
     type Change = AttemptChange;
 

@@ -2,11 +2,11 @@
 //! and have been used, until they expire.
 
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
     ids::ProposalId,
-    limits::{DRAFT_WINDOW_MS, MAX_LIVE_PER_SHARD},
+    limits::{MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
@@ -55,7 +55,7 @@ pub struct Blacklist {
     spent_deaths: BTreeSet<(Stamp, TokenHash)>,
 }
 
-impl Owned for Blacklist {
+impl ActorState for Blacklist {
     type Command = BlacklistCommand;
     type Change = BlacklistChange;
 
@@ -118,7 +118,7 @@ impl Blacklist {
         Outcome::Done
     }
 
-    /// Uses an item. Only the first proposal succeeds, and its retries get the same answer.
+    /// Uses an item. Only the first proposal succeeds, and its retries get the same outcome.
     fn spend(&mut self, id: ProposalId, spend: &Spend) -> Result<(), Refusal> {
         match self.spent.get(&spend.hash) {
             Some((by, _)) if *by == id => return Ok(()),
@@ -128,7 +128,7 @@ impl Blacklist {
             None => {}
         }
         // No copy of the proposal can have an effect after the later of these two times.
-        let forget = spend.until.max(self.now + Span(DRAFT_WINDOW_MS));
+        let forget = spend.until.max(self.now + Span(PROPOSAL_WINDOW_MS));
         self.spent.insert(spend.hash, (id, forget));
         self.spent_deaths.insert((forget, spend.hash));
         Ok(())

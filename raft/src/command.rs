@@ -1,14 +1,14 @@
-//! The log format: commands, their outcomes, and reasons for refusals.
+//! The log format: commands, their outcomes, and reasons for rejections.
 //!
 //! The order of the variants is part of the format: append at the end, never reorder, never change a variant's
 //! fields. Each variant has a format level (see [`formats`](crate::formats)).
 //!
-//! Everything that needs a clock or random numbers is decided before a draft is written: secrets are stored as
+//! Everything that needs a clock or random numbers is decided before a proposal is written: secrets are stored as
 //! hashes, ids as bytes, lifetimes as spans.
 //!
-//! A draft may arrive more than once, because it was sent again or delayed. A copy either gets the stored outcome of
-//! the first one, or it is too late to have any effect (ADR 9). [`Draft::deadline`] and [`DRAFT_WINDOW_MS`] ensure this
-//! together.
+//! A proposal may arrive more than once, because it was sent again or delayed. A copy either gets the stored outcome of
+//! the first one, or it is too late to have any effect (ADR 9). [`Proposal::deadline`] and [`PROPOSAL_WINDOW_MS`]
+//! ensure this together.
 
 use crate::{
     attempts::{ClearFailures, NoteFailure},
@@ -22,7 +22,7 @@ use crate::{
     },
     ids::{ProposalId, RealmPath, Seq},
     journeys::{Resume, Suspend},
-    limits::DRAFT_WINDOW_MS,
+    limits::PROPOSAL_WINDOW_MS,
     sessions::{CreateSession, DestroySession, DestroySessionsOf, StartSession, TouchSession, UpdateSession},
     signals::StreamCommand,
     time::{Span, Stamp},
@@ -32,36 +32,36 @@ use serde::{Deserialize, Serialize};
 
 /// Proposal of a node. A retry of the same attempt has the same id.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Draft {
+pub struct Proposal {
     /// Identifies the attempt.
     pub id: ProposalId,
-    /// Log time from which the draft has no effect any more. Set once, before the first copy is sent. Every copy must
-    /// have the same deadline.
+    /// Log time from which the proposal has no effect any more. Set once, before the first copy is sent. Every copy
+    /// must have the same deadline.
     pub deadline: Stamp,
     /// Command to run.
     pub command: Command,
 }
 
-/// Whether a draft with this deadline may have an effect at log time `at`. It may not from its deadline on. It also may
-/// not if the deadline is too far away, because then its outcome could be deleted while a copy can still have an
+/// Whether a proposal with this deadline may have an effect at log time `at`. It may not from its deadline on. It also
+/// may not if the deadline is too far away, because then its outcome could be deleted while a copy can still have an
 /// effect.
 pub(crate) fn is_timely(deadline: Stamp, at: Stamp) -> bool {
-    at < deadline && deadline <= at + Span(DRAFT_WINDOW_MS)
+    at < deadline && deadline <= at + Span(PROPOSAL_WINDOW_MS)
 }
 
-/// Content of one log entry: a batch of drafts, with the time stamp of the leader that wrote it.
+/// Content of one log entry: a batch of proposals, with the timestamp of the leader that wrote it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Batch {
     /// Log time of the entry, set by the leader.
     pub at: Stamp,
-    /// Drafts in order. Each gets its own [`Outcome`].
-    pub drafts: Vec<Draft>,
+    /// Proposals in order. Each gets its own [`Outcome`].
+    pub proposals: Vec<Proposal>,
 }
 
 /// Commands that read or change the replicated state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Command {
-    /// Only advances log time, so that items expire while there are no other writes. Sent to every owner.
+    /// Only advances log time, so that items expire while there are no other writes. Sent to every actor.
     Tick,
     /// Stores a new opaque access token.
     IssueAccess(IssueAccess),
@@ -168,7 +168,7 @@ impl Command {
     }
 }
 
-/// Outcome of a draft.
+/// Outcome of a proposal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     /// The command was applied, now or earlier. There is no further result.
@@ -182,7 +182,7 @@ pub enum Outcome {
     },
     /// Documents were written. Holds one revision per write, in order.
     Written(Vec<Seq>),
-    /// The command was refused. Nothing was changed, unless the refusal says so.
+    /// The command was rejected. Nothing was changed, unless the rejection says so.
     Refused(Refusal),
 }
 
@@ -198,7 +198,7 @@ impl Outcome {
     }
 }
 
-/// Reason why the cluster refused a draft.
+/// Reason why the cluster rejected a proposal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refusal {
     /// The code is unknown, or was deleted.
@@ -243,7 +243,7 @@ pub enum Refusal {
     },
     /// A document that the write references does not exist.
     Dangling(DocumentKey),
-    /// Log time has reached the draft's deadline, or the deadline is further away than allowed. This copy had no
+    /// Log time has reached the proposal's deadline, or the deadline is further away than allowed. This copy had no
     /// effect. Other copies may have had one.
     Untimely,
     /// The document cannot be deleted alone: a realm is deleted with its contents ([`Command::DeleteRealm`]).

@@ -4,14 +4,14 @@
 mod reports;
 
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     codec,
     command::{Outcome, Refusal},
     events::Report,
     formats::{self, FormatLevel},
     ids::{ProposalId, RealmPath, Seq},
-    limits::{DRAFT_WINDOW_MS, MAX_ANSWERS},
+    limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
 };
 use serde::{Deserialize, Serialize};
@@ -96,8 +96,8 @@ pub struct Document {
     pub body: Arc<[u8]>,
     /// Log position of the last write: the document's `_rev`.
     pub revision: Seq,
-    /// Log position of the creation, or of the last write with `fence`. Everything that was issued in the name of this
-    /// document under another fence stays invalid (G3), even if a client is enabled or created again.
+    /// Log position of the creation, or of the last write with `new_generation`. Everything that was issued in the name
+    /// of this document under another fence stays invalid (G3), even if a client is enabled or created again.
     pub fence: Seq,
     /// Documents that must exist as long as this one does.
     pub references: Vec<DocumentKey>,
@@ -126,9 +126,9 @@ pub enum Change {
         /// Documents that must exist now, and as long as this one does.
         references: Vec<DocumentKey>,
         /// Whether this write invalidates the tokens and sessions issued in the name of this document.
-        fence: bool,
+        new_generation: bool,
     },
-    /// Deletes the document. Refused for realms, and while another document references it.
+    /// Deletes the document. Rejected for realms, and while another document references it.
     Delete,
     /// Changes nothing: only checks the condition for the other writes of the proposal, for example that a name is unused.
     Keep,
@@ -171,9 +171,9 @@ type Collection = BTreeMap<Arc<str>, Arc<Document>>;
 pub struct Documents {
     now: Stamp,
     collections: BTreeMap<(RealmPath, Kind), Arc<Collection>>,
-    /// First answers to proposals, kept until the given time: as long as a copy of a proposal can have an effect (R-6,
+    /// First outcomes of proposals, kept until the given time: as long as a copy of a proposal can have an effect (R-6,
     /// ADR 9).
-    answers: Buckets<(Outcome, Stamp), ProposalId>,
+    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
@@ -181,21 +181,21 @@ pub struct Documents {
     referenced: BTreeSet<(DocumentKey, DocumentKey)>,
     /// Each realm's document, by its key in lower case.
     realm_names: BTreeSet<(DocumentKey, Arc<str>)>,
-    /// Time at which each answer is deleted.
+    /// Time at which each outcome is deleted.
     expirations: BTreeSet<(Stamp, ProposalId)>,
 }
 
-impl Owned for Documents {
+impl ActorState for Documents {
     type Command = DocumentCommand;
     type Change = DocumentChange;
 
     fn apply(&mut self, committed: Committed<DocumentCommand>, changed: &mut Vec<DocumentChange>) -> Outcome {
         let Committed { seq, at, id, command, .. } = committed;
         self.advance(at, changed);
-        if let Some((first, _)) = self.answers.get(&id) {
+        if let Some((first, _)) = self.outcomes.get(&id) {
             return first.clone();
         }
-        if self.answers.len() >= MAX_ANSWERS {
+        if self.outcomes.len() >= MAX_OUTCOMES {
             return Outcome::Refused(Refusal::Full);
         }
         let mark = changed.len();
@@ -214,7 +214,7 @@ impl Owned for Documents {
             changed.truncate(mark);
             Outcome::Refused(refusal)
         });
-        self.remember(id, outcome.clone(), self.now + Span(DRAFT_WINDOW_MS));
+        self.remember(id, outcome.clone(), self.now + Span(PROPOSAL_WINDOW_MS));
         outcome
     }
 
@@ -224,7 +224,7 @@ impl Owned for Documents {
             && when <= self.now
         {
             self.expirations.pop_first();
-            self.answers.remove(&id);
+            self.outcomes.remove(&id);
         }
     }
 
@@ -237,7 +237,12 @@ impl Owned for Documents {
     }
 
     fn frozen(&self) -> Self {
-        Self { now: self.now, collections: self.collections.clone(), answers: self.answers.clone(), ..Self::default() }
+        Self {
+            now: self.now,
+            collections: self.collections.clone(),
+            outcomes: self.outcomes.clone(),
+            ..Self::default()
+        }
     }
 
     fn take_reports(&mut self) -> Vec<Report> {
@@ -248,7 +253,7 @@ impl Owned for Documents {
 impl Documents {
     fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
         self.expirations.insert((forget, id));
-        self.answers.insert(id, (outcome, forget));
+        self.outcomes.insert(id, (outcome, forget));
     }
 
     /// Replaces each [`Change::Unpack`] by the deletion of its document and the writes in it.
@@ -267,7 +272,7 @@ impl Documents {
         Ok(all)
     }
 
-    /// Applies all writes in order, or none: after a refusal, the previous contents are restored in reverse order.
+    /// Applies all writes in order, or none: after a rejection, the previous contents are restored in reverse order.
     fn write_all(
         &mut self,
         seq: Seq,
@@ -275,7 +280,7 @@ impl Documents {
         changed: &mut Vec<DocumentChange>,
     ) -> Result<Outcome, Refusal> {
         let mut undo: Vec<DocumentChange> = Vec::with_capacity(writes.len());
-        let mut refused = None;
+        let mut rejected = None;
         let count = writes.len();
         for write in writes {
             match self.decide(seq, &write) {
@@ -286,12 +291,12 @@ impl Documents {
                     self.set(write.key, next);
                 }
                 Err(refusal) => {
-                    refused = Some(refusal);
+                    rejected = Some(refusal);
                     break;
                 }
             }
         }
-        match refused {
+        match rejected {
             None => {
                 for (key, former) in undo {
                     let reports = self.reports_of(seq, &key, former.as_deref());
@@ -308,20 +313,20 @@ impl Documents {
         }
     }
 
-    /// Returns the new document, or the reason for a refusal. Changes nothing.
+    /// Returns the new document, or the reason for a rejection. Changes nothing.
     fn decide(&self, seq: Seq, write: &Write) -> Result<Option<Arc<Document>>, Refusal> {
         let key = &write.key;
         let stored = self.get(key);
         self.require(write.when, key)?;
         match &write.change {
-            Change::Put { body, references, fence } => {
+            Change::Put { body, references, new_generation } => {
                 self.require_realm(&key.realm)?;
                 self.require_name(key)?;
                 if let Some(dangling) = references.iter().find(|target| *target != key && self.get(target).is_none()) {
                     return Err(Refusal::Dangling(dangling.clone()));
                 }
                 let fence = match stored {
-                    Some(document) if !fence => document.fence,
+                    Some(document) if !new_generation => document.fence,
                     _ => seq,
                 };
                 Ok(Some(Arc::new(Document {
@@ -361,14 +366,14 @@ impl Documents {
         }
     }
 
-    /// Refuses writes into a deleted realm. Otherwise a write that raced with the deletion would appear again in a new
+    /// Rejects writes into a deleted realm. Otherwise a write that raced with the deletion would appear again in a new
     /// realm of the same name.
     fn require_realm(&self, realm: &RealmPath) -> Result<(), Refusal> {
         let key = DocumentKey::new(&RealmPath::root(), Kind::Realm, realm.as_str());
         if *realm == RealmPath::root() || self.get(&key).is_some() { Ok(()) } else { Err(Refusal::Dangling(key)) }
     }
 
-    /// Refuses a new realm whose path differs from an existing one only in case, because realm names ignore case.
+    /// Rejects a new realm whose path differs from an existing one only in case, because realm names ignore case.
     fn require_name(&self, key: &DocumentKey) -> Result<(), Refusal> {
         if key.kind != Kind::Realm || self.get(key).is_some() {
             return Ok(());
@@ -380,7 +385,7 @@ impl Documents {
         }
     }
 
-    /// Deletes a realm. Refused while the realm has sub-realms: they must be deleted first, one by one, so that a
+    /// Deletes a realm. Rejected while the realm has sub-realms: they must be deleted first, one by one, so that a
     /// mistake cannot delete a whole tree.
     fn delete_realm(
         &mut self,
@@ -434,9 +439,9 @@ impl Documents {
         })
     }
 
-    /// Returns the answers kept for retries, and until when, sorted by proposal id.
-    pub fn answers(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
-        &self.answers
+    /// Returns the outcomes kept for retries, and until when, sorted by proposal id.
+    pub fn outcomes(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
+        &self.outcomes
     }
 
     fn referrers<'d>(&'d self, key: &DocumentKey) -> impl Iterator<Item = &'d DocumentKey> {
@@ -483,7 +488,7 @@ impl Documents {
         self.referenced = self.iter().flat_map(references).collect();
         self.realm_names =
             self.iter().filter(|(key, _)| key.kind == Kind::Realm).map(|(key, _)| realm_name(&key)).collect();
-        self.expirations = self.answers.iter().map(|(&id, &(_, forget))| (forget, id)).collect();
+        self.expirations = self.outcomes.iter().map(|(&id, &(_, forget))| (forget, id)).collect();
         self
     }
 
@@ -491,13 +496,13 @@ impl Documents {
     pub(crate) fn restore(
         now: Stamp,
         documents: impl IntoIterator<Item = (DocumentKey, Document)>,
-        answers: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
+        outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
     ) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (key, document) in documents {
             restored.set(key, Some(Arc::new(document)));
         }
-        for (id, outcome, forget) in answers {
+        for (id, outcome, forget) in outcomes {
             restored.remember(id, outcome, forget);
         }
         restored

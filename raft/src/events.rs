@@ -1,4 +1,4 @@
-//! Events: what others have to learn at once (ADR 34). Owners report them while they apply a command, and
+//! Events: what others have to learn at once (ADR 34). Actors report them while they apply a command, and
 //! [`signals`](crate::signals) keeps them. An event names tokens and sessions by hash or id only (G5).
 //!
 //! The types here are part of the formats of log and snapshots.
@@ -140,7 +140,7 @@ pub enum Ending {
 pub struct Announce {
     /// Revocation to apply.
     pub revocation: Revocation,
-    /// Event to tell, unless the revocation is refused.
+    /// Event to tell, unless the revocation is rejected.
     pub event: Event,
 }
 
@@ -162,7 +162,7 @@ impl From<Revocation> for Command {
     }
 }
 
-/// Report of an owner to [`signals`](crate::signals).
+/// Report of an actor to [`signals`](crate::signals).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Report {
     /// An event to keep.

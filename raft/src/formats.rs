@@ -103,6 +103,6 @@ pub(crate) fn store(level: FormatLevel) -> Write {
 }
 
 fn put(when: Precondition, body: &str) -> Write {
-    let change = Change::Put { body: Arc::from(body.as_bytes()), references: Vec::new(), fence: false };
+    let change = Change::Put { body: Arc::from(body.as_bytes()), references: Vec::new(), new_generation: false };
     Write { key: key().clone(), when, change }
 }

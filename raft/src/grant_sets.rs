@@ -26,12 +26,12 @@ use self::{
     refresh::{NewRefresh, StoredRefresh},
 };
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
     events::{Fact, Report, TokenName},
     ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq},
-    limits::{CODE_MARGIN_MS, DRAFT_WINDOW_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD},
+    limits::{CODE_MARGIN_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
     live_tokens::{LiveTokens, TokenId},
     time::{Span, Stamp},
     token::{Challenge, TokenHash},
@@ -206,7 +206,7 @@ pub struct RedeemCode {
     /// SHA-256 of `code_verifier`.
     pub verifier: Option<Challenge>,
     /// Token to issue.
-    pub purchase: NewToken,
+    pub new_token: NewToken,
 }
 
 /// Command to exchange a code for an access token and a refresh token, once.
@@ -231,7 +231,7 @@ pub struct StartGrant {
     /// Authorization by the resource owner.
     pub authorization: Arc<Authorization>,
     /// Access token to issue.
-    pub purchase: NewToken,
+    pub new_token: NewToken,
     /// Refresh token to issue.
     pub refresh: Option<NewRefresh>,
 }
@@ -270,7 +270,7 @@ pub enum Code {
     /// A token was issued for the code.
     Spent {
         /// Hash of the issued token, to distinguish a retry from a replay.
-        bought: TokenHash,
+        issued_token: TokenHash,
         /// Time of issue.
         issued: Stamp,
         /// Expiration time of the issued token.
@@ -336,7 +336,7 @@ enum Expiring {
     Grant(GrantId),
     Refresh(TokenHash),
     Device(TokenHash),
-    Answer(ProposalId),
+    Outcome(ProposalId),
 }
 
 /// One shard of the grant sets.
@@ -353,8 +353,8 @@ pub struct GrantSets {
     /// Refresh tokens, by the hash of their handle.
     refresh: Buckets<Arc<StoredRefresh>>,
     devices: Devices,
-    /// First answers to refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
-    answers: Buckets<(Outcome, Stamp), ProposalId>,
+    /// First outcomes of refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
+    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
@@ -375,10 +375,10 @@ pub(crate) struct Contents {
     pub(crate) revoked: Vec<(GrantId, Stamp)>,
     pub(crate) refresh: Vec<(TokenHash, StoredRefresh)>,
     pub(crate) devices: Vec<(TokenHash, StoredDevice)>,
-    pub(crate) answers: Vec<(ProposalId, Outcome, Stamp)>,
+    pub(crate) outcomes: Vec<(ProposalId, Outcome, Stamp)>,
 }
 
-impl Owned for GrantSets {
+impl ActorState for GrantSets {
     type Command = GrantCommand;
     type Change = GrantChange;
 
@@ -398,10 +398,10 @@ impl Owned for GrantSets {
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<GrantChange>) {
         self.now = self.now.max(at);
-        while let Some(token) = self.access.first_to_die().filter(|token| token.expires <= self.now) {
+        while let Some(token) = self.access.first_to_expire().filter(|token| token.expires <= self.now) {
             let hash = token.id.hash;
             if let Some(token) = self.remove_access(&hash, changed) {
-                let forget = token.issued + Span(DRAFT_WINDOW_MS);
+                let forget = token.issued + Span(PROPOSAL_WINDOW_MS);
                 self.remember(token, forget);
             }
         }
@@ -428,7 +428,7 @@ impl Owned for GrantSets {
                     self.devices.remove(&hash);
                     changed.push(GrantChange::Device(hash, None));
                 }
-                Expiring::Answer(id) => drop(self.answers.remove(&id)),
+                Expiring::Outcome(id) => drop(self.outcomes.remove(&id)),
             }
         }
     }
@@ -450,7 +450,7 @@ impl Owned for GrantSets {
             revoked: self.revoked.clone(),
             refresh: self.refresh.clone(),
             devices: self.devices.frozen(),
-            answers: self.answers.clone(),
+            outcomes: self.outcomes.clone(),
             ..Self::default()
         }
     }
@@ -466,7 +466,7 @@ impl GrantSets {
             return Ok(first);
         }
         self.require_grant(&issue.grant)?;
-        self.make_room()?;
+        self.ensure_capacity()?;
         Ok(self.store_access(issue.grant, issue.access, changed))
     }
 
@@ -484,9 +484,9 @@ impl GrantSets {
             return Ok(Outcome::Issued { issued, expires: stored.expires });
         }
         self.require_grant(&issue.authorization.grant)?;
-        self.make_room()?;
+        self.ensure_capacity()?;
         let expires = self.now + ttl;
-        let forget = (expires + Span(CODE_MARGIN_MS)).max(self.now + Span(DRAFT_WINDOW_MS));
+        let forget = (expires + Span(CODE_MARGIN_MS)).max(self.now + Span(PROPOSAL_WINDOW_MS));
         self.expirations.insert((forget, Expiring::Code(issue.hash)));
         self.set_code(
             issue.hash,
@@ -514,7 +514,7 @@ impl GrantSets {
         match &stored.state {
             Code::Live if stored.expires <= self.now => return Err(Refusal::Expired),
             Code::Live => self.require_grant(&authorization.grant)?,
-            Code::Spent { bought, issued, expires } if *bought == redeem.purchase.hash() => {
+            Code::Spent { issued_token, issued, expires } if *issued_token == redeem.new_token.hash() => {
                 return Ok(Outcome::Issued { issued: *issued, expires: *expires });
             }
             Code::Spent { expires, .. } => {
@@ -530,46 +530,50 @@ impl GrantSets {
             }
             return Err(refusal);
         }
-        self.require_unused(&redeem.purchase)?;
-        self.make_room()?;
+        self.require_unused(&redeem.new_token)?;
+        self.ensure_capacity()?;
         self.expirations.remove(&(stored.forget, Expiring::Code(redeem.code)));
-        Ok(self.sell(redeem.code, (*stored).clone(), redeem.purchase, refresh, changed))
+        Ok(self.issue_tokens(redeem.code, (*stored).clone(), redeem.new_token, refresh, changed))
     }
 
     /// Issues tokens without a code. What they are issued for becomes a used code, so that it works once.
     fn start_grant(&mut self, start: StartGrant, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
-        let StartGrant { once, memory, authorization, purchase, refresh, .. } = start;
+        let StartGrant { once, memory, authorization, new_token, refresh, .. } = start;
         if let Some(stored) = self.codes.get(&once) {
             return match stored.state {
-                Code::Spent { bought, issued, expires } if bought == purchase.hash() => {
+                Code::Spent { issued_token, issued, expires } if issued_token == new_token.hash() => {
                     Ok(Outcome::Issued { issued, expires })
                 }
                 _ => Err(Refusal::Replayed),
             };
         }
         self.require_grant(&authorization.grant)?;
-        self.require_unused(&purchase)?;
-        self.make_room()?;
+        self.require_unused(&new_token)?;
+        self.ensure_capacity()?;
         let stored = StoredCode { authorization, expires: self.now, forget: self.now + memory, state: Code::Live };
-        Ok(self.sell(once, stored, purchase, refresh, changed))
+        Ok(self.issue_tokens(once, stored, new_token, refresh, changed))
     }
 
     /// Marks a code as used and stores the tokens that are issued for it. Cannot fail, so that this is never done by
     /// half.
-    fn sell(
+    fn issue_tokens(
         &mut self,
         hash: TokenHash,
         code: StoredCode,
-        purchase: NewToken,
+        new_token: NewToken,
         refresh: Option<NewRefresh>,
         changed: &mut Vec<GrantChange>,
     ) -> Outcome {
-        let (bought, issued, expires) = (purchase.hash(), self.now, self.now + purchase.ttl());
-        let forget = expires.max(code.forget).max(self.now + Span(DRAFT_WINDOW_MS));
+        let (issued_token, issued, expires) = (new_token.hash(), self.now, self.now + new_token.ttl());
+        let forget = expires.max(code.forget).max(self.now + Span(PROPOSAL_WINDOW_MS));
         let authorization = code.authorization.clone();
         self.expirations.insert((forget, Expiring::Code(hash)));
-        self.set_code(hash, StoredCode { forget, state: Code::Spent { bought, issued, expires }, ..code }, changed);
-        if let NewToken::Opaque(access) = purchase {
+        self.set_code(
+            hash,
+            StoredCode { forget, state: Code::Spent { issued_token, issued, expires }, ..code },
+            changed,
+        );
+        if let NewToken::Opaque(access) = new_token {
             self.store_access(authorization.grant, access, changed);
         }
         if let Some(refresh) = refresh {
@@ -578,14 +582,14 @@ impl GrantSets {
         Outcome::Issued { issued, expires }
     }
 
-    /// Refuses a token id that exists. Cannot happen with random ids. A revoked token must not be restored by issuing it
-    /// again (G3).
-    fn require_unused(&self, purchase: &NewToken) -> Result<(), Refusal> {
-        if self.issued_before(&purchase.hash()).is_some() { Err(Refusal::Replayed) } else { Ok(()) }
+    /// Rejects a token id that exists. Cannot happen with random ids. A revoked token must not be restored by issuing
+    /// it again (G3).
+    fn require_unused(&self, new_token: &NewToken) -> Result<(), Refusal> {
+        if self.issued_before(&new_token.hash()).is_some() { Err(Refusal::Replayed) } else { Ok(()) }
     }
 
     /// RFC 7009 §2.1. An unknown token is not an error for the client, and a token of another client is not changed. A
-    /// retry finds the token among the ended ones and gets its first answer.
+    /// retry finds the token among the ended ones and gets its first outcome.
     fn revoke_access(&mut self, revoke: &RevokeAccess, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
         let live = self.access.get(&revoke.hash);
         let stored = live.or_else(|| self.ended_token(&revoke.hash)).ok_or(Refusal::UnknownToken)?;
@@ -617,7 +621,7 @@ impl GrantSets {
             self.end_access(&hash, changed);
         }
         let until = self.end_refresh(grant, changed).map_or(until, |access_until| until.max(access_until));
-        // Kept at least until its codes have expired and earlier drafts for this grant can have no effect any more.
+        // Kept at least until its codes have expired and earlier proposals for this grant can have no effect any more.
         let until = until.max(self.now + Span::from_secs(MAX_CODE_SECS));
         let until = match self.revoked.get(&grant) {
             Some(&known) => {
@@ -632,12 +636,12 @@ impl GrantSets {
         Outcome::Done
     }
 
-    /// Refuses to issue anything for a revoked grant.
+    /// Rejects to issue anything for a revoked grant.
     fn require_grant(&self, grant: &GrantId) -> Result<(), Refusal> {
         if self.revoked.contains_key(grant) { Err(Refusal::Replayed) } else { Ok(()) }
     }
 
-    fn make_room(&self) -> Result<(), Refusal> {
+    fn ensure_capacity(&self) -> Result<(), Refusal> {
         let held = self.access.len() + self.ended.len() + self.codes.len() + self.refresh.len() + self.devices.len();
         if held < MAX_LIVE_PER_SHARD { Ok(()) } else { Err(Refusal::Full) }
     }
@@ -666,7 +670,7 @@ impl GrantSets {
     /// been longer, so that the size of the state depends only on live items (G8).
     fn end_access(&mut self, hash: &TokenHash, changed: &mut Vec<GrantChange>) {
         if let Some(token) = self.remove_access(hash, changed) {
-            self.remember(token, self.now + Span(DRAFT_WINDOW_MS));
+            self.remember(token, self.now + Span(PROPOSAL_WINDOW_MS));
         }
     }
 
@@ -740,14 +744,14 @@ impl GrantSets {
         self.devices.all()
     }
 
-    /// Returns the stored answers for copies, by proposal id.
-    pub fn answers(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
-        &self.answers
+    /// Returns the stored outcomes for copies, by proposal id.
+    pub fn outcomes(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
+        &self.outcomes
     }
 
     /// Rebuilds a shard from the contents of a snapshot.
     pub(crate) fn restore(contents: Contents) -> Self {
-        let Contents { now, access, ended, codes, revoked, refresh, devices, answers } = contents;
+        let Contents { now, access, ended, codes, revoked, refresh, devices, outcomes } = contents;
         let mut restored = Self { now, ..Self::default() };
         let mut expirations = Vec::new();
         for (hash, code) in codes {
@@ -767,9 +771,9 @@ impl GrantSets {
         for (hash, device) in devices {
             expirations.push(restored.restore_device(hash, device));
         }
-        for (id, outcome, forget) in answers {
-            expirations.push((forget, Expiring::Answer(id)));
-            restored.answers.insert(id, (outcome, forget));
+        for (id, outcome, forget) in outcomes {
+            expirations.push((forget, Expiring::Outcome(id)));
+            restored.outcomes.insert(id, (outcome, forget));
         }
         restored.expirations = expirations.into_iter().collect();
         for (handle, refresh) in refresh {
@@ -791,7 +795,7 @@ impl GrantSets {
     }
 }
 
-/// Runs the remaining checks of a redemption, in the order of the RFCs. Returns the first refusal.
+/// Runs the remaining checks of a redemption, in the order of the RFCs. Returns the first rejection.
 fn mismatch(authorization: &Authorization, redeem: &RedeemCode) -> Option<Refusal> {
     let same_redirect = match &redeem.redirect_uri {
         Some(sent) => *sent == authorization.redirect_uri,

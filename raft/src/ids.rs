@@ -81,13 +81,13 @@ impl fmt::Display for ProposalId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct GrantId(pub [u8; 20]);
 
-/// Position in the log: entry index, and position inside the entry. It grows with every applied draft, never repeats,
-/// and is the same on every replica. Used for revisions and fences.
+/// Position in the log: entry index, and position inside the entry. It grows with every applied proposal, never
+/// repeats, and is the same on every replica. Used for revisions and fences.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Seq(pub u64);
 
 impl Seq {
-    /// Returns the position of the draft at `position` in entry `index`.
+    /// Returns the position of the proposal at `position` in entry `index`.
     pub const fn new(index: u64, position: u16) -> Self {
         Self(index << 16 | position as u64)
     }

@@ -11,11 +11,11 @@
 //! and until no copy of the proposal that stored it can have an effect.
 
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
     ids::ProposalId,
-    limits::{DRAFT_WINDOW_MS, MAX_JOURNEY_BYTES, MAX_JOURNEYS, MAX_JOURNEYS_BYTES},
+    limits::{MAX_JOURNEY_BYTES, MAX_JOURNEYS, MAX_JOURNEYS_BYTES, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
@@ -67,7 +67,7 @@ impl SuspendedJourney {
 
     /// Returns the log time at which the record is deleted.
     fn forgotten(&self) -> Stamp {
-        self.expires().max(self.suspended + Span(DRAFT_WINDOW_MS))
+        self.expires().max(self.suspended + Span(PROPOSAL_WINDOW_MS))
     }
 }
 
@@ -86,7 +86,7 @@ pub struct Journeys {
     bytes: usize,
 }
 
-impl Owned for Journeys {
+impl ActorState for Journeys {
     type Command = JourneyCommand;
     type Change = JourneyChange;
 
@@ -157,7 +157,7 @@ impl Journeys {
         Ok(Outcome::Issued { issued: journey.suspended, expires: journey.expires() })
     }
 
-    /// Goes on with a journey. A caller without an answer asks again with the same proposal id.
+    /// Goes on with a journey. A caller without an outcome asks again with the same proposal id.
     fn resume(
         &mut self,
         at: Stamp,

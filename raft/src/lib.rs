@@ -14,7 +14,7 @@
 //! | R-3 | a bearer secret enters a command only as its hash                  | `TokenHash`, the only token type                  |
 //! | R-4 | command tags only ever grow, encodings never change                | `tests/replicated/pins.rs`                        |
 //! | R-5 | a snapshot's position and state are taken together                 | `store::machine`                                  |
-//! | R-6 | a retried proposal gets its first answer, not a second             | `tests/replicated/scripts/*.txt`                  |
+//! | R-6 | a retried proposal gets its first outcome, not a second            | `tests/replicated/scripts/*.txt`                  |
 //! | R-7 | expired items are removed: the state depends only on live items    | `tests/replicated/properties.rs`                  |
 //! | R-8 | no copy of a proposal has an effect after its outcome is forgotten | `apply::split`, `tests/replicated/properties.rs`  |
 
@@ -42,10 +42,10 @@ pub mod token;
 pub mod transactions;
 pub mod vote_check;
 
-pub use actors::{Committed, Owned, Owners};
+pub use actors::{ActorSet, ActorState, Committed};
 pub use attempts::Attempts;
 pub use blacklist::Blacklist;
-pub use command::{Batch, Command, Draft, Outcome, Refusal};
+pub use command::{Batch, Command, Outcome, Proposal, Refusal};
 pub use documents::{Document, DocumentKey, Documents, Kind, Precondition, Write};
 pub use formats::FormatLevel;
 pub use grant_sets::{AccessToken, GrantSets};

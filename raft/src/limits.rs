@@ -4,16 +4,16 @@
 /// Number of shards of the grant sets. A handle's routing hint is taken modulo this.
 pub const SHARDS: u8 = 8;
 
-/// Maximum number of drafts in one log entry. Also limits the position inside an entry in a [`Seq`](crate::Seq).
+/// Maximum number of proposals in one log entry. Also limits the position inside an entry in a [`Seq`](crate::Seq).
 pub const MAX_BATCH: usize = 4096;
 
-/// Maximum size of one encoded draft, in bytes. A larger one is refused before it is proposed.
-pub const MAX_DRAFT_BYTES: usize = 2 << 20;
+/// Maximum size of one encoded proposal, in bytes. A larger one is rejected before it is proposed.
+pub const MAX_PROPOSAL_BYTES: usize = 2 << 20;
 
 /// Maximum size of one encoded entry, peer message or snapshot part that a decoder accepts, in bytes.
 pub const MAX_DECODE_BYTES: usize = 64 << 20;
 
-/// Maximum number of access tokens and codes in one shard. Beyond it, new ones are refused (`Full`), so that the node
+/// Maximum number of access tokens and codes in one shard. Beyond it, new ones are rejected (`Full`), so that the node
 /// does not run out of memory.
 pub const MAX_LIVE_PER_SHARD: usize = 8 << 20;
 
@@ -69,9 +69,9 @@ pub const MAX_ACKNOWLEDGED: usize = 4096;
 /// Shortest time between two verifications of a stream, in milliseconds.
 pub const VERIFICATION_PAUSE_MS: u64 = 5000;
 
-/// Maximum number of document proposals whose answers are kept for retries. Beyond it, proposals are refused
-/// (`Full`), because answers must not be deleted early. This allows about two thousand proposals a second permanently.
-pub const MAX_ANSWERS: usize = 1 << 18;
+/// Maximum number of document proposals whose outcomes are kept for retries. Beyond it, proposals are rejected
+/// (`Full`), because outcomes must not be deleted early. This allows about two thousand proposals a second permanently.
+pub const MAX_OUTCOMES: usize = 1 << 18;
 
 /// Maximum lifetime of an authorization code, in seconds (RFC 6749 §4.1.2 recommends at most ten minutes). A longer
 /// lifetime is reduced to this.
@@ -80,11 +80,13 @@ pub const MAX_CODE_SECS: u64 = 600;
 /// How long an expired code is kept, in milliseconds, so that a late client gets the right error.
 pub const CODE_MARGIN_MS: u64 = 60_000;
 
-/// Longest time from the entry in which a draft takes effect to the draft's deadline, in milliseconds of log time. The
-/// outcome of a draft is kept for this time. After that, no copy of it can have an effect (G3, G4; ADR 9).
-pub const DRAFT_WINDOW_MS: u64 = 120_000;
+/// Longest time from the entry in which a proposal takes effect to the proposal's deadline, in milliseconds of log
+/// time. The outcome of a proposal is kept for this time. After that, no copy of it can have an effect (G3, G4; ADR 9).
+pub const PROPOSAL_WINDOW_MS: u64 = 120_000;
 
-const _: () =
-    assert!(DRAFT_WINDOW_MS <= MAX_CODE_SECS * 1000, "a revoked grant is marked until no draft of it can be left");
+const _: () = assert!(
+    PROPOSAL_WINDOW_MS <= MAX_CODE_SECS * 1000,
+    "a revoked grant is marked until no proposal of it can be left"
+);
 const _: () = assert!(MAX_BATCH <= 1 << 16, "a Seq has 16 bits for the position inside an entry");
 const _: () = assert!(SHARDS.is_power_of_two());

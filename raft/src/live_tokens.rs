@@ -46,7 +46,7 @@ fn by_hash(token: &AccessToken) -> u64 {
     first_bytes(&token.id.hash.0)
 }
 
-fn by_death(token: &AccessToken) -> u64 {
+fn by_expiration(token: &AccessToken) -> u64 {
     token.expires.0
 }
 
@@ -89,7 +89,7 @@ impl Key for Item {
 pub struct LiveTokens {
     by_hash: Buckets<(), Item>,
     // INVARIANT: both hold the same tokens as `by_hash`, except in a frozen copy, where they are empty.
-    by_death: BTreeSet<Item>,
+    by_expiration: BTreeSet<Item>,
     by_grant: BTreeSet<Item>,
 }
 
@@ -124,13 +124,13 @@ impl LiveTokens {
     }
 
     /// Returns the token that expires first.
-    pub fn first_to_die(&self) -> Option<&Arc<AccessToken>> {
-        self.by_death.first().and_then(token_of)
+    pub fn first_to_expire(&self) -> Option<&Arc<AccessToken>> {
+        self.by_expiration.first().and_then(token_of)
     }
 
     /// Returns the time of the next expiration.
     pub fn next_expiration(&self) -> Option<Stamp> {
-        self.first_to_die().map(|token| token.expires)
+        self.first_to_expire().map(|token| token.expires)
     }
 
     /// Returns the hashes of the tokens of one grant.
@@ -143,7 +143,7 @@ impl LiveTokens {
     /// Adds a token. It must not be in the set yet.
     pub(crate) fn insert(&mut self, token: &Arc<AccessToken>) {
         self.by_hash.insert(item(by_hash, token), ());
-        self.by_death.insert(item(by_death, token));
+        self.by_expiration.insert(item(by_expiration, token));
         self.by_grant.insert(item(by_grant, token));
     }
 
@@ -151,7 +151,7 @@ impl LiveTokens {
     pub(crate) fn remove(&mut self, hash: &TokenHash) -> Option<Arc<AccessToken>> {
         let token = self.get(hash)?.clone();
         self.by_hash.remove(&item(by_hash, &token));
-        self.by_death.remove(&item(by_death, &token));
+        self.by_expiration.remove(&item(by_expiration, &token));
         self.by_grant.remove(&item(by_grant, &token));
         Some(token)
     }
@@ -174,7 +174,7 @@ impl FromIterator<Arc<AccessToken>> for LiveTokens {
         };
         Self {
             by_hash: index(by_hash).map(|item| (item, ())).collect(),
-            by_death: index(by_death).collect(),
+            by_expiration: index(by_expiration).collect(),
             by_grant: index(by_grant).collect(),
         }
     }
@@ -215,9 +215,9 @@ mod tests {
             assert!(live.iter().map(|(hash, _)| *hash).eq([first, second, third]));
             assert_eq!((live.get(&second), live.get(&token(4, 1, 0).id.hash)), (Some(&tokens[1]), None));
             assert_eq!(live.of_grant(tokens[0].id.grant), [first, third], "also where the time begins anew");
-            assert_eq!(live.first_to_die(), Some(&tokens[1]));
+            assert_eq!(live.first_to_expire(), Some(&tokens[1]));
             assert_eq!(live.remove(&second), Some(tokens[1].clone()));
-            assert_eq!((live.len(), live.remove(&second), live.first_to_die()), (2, None, Some(&tokens[0])));
+            assert_eq!((live.len(), live.remove(&second), live.first_to_expire()), (2, None, Some(&tokens[0])));
             assert_eq!(live.of_grant(tokens[1].id.grant), []);
         }
     }

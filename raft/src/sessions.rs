@@ -8,13 +8,13 @@
 //! | all sessions of a subject end                                         | `Sessions::destroy_of` |
 
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::{DocumentKey, Kind},
     events::{Ending, Fact, Report, Whose},
     ids::{ProposalId, RealmPath, Seq},
-    limits::{DRAFT_WINDOW_MS, MAX_ANSWERS, MAX_PROPERTY_BYTES, MAX_SESSIONS},
+    limits::{MAX_OUTCOMES, MAX_PROPERTY_BYTES, MAX_SESSIONS, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
@@ -101,7 +101,7 @@ pub enum Exceeded {
     DestroyOldest,
     /// Ends all existing sessions.
     DestroyAll,
-    /// Refuses the new session.
+    /// Rejects the new session.
     DenyAccess,
 }
 
@@ -159,9 +159,9 @@ pub struct Sessions {
     /// Sessions that were destroyed, or that have expired early. They are kept as long as a copy of the proposal that
     /// created or ended them can have an effect (ADR 9).
     ended: Buckets<(Arc<Session>, Stamp)>,
-    /// First answers to proposals whose copies cannot be recognized otherwise, kept until no copy can have an effect
+    /// First outcomes of proposals whose copies cannot be recognized otherwise, kept until no copy can have an effect
     /// (R-6, ADR 9).
-    answers: Buckets<(Outcome, Stamp), ProposalId>,
+    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
@@ -170,7 +170,7 @@ pub struct Sessions {
     by_subject: BTreeSet<(DocumentKey, TokenHash)>,
 }
 
-impl Owned for Sessions {
+impl ActorState for Sessions {
     type Command = SessionCommand;
     type Change = SessionChange;
 
@@ -200,7 +200,7 @@ impl Owned for Sessions {
                 Some(session) => {
                     self.by_subject.remove(&(session.data.subject.clone(), hash));
                     self.report(hash, &session.data, Ending::TimedOut);
-                    let forget = session.created + Span(DRAFT_WINDOW_MS);
+                    let forget = session.created + Span(PROPOSAL_WINDOW_MS);
                     if forget > self.now {
                         self.remember(hash, session, forget);
                     }
@@ -213,7 +213,7 @@ impl Owned for Sessions {
             && when <= self.now
         {
             self.forgotten.pop_first();
-            self.answers.remove(&id);
+            self.outcomes.remove(&id);
         }
     }
 
@@ -227,8 +227,8 @@ impl Owned for Sessions {
     }
 
     fn frozen(&self) -> Self {
-        let (live, ended, answers) = (self.live.clone(), self.ended.clone(), self.answers.clone());
-        Self { now: self.now, live, ended, answers, ..Self::default() }
+        let (live, ended, outcomes) = (self.live.clone(), self.ended.clone(), self.outcomes.clone());
+        Self { now: self.now, live, ended, outcomes, ..Self::default() }
     }
 
     fn take_reports(&mut self) -> Vec<Report> {
@@ -262,7 +262,7 @@ impl Sessions {
         outcome
     }
 
-    /// Starts a session. Copies of a successful proposal are recognized by the session itself. A refusal has to be
+    /// Starts a session. Copies of a successful proposal are recognized by the session itself. A rejection has to be
     /// stored. Otherwise a copy could start the session later, and end others for it.
     fn start(
         &mut self,
@@ -270,15 +270,15 @@ impl Sessions {
         start: StartSession,
         changed: &mut Vec<SessionChange>,
     ) -> Result<Outcome, Refusal> {
-        if let Some(first) = self.made(&start.hash).or_else(|| self.answered(id)) {
+        if let Some(first) = self.made(&start.hash).or_else(|| self.first_outcome(id)) {
             return Ok(first);
         }
-        if self.answers.len() >= MAX_ANSWERS {
+        if self.outcomes.len() >= MAX_OUTCOMES {
             return Err(Refusal::Full);
         }
         let StartSession { hash, data, quota, replaces } = start;
-        let ending = self.make_room(&data, quota, replaces).inspect_err(|refusal| {
-            self.answer(id, Outcome::Refused(refusal.clone()));
+        let ending = self.ensure_capacity(&data, quota, replaces).inspect_err(|refusal| {
+            self.store_outcome(id, Outcome::Refused(refusal.clone()));
         })?;
         for former in ending {
             let cause = if Some(former) == replaces { Ending::Replaced } else { Ending::Destroyed };
@@ -287,8 +287,8 @@ impl Sessions {
         Ok(self.begin(hash, data, changed))
     }
 
-    /// Returns the sessions that must end before this one starts, or the reason for a refusal. Changes nothing.
-    fn make_room(
+    /// Returns the sessions that must end before this one starts, or the reason for a rejection. Changes nothing.
+    fn ensure_capacity(
         &self,
         data: &SessionData,
         quota: Option<Quota>,
@@ -358,31 +358,31 @@ impl Sessions {
         Outcome::Done
     }
 
-    /// Runs `effect` once per proposal. Copies get the first answer.
+    /// Runs `effect` once per proposal. Copies get the first outcome.
     fn once(
         &mut self,
         id: ProposalId,
         effect: impl FnOnce(&mut Self) -> Result<Outcome, Refusal>,
     ) -> Result<Outcome, Refusal> {
-        if let Some(first) = self.answered(id) {
+        if let Some(first) = self.first_outcome(id) {
             return Ok(first);
         }
-        if self.answers.len() >= MAX_ANSWERS {
+        if self.outcomes.len() >= MAX_OUTCOMES {
             return Err(Refusal::Full);
         }
         let outcome = effect(self).unwrap_or_else(Outcome::Refused);
-        self.answer(id, outcome.clone());
+        self.store_outcome(id, outcome.clone());
         Ok(outcome)
     }
 
-    fn answered(&self, id: ProposalId) -> Option<Outcome> {
-        self.answers.get(&id).map(|(first, _)| first.clone())
+    fn first_outcome(&self, id: ProposalId) -> Option<Outcome> {
+        self.outcomes.get(&id).map(|(first, _)| first.clone())
     }
 
-    fn answer(&mut self, id: ProposalId, outcome: Outcome) {
-        let forget = self.now + Span(DRAFT_WINDOW_MS);
+    fn store_outcome(&mut self, id: ProposalId, outcome: Outcome) {
+        let forget = self.now + Span(PROPOSAL_WINDOW_MS);
         self.forgotten.insert((forget, id));
-        self.answers.insert(id, (outcome, forget));
+        self.outcomes.insert(id, (outcome, forget));
     }
 
     fn touch(&mut self, hash: TokenHash, changed: &mut Vec<SessionChange>) -> Result<Outcome, Refusal> {
@@ -413,7 +413,7 @@ impl Sessions {
         self.expirations.remove(&(session.expires(), *hash));
         self.by_subject.remove(&(session.data.subject.clone(), *hash));
         self.report(*hash, &session.data, cause);
-        self.remember(*hash, session, self.now + Span(DRAFT_WINDOW_MS));
+        self.remember(*hash, session, self.now + Span(PROPOSAL_WINDOW_MS));
         changed.push((*hash, None));
         true
     }
@@ -447,9 +447,9 @@ impl Sessions {
         &self.ended
     }
 
-    /// Returns the stored answers for copies, by proposal id.
-    pub fn answers(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
-        &self.answers
+    /// Returns the stored outcomes for copies, by proposal id.
+    pub fn outcomes(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
+        &self.outcomes
     }
 
     /// Returns the live sessions of a subject, sorted by hash. Reads no other sessions.
@@ -477,7 +477,7 @@ impl Sessions {
         now: Stamp,
         live: impl IntoIterator<Item = (TokenHash, Session)>,
         ended: impl IntoIterator<Item = (TokenHash, Session, Stamp)>,
-        answers: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
+        outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
     ) -> Self {
         let mut restored = Self { now, ..Self::default() };
         let mut expirations = Vec::new();
@@ -491,9 +491,9 @@ impl Sessions {
             restored.ended.insert(hash, (Arc::new(session), forget));
         }
         restored.expirations = expirations.into_iter().collect();
-        for (id, outcome, forget) in answers {
+        for (id, outcome, forget) in outcomes {
             restored.forgotten.insert((forget, id));
-            restored.answers.insert(id, (outcome, forget));
+            restored.outcomes.insert(id, (outcome, forget));
         }
         restored
     }

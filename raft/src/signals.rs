@@ -1,14 +1,14 @@
 //! Streams of events, and the events that they still need (ADR 34).
 //!
-//! | rule                                                                      | where                  |
-//! |---------------------------------------------------------------------------|------------------------|
-//! | events are kept in the order of the log, by the entry that caused them    | [`Signals::apply`]     |
-//! | a realm without streams keeps nothing                                     | `Signals::keep`        |
-//! | G8 an event goes when all streams have it, when it is old, or for room    | [`Feed`], `Signals`    |
-//! | a stream that has lost an event is behind [`Feed::dropped()`]             | [`Stream::position`]   |
-//! | R-6 a copy of a proposal neither opens a stream again nor tells twice     | `Signals::once`        |
+//! | rule                                                                       | where                |
+//! |----------------------------------------------------------------------------|----------------------|
+//! | events are kept in the order of the log, by the entry that caused them     | [`Signals::apply`]   |
+//! | a realm without streams keeps nothing                                      | `Signals::keep`      |
+//! | G8 an event goes when all streams have it, when it is old, or at the limit | [`Feed`], `Signals`  |
+//! | a stream that has lost an event is behind [`Feed::dropped()`]              | [`Stream::position`] |
+//! | R-6 a copy of a proposal neither opens a stream again nor tells twice      | `Signals::once`      |
 //!
-//! The other owners work in parallel. This one follows them, because it needs what they report.
+//! The other actors work in parallel. This one follows them, because it needs what they report.
 
 mod feed;
 
@@ -22,7 +22,7 @@ use crate::{
     events::{Event, Fact, Report, StreamId},
     ids::{ProposalId, RealmPath, Seq},
     limits::{
-        DRAFT_WINDOW_MS, MAX_ACKNOWLEDGED, MAX_ANSWERS, MAX_EVENTS, MAX_STREAM_BYTES, MAX_STREAMS, MAX_STREAMS_OF,
+        MAX_ACKNOWLEDGED, MAX_EVENTS, MAX_OUTCOMES, MAX_STREAM_BYTES, MAX_STREAMS, MAX_STREAMS_OF, PROPOSAL_WINDOW_MS,
         VERIFICATION_PAUSE_MS,
     },
     time::{Span, Stamp},
@@ -58,7 +58,7 @@ pub enum StreamStep {
         /// See [`Stream::settings`].
         settings: Arc<str>,
     },
-    /// Replaces settings and status. Refused as [`Refusal::Stale`] if somebody else was faster.
+    /// Replaces settings and status. Rejected as [`Refusal::Stale`] if somebody else was faster.
     Change {
         /// Revision that the stream must have.
         revision: Seq,
@@ -69,7 +69,7 @@ pub enum StreamStep {
     },
     /// Deletes the stream.
     Close,
-    /// Adds a [`Fact::Verification`] with this state. Refused as [`Refusal::Paused`] shortly after the last one.
+    /// Adds a [`Fact::Verification`] with this state. Rejected as [`Refusal::Paused`] shortly after the last one.
     Verify(Option<Arc<str>>),
     /// Records what the receiver needs no more.
     Acknowledge {
@@ -96,9 +96,9 @@ pub type Feeds = BTreeMap<RealmPath, Arc<Feed>>;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Signals {
     feeds: Feeds,
-    /// First answers to proposals, kept until no copy can have an effect (R-6, ADR 9).
-    answers: Buckets<(Outcome, Stamp), ProposalId>,
-    // INVARIANT: derived from `answers`.
+    /// First outcomes of proposals, kept until no copy can have an effect (R-6, ADR 9).
+    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
+    // INVARIANT: derived from `outcomes`.
     expirations: BTreeSet<(Stamp, ProposalId)>,
 }
 
@@ -110,12 +110,12 @@ pub(crate) enum Stored {
     Stream(RealmPath, StreamId, Stream),
     /// The next event of a feed.
     Event(RealmPath, Stamp, Fact),
-    Answer(ProposalId, Outcome, Stamp),
+    Outcome(ProposalId, Outcome, Stamp),
 }
 
 impl Signals {
-    /// Applies the tasks of a batch, and keeps what the other owners have reported meanwhile, all in the order of the
-    /// log. `outcomes` has the outcomes of those owners, and gets the remaining ones.
+    /// Applies the tasks of a batch, and keeps what the other actors have reported meanwhile, all in the order of the
+    /// log. `outcomes` has the outcomes of those actors, and gets the remaining ones.
     pub fn apply(&mut self, tasks: Vec<Task<SignalCommand>>, mut reports: Vec<Reported>, outcomes: &mut [Outcome]) {
         reports.sort_by_key(|reported| reported.place);
         let mut reports = reports.into_iter().peekable();
@@ -138,10 +138,12 @@ impl Signals {
     fn decide(&mut self, Committed { seq, at, id, command, .. }: Committed<SignalCommand>, outcome: &mut Outcome) {
         match command {
             SignalCommand::Tell(event) => {
-                if *outcome == Outcome::Done && self.feeds.contains_key(&event.realm) && self.answers.get(&id).is_none()
+                if *outcome == Outcome::Done
+                    && self.feeds.contains_key(&event.realm)
+                    && self.outcomes.get(&id).is_none()
                 {
                     self.keep(at, event);
-                    // Without room for the answer, a copy tells the event again, which is better than never.
+                    // Without capacity for the outcome, a copy tells the event again, which is better than never.
                     let _ = self.once(id, at, |_| Ok(()));
                 }
             }
@@ -156,28 +158,28 @@ impl Signals {
         }
     }
 
-    /// Runs `effect` once per proposal. Copies get the first answer.
+    /// Runs `effect` once per proposal. Copies get the first outcome.
     fn once(
         &mut self,
         id: ProposalId,
         at: Stamp,
         effect: impl FnOnce(&mut Self) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
-        match self.answers.get(&id) {
+        match self.outcomes.get(&id) {
             Some((Outcome::Refused(refusal), _)) => return Err(refusal.clone()),
             Some(_) => return Ok(()),
-            None if self.answers.len() >= MAX_ANSWERS => return Err(Refusal::Full),
+            None if self.outcomes.len() >= MAX_OUTCOMES => return Err(Refusal::Full),
             None => {}
         }
         let decided = effect(self);
         let outcome = decided.clone().map_or_else(Outcome::Refused, |()| Outcome::Done);
-        self.remember(id, outcome, at + Span(DRAFT_WINDOW_MS));
+        self.remember(id, outcome, at + Span(PROPOSAL_WINDOW_MS));
         decided
     }
 
     fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
         self.expirations.insert((forget, id));
-        self.answers.insert(id, (outcome, forget));
+        self.outcomes.insert(id, (outcome, forget));
     }
 
     fn step(&mut self, seq: Seq, at: Stamp, StreamCommand { realm, id, step }: StreamCommand) -> Result<(), Refusal> {
@@ -192,7 +194,7 @@ impl Signals {
             }
             (StreamStep::Open { .. }, Some(_)) => return Err(Refusal::Replayed),
             (StreamStep::Open { receiver, settings }, None) => {
-                self.require_room(&receiver)?;
+                self.require_capacity(&receiver)?;
                 let (status, acknowledged) = (Status::Enabled, BTreeSet::new());
                 Some(Stream { receiver, settings, status, revision: seq, position: last, acknowledged, verified: None })
             }
@@ -228,7 +230,7 @@ impl Signals {
         Ok(())
     }
 
-    fn require_room(&self, receiver: &DocumentKey) -> Result<(), Refusal> {
+    fn require_capacity(&self, receiver: &DocumentKey) -> Result<(), Refusal> {
         let all = || self.feeds.values().flat_map(|feed| feed.streams.values());
         if all().filter(|stream| stream.receiver == *receiver).count() >= MAX_STREAMS_OF {
             return Err(Refusal::Quota);
@@ -258,7 +260,7 @@ impl Signals {
     }
 
     /// Keeps an event, if a stream reads its realm. At the limit, the realm with the most events loses its oldest one:
-    /// a revocation is never refused for the sake of a receiver.
+    /// a revocation is never rejected for the sake of a receiver.
     fn keep(&mut self, at: Stamp, Event { realm, fact }: Event) {
         let Some(feed) = self.feeds.get_mut(&realm).filter(|feed| feed.is_read()) else { return };
         Arc::make_mut(feed).push(at, fact);
@@ -279,7 +281,7 @@ impl Signals {
             && when <= at
         {
             self.expirations.pop_first();
-            self.answers.remove(&id);
+            self.outcomes.remove(&id);
         }
     }
 
@@ -297,12 +299,12 @@ impl Signals {
     /// Returns a copy for a snapshot. This is fast.
     #[must_use]
     pub fn frozen(&self) -> Self {
-        Self { feeds: self.feeds.clone(), answers: self.answers.clone(), expirations: BTreeSet::new() }
+        Self { feeds: self.feeds.clone(), outcomes: self.outcomes.clone(), expirations: BTreeSet::new() }
     }
 
     /// Returns the state for a cluster that is made from a backup: the same streams, each of which has lost events.
     #[must_use]
-    pub fn after_a_loss(&self) -> Self {
+    pub fn after_restore(&self) -> Self {
         let emptied = |feed: &Feed| Arc::new(Feed::following(feed.last() + RESTORED, feed.streams.clone()));
         Self {
             feeds: self.feeds.iter().map(|(realm, feed)| (realm.clone(), emptied(feed))).collect(),
@@ -319,12 +321,12 @@ impl Signals {
         })
     }
 
-    /// Returns events and answers, which follow the streams in a snapshot.
+    /// Returns events and outcomes, which follow the streams in a snapshot.
     pub(crate) fn stored_events(&self) -> impl Iterator<Item = Stored> {
         let events = self.feeds.iter().flat_map(|(realm, feed)| {
             feed.after(0).map(|record| Stored::Event(realm.clone(), record.at, record.fact.clone()))
         });
-        events.chain(self.answers.iter().map(|(id, (outcome, forget))| Stored::Answer(*id, outcome.clone(), *forget)))
+        events.chain(self.outcomes.iter().map(|(id, (outcome, forget))| Stored::Outcome(*id, outcome.clone(), *forget)))
     }
 
     /// Adds the next item of a snapshot. Returns `None` if it belongs to a feed that has not begun.
@@ -337,7 +339,7 @@ impl Signals {
                 Arc::make_mut(self.feeds.get_mut(&realm)?).streams.insert(id, Arc::new(stream));
             }
             Stored::Event(realm, at, fact) => Arc::make_mut(self.feeds.get_mut(&realm)?).push(at, fact),
-            Stored::Answer(id, outcome, forget) => self.remember(id, outcome, forget),
+            Stored::Outcome(id, outcome, forget) => self.remember(id, outcome, forget),
         }
         Some(())
     }

@@ -1,7 +1,7 @@
 //! All replicated state: as one plain value, as a frozen copy, and as the parts of a snapshot.
 
 use crate::{
-    actors::{Clock, Committed, Decided, Owned, Owners, Reported, Task, run},
+    actors::{ActorSet, ActorState, Clock, Committed, Decided, Reported, Task, run},
     apply::{Executor, apply},
     attempts::{AttemptCommand, Attempts, Counter},
     blacklist::{Blacklist, BlacklistCommand},
@@ -159,12 +159,12 @@ impl Executor for Inline<'_> {
     }
 }
 
-/// Frozen copy of the state, combined from the copies of the owners. Cheap to create and to keep.
+/// Frozen copy of the state, combined from the copies of the actors. Cheap to create and to keep.
 #[derive(Clone, Debug)]
 pub struct Frozen(State);
 
 impl Frozen {
-    /// Combines the frozen copies of the owners. They lack derived indexes, so they can only be written.
+    /// Combines the frozen copies of the actors. They lack derived indexes, so they can only be written.
     pub const fn new(copies: State) -> Self {
         Self(copies)
     }
@@ -199,9 +199,9 @@ enum Content {
     Blacklist(Stamp, Vec<(TokenHash, Stamp)>),
     Sessions(Stamp, Vec<(TokenHash, Session)>),
     Documents(Vec<(DocumentKey, Document)>),
-    /// Log time of the documents, and answers to retries, each with the time of its deletion.
-    Answers(Stamp, Vec<(ProposalId, Outcome, Stamp)>),
-    /// Log time of the whole state. Owners that got no commands for a while are behind it.
+    /// Log time of the documents, and outcomes of retries, each with the time of its deletion.
+    Outcomes(Stamp, Vec<(ProposalId, Outcome, Stamp)>),
+    /// Log time of the whole state. Actors that got no commands for a while are behind it.
     Clock(Stamp),
     /// Ended tokens of a shard, and until when each is kept.
     Ended(u8, Vec<(TokenHash, StoredAccess, Stamp)>),
@@ -209,8 +209,8 @@ enum Content {
     EndedSessions(Vec<(TokenHash, Session, Stamp)>),
     /// Items that were used once: hash, proposal id, and until when the record is kept.
     Spent(Vec<(TokenHash, ProposalId, Stamp)>),
-    /// Answers to copies of session commands, each with the time of its deletion.
-    SessionAnswers(Vec<(ProposalId, Outcome, Stamp)>),
+    /// Outcomes of copies of session commands, each with the time of its deletion.
+    SessionOutcomes(Vec<(ProposalId, Outcome, Stamp)>),
     /// Log time of the failed attempts, and their counters.
     Attempts(Stamp, Vec<(TokenHash, Counter)>),
     /// Log time of the transactions, and transactions.
@@ -219,11 +219,11 @@ enum Content {
     Refresh(u8, Vec<(TokenHash, StoredRefresh)>),
     /// Requests of devices in a shard.
     Devices(u8, Vec<(TokenHash, StoredDevice)>),
-    /// Answers to copies of a shard's refreshes, each with the time of its deletion.
-    GrantAnswers(u8, Vec<(ProposalId, Outcome, Stamp)>),
+    /// Outcomes of copies of a shard's refreshes, each with the time of its deletion.
+    GrantOutcomes(u8, Vec<(ProposalId, Outcome, Stamp)>),
     /// Log time of the suspended journeys, and journeys. Only written if there are any.
     Journeys(Stamp, Vec<(TokenHash, SuspendedJourney)>),
-    /// Streams, their events, and answers to copies of their commands. Only written if there are any.
+    /// Streams, their events, and outcomes of copies of their commands. Only written if there are any.
     Signals(Vec<Stored>),
     /// Format level, from level 3 on. It comes first, so that a build that does not support the level reads no further.
     Level(FormatLevel),
@@ -233,8 +233,8 @@ enum Content {
 #[deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 impl Leveled for Content {
     fn level(&self) -> FormatLevel {
-        let of_outcomes = |answers: &[(ProposalId, Outcome, Stamp)]| {
-            answers.iter().map(|(_, outcome, _)| outcome.level()).max().unwrap_or(FormatLevel::L1)
+        let of_outcomes = |outcomes: &[(ProposalId, Outcome, Stamp)]| {
+            outcomes.iter().map(|(_, outcome, _)| outcome.level()).max().unwrap_or(FormatLevel::L1)
         };
         match self {
             Self::Shard(..)
@@ -252,9 +252,9 @@ impl Leveled for Content {
             Self::Documents(documents) => {
                 documents.iter().map(|(key, _)| key.kind.level()).max().unwrap_or(FormatLevel::L1)
             }
-            Self::Answers(_, answers) | Self::SessionAnswers(answers) => of_outcomes(answers),
+            Self::Outcomes(_, outcomes) | Self::SessionOutcomes(outcomes) => of_outcomes(outcomes),
             Self::Refresh(..) | Self::Devices(..) | Self::Journeys(..) | Self::Signals(_) => FormatLevel::L2,
-            Self::GrantAnswers(_, answers) => FormatLevel::L2.max(of_outcomes(answers)),
+            Self::GrantOutcomes(_, outcomes) => FormatLevel::L2.max(of_outcomes(outcomes)),
             Self::Level(level) => FormatLevel::L3.max(*level),
         }
     }
@@ -294,7 +294,7 @@ fn pack<T: Serialize>(
 
 impl Frozen {
     /// Writes the snapshot taken at log time `clock`, part by part, in an order that [`StateBuilder`] can read. Runs in
-    /// parallel with the owners.
+    /// parallel with the actors.
     ///
     /// # Errors
     /// Errors of `out`. Encoding itself does not fail on states that `apply` can reach.
@@ -343,8 +343,8 @@ impl Frozen {
             pack(refresh, 512, |group| Content::Refresh(number, group), out)?;
             let devices = shard.devices().iter().map(|(hash, device)| (*hash, (**device).clone()));
             pack(devices, 512, |group| Content::Devices(number, group), out)?;
-            let answers = shard.answers().iter().map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
-            pack(answers, 40, |group| Content::GrantAnswers(number, group), out)?;
+            let outcomes = shard.outcomes().iter().map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
+            pack(outcomes, 40, |group| Content::GrantOutcomes(number, group), out)?;
         }
         let entries = state.blacklist.entries().iter().map(|(&jti, &until)| (jti, until));
         out(Part(codec::encode(&Content::Blacklist(state.blacklist.now(), Vec::new()))?))?;
@@ -357,9 +357,9 @@ impl Frozen {
         let ended = state.sessions.ended().iter();
         let ended = ended.map(|(hash, (session, forget))| (*hash, (**session).clone(), *forget));
         pack(ended, 512, Content::EndedSessions, out)?;
-        let answers = state.sessions.answers().iter();
-        let answers = answers.map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
-        pack(answers, 40, Content::SessionAnswers, out)?;
+        let outcomes = state.sessions.outcomes().iter();
+        let outcomes = outcomes.map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
+        pack(outcomes, 40, Content::SessionOutcomes, out)?;
         let now = state.attempts.now();
         out(Part(codec::encode(&Content::Attempts(now, Vec::new()))?))?;
         let counters = state.attempts.counters().iter().map(|(&key, &counter)| (key, counter));
@@ -376,10 +376,10 @@ impl Frozen {
         let documents = state.documents.iter().filter_map(|(key, document)| Some((key, (*document?).clone())));
         pack(documents, 1024, Content::Documents, out)?;
         let now = state.documents.now();
-        out(Part(codec::encode(&Content::Answers(now, Vec::new()))?))?;
-        let answers = state.documents.answers().iter();
-        let answers = answers.map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
-        pack(answers, 40, |group| Content::Answers(now, group), out)
+        out(Part(codec::encode(&Content::Outcomes(now, Vec::new()))?))?;
+        let outcomes = state.documents.outcomes().iter();
+        let outcomes = outcomes.map(|(id, (outcome, forget))| (*id, outcome.clone(), *forget));
+        pack(outcomes, 40, |group| Content::Outcomes(now, group), out)
     }
 }
 
@@ -392,12 +392,12 @@ pub struct StateBuilder {
     spent: Vec<(TokenHash, ProposalId, Stamp)>,
     sessions: (Stamp, Vec<(TokenHash, Session)>),
     ended_sessions: Vec<(TokenHash, Session, Stamp)>,
-    session_answers: Vec<(ProposalId, Outcome, Stamp)>,
+    session_outcomes: Vec<(ProposalId, Outcome, Stamp)>,
     attempts: (Stamp, Vec<(TokenHash, Counter)>),
     transactions: (Stamp, Vec<(TokenHash, Transaction)>),
     journeys: (Stamp, Vec<(TokenHash, SuspendedJourney)>),
     documents: Vec<(DocumentKey, Document)>,
-    answers: (Stamp, Vec<(ProposalId, Outcome, Stamp)>),
+    outcomes: (Stamp, Vec<(ProposalId, Outcome, Stamp)>),
     signals: Signals,
 }
 
@@ -435,7 +435,7 @@ impl StateBuilder {
             | Content::Codes(n, _)
             | Content::Refresh(n, _)
             | Content::Devices(n, _)
-            | Content::GrantAnswers(n, _)
+            | Content::GrantOutcomes(n, _)
                 if n >= SHARDS =>
             {
                 return Err(broken("shard number out of range"));
@@ -464,7 +464,7 @@ impl StateBuilder {
             Content::Codes(n, codes) => self.shards.entry(n).or_default().contents.codes.extend(codes),
             Content::Refresh(n, refresh) => self.shards.entry(n).or_default().contents.refresh.extend(refresh),
             Content::Devices(n, devices) => self.shards.entry(n).or_default().contents.devices.extend(devices),
-            Content::GrantAnswers(n, answers) => self.shards.entry(n).or_default().contents.answers.extend(answers),
+            Content::GrantOutcomes(n, outcomes) => self.shards.entry(n).or_default().contents.outcomes.extend(outcomes),
             Content::Blacklist(now, entries) => {
                 self.blacklist.0 = now;
                 self.blacklist.1.extend(entries);
@@ -475,7 +475,7 @@ impl StateBuilder {
                 self.sessions.1.extend(sessions);
             }
             Content::EndedSessions(sessions) => self.ended_sessions.extend(sessions),
-            Content::SessionAnswers(answers) => self.session_answers.extend(answers),
+            Content::SessionOutcomes(outcomes) => self.session_outcomes.extend(outcomes),
             Content::Attempts(now, counters) => {
                 self.attempts.0 = now;
                 self.attempts.1.extend(counters);
@@ -499,9 +499,9 @@ impl StateBuilder {
             // Decoding has checked it. The state has the level in its documents.
             Content::Level(_) => {}
             Content::Clock(now) => self.clock = Clock::at(now),
-            Content::Answers(now, answers) => {
-                self.answers.0 = now;
-                self.answers.1.extend(answers);
+            Content::Outcomes(now, outcomes) => {
+                self.outcomes.0 = now;
+                self.outcomes.1.extend(outcomes);
             }
         }
         Ok(())
@@ -514,11 +514,11 @@ impl StateBuilder {
         let state = State {
             grants,
             blacklist: Blacklist::restore(self.blacklist.0, self.blacklist.1, self.spent),
-            sessions: Sessions::restore(self.sessions.0, self.sessions.1, self.ended_sessions, self.session_answers),
+            sessions: Sessions::restore(self.sessions.0, self.sessions.1, self.ended_sessions, self.session_outcomes),
             attempts: Attempts::restore(self.attempts.0, self.attempts.1),
             transactions: Transactions::restore(self.transactions.0, self.transactions.1),
             journeys: Journeys::restore(self.journeys.0, self.journeys.1),
-            documents: Documents::restore(self.answers.0, self.documents, self.answers.1),
+            documents: Documents::restore(self.outcomes.0, self.documents, self.outcomes.1),
             signals: self.signals,
         };
         (state, self.clock)
@@ -527,9 +527,9 @@ impl StateBuilder {
 
 /// State in one value behind a lock, for tests, the simulation and benchmarks.
 #[derive(Default)]
-pub struct PlainOwners(pub Mutex<State>);
+pub struct PlainActors(pub Mutex<State>);
 
-impl Owners for PlainOwners {
+impl ActorSet for PlainActors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).apply(batch)
     }

@@ -2,18 +2,18 @@
 //! G10).
 //!
 //! Read `disk` (interface to the hardware), `records` (binary format), `log` and `writer` (one queue, one writer, one
-//! barrier per group), `snapshot`, `machine` (openraft's apply → [`Owners::apply`]), `log_disk` over `journal`
+//! fsync per group), `snapshot`, `machine` (openraft's apply → [`ActorSet::apply`]), `log_disk` over `journal`
 //! (entries) and `sled_disk` with `sync` (votes and identity), `file_disk` (snapshots), `frames` (binary format of both
 //! kinds of files), `memory` (a disk for tests), `layout` (versions of the directory), `history` (log ids of
 //! purged entries), `digest` (for comparing replicas).
 //!
 //! | rule                                                          | held by                                               |
 //! |---------------------------------------------------------------|-------------------------------------------------------|
-//! | nothing is reported durable before a barrier that covered it  | `writer`; `tests/replicated/crash_points.rs`          |
+//! | nothing is reported durable before an fsync that covered it   | `writer`; `tests/replicated/crash_points.rs`          |
 //! | vote, append, truncate and purge reach the disk in call order | one queue, `writer`                                   |
-//! | after a failed write or barrier: no retry, the node stops     | [`Fatal`], `tests/replicated/crash_points.rs`         |
+//! | after a failed write or fsync: no retry, the node stops       | [`Fatal`], `tests/replicated/crash_points.rs`         |
 //! | a snapshot that does not fit on the disk does no harm         | `snapshot`; `tests/replicated/crash_points.rs`        |
-//! | a power cut loses nothing that a barrier covered              | `sync`; `tests/power_cuts.rs`                         |
+//! | a power cut loses nothing that an fsync covered               | `sync`; `tests/power_cuts.rs`                         |
 //! | state, position, membership and log time change together      | `machine::Position`                                   |
 //! | a snapshot's position and state are taken together      | [`Machine`]                                           |
 //! | a snapshot is durable before `install_snapshot` returns       | `snapshot`; `tests/replicated/crash_points.rs`        |
@@ -58,7 +58,7 @@ pub use runtime::Runtime;
 pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
 
 use crate::{
-    actors::Owners,
+    actors::ActorSet,
     command::{Batch, Outcome},
 };
 use fatal::FailStop;
@@ -72,7 +72,7 @@ openraft::declare_raft_types!(
     /// Type configuration of openraft.
     pub TypeConfig:
         D = Batch,
-        R = Answers,
+        R = Outcomes,
         NodeId = u64,
         Node = Peer,
         AsyncRuntime = Runtime,
@@ -91,9 +91,9 @@ pub type SnapshotMeta = SnapshotMetaOf<TypeConfig>;
 /// Snapshot: its metadata, and a handle to its parts.
 pub type Snapshot = SnapshotOf<TypeConfig, SnapshotHandle>;
 
-/// Outcomes of an entry: one per draft, in order. Empty for openraft's own entries.
+/// Outcomes of an entry: one per proposal, in order. Empty for openraft's own entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answers(pub Vec<Outcome>);
+pub struct Outcomes(pub Vec<Outcome>);
 
 /// Addresses of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -113,22 +113,22 @@ impl fmt::Display for Peer {
 impl fmt::Display for Batch {
     /// Used in openraft's log lines. Shows no content, so no personal data.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} drafts at {}", self.drafts.len(), self.at.0)
+        write!(f, "{} proposals at {}", self.proposals.len(), self.at.0)
     }
 }
 
 /// Open store, split into the parts that a node needs.
-pub struct Opened<O> {
+pub struct Opened<A> {
     /// Log storage for `Raft::new`.
     pub log: LogStore,
     /// State machine for `Raft::new`. It has already loaded the current snapshot; openraft replays the log from there.
-    pub machine: Machine<O>,
+    pub machine: Machine<A>,
     /// Receives snapshots, and returns the current one.
     pub snapshots: Snapshots,
     /// Node and cluster that the data belong to.
     pub identity: Identity,
     /// Set to the cause when the store has failed for good. The node must then stop, because it can neither write nor
-    /// answer.
+    /// respond.
     pub fatal: watch::Receiver<Option<Fatal>>,
     /// Position up to which the log is applied. Changes after the read views, and before proposers get their outcomes.
     pub applied: watch::Receiver<Applied>,
@@ -157,7 +157,7 @@ impl Released {
 /// # Errors
 /// `ResourceBusy` if another process uses the directory. `InvalidData` if the data are damaged or newer than this
 /// build: then the node has to join again with a new id and an empty directory.
-pub async fn open<O: Owners>(dir: &Path, owners: Arc<O>) -> io::Result<Opened<O>> {
+pub async fn open<A: ActorSet>(dir: &Path, actors: Arc<A>) -> io::Result<Opened<A>> {
     let dir = dir.to_path_buf();
     let opening = move || {
         let lock = Arc::new(Lock::take(&dir)?);
@@ -165,7 +165,7 @@ pub async fn open<O: Owners>(dir: &Path, owners: Arc<O>) -> io::Result<Opened<O>
         Ok::<_, io::Error>((layout::open(&dir, &lock)?, released))
     };
     let (disks, released) = tokio::task::spawn_blocking(opening).await.map_err(io::Error::other)??;
-    let opened = open_on(disks, owners).await?;
+    let opened = open_on(disks, actors).await?;
     Ok(Opened { released: Released(Some(released)), ..opened })
 }
 
@@ -173,12 +173,12 @@ pub async fn open<O: Owners>(dir: &Path, owners: Arc<O>) -> io::Result<Opened<O>
 ///
 /// # Errors
 /// See [`open`].
-pub async fn open_on<O: Owners>(disks: Disks, owners: Arc<O>) -> io::Result<Opened<O>> {
+pub async fn open_on<A: ActorSet>(disks: Disks, actors: Arc<A>) -> io::Result<Opened<A>> {
     let stop = FailStop::default();
     let growth = Arc::new(Growth::default());
     let (snapshots, restored) = Snapshots::open(disks.snap, stop.clone(), growth.clone()).await?;
     let (log, identity, progress) = log::open(disks.log, stop.clone(), growth.clone(), &snapshots, &restored).await?;
-    let (machine, applied) = Machine::start(owners, snapshots.clone(), restored).await;
+    let (machine, applied) = Machine::start(actors, snapshots.clone(), restored).await;
     let fatal = stop.watch();
     Ok(Opened { log, machine, snapshots, identity, fatal, applied, growth, progress, released: Released(None) })
 }

@@ -9,7 +9,7 @@
 mod clock_estimate;
 
 pub use clock_estimate::{
-    Comparison, MAX_CLOCK_ERROR, MAX_STEERED, OVERDUE, Reading, Reckoning, SETTLING, SLOWER, Sample,
+    ClockEstimate, Comparison, MAX_CLOCK_ERROR, MAX_STEERED, OVERDUE, Reading, SETTLING, SLOWER, Sample,
 };
 
 use serde::{Deserialize, Serialize};
@@ -54,7 +54,7 @@ impl Stamp {
         self.0 >> ERA
     }
 
-    /// Creates a stamp from seconds since the Unix epoch and an era. Saturates.
+    /// Creates a timestamp from seconds since the Unix epoch and an era. Saturates.
     pub const fn from_unix_secs(seconds: u64, era: u64) -> Self {
         Self(Self(seconds.saturating_mul(1000)).unix_millis() | era << ERA)
     }

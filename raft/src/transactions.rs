@@ -12,12 +12,12 @@
 //! expired, used or not, and until no copy of the proposal that opened it can have an effect.
 
 use crate::{
-    actors::{Committed, Owned},
+    actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::DocumentKey,
     ids::{ProposalId, RealmPath},
-    limits::{DRAFT_WINDOW_MS, MAX_STRATEGY_BYTES, MAX_TRANSACTIONS, MAX_TRANSACTIONS_OF},
+    limits::{MAX_STRATEGY_BYTES, MAX_TRANSACTIONS, MAX_TRANSACTIONS_OF, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
@@ -75,7 +75,7 @@ impl Transaction {
 
     /// Returns the log time at which the record is deleted.
     fn forgotten(&self) -> Stamp {
-        self.expires().max(self.opened + Span(DRAFT_WINDOW_MS))
+        self.expires().max(self.opened + Span(PROPOSAL_WINDOW_MS))
     }
 }
 
@@ -115,7 +115,7 @@ pub struct Transactions {
     by_subject: BTreeSet<(DocumentKey, Stamp, TokenHash)>,
 }
 
-impl Owned for Transactions {
+impl ActorState for Transactions {
     type Command = Transact;
     type Change = TransactionChange;
 
@@ -124,7 +124,7 @@ impl Owned for Transactions {
         let Transact { hash, step } = committed.command;
         match step {
             Step::Open(data) => self.open(hash, data, changed),
-            step => self.go_on(committed.id, hash, &step, changed),
+            step => self.transition(committed.id, hash, &step, changed),
         }
         .unwrap_or_else(Outcome::Refused)
     }
@@ -178,10 +178,10 @@ impl Transactions {
     }
 
     /// Takes the next step. Only the first proposal to begin a transaction succeeds, and only the first to use it. A
-    /// caller without an answer asks again with the same proposal id. `Complete` may be repeated, because only
-    /// the session that began can send it. Refusals need not be stored: a refused proposal came too late or second, and
-    /// that does not change.
-    fn go_on(
+    /// caller without an outcome asks again with the same proposal id. `Complete` may be repeated, because only
+    /// the session that began can send it. Rejections need not be stored: a rejected proposal came too late or second,
+    /// and that does not change.
+    fn transition(
         &mut self,
         id: ProposalId,
         hash: TokenHash,

@@ -17,7 +17,7 @@ use openraft::{
     type_config::TypeConfigExt,
 };
 use quorate_raft::{
-    state::PlainOwners,
+    state::PlainActors,
     store::{Entry, Opened, TypeConfig, Vote, open},
 };
 use std::{
@@ -105,7 +105,7 @@ fn cut(from: &Path, to: &Path) {
 }
 
 /// Appends large and small entries, takes snapshots and purges, until `stop` is set.
-async fn work(mut store: Opened<PlainOwners>, told: Arc<AtomicU64>, stop: Arc<AtomicBool>) {
+async fn work(mut store: Opened<PlainActors>, told: Arc<AtomicU64>, stop: Arc<AtomicBool>) {
     store.identity.claim_node(NODE).await.expect("ours");
     store.log.save_vote(&Vote::new_committed(1, NODE)).await.expect("voted");
     let mut next = 0;
@@ -133,7 +133,7 @@ async fn work(mut store: Opened<PlainOwners>, told: Arc<AtomicU64>, stop: Arc<At
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_power_cut_takes_nothing_that_was_told() {
+async fn a_power_cut_loses_no_acknowledged_write() {
     const CUTS: u64 = 40;
     let dir = TempDir::new().expect("a directory");
     let (data, told, stop) = (dir.path().join("data"), Arc::<AtomicU64>::default(), Arc::<AtomicBool>::default());
@@ -148,8 +148,8 @@ async fn a_power_cut_takes_nothing_that_was_told() {
             cut(&data, &left);
             told
         };
-        let owners = Arc::<PlainOwners>::default();
-        let store = open(&left, owners.clone()).await;
+        let actors = Arc::<PlainActors>::default();
+        let store = open(&left, actors.clone()).await;
         let mut store = store.unwrap_or_else(|error| panic!("cut {number} after {told} entries: {error}"));
         let Opened { log, machine, .. } = &mut store;
         let recovered = StorageHelper::new(log, machine).with_id(NODE).get_initial_state().await;

@@ -74,7 +74,7 @@ pub struct Config {
     /// Settings about the other nodes.
     pub peers: Peers,
     /// Members that come and go without an operator.
-    pub turnover: quorate_cluster::auto_membership::Turnover,
+    pub auto_membership: quorate_cluster::auto_membership::AutoMembership,
     /// Time for which all nodes run this release before the format level is raised; `None` to wait for the command.
     pub upgrade_after: Option<Duration>,
     /// Interval at which replicas compare their state; `None` for never.
@@ -170,7 +170,7 @@ impl Config {
         let http_workers = reader.number("http_workers", 0..=1024);
         let peers = Peers::read(reader, node_id);
         listeners(reader, http, management.flatten(), peers.as_ref());
-        let turnover = members::read(reader, peers.as_ref());
+        let auto_membership = members::read(reader, peers.as_ref());
         let upgrade_after = reader.seconds_or_never("upgrade.after_seconds");
         let digest_interval = reader.seconds_or_never("digest.interval_seconds");
         let site = Site::read(reader);
@@ -198,7 +198,7 @@ impl Config {
             node_id: node_id?,
             data_dir: data_dir?,
             peers: peers?,
-            turnover: turnover?,
+            auto_membership: auto_membership?,
             upgrade_after: upgrade_after?,
             digest_interval: digest_interval?,
             http: http?,

@@ -6,7 +6,7 @@ use quorate_app::{
     audit::{Audit, trail::TrailSearch},
     state::actors::Actors,
 };
-use quorate_cluster::{Node, Operation, Role, Space, admin::Answer, status::Outlook};
+use quorate_cluster::{Node, Operation, Role, Space, admin::AdminResponse, status::FaultTolerance};
 use serde_json::{Value, json};
 
 fn facts(space: Space) -> Value {
@@ -31,13 +31,13 @@ pub async fn ask_others(node: &Node<Actors>, question: Value) -> Vec<(u64, Value
 }
 
 /// Returns the state of all nodes.
-pub async fn survey(node: &Node<Actors>) -> Value {
+pub async fn cluster_status(node: &Node<Actors>) -> Value {
     let question = Value::from("facts");
-    let (survey, mut told) = join(node.admin(Operation::Survey), ask_others(node, question)).await;
-    let Ok(Answer::Survey(survey)) = survey else { return Value::Null };
+    let (cluster_status, mut told) = join(node.admin(Operation::ClusterStatus), ask_others(node, question)).await;
+    let Ok(AdminResponse::ClusterStatus(cluster_status)) = cluster_status else { return Value::Null };
     told.push((node.id(), facts(node.space())));
     let mut nodes = Vec::new();
-    for seen in &survey.members {
+    for seen in &cluster_status.members {
         let own = told.iter().find(|(id, own)| *id == seen.member.id && own.is_object());
         let mut shown = own.map_or_else(|| json!({}), |(_, own)| own.clone());
         shown["id"] = json!(seen.member.id);
@@ -47,9 +47,9 @@ pub async fn survey(node: &Node<Actors>) -> Value {
         shown["behind"] = json!(seen.lacks);
         nodes.push(shown);
     }
-    let may_fail = match survey.outlook() {
-        Outlook::Tolerates(count) => count,
-        Outlook::Lacks(_) => 0,
+    let may_fail = match cluster_status.fault_tolerance() {
+        FaultTolerance::Tolerates(count) => count,
+        FaultTolerance::Lacks(_) => 0,
     };
-    json!({"leader": survey.leader, "mayFail": may_fail, "nodes": nodes})
+    json!({"leader": cluster_status.leader, "mayFail": may_fail, "nodes": nodes})
 }

@@ -59,7 +59,7 @@ impl Consensus for Clustered {
                 "quorate.leader.id" = Empty,
                 "quorate.outcome" = Empty
             );
-            if !self.node.has_room_for(&command) {
+            if !self.node.has_space_for(&command) {
                 trace::fail(&span, "disk_full");
                 counter!(telemetry::PROPOSALS, label::OUTCOME => "disk_full").increment(1);
                 return Err(Unavailable::DiskFull);
@@ -104,8 +104,8 @@ impl Consensus for Clustered {
         async { self.node.admin(Operation::Upgrade).await.map(drop).map_err(|error| error.to_string()) }.boxed()
     }
 
-    fn survey(&self) -> BoxFuture<'_, Value> {
-        inquiries::survey(&self.node).boxed()
+    fn cluster_status(&self) -> BoxFuture<'_, Value> {
+        inquiries::cluster_status(&self.node).boxed()
     }
 
     fn ask_others(&self, question: Value) -> BoxFuture<'_, Vec<(u64, Value)>> {

@@ -10,7 +10,7 @@ use quorate_cluster::{
     ClusterId, Levels, Member, Role, Security,
     admin::{AdminError, Client},
     backup::{self, Freshness, NewCluster, Summary},
-    status::{Condition, Outlook, Seen, Survey},
+    status::{ClusterStatus, Condition, FaultTolerance, MemberStatus},
     volumes::Step,
 };
 use quorate_raft::store::Peer;
@@ -77,9 +77,14 @@ async fn connect(target: &Target) -> Result<Client, AdminError> {
 async fn perform(command: &Cluster) -> Outcome {
     match command {
         Cluster::Status { target, json } => {
-            let (survey, levels) = tokio::join!(survey(target), async { connect(target).await?.levels().await });
-            let (survey, levels) = (survey?, levels.ok()); // builds before 0.3 cannot report levels
-            Ok(if *json { as_json(&survey, levels.as_ref()) } else { as_text(&survey, levels.as_ref()) })
+            let (cluster_status, levels) =
+                tokio::join!(cluster_status(target), async { connect(target).await?.levels().await });
+            let (cluster_status, levels) = (cluster_status?, levels.ok()); // builds before 0.3 cannot report levels
+            Ok(if *json {
+                as_json(&cluster_status, levels.as_ref())
+            } else {
+                as_text(&cluster_status, levels.as_ref())
+            })
         }
         Cluster::Add { target, node, address } => {
             connect(target).await?.add(*node, place(address)).await?;
@@ -125,17 +130,17 @@ fn place(address: &PeerAddress) -> Peer {
 
 /// Asks one node for the state of all nodes. Versions before 0.2 close the connection on this request; they can report
 /// only their own state.
-async fn survey(target: &Target) -> Result<Survey, AdminError> {
-    match connect(target).await?.survey().await {
+async fn cluster_status(target: &Target) -> Result<ClusterStatus, AdminError> {
+    match connect(target).await?.cluster_status().await {
         Err(AdminError::Unknown) => {
             let status = connect(target).await?.status().await?;
             let seen = |member: &Member| {
                 let me = member.id == status.health.id;
                 let condition = if me { Condition::OlderBuild } else { Condition::Unknown };
-                Seen { member: member.clone(), condition, reason: None, last_log: None, lacks: None }
+                MemberStatus { member: member.clone(), condition, reason: None, last_log: None, lacks: None }
             };
             let members = status.health.members.iter().map(seen).collect();
-            Ok(Survey { leader: status.health.leader, members, status })
+            Ok(ClusterStatus { leader: status.health.leader, members, status })
         }
         answer => answer,
     }
@@ -188,7 +193,7 @@ async fn replace(target: &Target, node: u64, place: Option<Peer>) -> Outcome {
             Err(error) => Err(error),
         };
         match step {
-            Ok(Step::Whole) => return Ok(format!("node {node} has its data and votes")),
+            Ok(Step::Complete) => return Ok(format!("node {node} has its data and votes")),
             Ok(Step::Promoted) => return Ok(format!("node {node} votes again")),
             Ok(Step::Removed) => say(&format!("node {node} lost its data: it was taken out of the cluster")),
             Ok(Step::Added) => say(&format!("node {node} was added without a vote; it gets the data now")),
@@ -213,7 +218,7 @@ async fn replace(target: &Target, node: u64, place: Option<Peer>) -> Outcome {
                 sleep(PAUSE).await;
                 continue;
             }
-            Err(error @ AdminError::Refused(_)) => return Err(error.into()),
+            Err(error @ AdminError::Rejected(_)) => return Err(error.into()),
         }
         progress = Instant::now();
     }
@@ -291,7 +296,7 @@ pub(super) const fn state(condition: Condition) -> &'static str {
 }
 
 /// Returns the advice for a member.
-fn advice(seen: &Seen) -> String {
+fn advice(seen: &MemberStatus) -> String {
     let id = seen.member.id;
     match (seen.condition, seen.reason, seen.lacks) {
         (Condition::Empty, ..) => format!("has no data and does not vote: quorate cluster replace {id}"),
@@ -305,23 +310,23 @@ fn advice(seen: &Seen) -> String {
 }
 
 /// Describes the effect of one more failure.
-fn outlook(survey: &Survey) -> String {
-    let (voters, up) = survey.voters();
-    if survey.members.iter().any(|seen| seen.condition == Condition::Unknown) || voters == 0 {
+fn outlook(cluster_status: &ClusterStatus) -> String {
+    let (voters, up) = cluster_status.voters();
+    if cluster_status.members.iter().any(|seen| seen.condition == Condition::Unknown) || voters == 0 {
         return String::new();
     }
-    match survey.outlook() {
-        Outlook::Lacks(more) => {
+    match cluster_status.fault_tolerance() {
+        FaultTolerance::Lacks(more) => {
             let nodes = if more == 1 { "node" } else { "nodes" };
             format!(
                 "{up} of {voters} voters are up: no majority, nothing is served. {more} more {nodes} with data must come back"
             )
         }
-        Outlook::Tolerates(0) if voters == 1 => {
+        FaultTolerance::Tolerates(0) if voters == 1 => {
             "one voter: if it fails, nothing is served; if its disk is lost, so are the data".into()
         }
-        Outlook::Tolerates(0) => format!("{up} of {voters} voters are up: one more failure stops the cluster"),
-        Outlook::Tolerates(more) => {
+        FaultTolerance::Tolerates(0) => format!("{up} of {voters} voters are up: one more failure stops the cluster"),
+        FaultTolerance::Tolerates(more) => {
             let failures = if more == 1 { "one more failure" } else { "more failures" };
             let left = if more == 1 { String::new() } else { format!(", up to {more}") };
             format!("{up} of {voters} voters are up: the cluster goes on after {failures}{left}")
@@ -329,22 +334,22 @@ fn outlook(survey: &Survey) -> String {
     }
 }
 
-fn as_text(survey: &Survey, levels: Option<&Levels>) -> String {
-    let (mut text, health) = (String::new(), &survey.status.health);
+fn as_text(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
+    let (mut text, health) = (String::new(), &cluster_status.status.health);
     let ready = match health.reason {
         None => "ready".to_owned(),
         Some(reason) => format!("not ready: {}", reason.label()),
     };
-    let leader = survey.leader.map_or_else(|| "none".to_owned(), |id| id.to_string());
+    let leader = cluster_status.leader.map_or_else(|| "none".to_owned(), |id| id.to_string());
     // Writing to a String does not fail.
     let _ = writeln!(text, "node {} is {ready}; leader {leader}, term {}", health.id, health.term);
     let level = levels.map(|levels| format!(", {}", format_level(levels))).unwrap_or_default();
     let _ =
         writeln!(text, "log {}, committed {}, applied {}{level}", health.last_log, health.committed, health.applied);
-    for seen in &survey.members {
+    for seen in &cluster_status.members {
         let Member { id, role: kind, peer, .. } = &seen.member;
         let log = seen.last_log.map_or_else(|| "-".to_owned(), |log| log.to_string());
-        let leads = if survey.leader == Some(*id) { "leads" } else { "" };
+        let leads = if cluster_status.leader == Some(*id) { "leads" } else { "" };
         let line = format!(
             "  {id:>3}  {:<8} {:<12} log {log:<10} {:<22} {leads:<6} {}",
             role(*kind),
@@ -354,14 +359,14 @@ fn as_text(survey: &Survey, levels: Option<&Levels>) -> String {
         );
         let _ = writeln!(text, "{}", line.trim_end());
     }
-    text.push_str(&outlook(survey));
+    text.push_str(&outlook(cluster_status));
     text.truncate(text.trim_end().len());
     text
 }
 
-fn as_json(survey: &Survey, levels: Option<&Levels>) -> String {
-    let health = &survey.status.health;
-    let members: Vec<_> = survey
+fn as_json(cluster_status: &ClusterStatus, levels: Option<&Levels>) -> String {
+    let health = &cluster_status.status.health;
+    let members: Vec<_> = cluster_status
         .members
         .iter()
         .map(|seen| {
@@ -374,15 +379,15 @@ fn as_json(survey: &Survey, levels: Option<&Levels>) -> String {
             })
         })
         .collect();
-    let (has_majority, tolerated) = match survey.outlook() {
-        Outlook::Tolerates(more) => (true, more),
-        Outlook::Lacks(_) => (false, 0),
+    let (has_majority, tolerated) = match cluster_status.fault_tolerance() {
+        FaultTolerance::Tolerates(more) => (true, more),
+        FaultTolerance::Lacks(_) => (false, 0),
     };
     json!({
         "id": health.id, "ready": health.ready, "reason": health.reason.map(|reason| reason.label()),
-        "leader": survey.leader, "term": health.term, "lastLog": health.last_log, "committed": health.committed,
+        "leader": cluster_status.leader, "term": health.term, "lastLog": health.last_log, "committed": health.committed,
         "applied": health.applied, "lag": health.lag, "members": members,
-        "hasMajority": has_majority, "toleratedFailures": tolerated, "outlook": outlook(survey),
+        "hasMajority": has_majority, "toleratedFailures": tolerated, "outlook": outlook(cluster_status),
         "formatLevel": levels.map(|levels| levels.cluster),
     })
     .to_string()

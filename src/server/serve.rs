@@ -1,6 +1,6 @@
 //! `quorate serve`: runs one node, from its configuration to its graceful shutdown.
 //!
-//! Threads (see `docs/adr/0004-threads.md`): HTTP workers, one or two arbiters for the owners, a runtime for Raft and
+//! Threads (see `docs/adr/0004-threads.md`): HTTP workers, one or two arbiters for the actors, a runtime for Raft and
 //! the peers, the store's writers, and a few threads for passwords.
 
 use crate::server::{
@@ -371,7 +371,7 @@ fn settings(config: &Config, actors: &Arc<Actors>) -> quorate_cluster::Settings 
         Arc::new(host::random_id),
     );
     settings.bootstrap = found;
-    settings.turnover = config.turnover.clone();
+    settings.auto_membership = config.auto_membership.clone();
     let owners = actors.clone();
     settings.next_expiration = Arc::new(move || owners.next_expiration());
     settings.timing.heartbeat = config.raft.heartbeat;
@@ -405,7 +405,7 @@ fn listen(
     let server = listener::listen(port.clone(), {
         let (address, limits, status, node) = (config.http, config.limits, status.clone(), node.clone());
         move || {
-            node.open_lane();
+            node.open_worker_queue();
             let service = {
                 let (app, status, metrics) = (app.clone(), status.clone(), served_metrics.clone());
                 move || http::service(app.clone(), status.clone(), metrics.clone())

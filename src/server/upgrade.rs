@@ -62,7 +62,7 @@ async fn raise_after(node: &Node<Actors>, after: Duration) -> std::convert::Infa
     let mut since = Instant::now();
     loop {
         sleep(after.min(MEMBERS_INTERVAL)).await;
-        if node.levels().await.obstacle_to(FormatLevel::LATEST).is_some() {
+        if node.levels().await.blocker_for(FormatLevel::LATEST).is_some() {
             since = Instant::now();
         } else if since.elapsed() >= after
             && let Err(error) = node.admin(Operation::Upgrade).await

@@ -439,7 +439,7 @@ fn the_settings_for_kubernetes_are_valid() {
         let config = case.load();
         assert_eq!(config.peers.bootstrap == Bootstrap::Join, join == "true");
         assert_eq!(config.peers.own.unwrap().host(), format!("quorate-{node}.quorate-nodes"));
-        assert_eq!(config.turnover.joining.unwrap().contacts.len(), if join == "true" { 3 } else { 2 });
+        assert_eq!(config.auto_membership.joining.unwrap().contacts.len(), if join == "true" { 3 } else { 2 });
     }
 }
 

@@ -8,7 +8,7 @@ use crate::{
     stand_in::{self, answer, until, value},
 };
 use quorate_cluster::{Peer, Security, Settings};
-use quorate_raft::{Committed, ProposalId, Seq, Span, Stamp, TokenHash, blacklist::BlacklistJti, state::PlainOwners};
+use quorate_raft::{Committed, ProposalId, Seq, Span, Stamp, TokenHash, blacklist::BlacklistJti, state::PlainActors};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
@@ -341,12 +341,12 @@ fn corrupt(node: &Node) {
     let settings =
         Settings::new(node.id, node.data_dir.clone(), listen, me, Security::PlaintextLoopback, clock, random);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let running = runtime.block_on(quorate_cluster::start(settings, Arc::new(PlainOwners::default()))).expect("starts");
+    let running = runtime.block_on(quorate_cluster::start(settings, Arc::new(PlainActors::default()))).expect("starts");
     runtime.block_on(until("the node has caught up", async || running.health().ready));
     let at = running.log_time();
     let command = quorate_raft::Command::BlacklistJti(BlacklistJti { jti: TokenHash([7; 32]), until: Stamp(at.0 * 2) });
     let stray = Committed { seq: Seq(1), at, id: ProposalId(1), deadline: at + Span(1), command };
-    running.owners().0.lock().expect("not poisoned").apply(vec![stray]);
+    running.actors().0.lock().expect("not poisoned").apply(vec![stray]);
     let backup = node.data_dir.with_extension("backup");
     let output =
         plain_command().args(["cluster", "backup", "--peer", &node.peer()]).arg(backup).output().expect("runs");

@@ -10,9 +10,9 @@ use openraft::{
     type_config::TypeConfigExt,
 };
 use quorate_raft::{
-    Batch, Command, Draft, GrantId, ProposalId, RealmPath, Seq, Span, Stamp, TokenHash,
+    Batch, Command, GrantId, Proposal, ProposalId, RealmPath, Seq, Span, Stamp, TokenHash,
     grant_sets::{IssueAccess, NewAccess, Template},
-    state::PlainOwners,
+    state::PlainActors,
     store::{Entry, LogStore, Opened, TypeConfig, Vote, open},
 };
 use std::{cell::RefCell, hint::black_box, path::Path, sync::Arc};
@@ -20,14 +20,14 @@ use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
 /// An opaque access token of one client, as the token endpoint writes it; about 330 bytes.
-fn issue(n: u64, template: &Arc<Template>, ttl: Span) -> Draft {
+fn issue(n: u64, template: &Arc<Template>, ttl: Span) -> Proposal {
     let mut hash = [0; 32];
     hash[..8].copy_from_slice(&n.wrapping_mul(0x9E37_79B9_7F4A_7C15).to_be_bytes());
     hash[8..16].copy_from_slice(&n.to_be_bytes());
     let access = NewAccess { hash: TokenHash(hash), template: template.clone(), auth_time: 1, audit_counter: n, ttl };
     let grant = GrantId(std::array::from_fn(|i| hash[i]));
     let command = Command::IssueAccess(IssueAccess { hint: hash[0], grant, access });
-    Draft { id: ProposalId(n.into()), deadline: Stamp(n + 1), command }
+    Proposal { id: ProposalId(n.into()), deadline: Stamp(n + 1), command }
 }
 
 fn template() -> Arc<Template> {
@@ -60,12 +60,12 @@ impl Log {
     fn entry(&mut self) -> Entry {
         let index = self.next;
         self.next += 1;
-        let drafts = vec![issue(index, &self.template, Span(self.live))];
-        Entry::new_normal(log_id::<TypeConfig>(1, 1, index), Batch { at: Stamp(index), drafts })
+        let proposals = vec![issue(index, &self.template, Span(self.live))];
+        Entry::new_normal(log_id::<TypeConfig>(1, 1, index), Batch { at: Stamp(index), proposals })
     }
 }
 
-async fn start(dir: &Path) -> Opened<PlainOwners> {
+async fn start(dir: &Path) -> Opened<PlainActors> {
     let mut opened = open(dir, Arc::default()).await.expect("opens");
     opened.log.save_vote(&Vote::new_committed(1, 1)).await.expect("saved");
     opened
@@ -77,7 +77,7 @@ async fn append(log: &mut LogStore, entries: Vec<Entry>) {
     flushed.await.expect("answered").expect("durable");
 }
 
-async fn apply(opened: &mut Opened<PlainOwners>, entries: Vec<Entry>) {
+async fn apply(opened: &mut Opened<PlainActors>, entries: Vec<Entry>) {
     let entries = stream::iter(entries.into_iter().map(|entry| Ok((entry, None))));
     opened.machine.apply(entries).await.expect("applies");
 }

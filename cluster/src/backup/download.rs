@@ -10,7 +10,7 @@ use crate::{
     AdminError, Reason,
     admin::Client,
     status::Condition,
-    wire::{Answer, Request},
+    wire::{PeerResponse, Request},
 };
 use quorate_raft::codec;
 use std::{path::Path, time::Duration};
@@ -45,19 +45,19 @@ impl Client {
         let status = self.status().await?;
         if let Some(reason @ (Reason::VolumeBlank | Reason::VolumeLost | Reason::VolumeBehind)) = status.health.reason {
             return Err(
-                AdminError::refused(format!("back up another node; this one reports: {}", reason.label())).into()
+                AdminError::rejected(format!("back up another node; this one reports: {}", reason.label())).into()
             );
         }
         let reconnected;
         let (client, by_barrier) = match self.call(&Request::ReadIndex, RESPONSE).await {
-            Ok(answer) => (self, Some(accept(matches!(answer, Answer::ReadIndex(_)))?)),
+            Ok(response) => (self, Some(accept(matches!(response, PeerResponse::ReadIndex(_)))?)),
             Err(_) => {
                 reconnected = self.reconnect().await?;
                 (&reconnected, None)
             }
         };
-        let Answer::Backup { meta, sum } = client.call(&Request::BackupOpen, SNAPSHOT).await? else {
-            return Err(AdminError::refused("the node could not take a snapshot: see its log, and try again").into());
+        let PeerResponse::Backup { meta, sum } = client.call(&Request::BackupOpen, SNAPSHOT).await? else {
+            return Err(AdminError::rejected("the node could not take a snapshot: see its log, and try again").into());
         };
         let freshness = match by_barrier {
             Some(freshness) => freshness,
@@ -80,12 +80,14 @@ impl Client {
         output.record(&header).map_err(failed(path))?;
         loop {
             match self.call(&Request::BackupParts, RESPONSE).await? {
-                Answer::BackupParts(parts) if parts.is_empty() => return Ok(output),
-                Answer::BackupParts(parts) => {
+                PeerResponse::BackupParts(parts) if parts.is_empty() => return Ok(output),
+                PeerResponse::BackupParts(parts) => {
                     parts.iter().try_for_each(|part| output.record(&part.0)).map_err(failed(path))?;
                 }
                 _ => {
-                    return Err(AdminError::refused("the node aborted the transfer: see its log, and try again").into());
+                    return Err(
+                        AdminError::rejected("the node aborted the transfer: see its log, and try again").into()
+                    );
                 }
             }
         }
@@ -95,8 +97,9 @@ impl Client {
     async fn reaches_quorum(&self) -> Result<bool, AdminError> {
         let health = self.status().await?.health;
         // On a separate connection, because builds before 0.2 close it.
-        let Ok(survey) = self.reconnect().await?.survey().await else { return Ok(health.ready) };
-        let leader = survey.members.iter().find(|seen| Some(seen.member.id) == health.leader);
-        Ok(health.ready && leader.is_some_and(|seen| seen.reason.is_none() && seen.condition != Condition::Unreachable))
+        let Ok(cluster_status) = self.reconnect().await?.cluster_status().await else { return Ok(health.ready) };
+        let leader = cluster_status.members.iter().find(|state| Some(state.member.id) == health.leader);
+        Ok(health.ready
+            && leader.is_some_and(|state| state.reason.is_none() && state.condition != Condition::Unreachable))
     }
 }

@@ -8,17 +8,17 @@
 //!
 //! Whenever this confirms nothing, heartbeats decide.
 
-use super::ASK;
+use super::REQUEST_TIMEOUT;
 use crate::{
     Shared,
     peers::lock,
     types::Vote,
-    wire::{Answer, Request},
-    worker_queue::Lane,
+    wire::{PeerResponse, Request},
+    worker_queue::WorkerQueue,
 };
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_raft::{
-    Owners,
+    ActorSet,
     vote_check::{FollowerVote, partners},
 };
 use std::{collections::BTreeMap, pin::pin, time::Duration};
@@ -30,7 +30,7 @@ const HEAD_START: Duration = Duration::from_millis(5);
 /// Time after which a follower that was slower than another is tried again.
 const MEMORY: Duration = Duration::from_secs(1);
 
-/// How long each follower took for its last answer, and when that was.
+/// How long each follower took for its last response, and when that was.
 #[derive(Default)]
 pub(crate) struct Delays(BTreeMap<u64, (Duration, Instant)>);
 
@@ -46,8 +46,8 @@ impl Delays {
     }
 }
 
-impl<O: Owners> Shared<O> {
-    /// Returns this node's vote, to tell `leader`. `None` if this node would not answer its heartbeats, either.
+impl<A: ActorSet> Shared<A> {
+    /// Returns this node's vote, to tell `leader`. `None` if this node would not respond to its heartbeats, either.
     pub fn vote_for(&self, leader: u64) -> Option<Vote> {
         self.vote_check.vote().filter(|_| self.is_recognised_by(leader))
     }
@@ -63,16 +63,16 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Returns the read index for the leader's own reads.
-    pub(super) async fn own_index(&self, lane: &Lane) -> Option<u64> {
+    pub(super) async fn own_index(&self, queue: &WorkerQueue) -> Option<u64> {
         let by_heartbeats = || Box::pin(async { self.read_index().await.ok() });
         let Some(id) = self.choose_partner() else { return by_heartbeats().await };
-        let (began, mut asked) = (Instant::now(), pin!(self.ask_for_vote(lane, id)));
+        let (began, mut asked) = (Instant::now(), pin!(self.ask_for_vote(queue, id)));
         let (index, took) = match timeout(HEAD_START, &mut asked).await {
             Ok(Some(index)) => (Some(index), began.elapsed()),
-            Ok(None) => (by_heartbeats().await, ASK),
+            Ok(None) => (by_heartbeats().await, REQUEST_TIMEOUT),
             Err(_) => tokio::select! {
                 Some(index) = asked => (Some(index), began.elapsed()),
-                index = by_heartbeats() => (index, ASK),
+                index = by_heartbeats() => (index, REQUEST_TIMEOUT),
             },
         };
         lock(&self.vote_delays).note(id, took, Instant::now());
@@ -86,10 +86,10 @@ impl<O: Owners> Shared<O> {
     }
 
     /// Returns the read index, if the follower `id` confirms this node as leader.
-    async fn ask_for_vote(&self, lane: &Lane, id: u64) -> Option<u64> {
+    async fn ask_for_vote(&self, queue: &WorkerQueue, id: u64) -> Option<u64> {
         let peer = self.peers.get(id)?;
-        match lane.to(&peer).reads.call_if_known(&Request::SavedVote, ASK).await? {
-            Ok(Answer::SavedVote(vote)) => self.index_by_vote(FollowerVote { id, vote }),
+        match queue.to(&peer).reads.call_if_known(&Request::SavedVote, REQUEST_TIMEOUT).await? {
+            Ok(PeerResponse::SavedVote(vote)) => self.index_by_vote(FollowerVote { id, vote }),
             Ok(_) | Err(_) => None,
         }
     }
@@ -102,14 +102,14 @@ mod tests {
     #[test]
     fn the_quickest_follower_is_asked_and_the_other_one_now_and_then() {
         let (mut delays, start) = (Delays::default(), Instant::now());
-        let mut answer = |id, millis, after| {
+        let mut response = |id, millis, after| {
             delays.note(id, Duration::from_millis(millis), start + after);
             delays.quickest([2, 3].into_iter())
         };
-        assert_eq!(answer(2, 4, Duration::ZERO), Some(3), "not asked yet");
-        assert_eq!(answer(3, 1, Duration::ZERO), Some(3));
-        assert_eq!(answer(3, 1, MEMORY), Some(2), "it may be quicker by now");
-        assert_eq!(answer(2, 4, MEMORY), Some(3));
-        assert_eq!(answer(3, 400, MEMORY), Some(2));
+        assert_eq!(response(2, 4, Duration::ZERO), Some(3), "not asked yet");
+        assert_eq!(response(3, 1, Duration::ZERO), Some(3));
+        assert_eq!(response(3, 1, MEMORY), Some(2), "it may be quicker by now");
+        assert_eq!(response(2, 4, MEMORY), Some(3));
+        assert_eq!(response(3, 400, MEMORY), Some(2));
     }
 }

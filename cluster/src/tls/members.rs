@@ -1,4 +1,4 @@
-//! Checks whether a certificate belongs to a member, and logs refused ones with advice on what to do.
+//! Checks whether a certificate belongs to a member, and logs rejected ones with advice on what to do.
 
 use crate::peers::lock;
 use rustls::{
@@ -21,10 +21,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Time before the same refusal of the same peer is logged again.
+/// Time before the same rejection of the same peer is logged again.
 const QUIET: Duration = Duration::from_secs(60 * 60);
 
-/// Maximum number of refusals that are remembered for this.
+/// Maximum number of rejections that are remembered for this.
 const REMEMBERED: usize = 256;
 
 /// Parses the names that members may have.
@@ -141,13 +141,13 @@ impl ServerCertVerifier for Verifier<WebPkiServerVerifier> {
     }
 }
 
-/// Logs refused certificates: once an hour for each peer and cause, because a refused node keeps retrying.
+/// Logs rejected certificates: once an hour for each peer and cause, because a rejected node keeps retrying.
 #[derive(Default)]
-pub(super) struct Refusals(Mutex<HashMap<(String, &'static str), Instant>>);
+pub(super) struct RejectionLog(Mutex<HashMap<(String, &'static str), Instant>>);
 
-impl Refusals {
+impl RejectionLog {
     /// Logs `error` if a certificate caused it.
-    pub fn tell(&self, peer: &str, error: &io::Error) {
+    pub fn log(&self, peer: &str, error: &io::Error) {
         let error = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
         if let Some((error, remedy)) = error.and_then(|error| Some((error, remedy(error)?)))
             && self.is_news(peer, remedy)
@@ -156,17 +156,17 @@ impl Refusals {
         }
     }
 
-    /// Forgets logged refusals after the certificates have changed, so that the next ones are logged again.
+    /// Forgets logged rejections after the certificates have changed, so that the next ones are logged again.
     pub fn forget(&self) {
         lock(&self.0).clear();
     }
 
     fn is_news(&self, peer: &str, remedy: &'static str) -> bool {
-        let mut told = lock(&self.0);
-        told.retain(|_, at| at.elapsed() < QUIET);
-        let news = told.len() < REMEMBERED && !told.contains_key(&(peer.to_owned(), remedy));
+        let mut logged = lock(&self.0);
+        logged.retain(|_, at| at.elapsed() < QUIET);
+        let news = logged.len() < REMEMBERED && !logged.contains_key(&(peer.to_owned(), remedy));
         if news {
-            told.insert((peer.to_owned(), remedy), Instant::now());
+            logged.insert((peer.to_owned(), remedy), Instant::now());
         }
         news
     }

@@ -6,7 +6,7 @@
 
 #![deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 
-use super::{Answer, Request};
+use super::{PeerResponse, Request};
 use crate::admin::{self, Operation};
 use quorate_raft::{
     FormatLevel::{self, L1, L2, L3},
@@ -50,14 +50,14 @@ impl Leveled for Operation {
             | Self::Remove { .. }
             | Self::TransferLeader { .. }
             | Self::Announce { .. } => L1,
-            Self::Replace { .. } | Self::Survey | Self::ResetTime | Self::Upgrade => L2,
+            Self::Replace { .. } | Self::ClusterStatus | Self::ResetTime | Self::Upgrade => L2,
             Self::Levels => L3,
         }
     }
 }
 
 /// A response must not have a higher level than its request, unless the cluster has that level.
-impl Leveled for Answer {
+impl Leveled for PeerResponse {
     fn level(&self) -> FormatLevel {
         match self {
             Self::Welcome(_)
@@ -72,20 +72,20 @@ impl Leveled for Answer {
             | Self::BackupParts(_)
             | Self::NotLeader(_)
             | Self::Unknown
-            | Self::Refused(_) => L1,
+            | Self::Rejected(_) => L1,
             Self::Proposed { outcomes, .. } => outcomes.iter().map(Leveled::level).max().unwrap_or(L1),
-            Self::Admin(Ok(answer)) => answer.level(),
+            Self::Admin(Ok(response)) => response.level(),
             Self::Clock(_) | Self::Volume(_) | Self::Inquiry(_) | Self::SavedVote(_) => L2,
             Self::SupportedLevel(_) | Self::Digests(_) => L3,
         }
     }
 }
 
-impl Leveled for admin::Answer {
+impl Leveled for admin::AdminResponse {
     fn level(&self) -> FormatLevel {
         match self {
             Self::Done | Self::Status(_) => L1,
-            Self::Replacing(_) | Self::Survey(_) => L2,
+            Self::Replacing(_) | Self::ClusterStatus(_) => L2,
             Self::Levels(_) => L3,
         }
     }

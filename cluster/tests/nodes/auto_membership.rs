@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, must_issue, plaintext, revoke};
 use quorate_cluster::{
     Health, Role, Settings,
-    auto_membership::{Joining, Removal, Turnover},
+    auto_membership::{AutoMembership, Joining, Removal},
 };
 use quorate_raft::Outcome;
 use std::{fs, time::Duration};
@@ -14,7 +14,7 @@ fn by_itself(settings: &mut Settings) {
     let listed = settings.bootstrap.iter().flatten();
     let contacts = listed.filter(|(id, _)| **id != settings.node_id).map(|(_, addr)| addr.clone()).collect();
     let removal = Some(Removal { after: SOON * 2, fewest_voters: 3 });
-    settings.turnover = Turnover { joining: Some(Joining { after: SOON, contacts }), removal };
+    settings.auto_membership = AutoMembership { joining: Some(Joining { after: SOON, contacts }), removal };
 }
 
 /// Waits until all running nodes are ready, and exactly `voters` are members.
@@ -74,9 +74,9 @@ async fn a_dead_node_is_replaced() {
     cluster.assert_everywhere(1, true).await;
 }
 
-/// Goal: without a majority that has the data, nobody is taken in (G1).
+/// Goal: without a quorum that has the data, nobody is taken in (G1).
 #[tokio::test]
-async fn a_minority_replaces_nobody() {
+async fn a_minority_replaces_no_member() {
     let mut cluster = Cluster::with(3, plaintext, by_itself).await;
     for id in [2, 3] {
         cluster.stop(id).await;

@@ -1,9 +1,9 @@
 //! Backup and restore.
 
-use crate::harness::{Cluster, PATIENCE, RawPeer, active, fill, issue, must_issue, plaintext, revoke, small_log};
+use crate::harness::{Cluster, RawPeer, TIMEOUT, active, fill, issue, must_issue, plaintext, revoke, small_log};
 use quorate_cluster::{
     ClusterId, Operation, Security,
-    admin::{Answer, Client},
+    admin::{AdminResponse, Client},
     backup::{BackupError, Freshness, NewCluster, Summary, restore, verify},
     volumes::Step,
     wire::{self, Purpose, Request},
@@ -21,7 +21,8 @@ fn alice() -> DocumentKey {
 }
 
 fn write_alice(when: Precondition) -> Command {
-    let change = Change::Put { body: b"{\"cn\":\"Alice\"}".as_slice().into(), references: Vec::new(), fence: false };
+    let change =
+        Change::Put { body: b"{\"cn\":\"Alice\"}".as_slice().into(), references: Vec::new(), new_generation: false };
     Command::WriteDocuments(WriteDocuments(vec![Write { key: alice(), when, change }]))
 }
 
@@ -64,7 +65,7 @@ async fn a_backup_makes_a_new_cluster_without_bearer_secrets() {
     assert!(health.applied > taken.index, "the log goes on where the backup ended");
     assert!(new.node(1).log_time() >= taken.at, "and so does its time");
     {
-        let state = new.node(1).owners().0.lock().expect("whole");
+        let state = new.node(1).actors().0.lock().expect("whole");
         assert!(state.documents.get(&alice()).is_some());
         assert_eq!(state.grants[3].revoked().get(&grant), Some(&until));
     }
@@ -87,28 +88,28 @@ async fn a_backup_makes_a_new_cluster_without_bearer_secrets() {
     new.assert_everywhere(4, true).await;
 }
 
-/// Goal: an incomplete or damaged file is refused, whatever the damage.
+/// Goal: an incomplete or damaged file is rejected, whatever the damage.
 #[tokio::test]
-async fn a_damaged_backup_is_refused() {
+async fn a_damaged_backup_is_rejected() {
     let cluster = Cluster::of(1).await;
     assert!(matches!(cluster.node(1).propose(issue(1)).await, Ok(Outcome::Issued { .. })));
     let file = cluster.dir().path().join("backup");
     back_up(&cluster, 1, &file).await;
     let whole = fs::read(&file).expect("reads");
     let damaged = cluster.dir().path().join("damaged");
-    let refused = |bytes: &[u8]| {
+    let rejected = |bytes: &[u8]| {
         fs::write(&damaged, bytes).expect("writes");
         matches!(verify(&damaged), Err(BackupError::Damaged { .. }))
     };
     for length in 0..whole.len() {
-        assert!(refused(&whole[..length]), "cut to {length} of {} bytes", whole.len());
+        assert!(rejected(&whole[..length]), "cut to {length} of {} bytes", whole.len());
     }
     for place in 0..whole.len() {
         let mut bytes = whole.clone();
         bytes[place] ^= 0x10;
-        assert!(refused(&bytes), "byte {place} changed");
+        assert!(rejected(&bytes), "byte {place} changed");
     }
-    assert!(refused(&[whole.as_slice(), b"x"].concat()), "something follows");
+    assert!(rejected(&[whole.as_slice(), b"x"].concat()), "something follows");
     fs::write(&damaged, &whole[..whole.len() - 1]).expect("writes");
     let target = cluster.data_dir(5);
     let new = NewCluster { cluster: ClusterId(1), node_id: 1, peer: cluster.settings(1).me };
@@ -132,7 +133,7 @@ async fn a_backup_is_restored_under_any_id() {
             restore(&file, &new.data_dir(id), identity).await.expect("restores");
             new.start(id).await.expect("starts");
             new.until(id, "ready", |health| health.ready).await;
-            assert!(new.node(id).owners().0.lock().expect("whole").documents.get(&alice()).is_some());
+            assert!(new.node(id).actors().0.lock().expect("whole").documents.get(&alice()).is_some());
         }
     }
 }
@@ -173,7 +174,7 @@ async fn a_backup_needs_a_quorum_unless_a_stale_one_is_allowed() {
     assert_eq!(fs::read_dir(&dir).expect("reads").count(), 0, "no file is left");
     assert!(cluster.node(1).backup().await.is_err(), "a scheduled backup");
     let mut older_cli = RawPeer::connect(&cluster.addr(1), None, Purpose::Operator).await;
-    assert!(matches!(older_cli.call(&Request::BackupOpen).await, wire::Answer::Refused(_)));
+    assert!(matches!(older_cli.call(&Request::BackupOpen).await, wire::PeerResponse::Rejected(_)));
 
     let (_, freshness) = operator.backup(&file, Freshness::PossiblyStale).await.expect("a backup");
     assert_eq!(freshness, Freshness::PossiblyStale);
@@ -181,14 +182,14 @@ async fn a_backup_needs_a_quorum_unless_a_stale_one_is_allowed() {
     assert!(state.documents.get(&alice()).is_some());
 }
 
-/// Goal: after a majority is lost for good, one node becomes a new cluster, with everything in its log and without
+/// Goal: after a quorum is lost for good, one node becomes a new cluster, with everything in its log and without
 /// tokens that may have been revoked (G1, G3).
 #[tokio::test]
 async fn a_survivor_becomes_a_new_cluster() {
     let mut cluster = Cluster::with(3, plaintext, small_log).await;
     let next = fill(cluster.node(1), 0, 700).await;
     cluster.until(2, "caught up by a snapshot of its own", |health| health.snapshot > 0).await;
-    // Proposed on the surviving node, whose answer waits until it has applied the entry itself.
+    // Proposed on the surviving node, whose response waits until it has applied the entry itself.
     assert!(matches!(cluster.node(2).propose(write_alice(Precondition::Absent)).await, Ok(Outcome::Written(_))));
     for id in 1..=3 {
         cluster.kill(id);
@@ -199,14 +200,14 @@ async fn a_survivor_becomes_a_new_cluster() {
     let nothing = restore(new.dir().path(), &new.data_dir(1), identity(&new)).await;
     assert!(matches!(nothing, Err(BackupError::NoData(_))), "{nothing:?}");
     // The killed node may still hold its directory for a moment.
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while let Err(error) = restore(&survivor, &new.data_dir(1), identity(&new)).await {
         assert!(Instant::now() < deadline, "{error:?}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     new.start(1).await.expect("starts");
     new.until(1, "ready", |health| health.ready).await;
-    assert!(new.node(1).owners().0.lock().expect("whole").documents.get(&alice()).is_some());
+    assert!(new.node(1).actors().0.lock().expect("whole").documents.get(&alice()).is_some());
     assert!((0..next).all(|n| !active(new.node(1), n)), "a token came back");
 
     // The other nodes start with their old configuration and empty directories.
@@ -214,9 +215,9 @@ async fn a_survivor_becomes_a_new_cluster() {
         new.start(id).await.expect("starts");
         while !matches!(
             new.node(1).admin(Operation::Replace { id, peer: None }).await,
-            Ok(Answer::Replacing(Step::Promoted))
+            Ok(AdminResponse::Replacing(Step::Promoted))
         ) {
-            assert!(Instant::now() < deadline + PATIENCE, "node {id} is not replaced");
+            assert!(Instant::now() < deadline + TIMEOUT, "node {id} is not replaced");
         }
         new.until(id, "ready", |health| health.ready).await;
     }

@@ -1,11 +1,11 @@
 //! Wrong clocks, and clocks that are set while nodes run. Lifetimes do not depend on a single clock.
 
-use crate::harness::{Cluster, PATIENCE, active, issue_for, must_issue, now, plaintext};
+use crate::harness::{Cluster, TIMEOUT, active, issue_for, must_issue, now, plaintext};
 use quorate_cluster::{Node, Reason, Settings};
 use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Span, Stamp, Write,
     documents::{Change, WriteDocuments},
-    state::PlainOwners,
+    state::PlainActors,
 };
 use std::{
     sync::{
@@ -24,13 +24,13 @@ fn off_by(milliseconds: i64) -> Stamp {
 }
 
 /// Writes an entry, and returns the difference between log time and the true time, in milliseconds.
-async fn log_error(node: &Node<PlainOwners>, token: u64) -> u64 {
+async fn log_error(node: &Node<PlainActors>, token: u64) -> u64 {
     must_issue(node, token).await;
     node.log_time().0.abs_diff(now().0)
 }
 
 /// Issues token `n` for `life`, waits until it has expired, and returns its actual lifetime.
-async fn life_of(node: &Node<PlainOwners>, n: u64, life: Duration) -> Duration {
+async fn life_of(node: &Node<PlainActors>, n: u64, life: Duration) -> Duration {
     let begun = Instant::now();
     let issued = node.propose(issue_for(n, Span(life.as_millis() as u64))).await;
     assert!(matches!(issued, Ok(Outcome::Issued { .. })), "{issued:?}");
@@ -39,7 +39,7 @@ async fn life_of(node: &Node<PlainOwners>, n: u64, life: Duration) -> Duration {
         if !active(node, n) {
             return begun.elapsed();
         }
-        assert!(begun.elapsed() < life + PATIENCE, "token {n} lives on");
+        assert!(begun.elapsed() < life + TIMEOUT, "token {n} lives on");
         sleep(Duration::from_millis(20)).await;
     }
 }
@@ -47,7 +47,7 @@ async fn life_of(node: &Node<PlainOwners>, n: u64, life: Duration) -> Duration {
 /// Goal: a node whose clock is an hour ahead does not lead, reports this, does not affect tokens, and recovers when the
 /// clock is right.
 #[tokio::test]
-async fn a_node_with_a_wrong_clock_stands_back() {
+async fn a_node_with_a_wrong_clock_steps_down() {
     static OFF: AtomicI64 = AtomicI64::new(HOUR);
     let mut cluster = Cluster::empty(3, plaintext, |settings: &mut Settings| {
         if settings.node_id == 1 {
@@ -102,22 +102,22 @@ async fn a_start_a_year_ahead_costs_no_lifetimes_later() {
 /// Goal: an operator corrects log time after it was moved into the future. Everything with a lifetime has expired, also
 /// after a restart. Documents stay. A copy of an earlier proposal has no effect (G3).
 #[tokio::test]
-async fn log_time_is_set_right_by_an_operator() {
+async fn log_time_is_reset_by_an_operator() {
     static OFF: AtomicI64 = AtomicI64::new(YEAR);
     let mut cluster = Cluster::with(3, plaintext, |settings: &mut Settings| {
         settings.clock = Arc::new(|| off_by(OFF.load(Ordering::Relaxed)));
     })
     .await;
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, "alice");
-    let change = Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), fence: false };
+    let change = Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), new_generation: false };
     let write = Write { key: key.clone(), when: Precondition::Absent, change };
     let written = cluster.node(1).propose(Command::WriteDocuments(WriteDocuments(vec![write]))).await;
     assert!(matches!(written, Ok(Outcome::Written(_))), "{written:?}");
     must_issue(cluster.node(2), 1).await;
-    let copy = cluster.node(3).draft(issue_for(2, Span::from_secs(3600)));
+    let copy = cluster.node(3).new_proposal(issue_for(2, Span::from_secs(3600)));
 
     OFF.store(0, Ordering::Relaxed);
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while cluster.node(1).log_time_error().is_none_or(|error| error < YEAR - HOUR) {
         assert!(Instant::now() < deadline, "nobody notices");
         sleep(Duration::from_millis(50)).await;
@@ -127,7 +127,7 @@ async fn log_time_is_set_right_by_an_operator() {
     assert_eq!(cluster.node(leader).reset_time().await, Ok(()));
     assert!(cluster.node(leader).reset_time().await.is_err(), "it is right now");
 
-    assert_eq!(cluster.node(1).propose_draft(copy.clone()).await, Ok(Outcome::Refused(Refusal::Untimely)));
+    assert_eq!(cluster.node(1).submit(copy.clone()).await, Ok(Outcome::Refused(Refusal::Untimely)));
     for id in cluster.ids() {
         must_issue(cluster.node(id), 10 + id).await;
         assert!(cluster.node(id).log_time().unix_millis().abs_diff(now().0) < 10_000);
@@ -138,10 +138,10 @@ async fn log_time_is_set_right_by_an_operator() {
         cluster.until(id, "ready", |health| health.ready).await;
         cluster.assert_everywhere(1, false).await;
         cluster.assert_everywhere(10 + id, true).await;
-        let owners = cluster.node(id).owners().0.lock().expect("whole");
-        assert!(owners.documents.get(&key).is_some(), "documents stay");
+        let actors = cluster.node(id).actors().0.lock().expect("whole");
+        assert!(actors.documents.get(&key).is_some(), "documents stay");
     }
-    assert_eq!(cluster.node(1).propose_draft(copy).await, Ok(Outcome::Refused(Refusal::Untimely)));
+    assert_eq!(cluster.node(1).submit(copy).await, Ok(Outcome::Refused(Refusal::Untimely)));
 }
 
 /// Goal: setting the clock of a single running node, in either direction, does not change any lifetime.
@@ -163,7 +163,7 @@ async fn a_clock_that_is_set_while_a_node_runs_changes_no_lifetime() {
     cluster.assert_everywhere(1, true).await;
 }
 
-/// Goal: two nodes that disagree, without a majority, continue to issue tokens, and lifetimes stay the same after a
+/// Goal: two nodes that disagree, without a quorum, continue to issue tokens, and lifetimes stay the same after a
 /// leader change.
 #[tokio::test]
 async fn two_clocks_that_disagree_stop_nothing() {

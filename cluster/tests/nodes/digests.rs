@@ -1,6 +1,6 @@
 //! Comparison of the replicas' state (G9).
 
-use crate::harness::{Cluster, PATIENCE, must_issue, plaintext, revoke, small_log};
+use crate::harness::{Cluster, TIMEOUT, must_issue, plaintext, revoke, small_log};
 use quorate_cluster::{Agreement, Operation, Settings};
 use quorate_raft::{Committed, ProposalId, Seq, Span};
 use std::time::Duration;
@@ -13,7 +13,7 @@ fn compare_often(settings: &mut Settings) {
 
 /// Waits until the comparisons on a node meet `condition`, and issues tokens meanwhile.
 async fn until(cluster: &Cluster, id: u64, next_token: &mut u64, condition: impl Fn(&Agreement) -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !condition(&cluster.node(id).agreement()) {
         assert!(Instant::now() < deadline, "node {id}: {:?}", cluster.node(id).agreement());
         must_issue(cluster.node(id), *next_token).await;
@@ -42,7 +42,7 @@ async fn replicas_agree_under_load_and_a_lost_token_is_noticed() {
     // Node 3 alone revokes a token.
     let at = cluster.node(3).log_time();
     let stray = Committed { seq: Seq(1), at, id: ProposalId(1), deadline: at + Span(1), command: revoke(0) };
-    cluster.node(3).owners().0.lock().expect("not poisoned").apply(vec![stray]);
+    cluster.node(3).actors().0.lock().expect("not poisoned").apply(vec![stray]);
     for (id, expected) in [(1, &[3][..]), (2, &[3]), (3, &[1, 2])] {
         until(&cluster, id, &mut next_token, |agreement| agreement.differing == expected).await;
     }

@@ -1,14 +1,12 @@
 //! Nodes that stop, crash, freeze and return.
 
-use crate::harness::{
-    Cluster, PATIENCE, active, fill, is_unavailable, issue, must_issue, plaintext, revoke, small_log,
-};
+use crate::harness::{Cluster, TIMEOUT, active, fill, is_unavailable, issue, must_issue, plaintext, revoke, small_log};
 use futures_util::{StreamExt, stream};
 use openraft::raft::AppendEntriesResponse;
 use quorate_cluster::{
     ProposeError, ReadError, Reason,
     types::Vote,
-    wire::{self, Answer, Frames, Hello, MAX_FRAME, Purpose, Request},
+    wire::{self, Frames, Hello, MAX_FRAME, PeerResponse, Purpose, Request},
 };
 use quorate_raft::Outcome;
 use std::{cell::Cell, time::Duration};
@@ -21,16 +19,16 @@ use tokio_util::codec::FramedRead;
 
 /// Goal: a leader transfers leadership before it stops, so clients hardly notice.
 #[tokio::test]
-async fn a_leader_that_stops_hands_over() {
+async fn a_leader_that_stops_transfers_leadership() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     must_issue(cluster.node(leader), 1).await;
     let begun = Instant::now();
     cluster.stop(leader).await;
     assert!(begun.elapsed() < Duration::from_secs(5), "stopping took {:?}", begun.elapsed());
-    let heir = cluster.leader().await;
-    assert_ne!(heir, leader);
-    must_issue(cluster.node(heir), 2).await;
+    let successor = cluster.leader().await;
+    assert_ne!(successor, leader);
+    must_issue(cluster.node(successor), 2).await;
     cluster.start(leader).await.expect("the directory is free after a stop");
     cluster.assert_everywhere(1, true).await;
     cluster.assert_everywhere(2, true).await;
@@ -51,7 +49,7 @@ async fn a_leader_sees_who_is_behind() {
         let (missing, present) = (gone.silent.unwrap_or(Duration::MAX), other.silent.unwrap_or(Duration::MAX));
         gone.lacks > 0 && other.lacks == 0 && missing > silence && present < silence
     };
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !is_seen() {
         assert!(Instant::now() < deadline, "{:?}", cluster.node(leader).followers());
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -124,7 +122,7 @@ async fn proposals_survive_the_leaders_death() {
 
 /// Goal: a leader whose process has ended is replaced at once, long before its lease would have expired.
 #[tokio::test]
-async fn a_dead_leader_is_succeeded_at_once() {
+async fn a_dead_leader_is_replaced_at_once() {
     let mut cluster = Cluster::with(3, plaintext, |settings| {
         settings.timing.election_min = Duration::from_secs(4);
         settings.timing.election_max = Duration::from_secs(5);
@@ -143,7 +141,7 @@ async fn a_dead_leader_is_succeeded_at_once() {
 
 /// Goal: a frozen leader is replaced within a second and a half, because it does not respond.
 #[tokio::test]
-async fn a_frozen_leader_is_succeeded_in_time() {
+async fn a_frozen_leader_is_replaced_in_time() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let follower = cluster.follower().await;
@@ -179,7 +177,7 @@ async fn everything_is_there_after_all_were_killed() {
     }
 }
 
-/// Goal: without a quorum no wrong answer is given (G7), and the cluster recovers by itself when a quorum returns.
+/// Goal: without a quorum no wrong response is given (G7), and the cluster recovers by itself when a quorum returns.
 #[tokio::test]
 async fn two_of_three_down_is_unavailable_and_heals_by_itself() {
     let mut cluster = Cluster::of(3).await;
@@ -201,21 +199,21 @@ async fn two_of_three_down_is_unavailable_and_heals_by_itself() {
     assert!(matches!(health.reason, Some(Reason::NoQuorum | Reason::NoLeader)), "{health:?}");
     assert!(health.live, "a restart would not help");
     // A leader writes into its own log until its lease ends, which may be a moment later on a busy machine.
-    let mut refused = 10;
-    while cluster.node(survivor).propose(issue(refused)).await != Err(ProposeError::NoQuorum) {
-        refused += 1;
-        assert!(refused < 15, "proposals are still written");
+    let mut rejected = 10;
+    while cluster.node(survivor).propose(issue(rejected)).await != Err(ProposeError::NoQuorum) {
+        rejected += 1;
+        assert!(rejected < 15, "proposals are still written");
     }
 
     cluster.restart(follower).await;
     cluster.until(survivor, "ready", |health| health.ready).await;
     must_issue(cluster.node(survivor), 4).await;
     cluster.assert_everywhere(1, true).await;
-    cluster.assert_everywhere(refused, false).await;
+    cluster.assert_everywhere(rejected, false).await;
     cluster.assert_everywhere(4, true).await;
 }
 
-/// Goal: a leader that was frozen while another took over does not answer from its old state (G3), whether the read
+/// Goal: a leader that was frozen while another took over does not respond from its old state (G3), whether the read
 /// began before or after it resumed.
 #[tokio::test]
 async fn a_leader_that_wakes_up_deposed_does_not_show_a_revoked_token() {
@@ -224,7 +222,7 @@ async fn a_leader_that_wakes_up_deposed_does_not_show_a_revoked_token() {
     must_issue(cluster.node(old), 1).await;
     let frozen = cluster.freeze(old);
     let other = cluster.ids().into_iter().find(|id| *id != old).expect("three");
-    let revoked = timeout(PATIENCE, async {
+    let revoked = timeout(TIMEOUT, async {
         loop {
             match cluster.node(other).propose(revoke(1)).await {
                 Ok(outcome) => return outcome,
@@ -258,13 +256,13 @@ async fn leader_without_followers() -> (Cluster, u64, u64, Vec<u64>) {
     let term = cluster.node(leader).health().term;
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
     others.iter().for_each(|id| cluster.kill(*id));
-    timeout(PATIENCE, async { while cluster.node(leader).read_barrier().await.is_ok() {} }).await.expect("no quorum");
+    timeout(TIMEOUT, async { while cluster.node(leader).read_barrier().await.is_ok() {} }).await.expect("no quorum");
     (cluster, leader, term, others)
 }
 
 /// Goal: a follower's vote replaces the heartbeats of a read, unless it shows that there may be a later leader (G2).
 #[tokio::test]
-async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_follows_it() {
+async fn a_leader_responds_to_a_vote_check_only_if_the_follower_still_follows_it() {
     let (cluster, leader, term, others) = leader_without_followers().await;
 
     let ask = async |from, vote| {
@@ -273,30 +271,30 @@ async fn a_leader_that_hears_from_one_follower_answers_only_if_that_one_still_fo
         for (id, request) in (0..).zip([Request::Hello(hello), Request::ReadIndexFor(vote)]) {
             stream.write_all(&wire::frame(id, &request).expect("a frame")).await.expect("sent");
         }
-        let mut answers = FramedRead::new(stream, Frames::<Answer>::new(MAX_FRAME)).skip(1);
-        answers.next().await.expect("an answer").expect("a frame").1
+        let mut responses = FramedRead::new(stream, Frames::<PeerResponse>::new(MAX_FRAME)).skip(1);
+        responses.next().await.expect("a response").expect("a frame").1
     };
     let own = Vote::new_committed(term, leader);
-    assert!(matches!(ask(others[0], own).await, Answer::ReadIndex(_)));
-    assert!(matches!(ask(others[0], Vote::new(term + 1, others[1])).await, Answer::NotLeader(_)));
-    assert!(matches!(ask(9, own).await, Answer::NotLeader(_)), "who is no voter confirms nothing");
+    assert!(matches!(ask(others[0], own).await, PeerResponse::ReadIndex(_)));
+    assert!(matches!(ask(others[0], Vote::new(term + 1, others[1])).await, PeerResponse::NotLeader(_)));
+    assert!(matches!(ask(9, own).await, PeerResponse::NotLeader(_)), "who is no voter confirms nothing");
 }
 
-/// Takes the place of the follower `id`. It tells `vote` and answers no heartbeat; without one it is an older build, which
-/// answers heartbeats and closes the connection when it is asked for its vote.
+/// Takes the place of the follower `id`. It tells `vote` and responds to no heartbeat; without one it is an older
+/// build, which responses heartbeats and closes the connection when it is asked for its vote.
 async fn stand_in(listener: &TcpListener, id: u64, vote: &Cell<Option<Vote>>) {
     let serve = async |stream: TcpStream| {
         let (reader, mut writer) = stream.into_split();
         let mut requests = FramedRead::new(reader, Frames::<Request>::new(MAX_FRAME));
         while let Some(Ok((number, request))) = requests.next().await {
-            let answer = match (request, vote.get()) {
-                (Request::Hello(hello), _) => Answer::Welcome(Hello { from: Some(id), to: hello.from, ..hello }),
-                (Request::SavedVote, Some(vote)) => Answer::SavedVote(vote),
+            let response = match (request, vote.get()) {
+                (Request::Hello(hello), _) => PeerResponse::Welcome(Hello { from: Some(id), to: hello.from, ..hello }),
+                (Request::SavedVote, Some(vote)) => PeerResponse::SavedVote(vote),
                 (Request::SavedVote, None) => return,
-                (Request::Append(_), None) => Answer::Append(AppendEntriesResponse::Success),
+                (Request::Append(_), None) => PeerResponse::Append(AppendEntriesResponse::Success),
                 _ => continue,
             };
-            let _ = writer.write_all(&wire::frame(number, &answer).expect("a frame")).await;
+            let _ = writer.write_all(&wire::frame(number, &response).expect("a frame")).await;
         }
     };
     let connections = stream::unfold((), async |()| Some((listener.accept().await.expect("accepts").0, ())));
@@ -315,7 +313,7 @@ async fn a_leader_reads_only_while_the_follower_that_it_asks_still_follows_it() 
     let told = Cell::new(Some(own));
     let reads = async {
         // A follower that died during a request is taken for an older build for a while.
-        timeout(PATIENCE, async { while node.read_barrier().await.is_err() {} }).await.expect("confirmed by the vote");
+        timeout(TIMEOUT, async { while node.read_barrier().await.is_err() {} }).await.expect("confirmed by the vote");
         for (vote, expected) in [(Some(later), Err(ReadError::NoQuorum)), (Some(own), Ok(())), (None, Ok(()))] {
             told.set(vote);
             assert_eq!(node.read_barrier().await, expected, "{vote:?}");
@@ -362,6 +360,6 @@ async fn a_node_that_lags_gets_a_snapshot() {
     cluster.restart(laggard).await;
     cluster.until(laggard, "back from its snapshot", |health| health.ready && health.lag == 0).await;
     cluster.assert_everywhere(next, true).await;
-    let state = |id| cluster.node(id).owners().0.lock().expect("whole").clone();
+    let state = |id| cluster.node(id).actors().0.lock().expect("whole").clone();
     assert!(state(laggard) == state(leader), "a node that went by snapshots has the state of one that read the log");
 }

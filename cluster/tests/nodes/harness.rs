@@ -4,7 +4,7 @@
 use futures_util::StreamExt;
 use quorate_cluster::{
     AdminError, Health, Limits, Node, Operation, Peer, ProposeError, Security, Settings, StartError,
-    admin::Answer,
+    admin::AdminResponse,
     volumes::Step,
     wire::{self, Frames, Hello, Purpose, Request},
 };
@@ -12,7 +12,7 @@ use quorate_raft::{
     ClientId, Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp, TokenHash,
     grant_sets::{IssueAccess, NewAccess, RevokeAccess, Template},
     limits::SHARDS,
-    state::PlainOwners,
+    state::PlainActors,
 };
 use std::{
     collections::{BTreeMap, HashMap},
@@ -38,11 +38,11 @@ mod ports;
 use ports::free_port;
 
 /// Timeout for a condition, long enough for a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(20);
+pub const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Node and its runtime.
 struct Running {
-    node: Node<PlainOwners>,
+    node: Node<PlainActors>,
     runtime: Option<Runtime>,
 }
 
@@ -114,10 +114,10 @@ impl Cluster {
         let addr = self.addr(id);
         let listen: SocketAddr = addr.parse().expect("an address");
         let me = Peer { addr, http: format!("http://node-{id}") };
-        let dice = AtomicU64::new(1);
+        let rng = AtomicU64::new(1);
         let random = Arc::new(move || {
             let salt = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).expect("after 1970").as_nanos();
-            salt << 64 | u128::from(id) << 48 | u128::from(dice.fetch_add(1, Ordering::Relaxed))
+            salt << 64 | u128::from(id) << 48 | u128::from(rng.fetch_add(1, Ordering::Relaxed))
         });
         let security = (self.security)(&self.dir, id);
         let mut settings = Settings::new(id, self.data_dir(id), listen, me, security, Arc::new(now), random);
@@ -135,11 +135,11 @@ impl Cluster {
     pub async fn start_with(&mut self, mut settings: Settings) -> Result<(), StartError> {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
-        let owners = Arc::new(PlainOwners::default());
+        let actors = Arc::new(PlainActors::default());
         let id = settings.node_id;
-        let seen = owners.clone();
+        let seen = actors.clone();
         settings.next_expiration = Arc::new(move || seen.0.lock().expect("whole").next_expiration());
-        let started = runtime.spawn(quorate_cluster::start(settings, owners)).await.expect("no panic");
+        let started = runtime.spawn(quorate_cluster::start(settings, actors)).await.expect("no panic");
         match started {
             Ok(node) => {
                 self.running.insert(id, Running { node, runtime: Some(runtime) });
@@ -161,7 +161,7 @@ impl Cluster {
         settings
     }
 
-    pub fn node(&self, id: u64) -> &Node<PlainOwners> {
+    pub fn node(&self, id: u64) -> &Node<PlainActors> {
         &self.running[&id].node
     }
 
@@ -172,7 +172,7 @@ impl Cluster {
     }
 
     /// Runs `work` on the node's runtime.
-    pub fn on<F>(&self, id: u64, work: impl FnOnce(Node<PlainOwners>) -> F) -> tokio::task::JoinHandle<F::Output>
+    pub fn on<F>(&self, id: u64, work: impl FnOnce(Node<PlainActors>) -> F) -> tokio::task::JoinHandle<F::Output>
     where
         F: Future<Output: Send + 'static> + Send + 'static,
     {
@@ -193,7 +193,7 @@ impl Cluster {
 
     /// Starts a node whose previous run may still hold the directory for a moment.
     pub async fn restart(&mut self, id: u64) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while let Err(e) = self.start(id).await {
             assert!(Instant::now() < deadline, "node {id} does not start: {e:?}");
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -210,7 +210,7 @@ impl Cluster {
     }
 
     pub async fn until(&self, id: u64, what: &str, condition: impl Fn(&Health) -> bool) -> Health {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let health = self.node(id).health();
             if condition(&health) {
@@ -223,7 +223,7 @@ impl Cluster {
 
     /// Waits until all nodes know the same leader, and returns it.
     pub async fn leader(&self) -> u64 {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let known: Vec<_> = self.running.values().map(|running| running.node.leader()).collect();
             if let Some(Some(leader)) = known.first()
@@ -262,7 +262,7 @@ impl Drop for Frozen {
 }
 
 /// Connection to a peer port on which a test sends the messages itself.
-pub struct RawPeer(FramedRead<TcpStream, Frames<wire::Answer>>);
+pub struct RawPeer(FramedRead<TcpStream, Frames<wire::PeerResponse>>);
 
 impl RawPeer {
     /// Connects to `addr` as the node `from`, or as an operator.
@@ -270,11 +270,11 @@ impl RawPeer {
         let stream = TcpStream::connect(addr).await.expect("connects");
         let mut peer = Self(FramedRead::new(stream, Frames::new(wire::MAX_FRAME)));
         let welcome = peer.call(&Request::Hello(Hello { cluster: None, from, to: None, purpose })).await;
-        assert!(matches!(welcome, wire::Answer::Welcome(_)), "{welcome:?}");
+        assert!(matches!(welcome, wire::PeerResponse::Welcome(_)), "{welcome:?}");
         peer
     }
 
-    pub async fn call(&mut self, request: &Request) -> wire::Answer {
+    pub async fn call(&mut self, request: &Request) -> wire::PeerResponse {
         self.0.get_mut().write_all(&wire::frame(0, request).expect("fits")).await.expect("sends");
         self.0.next().await.expect("a response").expect("decodes").1
     }
@@ -330,19 +330,19 @@ pub fn revoke(n: u64) -> Command {
 }
 
 /// Whether token `n` is active in the state of `node`.
-pub fn active(node: &Node<PlainOwners>, n: u64) -> bool {
-    let state = node.owners().0.lock().expect("whole");
+pub fn active(node: &Node<PlainActors>, n: u64) -> bool {
+    let state = node.actors().0.lock().expect("whole");
     state.grants[usize::from(hint(n))].access().get(&hash(n)).is_some()
 }
 
 /// Issues token `n` on `node`, and panics if this fails.
-pub async fn must_issue(node: &Node<PlainOwners>, n: u64) {
+pub async fn must_issue(node: &Node<PlainActors>, n: u64) {
     let outcome = node.propose(issue(n)).await;
     assert!(matches!(outcome, Ok(Outcome::Issued { .. })), "token {n}: {outcome:?}");
 }
 
 /// Issues tokens, starting with number `first`, until `node` has applied the entry at `index`. Returns the next number.
-pub async fn fill(node: &Node<PlainOwners>, first: u64, index: u64) -> u64 {
+pub async fn fill(node: &Node<PlainActors>, first: u64, index: u64) -> u64 {
     let mut next = first;
     while node.health().applied < index {
         must_issue(node, next).await;
@@ -367,7 +367,7 @@ pub fn others(cluster: &Cluster, but: &[u64]) -> Vec<u64> {
 /// Takes one step to replace node `id`, through node `at`.
 pub async fn step(cluster: &Cluster, at: u64, id: u64) -> Result<Step, AdminError> {
     match cluster.node(at).admin(Operation::Replace { id, peer: None }).await {
-        Ok(Answer::Replacing(step)) => Ok(step),
+        Ok(AdminResponse::Replacing(step)) => Ok(step),
         Ok(other) => panic!("{other:?}"),
         Err(error) => Err(error),
     }
@@ -376,14 +376,14 @@ pub async fn step(cluster: &Cluster, at: u64, id: u64) -> Result<Step, AdminErro
 pub async fn replace(cluster: &Cluster, at: u64, id: u64) -> Vec<Step> {
     let (mut steps, begun) = (Vec::new(), Instant::now());
     loop {
-        assert!(begun.elapsed() < PATIENCE * 2, "{steps:?}");
+        assert!(begun.elapsed() < TIMEOUT * 2, "{steps:?}");
         match step(cluster, at, id).await {
-            Ok(step @ (Step::Promoted | Step::Whole)) => {
+            Ok(step @ (Step::Promoted | Step::Complete)) => {
                 steps.push(step);
                 return steps;
             }
             Ok(step) => steps.push(step),
-            Err(error @ AdminError::Refused(_)) => panic!("{error} after {steps:?}"),
+            Err(error @ AdminError::Rejected(_)) => panic!("{error} after {steps:?}"),
             Err(_) => {} // the leader changed
         }
     }

@@ -1,14 +1,14 @@
 //! Nodes that are restored from an old disk image, and the diverged logs that can result.
 
 use crate::harness::{
-    Cluster, PATIENCE, RawPeer, active, copy, empty, fill, is_unavailable, issue, must_issue, others, plaintext,
+    Cluster, RawPeer, TIMEOUT, active, copy, empty, fill, is_unavailable, issue, must_issue, others, plaintext,
     replace, revoke, small_log,
 };
 use quorate_cluster::{
     Health, Operation, Reason, Settings,
     types::{AppendRequest, AppendResponse, LogId, Vote},
     volumes::{Mark, Step},
-    wire::{Answer, Purpose, Request},
+    wire::{PeerResponse, Purpose, Request},
 };
 use quorate_raft::Outcome;
 use std::{fs, time::Duration};
@@ -26,29 +26,29 @@ fn wait_forever(settings: &mut Settings) {
 async fn mark(cluster: &Cluster, at: u64, of: u64) -> Option<Mark> {
     let mut peer = RawPeer::connect(&cluster.addr(at), Some(of), Purpose::Append).await;
     match peer.call(&Request::Volume).await {
-        Answer::Volume(report) => report.mark,
+        PeerResponse::Volume(report) => report.mark,
         other => panic!("{other:?}"),
     }
 }
 
 /// Waits until node `at` knows that node `of` has flushed the entry at `index`.
 async fn until_marked(cluster: &Cluster, at: u64, of: u64, index: u64) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while mark(cluster, at, of).await.and_then(|mark| mark.last).is_none_or(|last| last.index < index) {
         assert!(Instant::now() < deadline, "node {at} does not learn that node {of} has entry {index}");
         sleep(Duration::from_millis(10)).await;
     }
 }
 
-/// Nodes after token 1 was revoked by `restored` and `witness` alone.
+/// Nodes after token 1 was revoked by `restored` and `survivor` alone.
 struct Accident {
     /// Killed, and its directory replaced by an image from before the revocation.
     restored: u64,
     /// Runs, and has applied the revocation.
-    witness: u64,
+    survivor: u64,
     /// Stopped before the revocation.
     lagging: u64,
-    /// Index of the last entry that the witness has applied.
+    /// Index of the last entry that the survivor has applied.
     lost: u64,
 }
 
@@ -58,27 +58,27 @@ async fn accident(cluster: &mut Cluster, of_leader: bool, more: u64) -> Accident
     cluster.assert_everywhere(1, true).await;
     let leader = cluster.leader().await;
     let [follower, lagging] = others(cluster, &[leader])[..] else { panic!("three nodes") };
-    let (restored, witness) = if of_leader { (leader, follower) } else { (follower, leader) };
+    let (restored, survivor) = if of_leader { (leader, follower) } else { (follower, leader) };
     cluster.stop(lagging).await;
     let image = cluster.dir().path().join("image");
     copy(&cluster.data_dir(restored), &image).expect("copies"); // the cluster is idle
     for n in 0..more {
-        must_issue(cluster.node(witness), 100 + n).await;
+        must_issue(cluster.node(survivor), 100 + n).await;
     }
-    assert_eq!(cluster.node(witness).propose(revoke(1)).await, Ok(Outcome::Done));
-    let lost = cluster.node(witness).health().applied;
-    until_marked(cluster, witness, restored, lost).await;
+    assert_eq!(cluster.node(survivor).propose(revoke(1)).await, Ok(Outcome::Done));
+    let lost = cluster.node(survivor).health().applied;
+    until_marked(cluster, survivor, restored, lost).await;
     cluster.kill(restored);
     // Waits until the store of the killed node has closed its files.
     fs::File::open(cluster.data_dir(restored).join("LOCK")).and_then(|file| file.lock()).expect("locks");
     fs::rename(cluster.data_dir(restored), cluster.dir().path().join("discarded")).expect("moves");
     fs::rename(image, cluster.data_dir(restored)).expect("moves");
-    Accident { restored, witness, lagging, lost }
+    Accident { restored, survivor, lagging, lost }
 }
 
-/// Starts the two nodes that lack the revocation while the witness is down, so that nothing can prevent their quorum.
-async fn elect_without_witness(cluster: &mut Cluster, accident: &Accident) {
-    cluster.stop(accident.witness).await;
+/// Starts the two nodes that lack the revocation while the survivor is down, so that nothing can prevent their quorum.
+async fn elect_without_survivor(cluster: &mut Cluster, accident: &Accident) {
+    cluster.stop(accident.survivor).await;
     for id in [accident.restored, accident.lagging] {
         cluster.restart(id).await;
     }
@@ -87,30 +87,30 @@ async fn elect_without_witness(cluster: &mut Cluster, accident: &Accident) {
     }
 }
 
-/// Restarts the witness, and checks that it serves nothing, keeps its log, and stays out until it is replaced.
-async fn assert_witness_stays_out(cluster: &mut Cluster, accident: &Accident) {
-    let Accident { restored, witness, lagging, lost } = *accident;
-    cluster.restart(witness).await;
-    let node = cluster.node(witness);
+/// Restarts the survivor, and checks that it serves nothing, keeps its log, and stays out until it is replaced.
+async fn assert_survivor_stays_out(cluster: &mut Cluster, accident: &Accident) {
+    let Accident { restored, survivor, lagging, lost } = *accident;
+    cluster.restart(survivor).await;
+    let node = cluster.node(survivor);
     let (read, write) = tokio::join!(node.read_barrier(), node.propose(issue(2)));
     assert!(read.is_err() && is_unavailable(&write), "{read:?}, {write:?}");
-    let health = cluster.until(witness, "excluded", is_excluded).await;
+    let health = cluster.until(survivor, "excluded", is_excluded).await;
     assert_eq!(health.applied, lost);
-    assert!(!active(cluster.node(witness), 1), "it keeps the revocation");
+    assert!(!active(cluster.node(survivor), 1), "it keeps the revocation");
     must_issue(cluster.node(lagging), 3).await;
 
-    cluster.stop(witness).await;
-    let reason = fs::read_to_string(cluster.data_dir(witness).join("BEHIND")).expect("a reason");
+    cluster.stop(survivor).await;
+    let reason = fs::read_to_string(cluster.data_dir(survivor).join("BEHIND")).expect("a reason");
     assert!(reason.contains("diverged") && reason.contains("quorate cluster replace"), "{reason}");
-    cluster.restart(witness).await;
-    assert!(is_excluded(&cluster.node(witness).health()));
-    assert!(cluster.node(witness).read_barrier().await.is_err());
+    cluster.restart(survivor).await;
+    assert!(is_excluded(&cluster.node(survivor).health()));
+    assert!(cluster.node(survivor).read_barrier().await.is_err());
 
-    cluster.stop(witness).await;
-    empty(cluster, witness);
-    cluster.restart(witness).await;
-    assert_eq!(replace(cluster, restored, witness).await.last(), Some(&Step::Promoted));
-    cluster.until(witness, "ready", |health| health.ready).await;
+    cluster.stop(survivor).await;
+    empty(cluster, survivor);
+    cluster.restart(survivor).await;
+    assert_eq!(replace(cluster, restored, survivor).await.last(), Some(&Step::Promoted));
+    cluster.until(survivor, "ready", |health| health.ready).await;
     cluster.assert_everywhere(3, true).await;
 }
 
@@ -118,12 +118,12 @@ async fn assert_witness_stays_out(cluster: &mut Cluster, accident: &Accident) {
 #[tokio::test]
 async fn an_old_image_of_the_leader_is_detected() {
     let mut cluster = Cluster::of(3).await;
-    let Accident { restored, witness, lagging, .. } = accident(&mut cluster, true, 0).await;
+    let Accident { restored, survivor, lagging, .. } = accident(&mut cluster, true, 0).await;
     cluster.restart(restored).await;
     cluster.restart(lagging).await;
     cluster.until(restored, "excluded", is_excluded).await;
     assert!(cluster.node(restored).read_barrier().await.is_err());
-    for id in [witness, lagging] {
+    for id in [survivor, lagging] {
         cluster.until(id, "ready", |health| health.ready).await;
         cluster.node(id).read_barrier().await.expect("a quorum");
         assert!(!active(cluster.node(id), 1), "node {id}");
@@ -135,8 +135,8 @@ async fn an_old_image_of_the_leader_is_detected() {
 async fn an_old_image_waits_for_an_unreachable_peer() {
     for of_leader in [true, false] {
         let mut cluster = Cluster::with(3, plaintext, wait_forever).await;
-        let Accident { restored, witness, lagging, .. } = accident(&mut cluster, of_leader, 0).await;
-        let frozen = cluster.freeze(witness);
+        let Accident { restored, survivor, lagging, .. } = accident(&mut cluster, of_leader, 0).await;
+        let frozen = cluster.freeze(survivor);
         cluster.restart(restored).await;
         cluster.restart(lagging).await;
         for id in [restored, lagging] {
@@ -154,18 +154,18 @@ async fn an_old_image_waits_for_an_unreachable_peer() {
 #[tokio::test]
 async fn an_old_image_defers_to_a_restarted_peer_with_more_entries() {
     let mut cluster = Cluster::with(3, plaintext, wait_forever).await;
-    let Accident { restored, witness, lagging, lost } = accident(&mut cluster, true, 0).await;
-    cluster.stop(witness).await;
-    // The witness is too slow to stand for election itself, until it is restarted again.
-    let mut slow = cluster.settings(witness);
+    let Accident { restored, survivor, lagging, lost } = accident(&mut cluster, true, 0).await;
+    cluster.stop(survivor).await;
+    // The survivor is too slow to stand for election itself, until it is restarted again.
+    let mut slow = cluster.settings(survivor);
     (slow.timing.election_min, slow.timing.election_max) = (Duration::from_secs(600), Duration::from_secs(601));
     cluster.start_with(slow).await.expect("starts");
-    cluster.until(witness, "recovered", |health| health.applied == lost).await;
+    cluster.until(survivor, "recovered", |health| health.applied == lost).await;
     cluster.restart(restored).await;
     cluster.restart(lagging).await;
     assert!(cluster.node(restored).read_barrier().await.is_err());
-    cluster.stop(witness).await;
-    cluster.restart(witness).await;
+    cluster.stop(survivor).await;
+    cluster.restart(survivor).await;
     for id in 1..=3 {
         cluster.until(id, "ready", |health| health.ready).await;
     }
@@ -228,7 +228,7 @@ async fn an_announced_commit_is_not_part_of_the_mark() {
     let mut peer = RawPeer::connect(&cluster.addr(follower), Some(leader), Purpose::Append).await;
     let response = peer.call(&Request::Append(heartbeat)).await;
     assert!(
-        matches!(response, Answer::Append(AppendResponse::Success | AppendResponse::HigherVote(_))),
+        matches!(response, PeerResponse::Append(AppendResponse::Success | AppendResponse::HigherVote(_))),
         "{response:?}"
     );
     assert!(mark(&cluster, follower, leader).await.and_then(|mark| mark.last) < leader_commit);
@@ -239,9 +239,9 @@ async fn an_announced_commit_is_not_part_of_the_mark() {
 async fn a_node_rejects_a_leader_with_a_shorter_log() {
     let mut cluster = Cluster::of(3).await;
     let accident = accident(&mut cluster, true, 20).await;
-    elect_without_witness(&mut cluster, &accident).await;
+    elect_without_survivor(&mut cluster, &accident).await;
     assert!(cluster.node(accident.restored).health().last_log < accident.lost);
-    assert_witness_stays_out(&mut cluster, &accident).await;
+    assert_survivor_stays_out(&mut cluster, &accident).await;
 }
 
 /// Goal: a node does not follow a leader that has other entries in the place of the node's committed ones.
@@ -249,9 +249,9 @@ async fn a_node_rejects_a_leader_with_a_shorter_log() {
 async fn a_node_rejects_a_leader_with_other_entries() {
     let mut cluster = Cluster::of(3).await;
     let accident = accident(&mut cluster, true, 0).await;
-    elect_without_witness(&mut cluster, &accident).await;
+    elect_without_survivor(&mut cluster, &accident).await;
     fill(cluster.node(accident.restored), 1000, accident.lost + 50).await;
-    assert_witness_stays_out(&mut cluster, &accident).await;
+    assert_survivor_stays_out(&mut cluster, &accident).await;
 }
 
 /// Goal: a node does not install a snapshot that lacks its committed entries, although the snapshot is newer.
@@ -259,7 +259,7 @@ async fn a_node_rejects_a_leader_with_other_entries() {
 async fn a_node_rejects_a_snapshot_of_another_history() {
     let mut cluster = Cluster::with(3, plaintext, small_log).await;
     let accident = accident(&mut cluster, true, 0).await;
-    elect_without_witness(&mut cluster, &accident).await;
+    elect_without_survivor(&mut cluster, &accident).await;
     let survivors = [accident.restored, accident.lagging];
     let mut next = 1000;
     while survivors.iter().any(|id| cluster.node(*id).health().purged <= accident.lost + 1) {
@@ -274,5 +274,5 @@ async fn a_node_rejects_a_snapshot_of_another_history() {
         cluster.restart(id).await;
     }
     cluster.until(accident.lagging, "ready", |health| health.ready).await;
-    assert_witness_stays_out(&mut cluster, &accident).await;
+    assert_survivor_stays_out(&mut cluster, &accident).await;
 }

@@ -4,9 +4,9 @@ use crate::harness::{Cluster, free_addrs};
 use futures_util::StreamExt;
 use quorate_cluster::{
     AdminError, Operation, Peer, ProposeError,
-    wire::{self, Answer, Frames, Hello, MAX_FRAME, Request},
+    wire::{self, Frames, Hello, MAX_FRAME, PeerResponse, Request},
 };
-use quorate_raft::{Command, FormatLevel, Outcome, Owners, Stamp, formats::Leveled};
+use quorate_raft::{ActorSet, Command, FormatLevel, Outcome, Stamp, formats::Leveled};
 use tokio::{io::AsyncWriteExt, net::TcpListener};
 use tokio_util::codec::FramedRead;
 
@@ -19,13 +19,15 @@ async fn older_node(addr: &str, supported: FormatLevel) {
                 let (reader, mut writer) = stream.into_split();
                 let mut requests = FramedRead::new(reader, Frames::<Request>::new(MAX_FRAME));
                 while let Some(Ok((id, request))) = requests.next().await {
-                    let answer = match request {
+                    let response = match request {
                         request if request.level() > supported => return,
-                        Request::Hello(hello) => Answer::Welcome(Hello { from: hello.to, to: hello.from, ..hello }),
-                        Request::Clock => Answer::Clock(Stamp(1)),
-                        _ => Answer::Unknown,
+                        Request::Hello(hello) => {
+                            PeerResponse::Welcome(Hello { from: hello.to, to: hello.from, ..hello })
+                        }
+                        Request::Clock => PeerResponse::Clock(Stamp(1)),
+                        _ => PeerResponse::Unknown,
                     };
-                    drop(writer.write_all(&wire::frame(id, &answer).expect("fits")).await);
+                    drop(writer.write_all(&wire::frame(id, &response).expect("fits")).await);
                 }
             });
         }
@@ -34,7 +36,7 @@ async fn older_node(addr: &str, supported: FormatLevel) {
 
 async fn assert_rejected(cluster: &Cluster, operation: Operation, reason: &str) {
     let result = cluster.node(1).admin(operation).await;
-    assert!(matches!(&result, Err(AdminError::Refused(why)) if why.contains(reason)), "{result:?}");
+    assert!(matches!(&result, Err(AdminError::Rejected(why)) if why.contains(reason)), "{result:?}");
 }
 
 #[tokio::test]
@@ -42,7 +44,7 @@ async fn the_level_waits_for_every_member() {
     let mut cluster = Cluster::of(3).await;
     cluster.stop(3).await;
     assert_rejected(&cluster, Operation::Upgrade, "node 3 does not respond").await;
-    assert_eq!(cluster.node(1).owners().level(), FormatLevel::L1);
+    assert_eq!(cluster.node(1).actors().level(), FormatLevel::L1);
 
     cluster.restart(3).await;
     cluster.until(3, "ready", |health| health.ready).await;
@@ -51,7 +53,7 @@ async fn the_level_waits_for_every_member() {
     }
     for id in cluster.ids() {
         cluster.node(id).read_barrier().await.expect("a quorum");
-        assert_eq!(cluster.node(id).owners().level(), FormatLevel::LATEST);
+        assert_eq!(cluster.node(id).actors().level(), FormatLevel::LATEST);
     }
 }
 
@@ -66,7 +68,7 @@ async fn an_older_member_keeps_the_level_down_and_cannot_join_after_it_rose() {
 
         cluster.node(1).admin(add()).await.expect("added at level 1");
         assert_rejected(&cluster, Operation::Upgrade, &reason).await;
-        assert_eq!(cluster.node(1).owners().level(), FormatLevel::L1);
+        assert_eq!(cluster.node(1).actors().level(), FormatLevel::L1);
 
         cluster.node(1).admin(Operation::Remove { id: 2 }).await.expect("removed");
         cluster.node(1).admin(Operation::Upgrade).await.expect("raised");
@@ -80,7 +82,7 @@ async fn a_command_above_the_level_is_not_proposed() {
     let node = cluster.node(1);
     for command in [Command::ComputeDigest, Command::RaiseLevel(FormatLevel::L3)] {
         let rejected = Err(ProposeError::NeedsLevel(FormatLevel::L3));
-        assert_eq!(node.propose_draft(node.draft(command.clone())).await, rejected);
+        assert_eq!(node.submit(node.new_proposal(command.clone())).await, rejected);
         assert_eq!(node.propose(command).await, rejected);
     }
     node.admin(Operation::Upgrade).await.expect("raised");

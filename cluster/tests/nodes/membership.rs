@@ -21,8 +21,8 @@ async fn a_node_is_added_promoted_and_removed() {
     assert!(!cluster.node(4).health().ready, "it belongs to nobody yet");
     let operator = Client::connect(&cluster.addr(follower), &Security::PlaintextLoopback).await.expect("connects");
     assert_eq!(operator.add(4, peer.clone()).await, Ok(()));
-    assert!(matches!(operator.add(4, peer.clone()).await, Err(AdminError::Refused(_))), "twice");
-    assert!(matches!(operator.add(5, peer).await, Err(AdminError::Refused(_))), "one address, two ids");
+    assert!(matches!(operator.add(4, peer.clone()).await, Err(AdminError::Rejected(_))), "twice");
+    assert!(matches!(operator.add(5, peer).await, Err(AdminError::Rejected(_))), "one address, two ids");
     cluster.until(4, "ready", |health| health.ready).await;
     cluster.assert_everywhere(1, true).await;
     assert_eq!(cluster.node(4).cluster(), cluster.node(1).cluster());
@@ -65,23 +65,23 @@ async fn a_leader_is_removed() {
 #[tokio::test]
 async fn leadership_is_transferred() {
     let cluster = Cluster::of(3).await;
-    let heir = cluster.follower().await;
-    let operator = Client::connect(&cluster.addr(heir), &Security::PlaintextLoopback).await.expect("connects");
-    assert_eq!(operator.transfer_leader(Some(heir)).await, Ok(()));
-    assert_eq!(cluster.leader().await, heir);
+    let successor = cluster.follower().await;
+    let operator = Client::connect(&cluster.addr(successor), &Security::PlaintextLoopback).await.expect("connects");
+    assert_eq!(operator.transfer_leader(Some(successor)).await, Ok(()));
+    assert_eq!(cluster.leader().await, successor);
     assert_eq!(operator.transfer_leader(None).await, Ok(()));
-    assert_ne!(cluster.leader().await, heir);
+    assert_ne!(cluster.leader().await, successor);
     for impossible in [
         Operation::Add { id: 0, peer: cluster.settings(1).me },
         Operation::Promote { id: 9 },
         Operation::Remove { id: 9 },
         Operation::TransferLeader { to: Some(9) },
     ] {
-        let answer = operator.ask(impossible.clone()).await;
-        assert!(matches!(answer, Err(AdminError::Refused(_))), "{impossible:?}: {answer:?}");
+        let response = operator.ask(impossible.clone()).await;
+        assert!(matches!(response, Err(AdminError::Rejected(_))), "{impossible:?}: {response:?}");
     }
-    let status = operator.status().await.expect("answers");
-    assert_eq!(status.health.id, heir);
+    let status = operator.status().await.expect("responds");
+    assert_eq!(status.health.id, successor);
     assert_eq!(status.cluster, cluster.node(1).cluster());
     must_issue(cluster.node(1), 1).await;
 }
@@ -106,7 +106,7 @@ async fn changes_wait_for_each_other() {
 async fn the_last_voter_cannot_be_removed() {
     let cluster = Cluster::of(1).await;
     let removed = cluster.node(1).admin(Operation::Remove { id: 1 }).await;
-    assert!(matches!(removed, Err(AdminError::Refused(_))), "{removed:?}");
+    assert!(matches!(removed, Err(AdminError::Rejected(_))), "{removed:?}");
 }
 
 /// Goal: nodes can start in any order. A cluster forms when all of its first members run, because nodes that lost their
@@ -164,12 +164,12 @@ async fn the_dead_inherit_nothing() {
     cluster.kill(dead);
     tokio::time::sleep(cluster.settings(leader).timing.election_max * 3).await; // no recent contact
     let transferred = cluster.node(leader).admin(Operation::TransferLeader { to: Some(dead) }).await;
-    assert!(matches!(transferred, Err(AdminError::Refused(_))), "{transferred:?}");
+    assert!(matches!(transferred, Err(AdminError::Rejected(_))), "{transferred:?}");
     must_issue(cluster.node(leader), 1).await;
     assert_eq!(cluster.node(leader).admin(Operation::TransferLeader { to: None }).await.map(|_| ()), Ok(()));
-    let heir = cluster.leader().await;
-    assert!(heir != leader && heir != dead);
-    must_issue(cluster.node(heir), 2).await;
+    let successor = cluster.leader().await;
+    assert!(successor != leader && successor != dead);
+    must_issue(cluster.node(successor), 2).await;
 }
 
 /// Goal: a single voter skips the read barrier only while it has no learner, which could apply an entry first (G2).

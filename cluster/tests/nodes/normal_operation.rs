@@ -1,12 +1,12 @@
 //! Tests without faults.
 
-use crate::harness::{Cluster, active, issue, issue_for, must_issue, now, plaintext, revoke};
+use crate::harness::{Cluster, active, issue, issue_for, must_issue, now, revoke};
 use futures_util::future::join_all;
 use quorate_cluster::{Operation, ProposeError, ReadError, Role};
 use quorate_raft::{
-    Command, Draft, Kind, Outcome, Precondition, ProposalId, RealmPath, Refusal, Span, Stamp, Write,
+    Command, Kind, Outcome, Precondition, Proposal, ProposalId, RealmPath, Refusal, Span, Stamp, Write,
     documents::{Change, DocumentKey, WriteDocuments},
-    limits::DRAFT_WINDOW_MS,
+    limits::PROPOSAL_WINDOW_MS,
 };
 use rustix::time::{ClockId, clock_gettime};
 use std::{sync::Arc, time::Duration};
@@ -17,7 +17,7 @@ async fn a_token_issued_anywhere_is_active_everywhere_until_it_is_revoked_anywhe
     let cluster = Cluster::of(3).await;
     for (id, other) in [(1, 2), (2, 3), (3, 1)] {
         must_issue(cluster.node(id), id).await;
-        assert!(active(cluster.node(id), id), "the answer waited for the local apply");
+        assert!(active(cluster.node(id), id), "the response waited for the local apply");
         cluster.assert_everywhere(id, true).await;
         assert_eq!(cluster.node(other).propose(revoke(id)).await, Ok(Outcome::Done));
         cluster.assert_everywhere(id, false).await;
@@ -42,7 +42,7 @@ async fn one_node_is_enough_if_there_is_one() {
 }
 
 /// Goal: a single node reads without asking others only as long as it is the only voter (G2). With a second voter that
-/// does not answer, its read barrier does not pass.
+/// does not respond, its read barrier does not pass.
 #[tokio::test]
 async fn one_of_two_does_not_read_alone() {
     let mut cluster = Cluster::of(1).await;
@@ -61,47 +61,47 @@ async fn one_of_two_does_not_read_alone() {
     cluster.assert_everywhere(1, true).await;
 }
 
-/// Goal: a repeated proposal gets its first answer (G4, C-2), on any node.
+/// Goal: a repeated proposal gets its first outcome (G4, C-2), on any node.
 #[tokio::test]
-async fn a_repeated_id_gets_its_first_answer() {
+async fn a_repeated_id_gets_its_first_outcome() {
     let cluster = Cluster::of(3).await;
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, "alice");
-    let change = Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), fence: false };
+    let change = Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), new_generation: false };
     let create = WriteDocuments(vec![Write { key: key.clone(), when: Precondition::Absent, change }]);
     let deadline = now() + Span::from_secs(60);
-    let draft = |id| Draft { id: ProposalId(id), deadline, command: Command::WriteDocuments(create.clone()) };
+    let proposal = |id| Proposal { id: ProposalId(id), deadline, command: Command::WriteDocuments(create.clone()) };
 
-    let first = cluster.node(1).propose_draft(draft(1)).await.expect("a quorum");
+    let first = cluster.node(1).submit(proposal(1)).await.expect("a quorum");
     assert!(matches!(first, Outcome::Written(_)), "{first:?}");
     for id in cluster.ids() {
-        assert_eq!(cluster.node(id).propose_draft(draft(1)).await, Ok(first.clone()));
+        assert_eq!(cluster.node(id).submit(proposal(1)).await, Ok(first.clone()));
     }
-    let other = cluster.node(2).propose_draft(draft(2)).await;
+    let other = cluster.node(2).submit(proposal(2)).await;
     assert_eq!(other, Ok(Outcome::Refused(Refusal::Exists(key))));
 }
 
-/// Goal: a copy that comes after its deadline has no effect, and gets a refusal that says so (G3; ADR 9).
+/// Goal: a copy that comes after its deadline has no effect, and gets a rejection that says so (G3; ADR 9).
 #[tokio::test]
 async fn a_copy_after_its_deadline_has_no_effect() {
     let cluster = Cluster::of(3).await;
-    let draft = cluster.node(1).draft(issue(1));
-    let late = Draft { deadline: now(), ..draft.clone() };
-    let far = Draft { deadline: draft.deadline + Span(DRAFT_WINDOW_MS), ..draft.clone() };
+    let proposal = cluster.node(1).new_proposal(issue(1));
+    let late = Proposal { deadline: now(), ..proposal.clone() };
+    let far = Proposal { deadline: proposal.deadline + Span(PROPOSAL_WINDOW_MS), ..proposal.clone() };
     for id in cluster.ids() {
         for untimely in [&late, &far] {
-            let answer = cluster.node(id).propose_draft(untimely.clone()).await;
-            assert_eq!(answer, Ok(Outcome::Refused(Refusal::Untimely)));
+            let response = cluster.node(id).submit(untimely.clone()).await;
+            assert_eq!(response, Ok(Outcome::Refused(Refusal::Untimely)));
         }
     }
     cluster.assert_everywhere(1, false).await;
-    assert!(matches!(cluster.node(2).propose_draft(draft).await, Ok(Outcome::Issued { .. })));
+    assert!(matches!(cluster.node(2).submit(proposal).await, Ok(Outcome::Issued { .. })));
     cluster.assert_everywhere(1, true).await;
 }
 
 /// Goal: nodes whose clocks differ by ten minutes still serve requests, whichever is leader. The log corrects their
 /// estimate of log time.
 #[tokio::test]
-async fn wrong_clocks_are_set_right_by_the_log() {
+async fn wrong_clocks_are_corrected_by_the_log() {
     const OFF: Span = Span::from_secs(600);
     let mut cluster = Cluster::with(3, crate::harness::plaintext, |settings| {
         settings.clock = match settings.node_id {
@@ -125,9 +125,9 @@ async fn wrong_clocks_are_set_right_by_the_log() {
     }
 }
 
-/// Goal: many clients on all nodes get their own answers, and share entries.
+/// Goal: many clients on all nodes get their own outcomes, and share entries.
 #[tokio::test]
-async fn a_crowd_shares_entries_and_everyone_gets_their_own_answer() {
+async fn concurrent_proposals_share_entries_and_get_their_own_outcomes() {
     let cluster = Cluster::of(3).await;
     let before = cluster.node(1).health().applied;
     let clients: Vec<_> = (0..64u64)
@@ -169,12 +169,12 @@ async fn the_leader_ticks_when_something_is_due() {
     assert_eq!(cluster.node(1).health().applied, at, "nothing is due, so nothing is written");
 }
 
-/// Goal: proposals that are too large or too many are refused at once (C-7).
+/// Goal: proposals that are too large or too many are rejected at once (C-7).
 #[tokio::test]
-async fn bounds_are_kept_at_the_door() {
+async fn limits_are_enforced_on_admission() {
     let cluster = Cluster::with(1, crate::harness::plaintext, |settings| settings.limits.in_flight = 4).await;
-    let body = vec![b' '; quorate_raft::limits::MAX_DRAFT_BYTES];
-    let change = Change::Put { body: body.into(), references: Vec::new(), fence: false };
+    let body = vec![b' '; quorate_raft::limits::MAX_PROPOSAL_BYTES];
+    let change = Change::Put { body: body.into(), references: Vec::new(), new_generation: false };
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, "large");
     let large = Command::WriteDocuments(WriteDocuments(vec![Write { key, when: Precondition::Any, change }]));
     assert_eq!(cluster.node(1).propose(large).await, Err(ProposeError::TooLarge));
@@ -190,8 +190,8 @@ async fn bounds_are_kept_at_the_door() {
     tokio::task::yield_now().await;
     while node.propose(revoke(99)).await != Err(ProposeError::Overloaded) {}
     drop(frozen);
-    for answer in waiting {
-        assert!(matches!(answer.await.expect("no panic"), Ok(Outcome::Issued { .. })));
+    for response in waiting {
+        assert!(matches!(response.await.expect("no panic"), Ok(Outcome::Issued { .. })));
     }
 }
 

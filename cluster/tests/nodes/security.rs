@@ -75,16 +75,16 @@ async fn a_cluster_over_mutual_tls() {
         cluster.assert_everywhere(id, true).await;
     }
     let operator = Client::connect(&cluster.addr(1), &mtls(cluster.dir(), 9)).await.expect("connects");
-    assert_eq!(operator.status().await.expect("answers").health.id, 1);
+    assert_eq!(operator.status().await.expect("responds").health.id, 1);
     let leader = cluster.leader().await;
     cluster.stop(leader).await;
-    let heir = cluster.leader().await;
-    must_issue(cluster.node(heir), 4).await;
+    let successor = cluster.leader().await;
+    must_issue(cluster.node(successor), 4).await;
 }
 
-/// Goal: callers without a certificate of the cluster's CA are refused, with one of another CA or with none.
+/// Goal: callers without a certificate of the cluster's CA are rejected, with one of another CA or with none.
 #[tokio::test]
-async fn strangers_are_refused() {
+async fn unauthenticated_peers_are_rejected() {
     let cluster = Cluster::with(1, mtls, |_| {}).await;
     let elsewhere = tempfile::tempdir().expect("a directory");
     write_certificates(elsewhere.path(), &[1]);
@@ -105,10 +105,10 @@ async fn strangers_are_refused() {
     must_issue(cluster.node(1), 1).await;
 }
 
-/// Returns the reason why an operator with `security` cannot talk to node `id`. If the node refuses the operator's
+/// Returns the reason why an operator with `security` cannot talk to node `id`. If the node rejects the operator's
 /// certificate, the reason may be lost with the connection: in TLS 1.3 it arrives after the handshake, while the caller
 /// is already sending.
-async fn refusal(cluster: &Cluster, id: u64, security: &Security) -> String {
+async fn rejection(cluster: &Cluster, id: u64, security: &Security) -> String {
     match Client::connect(&cluster.addr(id), security).await {
         Err(AdminError::Unreachable(why)) => why,
         Err(other) => panic!("{other}"),
@@ -116,9 +116,9 @@ async fn refusal(cluster: &Cluster, id: u64, security: &Security) -> String {
     }
 }
 
-/// Goal: a node with an expired certificate is refused, and accepted again after the renewal, without a restart.
+/// Goal: a node with an expired certificate is rejected, and accepted again after the renewal, without a restart.
 #[tokio::test]
-async fn expired_certificates_are_refused_until_they_are_renewed() {
+async fn expired_certificates_are_rejected_until_they_are_renewed() {
     let mut cluster = Cluster::empty(3, mtls, |_| {});
     let certs = cluster.dir().path().join("certs");
     let ca = write_certificates(&certs, &[1, 2, 3, 9]);
@@ -137,8 +137,8 @@ async fn expired_certificates_are_refused_until_they_are_renewed() {
     must_issue(cluster.node(1), 1).await;
     let left_out = cluster.node(3).health();
     assert!(!left_out.ready, "{left_out:?}");
-    refusal(&cluster, 1, &member(&certs, 3)).await;
-    assert!(refusal(&cluster, 3, &member(&certs, 9)).await.contains("expired"), "an expired node");
+    rejection(&cluster, 1, &member(&certs, 3)).await;
+    assert!(rejection(&cluster, 3, &member(&certs, 9)).await.contains("expired"), "an expired node");
 
     ca.sign(&certs, 3, 4000);
     cluster.node(3).reload_certificates().expect("usable");
@@ -178,11 +178,11 @@ async fn a_ca_is_replaced_while_the_cluster_works() {
     }
     trust(&certs, &[&new]);
     reload(&cluster);
-    refusal(&cluster, 1, &member(&certs, 9)).await;
+    rejection(&cluster, 1, &member(&certs, 9)).await;
     new.sign(&certs, 9, 4000);
     let after = Client::connect(&cluster.addr(3), &member(&certs, 9)).await.expect("connects");
-    assert_eq!(after.status().await.expect("answers").health.id, 3);
-    assert_eq!(before.status().await.expect("still answers").health.id, 1);
+    assert_eq!(after.status().await.expect("responds").health.id, 3);
+    assert_eq!(before.status().await.expect("still responds").health.id, 1);
     cluster.stop(3).await;
     cluster.restart(3).await;
     cluster.until(3, "ready", |health| health.ready).await;
@@ -222,25 +222,25 @@ fn named(dir: &TempDir, id: u64) -> Security {
     Security::MtlsNamed { ca, cert, key, names: vec!["node-1.example".into(), "node-2.example".into()] }
 }
 
-/// Goal: if names are listed, a certificate of the right CA with another name is refused, on both sides.
+/// Goal: if names are listed, a certificate of the right CA with another name is rejected, on both sides.
 #[tokio::test]
-async fn certificates_with_other_names_are_refused_where_names_are_listed() {
+async fn certificates_with_other_names_are_rejected_where_names_are_listed() {
     let cluster = Cluster::with(2, named, |_| {}).await;
     must_issue(cluster.node(1), 1).await;
     cluster.assert_everywhere(1, true).await;
     let certs = cluster.dir().path().join("certs");
-    refusal(&cluster, 1, &member(&certs, 9)).await;
+    rejection(&cluster, 1, &member(&certs, 9)).await;
     assert!(Client::connect(&cluster.addr(1), &member(&certs, 2)).await.is_ok());
 
     let other = Cluster::with(1, |dir, _| mtls(dir, 9), |_| {}).await;
     fs::copy(other.dir().path().join("certs/ca.pem"), certs.join("other-ca.pem")).expect("copies");
     let Security::MtlsNamed { cert, key, names, .. } = named(other.dir(), 1) else { panic!("mTLS") };
     let strict = Security::MtlsNamed { ca: certs.join("other-ca.pem"), cert, key, names };
-    let refused = refusal(&other, 1, &strict).await;
-    assert!(refused.contains("NotValidForName"), "a node with another name: {refused}");
+    let rejected = rejection(&other, 1, &strict).await;
+    assert!(rejected.contains("NotValidForName"), "a node with another name: {rejected}");
 }
 
-/// Goal: plaintext is refused outside of loopback, for incoming and outgoing connections (C-6).
+/// Goal: plaintext is rejected outside of loopback, for incoming and outgoing connections (C-6).
 #[tokio::test]
 async fn plaintext_is_for_loopback_only() {
     let mut cluster = Cluster::empty(1, plaintext, |settings| settings.listen.set_ip([0, 0, 0, 0].into()));
@@ -270,8 +270,8 @@ async fn garbage_is_harmless() {
         for bytes in &garbage {
             let mut stream = TcpStream::connect(cluster.addr(id)).await.expect("connects");
             let _ = stream.write_all(bytes).await; // may be cut off while it writes
-            let mut answer = Vec::new();
-            let closed = timeout(Duration::from_secs(8), stream.read_to_end(&mut answer)).await;
+            let mut response = Vec::new();
+            let closed = timeout(Duration::from_secs(8), stream.read_to_end(&mut response)).await;
             assert!(closed.is_ok(), "node {id} keeps listening to {:?}", &bytes[..8]);
         }
     }
@@ -284,7 +284,7 @@ async fn garbage_is_harmless() {
 
 /// Goal: configuration mistakes are detected at the start, and reported.
 #[tokio::test]
-async fn mistakes_are_named() {
+async fn configuration_errors_are_named() {
     let mut cluster = Cluster::of(1).await;
     let again = cluster.start(1).await;
     assert!(matches!(again, Err(StartError::Listen { .. })), "the port is in use: {again:?}");
@@ -314,13 +314,13 @@ async fn mistakes_are_named() {
     assert!(matches!(started, Err(StartError::Security(SecurityError::Pem { .. }))), "{started:?}");
 }
 
-/// Goal: a node of another cluster, or one that wants to reach another node, is refused.
+/// Goal: a node of another cluster, or one that wants to reach another node, is rejected.
 #[tokio::test]
 async fn clusters_do_not_mix() {
     let mut one = Cluster::of(1).await;
     let two = Cluster::of(1).await;
     let status = Client::connect(&two.addr(1), &Security::PlaintextLoopback).await.expect("connects");
-    assert_ne!(status.status().await.expect("answers").cluster, one.node(1).cluster());
+    assert_ne!(status.status().await.expect("responds").cluster, one.node(1).cluster());
     // Cluster one believes that node 2 has the address where cluster two's node 1 lives.
     let mut peer = one.newcomer(2).me;
     peer.addr = two.addr(1);

@@ -6,35 +6,35 @@ use crate::harness::{
 };
 use quorate_cluster::{
     AdminError, Health, Operation, Reason, Role,
-    admin::Answer,
-    status::{Condition, Outlook, Survey},
+    admin::AdminResponse,
+    status::{ClusterStatus, Condition, FaultTolerance},
     volumes::Step,
 };
 use quorate_raft::Outcome;
 use std::{fs, path::Path, time::Duration};
 use tokio::time::{Instant, sleep};
 
-async fn survey(cluster: &Cluster, id: u64) -> Survey {
-    match cluster.node(id).admin(Operation::Survey).await {
-        Ok(Answer::Survey(survey)) => survey,
+async fn cluster_status(cluster: &Cluster, id: u64) -> ClusterStatus {
+    match cluster.node(id).admin(Operation::ClusterStatus).await {
+        Ok(AdminResponse::ClusterStatus(cluster_status)) => cluster_status,
         other => panic!("{other:?}"),
     }
 }
 
-fn condition(survey: &Survey, id: u64) -> Option<Condition> {
-    survey.members.iter().find(|seen| seen.member.id == id).map(|seen| seen.condition)
+fn condition(cluster_status: &ClusterStatus, id: u64) -> Option<Condition> {
+    cluster_status.members.iter().find(|seen| seen.member.id == id).map(|seen| seen.condition)
 }
 
-/// Goal: a node that lost its data directory does not help to form a majority that lacks acknowledged entries (G1, G3).
+/// Goal: a node that lost its data directory does not help to form a quorum that lacks acknowledged entries (G1, G3).
 #[tokio::test]
 async fn a_node_that_lost_its_data_does_not_vote() {
     let mut cluster = Cluster::of(3).await;
     must_issue(cluster.node(1), 1).await;
-    let witness = cluster.leader().await;
-    let [away, loser] = others(&cluster, &[witness])[..] else { panic!("three nodes") };
+    let survivor = cluster.leader().await;
+    let [away, loser] = others(&cluster, &[survivor])[..] else { panic!("three nodes") };
     cluster.stop(away).await;
-    assert_eq!(cluster.node(witness).propose(revoke(1)).await, Ok(Outcome::Done));
-    cluster.kill(witness);
+    assert_eq!(cluster.node(survivor).propose(revoke(1)).await, Ok(Outcome::Done));
+    cluster.kill(survivor);
     cluster.stop(loser).await;
     empty(&cluster, loser);
     cluster.restart(loser).await;
@@ -43,22 +43,22 @@ async fn a_node_that_lost_its_data_does_not_vote() {
     let told = |health: &Health| health.reason == Some(Reason::VolumeLost);
     cluster.until(loser, "aware of its loss", told).await;
     assert!(is_unavailable(&cluster.node(away).propose(issue(2)).await));
-    let seen = survey(&cluster, away).await;
+    let seen = cluster_status(&cluster, away).await;
     assert_eq!(
-        (condition(&seen, loser), condition(&seen, witness)),
+        (condition(&seen, loser), condition(&seen, survivor)),
         (Some(Condition::Empty), Some(Condition::Unreachable))
     );
-    assert_eq!((seen.leader, seen.outlook()), (None, Outlook::Lacks(1)));
+    assert_eq!((seen.leader, seen.fault_tolerance()), (None, FaultTolerance::Lacks(1)));
 
-    cluster.restart(witness).await;
+    cluster.restart(survivor).await;
     cluster.until(away, "ready", |health| health.ready).await;
-    for id in [away, witness] {
+    for id in [away, survivor] {
         cluster.node(id).read_barrier().await.expect("a quorum");
         assert!(!active(cluster.node(id), 1), "a revoked token came back on node {id}");
     }
     assert!(told(&cluster.node(loser).health()), "it is still out");
     // A node without data accepts operations like any other.
-    assert_eq!(survey(&cluster, loser).await.outlook(), Outlook::Tolerates(0));
+    assert_eq!(cluster_status(&cluster, loser).await.fault_tolerance(), FaultTolerance::Tolerates(0));
     assert_eq!(replace(&cluster, loser, loser).await.last(), Some(&Step::Promoted));
     cluster.until(loser, "ready", |health| health.ready).await;
     cluster.assert_everywhere(1, false).await;
@@ -66,7 +66,7 @@ async fn a_node_that_lost_its_data_does_not_vote() {
 
 /// Goal: two nodes that lost their data do not create a second cluster, but wait for the third.
 #[tokio::test]
-async fn two_nodes_that_lost_their_data_found_nothing() {
+async fn two_nodes_that_lost_their_data_create_no_cluster() {
     let mut cluster = Cluster::of(3).await;
     must_issue(cluster.node(1), 1).await;
     for id in 1..=3 {
@@ -117,7 +117,7 @@ async fn a_node_is_replaced_under_load() {
     while steps.last() != Some(&Step::Promoted) {
         match step(&cluster, rest[0], loser).await {
             Ok(step) => steps.push(step),
-            Err(error @ AdminError::Refused(_)) => panic!("{error} after {steps:?}"),
+            Err(error @ AdminError::Rejected(_)) => panic!("{error} after {steps:?}"),
             Err(_) => continue,
         }
         // The next leader continues where this one stopped.
@@ -129,8 +129,8 @@ async fn a_node_is_replaced_under_load() {
         issued.extend(writer.await.expect("every token is issued"));
     }
     cluster.until(loser, "ready", |health| health.ready).await;
-    assert_eq!(step(&cluster, rest[0], loser).await, Ok(Step::Whole));
-    assert_eq!(survey(&cluster, loser).await.outlook(), Outlook::Tolerates(1));
+    assert_eq!(step(&cluster, rest[0], loser).await, Ok(Step::Complete));
+    assert_eq!(cluster_status(&cluster, loser).await.fault_tolerance(), FaultTolerance::Tolerates(1));
 
     cluster.kill(rest[1]);
     must_issue(cluster.node(loser), 1).await;
@@ -157,7 +157,7 @@ async fn a_learner_that_lost_its_data_is_replaced() {
     empty(&cluster, 2);
     cluster.start_with(settings).await.expect("starts");
     let promoted = cluster.node(1).admin(Operation::Promote { id: 2 }).await;
-    assert!(matches!(promoted, Err(AdminError::Refused(_))), "{promoted:?}");
+    assert!(matches!(promoted, Err(AdminError::Rejected(_))), "{promoted:?}");
     let steps = replace(&cluster, 1, 2).await;
     assert_eq!(steps[..2], [Step::Removed, Step::Added]);
     cluster.until(2, "ready", |health| health.ready).await;
@@ -177,7 +177,7 @@ async fn a_node_with_an_old_copy_of_its_data_does_not_vote() {
     cluster.restart(old).await;
     cluster.until(old, "ready", |health| health.ready).await;
     must_issue(cluster.node(old), 2).await;
-    // The entry was committed without this node's answer. Wait until the leader has received it.
+    // The entry was committed without this node's response. Wait until the leader has received it.
     let leader = cluster.node(old).leader().expect("a leader");
     let has_heard = |health: &Health| {
         health.members.iter().any(|member| member.id == old && member.matched == Some(health.last_log))
@@ -191,7 +191,7 @@ async fn a_node_with_an_old_copy_of_its_data_does_not_vote() {
     cluster.until(old, "aware of its state", behind).await;
     let other = others(&cluster, &[old])[0];
     must_issue(cluster.node(other), 3).await;
-    assert!(matches!(step(&cluster, other, old).await, Err(AdminError::Refused(_))), "its directory is not empty");
+    assert!(matches!(step(&cluster, other, old).await, Err(AdminError::Rejected(_))), "its directory is not empty");
 
     // The directory stays marked as outdated, even when no other node runs.
     for id in cluster.ids() {

@@ -1,12 +1,12 @@
 //! Threads that carry their own reads and proposals.
 
-use crate::harness::{Cluster, PATIENCE, active, free_addrs, must_issue, plaintext, revoke};
+use crate::harness::{Cluster, TIMEOUT, active, free_addrs, must_issue, plaintext, revoke};
 use futures_util::{StreamExt, future::join_all};
 use quorate_cluster::{
     Node, Operation, ReadError,
     wire::{self, Frames, MAX_FRAME, Request},
 };
-use quorate_raft::{Outcome, state::PlainOwners};
+use quorate_raft::{Outcome, state::PlainActors};
 use std::{
     sync::{Arc, Mutex, Weak, mpsc},
     thread,
@@ -27,7 +27,7 @@ fn runtime() -> Runtime {
 }
 
 /// Issues token `n` on one node and revokes it on the next; the third must see both at once.
-async fn issue_and_revoke([issuer, revoker, reader]: &[Node<PlainOwners>; 3], n: u64) {
+async fn issue_and_revoke([issuer, revoker, reader]: &[Node<PlainActors>; 3], n: u64) {
     must_issue(issuer, n).await;
     reader.read_barrier().await.expect("a quorum");
     assert!(active(reader, n), "token {n} was issued");
@@ -36,18 +36,18 @@ async fn issue_and_revoke([issuer, revoker, reader]: &[Node<PlainOwners>; 3], n:
     assert!(!active(reader, n), "token {n} was revoked");
 }
 
-fn nodes(cluster: &Cluster) -> [Node<PlainOwners>; 3] {
+fn nodes(cluster: &Cluster) -> [Node<PlainActors>; 3] {
     [1, 2, 3].map(|id| cluster.node(id).clone())
 }
 
-/// Goal: all lanes keep G2 and G3, also the common one of the threads for which no other is left.
+/// Goal: all worker queues keep G2 and G3, also the common one of the threads for which no other is left.
 #[tokio::test]
-async fn more_threads_than_lanes_read_what_was_written_on_other_nodes() {
+async fn more_threads_than_queues_read_what_was_written_on_other_nodes() {
     let cluster = Cluster::of(3).await;
     let threads = (0..7).map(|thread| {
         let mut nodes = nodes(&cluster);
         let work = async move {
-            nodes.iter().for_each(Node::open_lane);
+            nodes.iter().for_each(Node::open_worker_queue);
             for n in 0..30 {
                 nodes.rotate_left(1);
                 issue_and_revoke(&nodes, thread * 100 + n).await;
@@ -58,13 +58,14 @@ async fn more_threads_than_lanes_read_what_was_written_on_other_nodes() {
     join_all(threads).await.into_iter().for_each(|ended| ended.expect("no panic"));
 }
 
-/// Goal: a lane asks the leader without any other thread of its node, and still waits for what that node has not applied (G2).
+/// Goal: a worker queue asks the leader without any other thread of its node, and still waits for what that node has
+/// not applied (G2).
 #[tokio::test]
-async fn a_lane_asks_by_itself_and_shows_nothing_stale() {
+async fn a_worker_queue_contacts_the_leader_itself_and_reads_nothing_stale() {
     let cluster = Cluster::of(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
     let node = cluster.node(follower);
-    node.open_lane();
+    node.open_worker_queue();
     // After their announcements, the nodes write nothing by themselves.
     cluster.until(follower, "told", |health| health.members.iter().all(|member| !member.peer.http.is_empty())).await;
     must_issue(node, 1).await;
@@ -74,16 +75,16 @@ async fn a_lane_asks_by_itself_and_shows_nothing_stale() {
     assert_eq!((node.read_barrier().await, active(node, 1)), (Err(ReadError::NoQuorum), true));
 }
 
-/// Goal: others do not depend on a thread with a lane, and the thread does not depend on its lane.
+/// Goal: others do not depend on a thread with a worker queue, and the thread does not depend on its queue.
 #[tokio::test]
-async fn a_lane_that_stands_still_or_ends_holds_up_nobody() {
+async fn stalled_worker_does_not_block_other_workers() {
     let cluster = Cluster::of(3).await;
     let ((began, has_begun), (go_on, may_go_on)) = (oneshot::channel(), mpsc::channel::<()>());
     let own = nodes(&cluster);
     let thread = thread::spawn(move || {
         let first = runtime();
         first.block_on(async {
-            own.iter().for_each(Node::open_lane);
+            own.iter().for_each(Node::open_worker_queue);
             issue_and_revoke(&own, 1).await;
         });
         let _ = (began.send(()), may_go_on.recv());
@@ -96,12 +97,12 @@ async fn a_lane_that_stands_still_or_ends_holds_up_nobody() {
     spawn_blocking(|| thread.join()).await.expect("joined").expect("no panic");
 }
 
-/// Goal: a lane's proposals and reads go to the next leader (G1).
+/// Goal: a worker queue's proposals and reads go to the next leader (G1).
 #[tokio::test]
-async fn a_lane_follows_the_leader() {
+async fn a_worker_queue_follows_the_leader() {
     let mut cluster = Cluster::of(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
-    cluster.node(follower).open_lane();
+    cluster.node(follower).open_worker_queue();
     must_issue(cluster.node(follower), 1).await;
     cluster.kill(leader);
     must_issue(cluster.node(follower), 2).await;
@@ -114,7 +115,8 @@ type Carriers = Arc<Mutex<Vec<Weak<CancellationToken>>>>;
 
 /// Passes one connection on to a node, like a firewall.
 async fn relay(from: TcpStream, to: String, carriers: Carriers) -> std::io::Result<()> {
-    let ((requests, mut back), (mut answers, mut on)) = (from.into_split(), TcpStream::connect(to).await?.into_split());
+    let ((requests, mut back), (mut responses, mut on)) =
+        (from.into_split(), TcpStream::connect(to).await?.into_split());
     let forgotten = Arc::new(CancellationToken::new());
     let forward = async {
         let mut requests = FramedRead::new(requests, Frames::<Request>::new(MAX_FRAME));
@@ -130,7 +132,7 @@ async fn relay(from: TcpStream, to: String, carriers: Carriers) -> std::io::Resu
     };
     tokio::select! {
         ended = forward => ended,
-        ended = copy(&mut answers, &mut back) => ended.map(drop),
+        ended = copy(&mut responses, &mut back) => ended.map(drop),
     }
 }
 
@@ -161,9 +163,9 @@ fn open(carriers: &Carriers) -> Vec<Arc<CancellationToken>> {
     carriers.lock().expect("whole").iter().filter_map(Weak::upgrade).collect()
 }
 
-/// Goal: a connection that has died without a sign costs a proposal one attempt, not its answer.
+/// Goal: a connection that has died without a sign costs a proposal one attempt, not its response.
 #[tokio::test]
-async fn a_proposal_gets_round_a_connection_that_has_gone_silent() {
+async fn a_proposal_is_retried_when_its_connection_stalls() {
     let (cluster, carriers, follower) = behind_relays().await;
     assert_eq!(open(&carriers).iter().map(|connection| connection.cancel()).count(), 1);
     assert_eq!(cluster.node(follower).propose(revoke(1)).await, Ok(Outcome::Done));
@@ -171,7 +173,7 @@ async fn a_proposal_gets_round_a_connection_that_has_gone_silent() {
 
 /// Goal: no idle connection to a former leader waits for the day on which it leads again.
 #[tokio::test]
-async fn lanes_let_go_of_a_former_leader() {
+async fn connections_to_a_former_leader_are_closed() {
     let (cluster, carriers, follower) = behind_relays().await;
     assert_eq!(open(&carriers).len(), 1);
     cluster.node(follower).admin(Operation::TransferLeader { to: Some(follower) }).await.expect("handed over");
@@ -180,5 +182,5 @@ async fn lanes_let_go_of_a_former_leader() {
             sleep(Duration::from_millis(10)).await;
         }
     };
-    timeout(PATIENCE, closed).await.expect("closed");
+    timeout(TIMEOUT, closed).await.expect("closed");
 }

@@ -150,7 +150,7 @@ impl AppState {
         }))
     }
 
-    /// Returns the owners of the replicated state.
+    /// Returns the actors of the replicated state.
     pub fn actors(&self) -> &Actors {
         &self.0.actors
     }
@@ -296,9 +296,9 @@ impl AppState {
         }
     }
 
-    /// See [`Consensus::survey`].
-    pub async fn survey(&self) -> serde_json::Value {
-        self.0.consensus.survey().await
+    /// See [`Consensus::cluster_status`].
+    pub async fn cluster_status(&self) -> serde_json::Value {
+        self.0.consensus.cluster_status().await
     }
 
     /// See [`Consensus::ask_others`].
@@ -411,10 +411,10 @@ pub fn put(
     when: Precondition,
     body: &serde_json::Value,
     references: Vec<DocumentKey>,
-    fence: bool,
+    new_generation: bool,
 ) -> Write {
     let body = Arc::from(body.to_string().into_bytes());
-    Write { key, when, change: Change::Put { body, references, fence } }
+    Write { key, when, change: Change::Put { body, references, new_generation } }
 }
 
 /// Creates a write that deletes a document.

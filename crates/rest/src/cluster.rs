@@ -18,7 +18,7 @@ impl Resource for ClusterState {
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
-        match call.app.survey().await {
+        match call.app.cluster_status().await {
             Value::Object(state) => Ok(Item::new("cluster", None, state)),
             _ => Err(Error::unsupported()),
         }

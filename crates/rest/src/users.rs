@@ -366,17 +366,17 @@ impl Resource for Users {
         if turned && is_administrator(&key) {
             return Err(Error::plain(403)); // nobody could sign in to undo it
         }
-        let mut fence = turned;
+        let mut new_generation = turned;
         if let Some(password) = password {
             check_password(password)?;
             let passwords = call.app.passwords();
             if !passwords.is_unchanged(body.get(PASSWORD).and_then(Value::as_str), password).await? {
                 body.insert(PASSWORD.into(), passwords.verifier(password).await?.into());
-                fence = true;
+                new_generation = true;
             }
         }
         stamped(&mut body);
-        let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), fence);
+        let write = put(key.clone(), when, &Value::Object(body.clone()), Vec::new(), new_generation);
         let mut item = shown(&key, call.write(write).await?, &body);
         if let Some(caller) = call.caller.filter(|_| is_own) {
             own(&mut item, caller, &body);

@@ -35,16 +35,16 @@ impl Leveled for Command {
             | Self::UpdateSession(_)
             | Self::NoteFailure(_)
             | Self::ClearFailures(_) => L1,
-            Self::RedeemCode(redeem) => redeem.purchase.level(),
+            Self::RedeemCode(redeem) => redeem.new_token.level(),
             Self::WriteDocuments(writes) => writes.0.iter().map(Write::level).max().unwrap_or(L1),
             Self::StartSession(start) => start.quota.as_ref().map_or(L1, |quota| quota.exceeded.level()),
             Self::DestroySessionsOf(subject) => subject.0.kind.level(),
             Self::RemoveRealm(remove) => remove.when.level(),
             Self::Transact(transact) => transact.step.level(),
             Self::Suspend(_) | Self::Resume(_) | Self::IssueOnce(..) => L2,
-            Self::RedeemWithRefresh(with) => L2.max(with.redeem.purchase.level()),
-            Self::StartGrant(start) => L2.max(start.purchase.level()),
-            Self::Refresh(refresh) => L2.max(refresh.purchase.level()),
+            Self::RedeemWithRefresh(with) => L2.max(with.redeem.new_token.level()),
+            Self::StartGrant(start) => L2.max(start.new_token.level()),
+            Self::Refresh(refresh) => L2.max(refresh.new_token.level()),
             Self::Device(device) => device.step.level(),
             Self::Stream(stream) => stream.step.level(),
             Self::Announce(announce) => announce.revocation.level().max(announce.event.fact.level()),
@@ -113,9 +113,9 @@ impl Leveled for NewToken {
 impl Leveled for Redemption {
     fn level(&self) -> FormatLevel {
         match self {
-            Self::Code(redeem, None) => redeem.purchase.level(),
-            Self::Code(redeem, Some(_)) => L2.max(redeem.purchase.level()),
-            Self::Refresh(refresh) => L2.max(refresh.purchase.level()),
+            Self::Code(redeem, None) => redeem.new_token.level(),
+            Self::Code(redeem, Some(_)) => L2.max(redeem.new_token.level()),
+            Self::Refresh(refresh) => L2.max(refresh.new_token.level()),
         }
     }
 }

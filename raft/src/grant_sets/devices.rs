@@ -15,7 +15,7 @@ use crate::{
     buckets::Buckets,
     command::{Outcome, Refusal},
     ids::{ClientId, ProposalId, RealmPath, Seq},
-    limits::{CODE_MARGIN_MS, DRAFT_WINDOW_MS, MAX_CODE_SECS},
+    limits::{CODE_MARGIN_MS, MAX_CODE_SECS, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
@@ -75,7 +75,7 @@ pub struct StoredDevice {
 impl StoredDevice {
     /// Returns the log time at which the record is deleted: late enough to say that the code has expired.
     fn forgotten(&self) -> Stamp {
-        (self.expires + Span(CODE_MARGIN_MS)).max(self.opened + Span(DRAFT_WINDOW_MS))
+        (self.expires + Span(CODE_MARGIN_MS)).max(self.opened + Span(PROPOSAL_WINDOW_MS))
     }
 }
 
@@ -186,7 +186,7 @@ impl GrantSets {
         if self.devices.user_codes.contains_key(&user_code) {
             return Err(Refusal::Replayed);
         }
-        self.make_room()?;
+        self.ensure_capacity()?;
         let expires = self.now + request.ttl.min(Span::from_secs(MAX_CODE_SECS));
         let (opened, interval) = (self.now, request.interval);
         let device =

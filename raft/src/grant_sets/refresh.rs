@@ -14,7 +14,7 @@ use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken};
 use crate::{
     command::{Outcome, Refusal},
     ids::{ClientId, GrantId, ProposalId, RealmPath},
-    limits::{DRAFT_WINDOW_MS, MAX_ANSWERS},
+    limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
@@ -68,11 +68,11 @@ pub struct Refresh {
     /// Time for which the former token still works after it was replaced.
     pub grace: Span,
     /// Access token to issue.
-    pub purchase: NewToken,
+    pub new_token: NewToken,
 }
 
 impl GrantSets {
-    /// Issues an access token for a refresh token, and replaces the refresh token. Answers a copy of the same proposal
+    /// Issues an access token for a refresh token, and replaces the refresh token. Handles a copy of the same proposal
     /// with its first outcome: an opaque access token tells it, any other outcome is stored.
     pub(super) fn refresh(
         &mut self,
@@ -81,23 +81,23 @@ impl GrantSets {
         revoke_for: Span,
         changed: &mut Vec<GrantChange>,
     ) -> Result<Outcome, Refusal> {
-        if let Some(first) = self.issued_before(&refresh.purchase.hash()) {
+        if let Some(first) = self.issued_before(&refresh.new_token.hash()) {
             return Ok(first);
         }
-        if let Some((first, _)) = self.answers.get(&id) {
+        if let Some((first, _)) = self.outcomes.get(&id) {
             return Ok(first.clone());
         }
-        if self.answers.len() >= MAX_ANSWERS {
+        if self.outcomes.len() >= MAX_OUTCOMES {
             return Err(Refusal::Full);
         }
-        let is_opaque = matches!(refresh.purchase, NewToken::Opaque(_));
+        let is_opaque = matches!(refresh.new_token, NewToken::Opaque(_));
         let outcome = self.refresh_once(refresh, revoke_for, changed).unwrap_or_else(Outcome::Refused);
         if is_opaque && matches!(outcome, Outcome::Issued { .. }) {
             return Ok(outcome);
         }
-        let forget = self.now + Span(DRAFT_WINDOW_MS);
-        self.expirations.insert((forget, Expiring::Answer(id)));
-        self.answers.insert(id, (outcome.clone(), forget));
+        let forget = self.now + Span(PROPOSAL_WINDOW_MS);
+        self.expirations.insert((forget, Expiring::Outcome(id)));
+        self.outcomes.insert(id, (outcome.clone(), forget));
         Ok(outcome)
     }
 
@@ -116,7 +116,7 @@ impl GrantSets {
         let is_current = refresh.token == stored.token;
         let in_grace = stored.former.is_some_and(|(token, at)| refresh.token == token && self.now < at + refresh.grace);
         if !is_current && !in_grace {
-            let until = self.now + refresh.purchase.ttl().max(revoke_for);
+            let until = self.now + refresh.new_token.ttl().max(revoke_for);
             self.revoke_replayed(authorization, until, changed);
             return Err(Refusal::Replayed);
         }
@@ -124,9 +124,9 @@ impl GrantSets {
         if in_grace && refresh.next.map(|(token, _)| token) != Some(stored.token) {
             return Err(Refusal::UnknownToken);
         }
-        self.make_room()?;
+        self.ensure_capacity()?;
 
-        let expires = self.now + refresh.purchase.ttl();
+        let expires = self.now + refresh.new_token.ttl();
         let mut next = StoredRefresh { access_until: stored.access_until.max(expires), ..(*stored).clone() };
         if let Some((token, ttl)) = refresh.next.filter(|_| is_current) {
             next.former = Some((stored.token, self.now));
@@ -135,7 +135,7 @@ impl GrantSets {
             next.expires = ttl.map(|ttl| self.now + ttl);
         }
         self.put_refresh(refresh.handle, next, changed);
-        if let NewToken::Opaque(access) = refresh.purchase {
+        if let NewToken::Opaque(access) = refresh.new_token {
             self.store_access(authorization.grant, access, changed);
         }
         Ok(Outcome::Issued { issued: self.now, expires })

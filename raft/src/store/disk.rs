@@ -1,13 +1,13 @@
-//! Interface to the disk: sorted trees of small records, and a barrier. Everything above it (packing, truncation,
+//! Interface to the disk: sorted trees of small records, and fsync. Everything above it (packing, truncation,
 //! purge, snapshots) is the same code for real disks and for the memory disk, which can simulate a power failure.
 //!
 //! An implementation must guarantee:
 //! - A write is visible to reads at once.
-//! - Writes before a successful [`Disk::barrier`] survive a crash.
+//! - Writes before a successful [`Disk::fsync`] survive a crash.
 //! - Of later writes, a crash keeps a prefix, in the order of the writes.
 //! - One [`Tree::write`] is kept or lost as a whole.
 //!
-//! After any error from a write or a barrier, the disk is not used any more.
+//! After any error from a write or an fsync, the disk is not used any more.
 
 use std::{
     io,
@@ -19,7 +19,7 @@ use std::{
 use tokio::sync::oneshot;
 
 /// Storage for trees. A node has two disks, one for the log and one for snapshots, so that writing a snapshot does not
-/// slow down the log's barriers.
+/// slow down the log's fsyncs.
 pub trait Disk: Send + Sync + 'static {
     /// Returns the tree with this name. Creates it if necessary.
     fn tree(&self, name: &str) -> io::Result<Arc<dyn Tree>>;
@@ -31,13 +31,13 @@ pub trait Disk: Send + Sync + 'static {
     fn drop_tree(&self, name: &str) -> io::Result<()>;
 
     /// Flushes everything that was written before, so that it survives a power failure.
-    fn barrier(&self) -> io::Result<()>;
+    fn fsync(&self) -> io::Result<()>;
 
-    /// Checks that the assumptions behind [`Disk::barrier`] still hold.
+    /// Checks that the assumptions behind [`Disk::fsync`] still hold.
     fn check(&self) -> io::Result<()>;
 
     /// `None`: calls block on hardware, so they must run on a thread that may block. `Some`: calls return at once on
-    /// any thread, and the caller should let this time pass before a barrier (simulation).
+    /// any thread, and the caller should let this time pass before an fsync (simulation).
     fn latency(&self) -> Option<Duration>;
 }
 
@@ -97,7 +97,7 @@ pub struct Disks {
 }
 
 /// Runs `work`, which uses `disk`, on a thread that may block.
-pub(super) async fn away<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     disk: &Arc<dyn Disk>,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
@@ -125,12 +125,12 @@ fn lower_thread_priority() {
 fn lower_thread_priority() {}
 
 /// Runs long work with low priority on a separate thread, so that it does not slow down requests.
-pub(super) async fn aside<T: Send + 'static>(
+pub(super) async fn run_low_priority<T: Send + 'static>(
     disk: &Arc<dyn Disk>,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     if disk.latency().is_some() {
-        return away(disk, work).await;
+        return run_blocking(disk, work).await;
     }
     in_background("raft-snapshot", work).await
 }
@@ -140,13 +140,13 @@ pub(super) async fn in_background<T: Send + 'static>(
     name: &'static str,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
-    let (done, answer) = oneshot::channel();
+    let (done, result) = oneshot::channel();
     let task = move || {
         lower_thread_priority();
         drop(done.send(work())); // the node is stopping
     };
     thread::Builder::new().name(name.into()).spawn(task)?;
-    answer.await.map_err(|_| io::Error::other(format!("the thread {name} panicked")))?
+    result.await.map_err(|_| io::Error::other(format!("the thread {name} panicked")))?
 }
 
 /// Waits for the simulated latency.

@@ -1,6 +1,6 @@
 //! A [`Disk`] of plain files, for snapshots, which are written once and in order. Each tree is a file, to which
 //! [`frames`] are only appended. When a file is opened, it is read up to the first incomplete frame, which was never
-//! covered by a barrier. A barrier syncs the files that have grown, and then the directory if names in it have changed.
+//! covered by an fsync. An fsync flushes the files that have grown, and then the directory if names in it have changed.
 
 use super::{
     disk::{Change, Disk, Tree, Visit, lock, walk},
@@ -29,12 +29,12 @@ const ASIDE: &str = ".new";
 /// Disk of plain files. See the module documentation.
 pub struct FileDisk {
     path: PathBuf,
-    /// Kept open, so that a barrier needs no new file descriptor.
+    /// Kept open, so that an fsync needs no new file descriptor.
     folder: File,
     trees: Mutex<BTreeMap<String, Arc<FileTree>>>,
-    /// Whether files were created or deleted since the last barrier.
+    /// Whether files were created or deleted since the last fsync.
     renamed: AtomicBool,
-    /// Locked during a barrier, so that a second caller does not return before the first barrier is complete.
+    /// Locked during an fsync, so that a second caller does not return before the first fsync is complete.
     syncing: Mutex<()>,
     lock: Option<Arc<Lock>>,
 }
@@ -81,7 +81,7 @@ impl Disk for FileDisk {
         }
     }
 
-    fn barrier(&self) -> io::Result<()> {
+    fn fsync(&self) -> io::Result<()> {
         let _one_at_a_time = lock(&self.syncing);
         let grown: Vec<_> = lock(&self.trees).values().cloned().collect();
         grown.iter().try_for_each(|tree| tree.sync())?;
@@ -103,7 +103,7 @@ impl Disk for FileDisk {
 struct FileTree {
     file: File,
     records: Mutex<Records>,
-    /// Whether the file has grown since the last barrier.
+    /// Whether the file has grown since the last fsync.
     grown: AtomicBool,
     /// Keeps the data directory locked while the tree is in use.
     _lock: Option<Arc<Lock>>,
@@ -272,7 +272,7 @@ mod tests {
         }
         assert_eq!(states[3], [(b"a".to_vec(), b"3".to_vec()), (b"c".to_vec(), vec![])]);
         assert_eq!(tree.floor(b"b").expect("read"), Some((b"a".to_vec(), b"3".to_vec())));
-        disk.barrier().expect("safe");
+        disk.fsync().expect("safe");
         let whole = std::fs::read(&path).expect("read");
         for length in 0..=whole.len() {
             std::fs::write(&path, &whole[..length]).expect("written");

@@ -1,15 +1,15 @@
-//! Log entries in plain files. Data are only appended, and a barrier is one `fdatasync`.
+//! Log entries in plain files. Data are only appended, and an fsync is one `fdatasync`.
 //!
 //! ```text
 //! <log>/entries/<n>   frames, see `frames`, then zeros        n counts from 1, without gaps
 //! body begins with    u64 BE: how much of the file was safe when the frame was written; in its first frame, of the file before
 //! ```
-//! Only the newest file is written to. When it is long enough, a new file follows after the next barrier. The oldest
-//! file is deleted when no record in it is needed any more. Zeros are written ahead, so that most barriers do not
+//! Only the newest file is written to. When it is long enough, a new file follows after the next fsync. The oldest
+//! file is deleted when no record in it is needed any more. Zeros are written ahead, so that most fsyncs do not
 //! change the file length and need not wait for the journal of the file system.
 //!
-//! Bytes after the last complete frame were never covered by a barrier, and are cut off. If a later frame shows that
-//! they were flushed, the disk has lost data that it had confirmed. Then the whole log is refused.
+//! Bytes after the last complete frame were never covered by an fsync, and are cut off. If a later frame shows that
+//! they were flushed, the disk has lost data that it had confirmed. Then the whole log is rejected.
 
 use super::{
     disk::{Change, Tree, Visit, lock, walk},
@@ -37,10 +37,10 @@ const SAFE: usize = 8;
 /// Log in plain files. See the module documentation.
 pub struct Journal {
     path: PathBuf,
-    /// Kept open, so that a barrier needs no new file descriptor.
+    /// Kept open, so that an fsync needs no new file descriptor.
     folder: File,
     state: Mutex<State>,
-    /// Locked during a barrier, so that a second caller does not return before the first barrier is complete.
+    /// Locked during an fsync, so that a second caller does not return before the first fsync is complete.
     syncing: Mutex<()>,
     _lock: Arc<Lock>,
 }
@@ -115,7 +115,7 @@ impl Journal {
     ///
     /// # Errors
     /// Errors of the disk.
-    pub fn barrier(&self) -> io::Result<()> {
+    pub fn fsync(&self) -> io::Result<()> {
         let _one_at_a_time = lock(&self.syncing);
         let (file, end, named) = {
             let state = lock(&self.state);
@@ -361,7 +361,7 @@ mod tests {
     }
 
     /// A crash can cut the file at any length, and leave any byte unwritten. Afterwards, the log holds a prefix of the
-    /// writes that includes everything a barrier covered, or it is refused.
+    /// writes that includes everything an fsync covered, or it is rejected.
     #[test]
     fn a_damaged_end_costs_nothing_that_was_safe() {
         let dir = TempDir::new().expect("a directory");
@@ -384,7 +384,7 @@ mod tests {
                 states.push(all(&journal, 1));
                 ends.push(lock(&journal.state).end);
                 if number == 1 {
-                    journal.barrier().expect("safe");
+                    journal.fsync().expect("safe");
                     safe = number + 1;
                 }
             }
@@ -416,14 +416,14 @@ mod tests {
         for place in 0..=end {
             check(&written[..place], place, "cut at");
         }
-        let mut refused = 0;
+        let mut rejected = 0;
         for place in 0..end {
             let mut damaged = written.clone();
             damaged[place] ^= 0x20;
             let kept = check(&damaged, place, "flipped at");
-            refused += usize::from(kept < safe && open(dir.path()).is_err());
+            rejected += usize::from(kept < safe && open(dir.path()).is_err());
         }
-        assert_eq!(refused, usize::try_from(ends[safe]).expect("small"), "later frames know what was safe");
+        assert_eq!(rejected, usize::try_from(ends[safe]).expect("small"), "later frames know what was safe");
     }
 
     #[test]
@@ -435,11 +435,11 @@ mod tests {
         for n in 0..40u8 {
             tree.put(&[n], &value).expect("written");
             other.put(b"last", &[n]).expect("written");
-            journal.barrier().expect("safe");
+            journal.fsync().expect("safe");
         }
         assert_eq!(files(dir.path()), ["1", "2", "3"]);
         (0..20u8).for_each(|n| tree.write(vec![Change::Remove(vec![n])]).expect("removed"));
-        journal.barrier().expect("safe");
+        journal.fsync().expect("safe");
         assert_eq!(files(dir.path()), ["2", "3"]);
         let left = all(&journal, 0);
         assert_eq!(left.iter().map(|(key, _)| key[0]).collect::<Vec<_>>(), (20..40).collect::<Vec<_>>());

@@ -5,7 +5,7 @@
 //! | 1       | `log/`, a sled database                               | `snap/`, a sled database                        | 0.1.0            |
 //! | 2       | the same, with entries in `log/entries/`, plain files | `snapshots/`, plain files with the same records | 0.2.0            |
 //!
-//! The version is stored in the log's tree "meta", under "format". An older build refuses a newer version. So a
+//! The version is stored in the log's tree "meta", under "format". An older build rejects a newer version. So a
 //! directory keeps version 1, and with it the way back, until [`allow_new_layout`] was called (ADR 35).
 
 use super::{
@@ -48,7 +48,7 @@ pub fn version(meta: &dyn Tree) -> io::Result<Option<u32>> {
 pub fn mark(log: &dyn Disk, meta: &dyn Tree) -> io::Result<()> {
     let key = meta::FORMAT.as_bytes();
     meta.put(key, &seal(key, &codec::encode(&FORMAT)?))?;
-    log.barrier()
+    log.fsync()
 }
 
 /// Lets the data directory `dir` change to the current version when it is opened next, if it has an older one.
@@ -84,7 +84,7 @@ pub fn open(dir: &Path, lock: &Arc<Lock>) -> io::Result<Disks> {
         sled = SledDisk::open(&log, lock.clone())?;
     }
     let log: Arc<dyn Disk> = Arc::new(LogDisk::open(&log, sled, lock)?);
-    // A build that only knows version 1 creates this directory, empty, before it refuses the log.
+    // A build that only knows version 1 creates this directory, empty, before it rejects the log.
     remove(&dir.join(SLED_SNAPSHOTS))?;
     if dir.join(ALLOWED).exists() {
         fs::remove_file(dir.join(ALLOWED))?;
@@ -128,7 +128,7 @@ fn copy_snapshots(dir: &Path, lock: &Arc<Lock>) -> io::Result<()> {
         for name in snapshot::needed(&from)? {
             copy(&*from.tree(&name)?, &*to.tree(&name)?)?;
         }
-        to.barrier()?;
+        to.fsync()?;
         from.close()?;
         fs::rename(&aside, &new)?;
     }

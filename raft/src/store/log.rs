@@ -7,7 +7,7 @@ pub use saved::{Divergence, Saved};
 
 use super::{
     Entry, LogId, Runtime, TypeConfig, Vote,
-    disk::{Disk, Tree, away},
+    disk::{Disk, Tree, run_blocking},
     fatal::{FailStop, Progress},
     history::History,
     layout,
@@ -159,7 +159,7 @@ impl Shared {
                 Found::OnDisk(from, to) => (from, to),
             };
             let log = self.log.clone();
-            let read = away(&self.disk, move || old(&*log, from, to)).await;
+            let read = run_blocking(&self.disk, move || old(&*log, from, to)).await;
             match read {
                 Ok(entries) if entries.first().is_some_and(|entry| entry.log_id.index == from) => return Ok(entries),
                 // The entry was purged during the read.
@@ -290,9 +290,9 @@ impl LogStore {
 
     /// Sends a request to the writer, and waits until it is durable.
     async fn ask_and_wait(&self, io: impl FnOnce(oneshot::Sender<io::Result<()>>) -> Io) -> io::Result<()> {
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         self.ask(io(done))?;
-        answer.await.map_err(|_| gone())?
+        result.await.map_err(|_| gone())?
     }
 }
 
@@ -301,7 +301,7 @@ fn ask(stop: &FailStop, queue: &mpsc::UnboundedSender<Io>, io: Io) -> io::Result
     queue.send(io).map_err(|_| gone())
 }
 
-/// Error if the writer has stopped without an answer.
+/// Error if the writer has stopped without a response.
 fn gone() -> io::Error {
     io::Error::new(io::ErrorKind::BrokenPipe, "the log writer has stopped")
 }
@@ -474,12 +474,12 @@ impl Identity {
     }
 
     async fn set(&self, key: &'static str, value: Vec<u8>) -> io::Result<()> {
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         {
             let queue = self.queue.upgrade().ok_or_else(gone)?;
             ask(&self.stop, &queue, Io::Set(key, value, done))?;
         }
-        answer.await.map_err(|_| gone())?
+        result.await.map_err(|_| gone())?
     }
 }
 
@@ -497,7 +497,7 @@ pub(super) async fn open(
 ) -> io::Result<(LogStore, Identity, Progress)> {
     let (reading, covered) = (disk.clone(), restored.covers());
     let counting = growth.clone();
-    let (log, state, known) = away(&disk, move || recover(&*reading, covered, &counting)).await?;
+    let (log, state, known) = run_blocking(&disk, move || recover(&*reading, covered, &counting)).await?;
     match (known.0, restored.node) {
         // A power failure interrupted a claim.
         (Some(node), None) => snapshots.mark(node).await?,
@@ -601,7 +601,7 @@ fn recover(disk: &dyn Disk, covered: Option<LogId>, growth: &Growth) -> io::Resu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Batch, Command, Draft, ProposalId, Stamp};
+    use crate::{Batch, Command, Proposal, ProposalId, Stamp};
     use openraft::{entry::RaftEntry, testing::log_id};
 
     /// openraft's types are part of the log format. This test detects a new version of openraft that encodes them
@@ -612,8 +612,8 @@ mod tests {
         assert_eq!(codec::encode(&at).expect("encodes"), [2, 3, 2, 251, 44, 1]);
         assert_eq!(codec::encode(&Vote::new_committed(3, 2)).expect("encodes"), [2, 3, 2, 1]);
         assert_eq!(codec::encode(&Entry::new_blank(at)).expect("encodes"), [2, 3, 2, 251, 44, 1, 0]);
-        let draft = Draft { id: ProposalId(5), deadline: Stamp(10), command: Command::Tick };
-        let normal = Entry::new_normal(at, Batch { at: Stamp(9), drafts: vec![draft] });
+        let proposal = Proposal { id: ProposalId(5), deadline: Stamp(10), command: Command::Tick };
+        let normal = Entry::new_normal(at, Batch { at: Stamp(9), proposals: vec![proposal] });
         assert_eq!(codec::encode(&normal).expect("encodes"), [2, 3, 2, 251, 44, 1, 1, 9, 1, 5, 10, 0]);
     }
 }

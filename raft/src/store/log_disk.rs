@@ -54,9 +54,9 @@ impl Disk for LogDisk {
         self.rest.drop_tree(name)
     }
 
-    fn barrier(&self) -> io::Result<()> {
-        self.rest.barrier()?;
-        self.entries.as_ref().map_or(Ok(()), |entries| entries.barrier())
+    fn fsync(&self) -> io::Result<()> {
+        self.rest.fsync()?;
+        self.entries.as_ref().map_or(Ok(()), |entries| entries.fsync())
     }
 
     fn check(&self) -> io::Result<()> {

@@ -1,16 +1,16 @@
-//! openraft's state machine: passes committed entries to the owners in log order, and returns their outcomes in the
+//! openraft's state machine: passes committed entries to the actors in log order, and returns their outcomes in the
 //! same order.
 //!
 //! Nothing is written to disk between snapshots: state and position change together in memory. After a restart, both
 //! come from the snapshot, and openraft replays the log from there.
 
 use super::{
-    Answers, Entry, LogId, Membership, Snapshot, SnapshotMeta, TypeConfig,
+    Entry, LogId, Membership, Outcomes, Snapshot, SnapshotMeta, TypeConfig,
     digest::{Checkpoint, Digests},
     snapshot::{Restored, SnapshotHandle, Snapshots},
 };
 use crate::{
-    actors::{Clock, Committed, Owners},
+    actors::{ActorSet, Clock, Committed},
     command::{Command, Outcome},
     limits::MAX_BATCH,
     state::Frozen,
@@ -59,8 +59,8 @@ impl Position {
 }
 
 /// State machine for openraft. See the module documentation.
-pub struct Machine<O> {
-    owners: Arc<O>,
+pub struct Machine<A> {
+    actors: Arc<A>,
     snapshots: Snapshots,
     position: Position,
     applied: watch::Sender<Applied>,
@@ -71,24 +71,24 @@ pub struct Machine<O> {
 #[derive(Default)]
 struct Group {
     commands: Vec<Committed<Command>>,
-    /// For each entry, the number of its commands, and the caller that waits for its answer.
+    /// For each entry, the number of its commands, and the caller that waits for its response.
     waiting: Vec<(usize, Option<ApplyResponder<TypeConfig>>)>,
     /// Whether the last entry asks for a digest. No further entry may join the group then.
     needs_digest: bool,
 }
 
-impl<O: Owners> Machine<O> {
+impl<A: ActorSet> Machine<A> {
     /// Creates a state machine that continues from a snapshot.
     pub(super) async fn start(
-        owners: Arc<O>,
+        actors: Arc<A>,
         snapshots: Snapshots,
         restored: Restored,
     ) -> (Self, watch::Receiver<Applied>) {
         let Restored { meta, state, clock, .. } = restored;
-        owners.install(state).await;
+        actors.install(state).await;
         let position = Position { last: meta.last_log_id, membership: meta.last_membership, clock };
         let (applied, watch) = watch::channel(position.applied());
-        (Self { owners, snapshots, position, applied, digests: Digests::default() }, watch)
+        (Self { actors, snapshots, position, applied, digests: Digests::default() }, watch)
     }
 
     /// Returns the source of this machine's digests.
@@ -107,7 +107,8 @@ impl<O: Owners> Machine<O> {
         match entry.payload {
             EntryPayload::Blank => {}
             EntryPayload::Normal(batch) => {
-                group.needs_digest = batch.drafts.iter().any(|draft| matches!(draft.command, Command::ComputeDigest));
+                group.needs_digest =
+                    batch.proposals.iter().any(|proposal| matches!(proposal.command, Command::ComputeDigest));
                 group.commands.extend(position.clock.commit(entry.log_id.index, batch));
             }
             EntryPayload::Membership(membership) => {
@@ -118,11 +119,11 @@ impl<O: Owners> Machine<O> {
         group.waiting.push((group.commands.len() - before, responder));
     }
 
-    /// Applies a group: the owners apply the commands, then the new position is published, then the callers get their
-    /// answers. This order ensures that a client can read what it has written.
+    /// Applies a group: the actors apply the commands, then the new position is published, then the callers get their
+    /// responses. This order ensures that a client can read what it has written.
     async fn apply_group(&mut self, group: Group, position: Position) -> io::Result<()> {
         let due = group.commands.len();
-        let outcomes = if due == 0 { Vec::new() } else { self.owners.apply(group.commands).await };
+        let outcomes = if due == 0 { Vec::new() } else { self.actors.apply(group.commands).await };
         if outcomes.len() != due {
             return Err(io::Error::other(format!("got {} outcomes for {due} commands", outcomes.len())));
         }
@@ -130,23 +131,23 @@ impl<O: Owners> Machine<O> {
         self.applied.send_replace(self.position.applied());
         let mut outcomes: std::vec::IntoIter<Outcome> = outcomes.into_iter();
         for (count, responder) in group.waiting {
-            let answers = Answers(outcomes.by_ref().take(count).collect());
+            let of_entry = Outcomes(outcomes.by_ref().take(count).collect());
             if let Some(responder) = responder {
-                responder.send(answers);
+                responder.send(of_entry);
             }
         }
         if group.needs_digest
             && let Some(LogId { index, .. }) = self.position.last
             && let Some(waiting) = self.digests.waiting()
         {
-            let checkpoint = Checkpoint { index, clock: self.position.clock, state: self.owners.freeze().await };
+            let checkpoint = Checkpoint { index, clock: self.position.clock, state: self.actors.freeze().await };
             drop(waiting.send(checkpoint)); // fails only if the node is stopping
         }
         Ok(())
     }
 }
 
-impl<O: Owners> RaftStateMachine<TypeConfig> for Machine<O> {
+impl<A: ActorSet> RaftStateMachine<TypeConfig> for Machine<A> {
     type SnapshotData = SnapshotHandle;
     type SnapshotBuilder = SnapshotBuilder;
 
@@ -178,7 +179,7 @@ impl<O: Owners> RaftStateMachine<TypeConfig> for Machine<O> {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         // This runs between two calls of `apply`, so state, position and log size belong together.
-        let frozen = self.owners.freeze().await;
+        let frozen = self.actors.freeze().await;
         SnapshotBuilder {
             snapshots: self.snapshots.clone(),
             frozen,
@@ -190,7 +191,7 @@ impl<O: Owners> RaftStateMachine<TypeConfig> for Machine<O> {
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: SnapshotHandle) -> io::Result<()> {
         let (state, clock) = self.snapshots.install(meta.clone(), snapshot).await?;
-        self.owners.install(state).await;
+        self.actors.install(state).await;
         self.position = Position { last: meta.last_log_id, membership: meta.last_membership.clone(), clock };
         self.applied.send_replace(self.position.applied());
         Ok(())

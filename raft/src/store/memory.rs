@@ -1,5 +1,5 @@
 //! A disk in memory that can simulate faults: it loses power between any two operations, forgets everything that no
-//! barrier covered, fills up, and has latency. For tests and the simulation.
+//! fsync covered, fills up, and has latency. For tests and the simulation.
 
 use super::disk::{Change, Disk, Tree, Visit, lock, walk};
 use std::{
@@ -31,7 +31,7 @@ pub enum Operation {
     /// Deletes the tree with this name.
     Drop(String),
     /// Flushes all earlier operations.
-    Barrier,
+    Fsync,
 }
 
 impl Faults {
@@ -40,7 +40,7 @@ impl Faults {
         Self::default()
     }
 
-    /// Returns the number of writes, drops and barriers requested so far.
+    /// Returns the number of writes, drops and fsyncs requested so far.
     pub fn operations(&self) -> u64 {
         lock(&self.0).operations
     }
@@ -55,7 +55,7 @@ impl Faults {
         lock(&self.0).fail_at = Some((operation, kind));
     }
 
-    /// Sets the latency of each barrier, in the runtime's time. Without it, barriers take no time.
+    /// Sets the latency of each fsync, in the runtime's time. Without it, fsyncs take no time.
     pub fn latency(&self, of: impl FnMut() -> Duration + Send + 'static) {
         lock(&self.0).latency = Some(Box::new(of));
     }
@@ -105,7 +105,7 @@ struct Content {
     live: BTreeMap<String, Records>,
     /// Content that survives a crash.
     safe: BTreeMap<String, Records>,
-    /// Operations since the last barrier. A crash keeps a prefix of them.
+    /// Operations since the last fsync. A crash keeps a prefix of them.
     unsynced: Vec<Operation>,
     /// Whether the process that used the disk has crashed.
     dead: bool,
@@ -117,12 +117,12 @@ impl MemoryDisk {
         Self { faults: faults.clone(), content: Arc::default() }
     }
 
-    /// Returns the number of operations since the last barrier.
+    /// Returns the number of operations since the last fsync.
     pub fn unsynced(&self) -> usize {
         lock(&self.content).unsynced.len()
     }
 
-    /// Simulates a crash, and returns the disk as the next process finds it: everything that the last barrier covered,
+    /// Simulates a crash, and returns the disk as the next process finds it: everything that the last fsync covered,
     /// and the first `keep` later operations. The previous users of the disk get errors from now on.
     pub fn crash(&self, keep: usize, faults: &Faults) -> Self {
         let mut count = 0;
@@ -133,7 +133,7 @@ impl MemoryDisk {
     }
 
     /// Like [`crash`](Self::crash), for trees that are files: a crash may lose data that one file has gained, but keep
-    /// later data of another. After `keep` has refused one operation of a tree, it must also refuse the later ones.
+    /// later data of another. After `keep` has rejected one operation of a tree, it must also reject the later ones.
     pub fn crash_keeping(&self, faults: &Faults, mut keep: impl FnMut(&Operation) -> bool) -> Self {
         let mut content = lock(&self.content);
         content.dead = true;
@@ -196,9 +196,9 @@ impl Disk for MemoryDisk {
         self.change(Operation::Drop(name.into()))
     }
 
-    fn barrier(&self) -> io::Result<()> {
+    fn fsync(&self) -> io::Result<()> {
         let mut content = self.alive()?;
-        self.faults.step(|| Operation::Barrier)?;
+        self.faults.step(|| Operation::Fsync)?;
         let Content { safe, unsynced, .. } = &mut *content;
         unsynced.drain(..).for_each(|operation| replay(safe, &operation));
         Ok(())
@@ -265,7 +265,7 @@ fn replay(trees: &mut BTreeMap<String, Records>, operation: &Operation) {
         Operation::Drop(name) => {
             trees.remove(name);
         }
-        Operation::Barrier => {}
+        Operation::Fsync => {}
     }
 }
 
@@ -274,12 +274,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crash_keeps_the_barrier_and_a_prefix() {
+    fn a_crash_keeps_fsynced_writes_and_a_prefix() {
         let faults = Faults::new();
         let disk = MemoryDisk::new(&faults);
         let tree = disk.tree("t").expect("tree");
         tree.put(b"a", b"1").expect("put");
-        disk.barrier().expect("barrier");
+        disk.fsync().expect("barrier");
         tree.put(b"b", b"2").expect("put");
         tree.write(vec![Change::Remove(b"a".into()), Change::Put(b"c".into(), b"3".into())]).expect("write");
         assert_eq!(disk.unsynced(), 2);
@@ -299,9 +299,9 @@ mod tests {
         faults.cut_at(3);
         tree.put(b"a", b"1").expect("0");
         assert_eq!(tree.put(b"b", b"2").map_err(|e| e.kind()), Err(io::ErrorKind::StorageFull));
-        disk.barrier().expect("2");
+        disk.fsync().expect("2");
         assert_eq!(tree.put(b"c", b"3").map_err(|e| e.kind()), Err(io::ErrorKind::BrokenPipe));
-        assert!(disk.barrier().is_err());
+        assert!(disk.fsync().is_err());
         assert_eq!(faults.operations(), 5);
         assert_eq!(disk.keys("t"), [(b"a".to_vec(), 1)]);
     }

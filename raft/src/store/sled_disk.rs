@@ -3,7 +3,7 @@
 //!
 //! | behaviour of sled                                       | workaround                                |
 //! |---------------------------------------------------------|-------------------------------------------|
-//! | overwrites moved pages after a mere `sync_file_range`   | [`sync`](super::sync) makes it a barrier  |
+//! | overwrites moved pages after a mere `sync_file_range`   | [`sync`](super::sync) makes it an fsync   |
 //! | cannot open after a half-written `snap.….generating`    | the file is deleted before opening        |
 //! | never syncs the file `conf`                             | synced after opening                      |
 //! | writes leaves over 128 KiB to `blobs/`, never synced    | small records (5.5 KiB); [`Disk::check`]  |
@@ -72,7 +72,7 @@ impl Lock {
 /// Disk on sled. See the module documentation.
 pub struct SledDisk {
     db: sled::Db,
-    /// Whether anything was written since the last barrier.
+    /// Whether anything was written since the last fsync.
     changed: Arc<AtomicBool>,
     /// sled's file, for a separate `fdatasync`.
     data: File,
@@ -98,7 +98,7 @@ impl SledDisk {
         let disk = Self { db, changed: Arc::new(AtomicBool::new(true)), data, blobs: dir.join("blobs"), lock };
         // The directory entries are new, too.
         File::open(dir)?.sync_all()?;
-        disk.barrier()?;
+        disk.fsync()?;
         Ok(disk)
     }
 
@@ -138,7 +138,7 @@ fn open(path: &Path) -> io::Result<sled::Db> {
     let config = sled::Config::new()
         .path(path)
         .cache_capacity(CACHE_BYTES)
-        .flush_every_ms(None) // only barriers flush
+        .flush_every_ms(None) // only `Disk::fsync` flushes
         .mode(sled::Mode::HighThroughput);
     let mut left = RETRIES;
     loop {
@@ -189,7 +189,7 @@ impl Disk for SledDisk {
         guarded(|| self.db.drop_tree(name)).map(|_| ())
     }
 
-    fn barrier(&self) -> io::Result<()> {
+    fn fsync(&self) -> io::Result<()> {
         if !self.changed.swap(false, Ordering::AcqRel) {
             return Ok(());
         }

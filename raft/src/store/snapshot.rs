@@ -2,14 +2,14 @@
 //! far behind.
 //!
 //! ```text
-//! write or receive parts → barrier → "current" points to them → barrier → the former ones go, once nobody reads them
+//! write or receive parts → fsync → "current" points to them → fsync → the former ones go, once nobody reads them
 //! ```
 //! A snapshot is a separate tree, `s-<n>`. Its parts are packed as described in `records`. Only the snapshot that
 //! "current" points to survives a restart. Two snapshots of the same position differ in number, not in content (G9).
 
 use super::{
     LogId, Snapshot, SnapshotMeta,
-    disk::{Disk, Tree, aside, away, lock},
+    disk::{Disk, Tree, lock, run_blocking, run_low_priority},
     fatal::{FailStop, is_shortage},
     records::{self, Packer, corrupt, seal, setting},
 };
@@ -197,7 +197,7 @@ impl SnapshotHandle {
     /// Errors of the disk; `InvalidData` if a part is damaged.
     pub async fn read(&self, from: u64, most: usize) -> io::Result<Vec<Part>> {
         let stored = self.0.clone();
-        away(&self.0.disk, move || {
+        run_blocking(&self.0.disk, move || {
             let (mut parts, mut bytes) = (Vec::new(), 0);
             records::read(&*stored.tree, from, &mut |_, part| {
                 if bytes >= most && !parts.is_empty() {
@@ -284,7 +284,7 @@ impl Snapshots {
     /// Opens the snapshots on `disk` and loads the current one. Without a snapshot, the state is empty.
     pub(super) async fn open(disk: Arc<dyn Disk>, stop: FailStop, growth: Arc<Growth>) -> io::Result<(Self, Restored)> {
         let opening = disk.clone();
-        away(&disk, move || {
+        run_blocking(&disk, move || {
             let meta = opening.tree("meta")?;
             let pointer = setting::<Pointer>(&*meta, CURRENT)?;
             let node = setting(&*meta, NODE)?;
@@ -320,7 +320,7 @@ impl Snapshots {
                     opening.drop_tree(&leftover)?;
                 }
             }
-            opening.barrier()?;
+            opening.fsync()?;
             Ok((snapshots, restored))
         })
         .await
@@ -334,10 +334,10 @@ impl Snapshots {
     /// Stores the id of the node that these snapshots belong to, so that a lost log is detected.
     pub(super) async fn mark(&self, node: u64) -> io::Result<()> {
         let this = self.clone();
-        away(&self.0.disk, move || {
+        run_blocking(&self.0.disk, move || {
             this.0.stop.check()?;
             let put = this.0.meta.put(NODE, &seal(NODE, &codec::encode(&node)?));
-            this.0.stop.guard("saving the identity", put.and_then(|()| this.0.disk.barrier()))
+            this.0.stop.guard("saving the identity", put.and_then(|()| this.0.disk.fsync()))
         })
         .await
     }
@@ -357,7 +357,7 @@ impl Snapshots {
     /// The disk is full, or the store has failed.
     pub async fn receive(&self, meta: SnapshotMeta, sum: Sum) -> io::Result<SnapshotReceiver> {
         let this = self.clone();
-        let incoming = away(&self.0.disk, move || this.survive("receiving a snapshot", this.begin())).await?;
+        let incoming = run_blocking(&self.0.disk, move || this.survive("receiving a snapshot", this.begin())).await?;
         let incoming = Some((incoming, StateBuilder::default()));
         Ok(SnapshotReceiver { snapshots: self.clone(), meta, announced: sum, incoming })
     }
@@ -371,7 +371,7 @@ impl Snapshots {
         covered: u64,
     ) -> io::Result<Snapshot> {
         let this = self.clone();
-        aside(&self.0.disk, move || {
+        run_low_priority(&self.0.disk, move || {
             let written = this.begin().and_then(|mut incoming| {
                 frozen.write(clock, &mut |part| incoming.write(&part))?;
                 let snapshot = Snapshot { meta, snapshot: this.seal(incoming, None)? };
@@ -413,7 +413,7 @@ impl Snapshots {
     /// Makes a snapshot the current one, durably, and decodes it.
     pub(super) async fn install(&self, meta: SnapshotMeta, handle: SnapshotHandle) -> io::Result<(State, Clock)> {
         let this = self.clone();
-        away(&self.0.disk, move || {
+        run_blocking(&self.0.disk, move || {
             let installed = this.adopt(handle).and_then(|handle| {
                 let decoded = handle.state()?;
                 this.switch(&Snapshot { meta, snapshot: handle }, this.0.growth.appended())?;
@@ -445,7 +445,7 @@ impl Snapshots {
     fn seal(&self, incoming: Incoming, decoded: Option<(State, Clock)>) -> io::Result<SnapshotHandle> {
         let Incoming { number, tree, mut packer, sum } = incoming;
         packer.flush(&*tree)?;
-        self.0.disk.barrier()?;
+        self.0.disk.fsync()?;
         self.stored(number, sum, decoded)
     }
 
@@ -471,7 +471,7 @@ impl Snapshots {
             let pointer = Pointer { number, meta: snapshot.meta.clone(), sum };
             self.0.meta.put(CURRENT, &seal(CURRENT, &codec::encode(&pointer)?))?;
             // It must be certain that the pointer was switched. Otherwise the wrong snapshot could be deleted.
-            self.0.stop.guard("switching to a new snapshot", self.0.disk.barrier())?;
+            self.0.stop.guard("switching to a new snapshot", self.0.disk.fsync())?;
             *lock(&self.0.current) = Some(snapshot.clone());
             self.0.growth.snapshot(covered, sum.bytes);
         }
@@ -527,7 +527,7 @@ impl SnapshotReceiver {
         self.incoming.as_ref().map_or(0, |(incoming, _)| incoming.sum.parts)
     }
 
-    /// Accepts the next parts, in order. Each is decoded at once, so that invalid data are refused early.
+    /// Accepts the next parts, in order. Each is decoded at once, so that invalid data are rejected early.
     ///
     /// # Errors
     /// `InvalidData` if the parts differ from the announcement, or are not parts of a snapshot: this is the sender's
@@ -536,7 +536,7 @@ impl SnapshotReceiver {
     pub async fn push(&mut self, parts: Vec<Part>) -> io::Result<()> {
         let (mut incoming, mut builder) = self.incoming.take().ok_or_else(abandoned)?;
         let (snapshots, announced) = (self.snapshots.clone(), self.announced);
-        let taken = away(&self.snapshots.0.disk, move || {
+        let taken = run_blocking(&self.snapshots.0.disk, move || {
             for part in parts {
                 builder.push(&part)?;
                 if let Err(error) = incoming.write(&part) {
@@ -564,7 +564,7 @@ impl SnapshotReceiver {
             return Err(invalid("the parts do not match the announced size and checksum"));
         }
         let snapshots = self.snapshots.clone();
-        let finished = away(&self.snapshots.0.disk, move || {
+        let finished = run_blocking(&self.snapshots.0.disk, move || {
             let sealed = snapshots.seal(incoming, Some(builder.finish()));
             snapshots.survive("receiving a snapshot", sealed)
         });

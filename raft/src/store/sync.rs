@@ -22,7 +22,7 @@ use std::{
 /// Set when sled has called this definition.
 static IN_PLACE: AtomicBool = AtomicBool::new(false);
 
-/// Whether sled's own calls are known to be real barriers in this process.
+/// Whether sled's own calls are known to be real fsyncs in this process.
 pub fn is_in_place() -> bool {
     IN_PLACE.load(Ordering::Relaxed)
 }

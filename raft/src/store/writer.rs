@@ -1,8 +1,8 @@
-//! The only writer of the log. It takes everything that was queued during the last barrier, writes it, and runs one
-//! barrier for all of it. Only then does it report the data as durable (group commit).
+//! The only writer of the log. It takes everything that was queued during the last fsync, writes it, and runs one
+//! fsync for all of it. Only then does it report the data as durable (group commit).
 //!
 //! The loop depends only on a queue and a [`Disk`]. In production it runs on its own thread over real disks, in the
-//! simulation as a task over memory. Votes, truncations, purges and settings end a group and get their own barrier.
+//! simulation as a task over memory. Votes, truncations, purges and settings end a group and get their own fsync.
 
 use super::{
     LogId, TypeConfig,
@@ -67,7 +67,7 @@ pub enum Io {
         /// Gets the result.
         done: Done,
     },
-    /// Writes the committed log id as soon as its entry is durable, without a barrier.
+    /// Writes the committed log id as soon as its entry is durable, without an fsync.
     RecordCommitted,
     /// Sets a record of the tree "meta".
     Set(&'static str, Vec<u8>, Done),
@@ -141,7 +141,7 @@ impl<P: Durable> Writer<P> {
         self.disk.latency().is_some()
     }
 
-    /// Runs until the queue is closed, or until a write or barrier fails.
+    /// Runs until the queue is closed, or until a write or fsync fails.
     pub async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Io>) {
         while let Some(io) = self.next(&mut queue).await {
             self.work.step();
@@ -157,7 +157,7 @@ impl<P: Durable> Writer<P> {
             }
             match last {
                 Some(last) if flushed => self.exclusive(last).await,
-                Some(last) => self.refuse(last),
+                Some(last) => self.reject(last),
                 None => {}
             }
             let swept = self.sweep.map_or(Ok(()), |before| self.sweep(before, SWEEP_BUSY + 2 * group.bytes / RECORD));
@@ -168,11 +168,11 @@ impl<P: Durable> Writer<P> {
         }
         queue.close();
         while let Ok(io) = queue.try_recv() {
-            self.refuse(io);
+            self.reject(io);
         }
         if self.stop.check().is_ok() {
             let left = self.finish().await;
-            // No caller waits for this, and no earlier answer depends on it.
+            // No caller waits for this, and no earlier response depends on it.
             drop(self.stop.guard("closing the log", left));
         }
     }
@@ -198,7 +198,7 @@ impl<P: Durable> Writer<P> {
         Ok(())
     }
 
-    /// Writes `io` and the requests queued after it, up to the first one that needs its own barrier.
+    /// Writes `io` and the requests queued after it, up to the first one that needs its own fsync.
     fn gather(&mut self, group: &mut Group, io: Io, queue: &mut mpsc::UnboundedReceiver<Io>) -> io::Result<Option<Io>> {
         let mut next = Some(io);
         while let Some(io) = next.take() {
@@ -227,7 +227,7 @@ impl<P: Durable> Writer<P> {
         if !group.waiting.is_empty() {
             group.packer.flush(&*self.log)?;
             self.save_committed()?;
-            self.barrier().await?;
+            self.fsync().await?;
         }
         if let Some(next) = group.next {
             self.durable = next;
@@ -264,7 +264,7 @@ impl<P: Durable> Writer<P> {
 
     async fn truncate(&mut self, from: u64) -> io::Result<()> {
         truncate(&*self.log, from)?;
-        self.barrier().await?;
+        self.fsync().await?;
         self.durable = self.durable.min(from);
         self.progress.durable(self.durable);
         Ok(())
@@ -274,7 +274,7 @@ impl<P: Durable> Writer<P> {
     async fn purge(&mut self, upto: LogId, history: &[u8]) -> io::Result<()> {
         self.set(meta::HISTORY, history)?;
         self.set(meta::PURGED, &codec::encode(&upto)?)?;
-        self.barrier().await?;
+        self.fsync().await?;
         self.sweep = Some(upto.index + 1);
         self.durable = self.durable.max(upto.index + 1);
         self.progress.durable(self.durable);
@@ -283,20 +283,20 @@ impl<P: Durable> Writer<P> {
 
     async fn save(&mut self, key: &str, value: &[u8]) -> io::Result<()> {
         self.set(key, value)?;
-        self.barrier().await
+        self.fsync().await
     }
 
     fn set(&self, key: &str, value: &[u8]) -> io::Result<()> {
         self.meta.put(key.as_bytes(), &seal(key.as_bytes(), value))
     }
 
-    async fn barrier(&self) -> io::Result<()> {
+    async fn fsync(&self) -> io::Result<()> {
         settle(self.disk.latency().unwrap_or_default()).await;
-        self.disk.barrier()
+        self.disk.fsync()
     }
 
-    /// Answers a request with the reason why the store has stopped.
-    fn refuse(&self, io: Io) {
+    /// Fails a request with the reason why the store has stopped.
+    fn reject(&self, io: Io) {
         let why = self.stop.check();
         match io {
             Io::Append { done, .. } => done.io_completed(why),
@@ -309,7 +309,7 @@ impl<P: Durable> Writer<P> {
     async fn finish(&mut self) -> io::Result<()> {
         let saved = self.committed;
         self.save_committed()?;
-        if self.committed == saved && self.requested.is_none() { Ok(()) } else { self.barrier().await }
+        if self.committed == saved && self.requested.is_none() { Ok(()) } else { self.fsync().await }
     }
 }
 

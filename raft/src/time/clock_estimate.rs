@@ -2,21 +2,21 @@
 //!
 //! Log time advances at the pace of monotonic clocks, which cannot be set. A new leader continues from the current log
 //! time, whatever the wall clock of its host shows. So nothing expires early or late because the leader changes. The
-//! nodes compare their wall clocks, and the time of a majority only corrects log time (ADR 23):
+//! nodes compare their wall clocks, and the time of a quorum only corrects log time (ADR 23):
 //!
-//! | log time is                      | correction                                                             |
-//! |----------------------------------|------------------------------------------------------------------------|
-//! | behind the agreed time           | moves to it at once, because that time has passed without entries      |
-//! | ahead by [`MAX_STEERED`] or less | runs slower, see [`SLOWER`], until it is right                         |
-//! | ahead by more                    | keeps its pace until an operator ends its era ([`Reckoning::end_era`]) |
+//! | log time is                      | correction                                                                 |
+//! |----------------------------------|----------------------------------------------------------------------------|
+//! | behind the agreed time           | moves to it at once, because that time has passed without entries          |
+//! | ahead by [`MAX_STEERED`] or less | runs slower, see [`SLOWER`], until it is right                             |
+//! | ahead by more                    | keeps its pace until an operator ends its era ([`ClockEstimate::end_era`]) |
 //!
 //! The caller reads the clocks, so that the simulation can use the same code as production.
 
 use super::{Span, Stamp};
-use crate::limits::DRAFT_WINDOW_MS;
+use crate::limits::PROPOSAL_WINDOW_MS;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Largest allowed difference between a clock and the clocks of a majority. Hosts with NTP stay within milliseconds,
+/// Largest allowed difference between a clock and the clocks of a quorum. Hosts with NTP stay within milliseconds,
 /// and hosts without it drift by about a second a day. Most verifiers of JWTs allow for at most a minute (RFC 7519
 /// §4.1.4).
 pub const MAX_CLOCK_ERROR: Span = Span::from_secs(10);
@@ -33,7 +33,8 @@ pub const SLOWER: u64 = 10;
 /// this time its ID tokens are issued in the past.
 pub const SETTLING: Span = Span::from_secs(60);
 
-/// How long the time of a majority stays valid while no node answers. Quartz clocks drift by less than a second meanwhile.
+/// How long the time of a quorum stays valid while no node responds. Quartz clocks drift by less than a second
+/// meanwhile.
 const MEMORY: Span = Span::from_secs(3600);
 
 /// Maximum delay after which linearizable reads show an item as expired. A leader writes the time to the log more often
@@ -81,10 +82,10 @@ pub struct Sample {
 }
 
 impl Sample {
-    /// Creates a sample: the other node answered `wall` at some time between `asked` and `answered` on this node's
+    /// Creates a sample: the other node responded `wall` at some time between `asked` and `received` on this node's
     /// steady clock.
-    pub fn new(wall: Stamp, asked: Span, answered: Span) -> Self {
-        let error = answered.0.saturating_sub(asked.0) / 2;
+    pub fn new(wall: Stamp, asked: Span, received: Span) -> Self {
+        let error = received.0.saturating_sub(asked.0) / 2;
         Self { offset: difference(wall.0, asked.0 + error), error }
     }
 
@@ -102,7 +103,7 @@ impl Sample {
 /// Result of a comparison of clocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comparison {
-    /// The clocks of a majority of voters agree on the time.
+    /// The clocks of a quorum of voters agree on the time.
     Agreed {
         /// Their clocks minus this node's, in milliseconds.
         difference: i64,
@@ -112,12 +113,12 @@ pub enum Comparison {
         /// The clock that log time follows minus this node's, in milliseconds. Not 0 for a while after the clock was set.
         difference: i64,
     },
-    /// No majority agrees, or too few answered.
+    /// No quorum agrees, or too few responded.
     Undecided,
 }
 
 impl Comparison {
-    /// Whether this node's clock is known to be wrong. Without a majority, no clock is.
+    /// Whether this node's clock is known to be wrong. Without a quorum, no clock is.
     pub fn is_wrong(self) -> bool {
         matches!(self, Self::Agreed { difference } if difference.unsigned_abs() > MAX_CLOCK_ERROR.0)
     }
@@ -133,7 +134,7 @@ struct Source {
 
 /// Estimate of log time. See the module documentation.
 #[derive(Debug, Default)]
-pub struct Reckoning(Mutex<State>);
+pub struct ClockEstimate(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -149,7 +150,7 @@ struct State {
     /// Applied log time at the last call of `follow`.
     applied: Stamp,
     source: Option<Source>,
-    /// The last agreement of a majority, and when it was found.
+    /// The last agreement of a quorum, and when it was found.
     agreed: Option<(Offset, Span)>,
     /// The clock that a single voter follows, and when it was last confirmed or set.
     own: Option<(Offset, Span)>,
@@ -199,7 +200,7 @@ impl State {
         now
     }
 
-    /// Returns the time that a majority of the voters' clocks agree on, or `None`.
+    /// Returns the time that a quorum of the voters' clocks agree on, or `None`.
     fn majority(own: Option<Sample>, others: &[Sample], voters: usize) -> Option<Offset> {
         let clocks: Vec<Sample> = own.into_iter().chain(others.iter().copied()).collect();
         let agreeing = |with: &Sample| {
@@ -208,18 +209,18 @@ impl State {
             offsets.sort_unstable();
             offsets
         };
-        // This node's own clock first: it is right if a majority agrees with it, even if others do not.
+        // This node's own clock first: it is right if a quorum agrees with it, even if others do not.
         let together = clocks.iter().map(agreeing).find(|offsets| offsets.len() > voters / 2)?;
         together.get((together.len() - 1) / 2).copied()
     }
 }
 
-impl Reckoning {
+impl ClockEstimate {
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Compares this node's clock with the clocks of the `others` that answered. `voters` is the number of voters, and
+    /// Compares this node's clock with the clocks of the `others` that responded. `voters` is the number of voters, and
     /// `votes` tells whether this node is one.
     pub fn compare(&self, reading: Reading, votes: bool, others: &[Sample], voters: usize) -> Comparison {
         let mut state = self.state();
@@ -251,7 +252,7 @@ impl Reckoning {
         }
     }
 
-    /// Whether the clock of another node is one of the majority.
+    /// Whether the clock of another node is one of the quorum.
     pub fn confirms(&self, other: &Sample) -> bool {
         let agreed = self.state().agreed;
         agreed.is_some_and(|(offset, _)| other.agrees(&Sample { offset, error: 0 }))
@@ -276,7 +277,7 @@ impl Reckoning {
     }
 
     /// Returns the time for an entry that this node writes as leader. `applied` is the log time applied on this node.
-    pub fn stamp(&self, reading: Reading, applied: Stamp) -> Stamp {
+    pub fn timestamp(&self, reading: Reading, applied: Stamp) -> Stamp {
         let mut state = self.state();
         state.hear(reading.steady, applied);
         state.advance(reading)
@@ -311,13 +312,13 @@ impl Reckoning {
         next.is_some_and(|next| next + OVERDUE < self.now(reading, applied))
     }
 
-    /// Returns the deadline for a new draft: half a window from now. So the draft is timely as long as the estimate is
-    /// wrong by less than half a window, in either direction.
+    /// Returns the deadline for a new proposal: half a window from now. So the proposal is timely as long as the
+    /// estimate is wrong by less than half a window, in either direction.
     pub fn deadline(&self, reading: Reading, applied: Stamp) -> Stamp {
-        self.now(reading, applied) + Span(DRAFT_WINDOW_MS / 2)
+        self.now(reading, applied) + Span(PROPOSAL_WINDOW_MS / 2)
     }
 
-    /// Corrects the estimate after an entry refused a draft as untimely. `applied` is the log time of that entry.
+    /// Corrects the estimate after an entry rejected a proposal as untimely. `applied` is the log time of that entry.
     pub fn correct(&self, steady: Span, applied: Stamp) {
         let mut state = self.state();
         state.set(applied, steady);
@@ -367,98 +368,98 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_judges_clocks() {
+    fn a_quorum_judges_clocks() {
         let judge = |own: i64, others: &[i64], voters| {
             let others: Vec<Sample> = others.iter().map(|off| other(1000, *off)).collect();
-            Reckoning::default().compare(host(1000, own), true, &others, voters)
+            ClockEstimate::default().compare(host(1000, own), true, &others, voters)
         };
         let agreed = |difference| Comparison::Agreed { difference };
         assert_eq!(judge(HOUR, &[0, 30], 3), agreed(-HOUR));
         assert!(judge(HOUR, &[0, 30], 3).is_wrong() && judge(-YEAR, &[0, 30], 3).is_wrong());
         assert_eq!(judge(0, &[30, HOUR], 3), agreed(0));
-        // A drift of a few seconds is allowed. A clock is right if it agrees with a majority, even if others disagree.
+        // A drift of a few seconds is allowed. A clock is right if it agrees with a quorum, even if others disagree.
         assert!(!judge(0, &[8000, 16_000], 3).is_wrong() && !judge(16_000, &[8000, 0], 3).is_wrong());
-        // Without a majority, no clock is wrong.
+        // Without a quorum, no clock is wrong.
         for (own, others, voters) in [(HOUR, vec![0], 2), (0, vec![HOUR, YEAR], 3), (HOUR, vec![0], 3), (0, vec![], 3)]
         {
             assert_eq!(judge(own, &others, voters), Comparison::Undecided);
         }
         assert_eq!(judge(YEAR, &[], 1), Comparison::Alone { difference: 0 });
-        // A learner's clock is checked, but does not count for the majority.
-        let learner = Reckoning::default().compare(host(1000, HOUR), false, &[other(1000, 0)], 1);
+        // A learner's clock is checked, but does not count for the quorum.
+        let learner = ClockEstimate::default().compare(host(1000, HOUR), false, &[other(1000, 0)], 1);
         assert!(learner.is_wrong());
     }
 
     #[test]
-    fn a_slow_answer_makes_no_clock_wrong() {
+    fn a_slow_response_makes_no_clock_wrong() {
         let slow = Sample::new(day(0), Span(0), Span(30_000));
-        let comparison = Reckoning::default().compare(host(30_000, 0), true, &[slow], 2);
+        let comparison = ClockEstimate::default().compare(host(30_000, 0), true, &[slow], 2);
         assert!(matches!(comparison, Comparison::Agreed { .. }) && !comparison.is_wrong(), "{comparison:?}");
     }
 
     #[test]
-    fn an_agreement_is_remembered_while_nobody_answers() {
-        let reckoning = Reckoning::default();
-        reckoning.compare(host(1000, HOUR), true, &[other(1000, 0), other(1000, 0)], 3);
-        assert!(reckoning.compare(host(2000, HOUR), true, &[], 3).is_wrong());
-        assert!(!reckoning.compare(host(3000, 0), true, &[], 3).is_wrong(), "it was set right meanwhile");
-        assert_eq!(reckoning.compare(host(5_000_000, HOUR), true, &[], 3), Comparison::Undecided);
+    fn an_agreement_is_remembered_while_no_node_responds() {
+        let clock_estimate = ClockEstimate::default();
+        clock_estimate.compare(host(1000, HOUR), true, &[other(1000, 0), other(1000, 0)], 3);
+        assert!(clock_estimate.compare(host(2000, HOUR), true, &[], 3).is_wrong());
+        assert!(!clock_estimate.compare(host(3000, 0), true, &[], 3).is_wrong(), "it was set right meanwhile");
+        assert_eq!(clock_estimate.compare(host(5_000_000, HOUR), true, &[], 3), Comparison::Undecided);
     }
 
     #[test]
     fn a_new_leader_goes_on_from_where_log_time_is() {
         for off in [-YEAR, -HOUR, 0, HOUR, YEAR] {
-            let reckoning = Reckoning::default();
-            reckoning.follow(Span(1000), day(1000), true, false);
-            reckoning.compare(host(1000, off), true, &[other(1000, 0)], 3);
-            let at = reckoning.stamp(host(61_000, off), day(1000)).0.abs_diff(day(61_000).0);
+            let clock_estimate = ClockEstimate::default();
+            clock_estimate.follow(Span(1000), day(1000), true, false);
+            clock_estimate.compare(host(1000, off), true, &[other(1000, 0)], 3);
+            let at = clock_estimate.timestamp(host(61_000, off), day(1000)).0.abs_diff(day(61_000).0);
             assert!(at < 10, "off by {off}: {at}");
         }
     }
 
     #[test]
     fn what_was_there_at_a_start_is_not_news() {
-        let (reckoning, now) = (Reckoning::default(), host(HOUR as u64, 0));
-        reckoning.follow(now.steady, day(0), true, false);
-        assert!(!reckoning.is_sure(), "all nodes may have been down for an hour");
-        assert!(reckoning.stamp(now, day(0)).0.abs_diff(day(HOUR as u64).0) < 10);
+        let (clock_estimate, now) = (ClockEstimate::default(), host(HOUR as u64, 0));
+        clock_estimate.follow(now.steady, day(0), true, false);
+        assert!(!clock_estimate.is_sure(), "all nodes may have been down for an hour");
+        assert!(clock_estimate.timestamp(now, day(0)).0.abs_diff(day(HOUR as u64).0) < 10);
         let later = host(HOUR as u64 + 500, YEAR);
-        reckoning.follow(later.steady, day(HOUR as u64 + 400), true, false);
-        assert!(reckoning.is_sure(), "it was written just now");
+        clock_estimate.follow(later.steady, day(HOUR as u64 + 400), true, false);
+        assert!(clock_estimate.is_sure(), "it was written just now");
     }
 
     #[test]
     fn a_start_does_not_make_log_time_look_wrong() {
-        let (reckoning, now) = (Reckoning::default(), host(YEAR as u64, 0));
-        reckoning.compare(now, true, &[], 1);
-        assert_eq!(reckoning.ahead(now, Stamp(0)), Some(0), "nothing is applied yet");
-        reckoning.follow(now.steady, day(0), false, false);
-        assert_eq!(reckoning.ahead(now, day(0)), Some(0), "the last entry is a year old");
-        assert_eq!(reckoning.ahead(now, now.wall.plus(HOUR)), Some(HOUR), "an entry is from the future");
+        let (clock_estimate, now) = (ClockEstimate::default(), host(YEAR as u64, 0));
+        clock_estimate.compare(now, true, &[], 1);
+        assert_eq!(clock_estimate.ahead(now, Stamp(0)), Some(0), "nothing is applied yet");
+        clock_estimate.follow(now.steady, day(0), false, false);
+        assert_eq!(clock_estimate.ahead(now, day(0)), Some(0), "the last entry is a year old");
+        assert_eq!(clock_estimate.ahead(now, now.wall.plus(HOUR)), Some(HOUR), "an entry is from the future");
     }
 
     #[test]
     fn time_that_nobody_counted_has_passed() {
-        // After a start: with an agreeing majority, and with only the clock that is furthest behind.
+        // After a start: with an agreeing quorum, and with only the clock that is furthest behind.
         for (others, voters) in [(vec![other(HOUR as u64, 0); 2], 3), (vec![other(HOUR as u64, 0)], 2)] {
-            let (reckoning, now) = (Reckoning::default(), host(HOUR as u64, YEAR));
-            reckoning.follow(now.steady, day(0), false, false);
-            reckoning.compare(now, true, &others, voters);
-            assert!(reckoning.stamp(now, day(0)).0.abs_diff(day(HOUR as u64).0) < 10);
+            let (clock_estimate, now) = (ClockEstimate::default(), host(HOUR as u64, YEAR));
+            clock_estimate.follow(now.steady, day(0), false, false);
+            clock_estimate.compare(now, true, &others, voters);
+            assert!(clock_estimate.timestamp(now, day(0)).0.abs_diff(day(HOUR as u64).0) < 10);
         }
         // Before the first comparison, the clock of the host is used.
-        assert_eq!(Reckoning::default().stamp(host(5, 0), Stamp(0)), day(5));
+        assert_eq!(ClockEstimate::default().timestamp(host(5, 0), Stamp(0)), day(5));
     }
 
     #[test]
     fn log_time_that_is_ahead_is_steered_back_or_keeps_its_pace() {
         for (ahead, after) in [(60_000, 0), (YEAR, YEAR)] {
-            let reckoning = Reckoning::default();
+            let clock_estimate = ClockEstimate::default();
             let mut last = day(0).plus(ahead);
-            reckoning.follow(Span(0), last, true, true);
+            clock_estimate.follow(Span(0), last, true, true);
             for passed in (0..700_000).step_by(1000) {
-                reckoning.compare(host(passed, 0), true, &[], 1);
-                let next = reckoning.stamp(host(passed, 0), last);
+                clock_estimate.compare(host(passed, 0), true, &[], 1);
+                let next = clock_estimate.timestamp(host(passed, 0), last);
                 assert!(passed == 0 || (900..=1001).contains(&(next.0 - last.0)), "{last:?} {next:?}");
                 last = next;
             }
@@ -468,42 +469,42 @@ mod tests {
 
     #[test]
     fn a_single_voter_follows_a_clock_that_was_set_only_after_a_while() {
-        let reckoning = Reckoning::default();
-        let stamp = |passed, off| {
-            reckoning.compare(host(passed, off), true, &[], 1);
-            reckoning.stamp(host(passed, off), Stamp(0))
+        let clock_estimate = ClockEstimate::default();
+        let timestamp = |passed, off| {
+            clock_estimate.compare(host(passed, off), true, &[], 1);
+            clock_estimate.timestamp(host(passed, off), Stamp(0))
         };
-        assert_eq!(stamp(0, 0), day(0));
-        assert_eq!(stamp(1000, HOUR), day(1000));
-        assert_eq!(stamp(50_000, HOUR), day(50_000));
-        assert_eq!(stamp(60_000, HOUR), day(60_000).plus(HOUR), "it has had time to be corrected");
-        assert_eq!(stamp(61_000, 0), day(61_000).plus(HOUR), "never backwards");
+        assert_eq!(timestamp(0, 0), day(0));
+        assert_eq!(timestamp(1000, HOUR), day(1000));
+        assert_eq!(timestamp(50_000, HOUR), day(50_000));
+        assert_eq!(timestamp(60_000, HOUR), day(60_000).plus(HOUR), "it has had time to be corrected");
+        assert_eq!(timestamp(61_000, 0), day(61_000).plus(HOUR), "never backwards");
     }
 
     #[test]
-    fn a_reckoning_follows_the_log_and_is_set_right_by_it() {
-        let (reckoning, half) = (Reckoning::default(), Span(DRAFT_WINDOW_MS / 2));
-        assert_eq!(reckoning.deadline(host(0, 0), Stamp(900)), day(0) + half, "after a start: the clock");
-        assert_eq!(reckoning.deadline(host(0, -YEAR), day(7)), day(7) + half, "log time never runs backwards");
+    fn the_estimate_follows_the_log_and_is_corrected_by_it() {
+        let (clock_estimate, half) = (ClockEstimate::default(), Span(PROPOSAL_WINDOW_MS / 2));
+        assert_eq!(clock_estimate.deadline(host(0, 0), Stamp(900)), day(0) + half, "after a start: the clock");
+        assert_eq!(clock_estimate.deadline(host(0, -YEAR), day(7)), day(7) + half, "log time never runs backwards");
         for log in [day(0).plus(-HOUR), day(0).plus(HOUR)] {
-            reckoning.correct(Span(1000), log);
-            assert_eq!(reckoning.deadline(host(1050, 0), log), log + Span(50) + half);
+            clock_estimate.correct(Span(1000), log);
+            assert_eq!(clock_estimate.deadline(host(1050, 0), log), log + Span(50) + half);
         }
         // A former leader had written a time that was not committed.
-        reckoning.follow(Span(2000), day(2000), true, false);
-        assert_eq!(reckoning.now(host(2000, 0), day(2000)), day(2000));
+        clock_estimate.follow(Span(2000), day(2000), true, false);
+        assert_eq!(clock_estimate.now(host(2000, 0), day(2000)), day(2000));
     }
 
     #[test]
     fn an_era_ends_when_clocks_agree_and_everything_before_it_is_past() {
-        let (reckoning, led_away) = (Reckoning::default(), day(0).plus(YEAR));
-        assert!(!reckoning.end_era(host(0, 0), led_away), "nothing was compared");
-        reckoning.compare(host(0, 0), true, &[], 1);
-        assert!(reckoning.stamp(host(0, 0), led_away) >= led_away);
-        assert!(reckoning.ahead(host(0, 0), led_away).is_some_and(|ahead| ahead == YEAR));
-        assert!(reckoning.end_era(host(1000, 0), led_away));
-        let next = reckoning.stamp(host(2000, 0), led_away);
+        let (clock_estimate, led_away) = (ClockEstimate::default(), day(0).plus(YEAR));
+        assert!(!clock_estimate.end_era(host(0, 0), led_away), "nothing was compared");
+        clock_estimate.compare(host(0, 0), true, &[], 1);
+        assert!(clock_estimate.timestamp(host(0, 0), led_away) >= led_away);
+        assert!(clock_estimate.ahead(host(0, 0), led_away).is_some_and(|ahead| ahead == YEAR));
+        assert!(clock_estimate.end_era(host(1000, 0), led_away));
+        let next = clock_estimate.timestamp(host(2000, 0), led_away);
         assert!(next > led_away + Span(YEAR as u64) && next.unix_millis() == day(2000).0);
-        assert_eq!(reckoning.ahead(host(2000, 0), next), Some(0));
+        assert_eq!(clock_estimate.ahead(host(2000, 0), next), Some(0));
     }
 }

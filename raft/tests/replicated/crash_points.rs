@@ -1,8 +1,8 @@
 //! Fault tests of the store: a power failure between any two disk operations, a full disk at any operation, and damaged
-//! data. Everything that was reported durable is there afterwards, and damaged data are refused.
+//! data. Everything that was reported durable is there afterwards, and damaged data are rejected.
 //!
 //! A sequence of all requests that openraft makes to a store is compared with a model. For each disk operation, the
-//! sequence is run again up to that operation. Some of the writes that no barrier covered are kept. The next process
+//! sequence is run again up to that operation. Some of the writes that no fsync covered are kept. The next process
 //! must find the model in a state between the last reported result and the last request.
 
 use futures_util::{TryStreamExt, stream};
@@ -17,7 +17,7 @@ use quorate_raft::{
     actors::Clock,
     blacklist::BlacklistJti,
     grant_sets::{IssueAccess, NewAccess, Template},
-    state::{Part, PlainOwners},
+    state::{Part, PlainActors},
     store::{
         Disks, Entry, LogId, Opened, Peer, Snapshot, Sum, TypeConfig, Vote,
         memory::{Faults, MemoryDisk, Operation},
@@ -166,7 +166,7 @@ impl Model {
         model
     }
 
-    async fn of(opened: &mut Opened<PlainOwners>) -> Self {
+    async fn of(opened: &mut Opened<PlainActors>) -> Self {
         let mut reader = opened.log.get_log_reader().await;
         Self {
             node: opened.identity.node(),
@@ -181,8 +181,8 @@ impl Model {
 // ---- a node under test ---------------------------------------------------------------------------------------------
 
 struct Node {
-    store: Opened<PlainOwners>,
-    owners: Arc<PlainOwners>,
+    store: Opened<PlainActors>,
+    actors: Arc<PlainActors>,
     steps: Vec<Step>,
     /// Number of steps that were reported durable.
     told: usize,
@@ -192,13 +192,13 @@ struct Node {
 
 impl Node {
     async fn start(disks: Disks) -> io::Result<Self> {
-        let owners = Arc::<PlainOwners>::default();
-        Ok(Self { store: open_on(disks, owners.clone()).await?, owners, steps: vec![], told: 0, shortages: 0 })
+        let actors = Arc::<PlainActors>::default();
+        Ok(Self { store: open_on(disks, actors.clone()).await?, actors, steps: vec![], told: 0, shortages: 0 })
     }
 
     async fn on(dir: &Path) -> io::Result<Self> {
-        let owners = Arc::<PlainOwners>::default();
-        Ok(Self { store: open(dir, owners.clone()).await?, owners, steps: vec![], told: 0, shortages: 0 })
+        let actors = Arc::<PlainActors>::default();
+        Ok(Self { store: open(dir, actors.clone()).await?, actors, steps: vec![], told: 0, shortages: 0 })
     }
 
     /// Stops the node, and releases the directory.
@@ -309,7 +309,7 @@ impl Node {
     }
 
     fn state(&self) -> State {
-        self.owners.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.actors.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Makes all kinds of requests that openraft makes to a store.
@@ -445,7 +445,7 @@ async fn live_until(at: u64, fault: Fault, truth: &Truth) -> Fallen {
         if let Fault::Full = fault {
             assert_eq!(why.kind(), io::ErrorKind::StorageFull);
         }
-        // The store refuses everything, although the disk would work.
+        // The store rejects everything, although the disk would work.
         assert!(node.vote(8, false).await.is_err());
         let end = node.store.log.get_log_state().await.expect("the log is there").last_log_id;
         let next = Entry::new_blank(id(8, end.map_or(0, |last| last.index + 1)));
@@ -475,7 +475,7 @@ async fn at_every_operation(fault: Fault) {
                 let faults = Faults::new();
                 let reached = |operation: &Operation| match operation {
                     Operation::Write(tree, _) => !tree.starts_with(lost),
-                    Operation::Drop(_) | Operation::Barrier => true,
+                    Operation::Drop(_) | Operation::Fsync => true,
                 };
                 let (log, snap) = (log.crash(keep_log, &faults), snap.crash_keeping(&faults, reached));
                 check(&steps, told, &truth, &log, &snap, &what).await;
@@ -491,12 +491,12 @@ async fn at_every_operation(fault: Fault) {
 }
 
 #[tokio::test]
-async fn every_power_cut_leaves_what_was_told() {
+async fn every_power_cut_keeps_acknowledged_writes() {
     at_every_operation(Fault::PowerCut).await;
 }
 
 #[tokio::test]
-async fn every_full_disk_stops_the_store_or_costs_a_snapshot_and_leaves_what_was_told() {
+async fn every_full_disk_stops_the_store_or_costs_a_snapshot_and_keeps_acknowledged_writes() {
     at_every_operation(Fault::Full).await;
 }
 
@@ -614,7 +614,7 @@ async fn a_lost_end_is_noticed_by_what_was_committed() {
 
 /// The same sequence on real files, with a restart at the end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn files_keep_what_was_told() {
+async fn files_keep_acknowledged_writes() {
     let (dir, truth) = (TempDir::new().expect("a directory"), Truth::new().await);
     let mut node = Node::on(dir.path()).await.expect("opens");
     node.live(&truth).await.expect("lives");
@@ -677,7 +677,7 @@ fn damaged(from: &Path, file: &str, damage: impl FnOnce(&mut Vec<u8>)) -> TempDi
 }
 
 /// A file of the log loses its end, or one of its bits is flipped. sled then truncates its file without an error, and
-/// the entries end where they can no longer be read. The rest is an older state of the log, or it is refused, because
+/// the entries end where they can no longer be read. The rest is an older state of the log, or it is rejected, because
 /// it does not match the snapshot, the identity, or later data.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn damage_to_a_file_is_an_error_or_an_older_log_and_never_garbage() {
@@ -696,7 +696,7 @@ async fn damage_to_a_file_is_an_error_or_an_older_log_and_never_garbage() {
     let (grown, all) = (node.steps.clone(), node.steps.len());
     node.stop().await;
 
-    let (mut opened, mut refused) = (0, 0);
+    let (mut opened, mut rejected) = (0, 0);
     for (dir, steps, name) in [
         (&old, &lived, "log/db"),
         (&young, &grown, "log/db"),
@@ -710,7 +710,7 @@ async fn damage_to_a_file_is_an_error_or_an_older_log_and_never_garbage() {
                 let damage = |bytes: &mut Vec<u8>| if cut { bytes.truncate(place) } else { bytes[place] ^= 0x10 };
                 let copy = damaged(dir.path(), name, damage);
                 let Ok(mut node) = Node::on(copy.path()).await else {
-                    refused += 1;
+                    rejected += 1;
                     continue;
                 };
                 opened += 1;
@@ -726,7 +726,7 @@ async fn damage_to_a_file_is_an_error_or_an_older_log_and_never_garbage() {
             }
         }
     }
-    assert!(opened > 20 && refused > 20, "{opened} opened, {refused} refused, of {all} steps");
+    assert!(opened > 20 && rejected > 20, "{opened} opened, {rejected} refused, of {all} steps");
 }
 
 /// Far more entries than fit in memory are read from disk and purged. Afterwards sled has no side files, and no file of
@@ -826,7 +826,7 @@ async fn a_full_disk_stops_the_store_and_loses_nothing() {
 
 /// A peer sends an invalid snapshot: this is an error, and the node continues to work.
 #[tokio::test]
-async fn a_snapshot_that_is_not_what_was_announced_is_refused() {
+async fn a_snapshot_that_is_not_what_was_announced_is_rejected() {
     let truth = Truth::new().await;
     let faults = Faults::new();
     let (log, snap) = (MemoryDisk::new(&faults), MemoryDisk::new(&faults));
@@ -840,17 +840,17 @@ async fn a_snapshot_that_is_not_what_was_announced_is_refused() {
         receiver.push(parts).await?;
         receiver.finish().await
     };
-    let refused = async |sum, parts, why| {
+    let rejected = async |sum, parts, why| {
         let error = attempt(sum, parts).await.err().unwrap_or_else(|| panic!("{why}"));
         assert_eq!(error.kind(), io::ErrorKind::InvalidData, "{why}: {error}");
     };
-    refused(sum, parts[1..].to_vec(), "a part less").await;
-    refused(sum, [&parts[..], &parts[..1]].concat(), "a part more").await;
-    refused(sum, parts.iter().rev().cloned().collect(), "another order").await;
-    refused(sum, vec![Part(b"no part".to_vec())], "nonsense").await;
-    refused(sum, vec![Part(vec![])], "an empty part").await;
-    refused(Sum { crc: !sum.crc, ..sum }, parts.clone(), "another checksum").await;
-    refused(Sum { bytes: sum.bytes - 1, ..sum }, parts.clone(), "fewer bytes").await;
+    rejected(sum, parts[1..].to_vec(), "a part less").await;
+    rejected(sum, [&parts[..], &parts[..1]].concat(), "a part more").await;
+    rejected(sum, parts.iter().rev().cloned().collect(), "another order").await;
+    rejected(sum, vec![Part(b"no part".to_vec())], "nonsense").await;
+    rejected(sum, vec![Part(vec![])], "an empty part").await;
+    rejected(Sum { crc: !sum.crc, ..sum }, parts.clone(), "another checksum").await;
+    rejected(Sum { bytes: sum.bytes - 1, ..sum }, parts.clone(), "fewer bytes").await;
     assert!(node.store.fatal.borrow().is_none());
     assert!(snapshots.current().is_none());
     let received = attempt(sum, parts.clone()).await.expect("the right ones are taken");

@@ -8,7 +8,7 @@ use openraft::{
     type_config::TypeConfigExt,
 };
 use quorate_raft::{
-    state::PlainOwners,
+    state::PlainActors,
     store::{
         Disks, Divergence, Entry, LogId, Opened, TypeConfig, Vote,
         memory::{Faults, MemoryDisk},
@@ -25,7 +25,7 @@ fn entries() -> Vec<Entry> {
 }
 
 struct Node {
-    store: Opened<PlainOwners>,
+    store: Opened<PlainActors>,
     log: MemoryDisk,
     snap: MemoryDisk,
 }

@@ -2,7 +2,7 @@
 
 use crate::support::{replica::Replica, words};
 use quorate_raft::{
-    Batch, Command, Draft, FormatLevel, Outcome, ProposalId, Refusal, Span, Stamp, codec,
+    Batch, Command, FormatLevel, Outcome, Proposal, ProposalId, Refusal, Span, Stamp, codec,
     documents::WriteDocuments,
     formats,
     grant_sets::{
@@ -15,8 +15,8 @@ use quorate_raft::{
 const NOW: Stamp = Stamp(1000);
 
 fn apply(replica: &mut Replica, command: Command) -> Outcome {
-    let draft = Draft { id: ProposalId(replica.index.into()), deadline: NOW + Span(1000), command };
-    replica.apply(Batch { at: NOW, drafts: vec![draft] }).remove(0)
+    let proposal = Proposal { id: ProposalId(replica.index.into()), deadline: NOW + Span(1000), command };
+    replica.apply(Batch { at: NOW, proposals: vec![proposal] }).remove(0)
 }
 
 #[test]

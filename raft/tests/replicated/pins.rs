@@ -1,13 +1,13 @@
 //! R-4, G10: every later build can read existing logs, snapshots and messages between nodes.
 //!
-//! `support/pins.txt` holds one encoding of each kind of entry, answer and snapshot part. Its lines never change,
+//! `support/pins.txt` holds one encoding of each kind of entry, outcome and snapshot part. Its lines never change,
 //! because old logs contain exactly these bytes. New variants are appended, to their type and here. A type that has to
 //! change its shape gets a new version byte and keeps its decoder (see `codec`).
 
 use crate::support::replica::Replica;
 use quorate_raft::{
-    Batch, ClientId, Command, DocumentKey, Draft, FormatLevel, GrantId, Kind, Outcome, OwnerId, ProposalId, RealmPath,
-    Refusal, Seq, Span, Stamp, TokenHash,
+    Batch, ClientId, Command, DocumentKey, FormatLevel, GrantId, Kind, Outcome, OwnerId, Proposal, ProposalId,
+    RealmPath, Refusal, Seq, Span, Stamp, TokenHash,
     attempts::{ClearFailures, Count, NoteFailure},
     blacklist::{BlacklistJti, Spend},
     codec,
@@ -58,7 +58,7 @@ fn line(lines: &mut String, name: &str, bytes: &[u8]) {
 fn nothing_that_was_ever_written_changes() {
     let mut lines = String::new();
     commands().iter().for_each(|command| pin(&mut lines, &format!("command {}", command.label()), command));
-    purchases().iter().for_each(|(name, purchase)| pin(&mut lines, &format!("purchase {name}"), purchase));
+    new_tokens().iter().for_each(|(name, new_token)| pin(&mut lines, &format!("purchase {name}"), new_token));
     writes().iter().for_each(|(name, write)| pin(&mut lines, &format!("write {name}"), write));
     exceeded().iter().for_each(|exceeded| pin(&mut lines, &format!("exceeded {exceeded:?}"), exceeded));
     steps().iter().for_each(|(name, step)| pin(&mut lines, &format!("step {name}"), step));
@@ -281,7 +281,7 @@ fn nothing_claims_a_level_whose_release_cannot_read_it() {
     assert_levels(outcomes(), [4, 4]);
     assert_levels(refusals(), [19, 19]);
     assert_levels(exceeded(), [4, 4]);
-    assert_levels(values(purchases()), [2, 2]);
+    assert_levels(values(new_tokens()), [2, 2]);
     assert_levels(values(steps()), [4, 4]);
     assert_levels(values(device_steps()), [0, 3]);
     assert_levels(values(stream_steps()), [0, 5]);
@@ -298,9 +298,10 @@ fn nothing_claims_a_level_whose_release_cannot_read_it() {
 }
 
 fn at_level_3() -> Replica {
-    let draft = Draft { id: ProposalId(1), deadline: Stamp(60_000), command: Command::RaiseLevel(FormatLevel::L3) };
+    let proposal =
+        Proposal { id: ProposalId(1), deadline: Stamp(60_000), command: Command::RaiseLevel(FormatLevel::L3) };
     let mut replica = Replica::default();
-    replica.apply(Batch { at: Stamp(1000), drafts: vec![draft] });
+    replica.apply(Batch { at: Stamp(1000), proposals: vec![proposal] });
     replica
 }
 
@@ -370,7 +371,7 @@ fn authorization() -> Arc<Authorization> {
     })
 }
 
-fn redeem(purchase: NewToken) -> RedeemCode {
+fn redeem(new_token: NewToken) -> RedeemCode {
     RedeemCode {
         hint: 12,
         code: hash(13),
@@ -378,7 +379,7 @@ fn redeem(purchase: NewToken) -> RedeemCode {
         client: ClientId::from("c"),
         redirect_uri: Some("r".into()),
         verifier: Some(Challenge([10; 32])),
-        purchase,
+        new_token,
     }
 }
 
@@ -417,7 +418,11 @@ fn realm_key() -> DocumentKey {
 }
 
 fn put(key: DocumentKey, references: Vec<DocumentKey>) -> Write {
-    Write { key, when: Precondition::Any, change: Change::Put { body: b"{}"[..].into(), references, fence: true } }
+    Write {
+        key,
+        when: Precondition::Any,
+        change: Change::Put { body: b"{}"[..].into(), references, new_generation: true },
+    }
 }
 
 /// In the order of the tags.
@@ -473,7 +478,7 @@ fn commands() -> Vec<Command> {
             once: hash(39),
             memory: Span(40_000),
             authorization: authorization(),
-            purchase: NewToken::Opaque(access(41)),
+            new_token: NewToken::Opaque(access(41)),
             refresh: Some(refresh(42)),
         }),
         Command::Refresh(Refresh {
@@ -484,7 +489,7 @@ fn commands() -> Vec<Command> {
             client: ClientId::from("c"),
             next: Some((hash(44), Some(Span(45_000)))),
             grace: Span(46_000),
-            purchase: NewToken::ClientBased { jti: hash(47), ttl: Span(48_000) },
+            new_token: NewToken::ClientBased { jti: hash(47), ttl: Span(48_000) },
         }),
         Command::Device(Device { hint: 12, hash: hash(49), step: DeviceStep::Open(hash(50), device()) }),
         Command::Suspend(Suspend { hash: hash(51), state: vec![52, 53].into(), life: Span(54_000) }),
@@ -541,9 +546,13 @@ fn facts() -> Vec<(&'static str, Fact)> {
 /// Returns a replica with a stream and an event.
 fn streaming() -> Replica {
     let ours = commands().into_iter().filter(|command| matches!(command, Command::Stream(_) | Command::Announce(_)));
-    let drafts = (1..).zip(ours).map(|(id, command)| Draft { id: ProposalId(id), deadline: Stamp(60_000), command });
+    let proposals =
+        (1..).zip(ours).map(|(id, command)| Proposal { id: ProposalId(id), deadline: Stamp(60_000), command });
     let mut replica = Replica::default();
-    assert_eq!(replica.apply(Batch { at: Stamp(1000), drafts: drafts.collect() }), [Outcome::Done, Outcome::Done]);
+    assert_eq!(
+        replica.apply(Batch { at: Stamp(1000), proposals: proposals.collect() }),
+        [Outcome::Done, Outcome::Done]
+    );
     replica
 }
 
@@ -571,7 +580,7 @@ fn device_steps() -> Vec<(&'static str, DeviceStep)> {
     ]
 }
 
-fn purchases() -> Vec<(&'static str, NewToken)> {
+fn new_tokens() -> Vec<(&'static str, NewToken)> {
     vec![
         ("opaque", NewToken::Opaque(access(16))),
         ("client_based", NewToken::ClientBased { jti: hash(22), ttl: Span(23_000) }),
@@ -676,10 +685,10 @@ fn refusals() -> Vec<Refusal> {
 }
 
 fn batch() -> Batch {
-    let draft = |id, command| Draft { id: ProposalId(id), deadline: Stamp(1_700_000_060_000), command };
+    let proposal = |id, command| Proposal { id: ProposalId(id), deadline: Stamp(1_700_000_060_000), command };
     Batch {
         at: Stamp(1_700_000_000_000),
-        drafts: vec![draft(u128::MAX - 1, Command::Tick), draft(1, Command::DeleteRealm(RealmPath::root()))],
+        proposals: vec![proposal(u128::MAX - 1, Command::Tick), proposal(1, Command::DeleteRealm(RealmPath::root()))],
     }
 }
 
@@ -714,10 +723,10 @@ fn populated() -> Replica {
     let revoked = RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Stamp(700_000) };
     commands.push(Command::RevokeGrant(revoked));
     commands.push(Command::CreateSession(CreateSession { hash: hash(24), data: session() }));
-    let drafts = (1..).map(ProposalId).zip(commands);
-    let drafts = drafts.map(|(id, command)| Draft { id, deadline: Stamp(60_000), command }).collect();
+    let proposals = (1..).map(ProposalId).zip(commands);
+    let proposals = proposals.map(|(id, command)| Proposal { id, deadline: Stamp(60_000), command }).collect();
     let mut replica = Replica::default();
-    let outcomes = replica.apply(Batch { at: Stamp(1000), drafts });
+    let outcomes = replica.apply(Batch { at: Stamp(1000), proposals });
     assert!(!outcomes.iter().any(|outcome| matches!(outcome, Outcome::Refused(_))), "{outcomes:?}");
     replica
 }
@@ -726,8 +735,8 @@ fn populated() -> Replica {
 fn refreshed() -> Replica {
     let mut replica = Replica::default();
     let mut apply = |id, command| {
-        let draft = Draft { id: ProposalId(id), deadline: Stamp(60_000), command };
-        replica.apply(Batch { at: Stamp(1000), drafts: vec![draft] }).remove(0)
+        let proposal = Proposal { id: ProposalId(id), deadline: Stamp(60_000), command };
+        replica.apply(Batch { at: Stamp(1000), proposals: vec![proposal] }).remove(0)
     };
     for (id, command) in (1..).zip(commands()) {
         if matches!(command, Command::StartGrant(_) | Command::Refresh(_) | Command::Device(_)) {
@@ -742,8 +751,8 @@ fn refreshed() -> Replica {
 fn suspended() -> Replica {
     let mut replica = Replica::default();
     let suspend = commands().into_iter().find(|command| matches!(command, Command::Suspend(_))).expect("is listed");
-    let draft = Draft { id: ProposalId(1), deadline: Stamp(60_000), command: suspend };
-    let outcome = replica.apply(Batch { at: Stamp(1000), drafts: vec![draft] }).remove(0);
+    let proposal = Proposal { id: ProposalId(1), deadline: Stamp(60_000), command: suspend };
+    let outcome = replica.apply(Batch { at: Stamp(1000), proposals: vec![proposal] }).remove(0);
     assert!(matches!(outcome, Outcome::Issued { .. }), "{outcome:?}");
     replica
 }

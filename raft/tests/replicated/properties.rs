@@ -1,19 +1,19 @@
 //! Properties that hold for any sequence of commands. See the invariants (`R-…`) of the crate, and `scripts/` for examples.
 //!
-//! | property                                                           | test                                       |
-//! |--------------------------------------------------------------------|--------------------------------------------|
-//! | R-1, G9 a snapshot restores the state, and its bytes are the same  | `replicas_agree`                           |
-//! | R-2, G6 a clock that runs backwards changes nothing                | `time_never_runs_backwards`                |
-//! | R-7, G8 expired items leave nothing behind                         | `the_dead_leave_nothing_behind`            |
-//! | G4 at most one token is issued for a code                          | `a_code_buys_one_token`                    |
-//! | RFC 9700 §4.14.2 one refresh token of a grant is valid             | `a_refresh_token_has_one_successor`        |
-//! | G3, G4 revoked or expired items never return                       | `the_dead_stay_dead`                       |
-//! | grant sets equal a simple model without indexes                    | `grant_sets_agree_with_plain_maps`         |
-//! | so do sessions; a subject never exceeds its quota                  | `sessions_agree_with_a_plain_map`          |
-//! | failures are limited until the pause begins                        | `nobody_guesses_more_often_than_the_limit` |
-//! | a transaction is used once, after its other steps, in its lifetime | `a_transaction_is_used_once`               |
-//! | a suspended journey goes on once, while its link is valid          | `a_journey_goes_on_once`                   |
-//! | documents equal a simple model; proposals are atomic               | `documents_agree_with_a_plain_map`         |
+//! | property                                                           | test                                     |
+//! |--------------------------------------------------------------------|------------------------------------------|
+//! | R-1, G9 a snapshot restores the state, and its bytes are the same  | `replicas_agree`                         |
+//! | R-2, G6 a clock that runs backwards changes nothing                | `time_never_runs_backwards`              |
+//! | R-7, G8 expired items leave nothing behind                         | `expired_items_leave_nothing_behind`     |
+//! | G4 at most one token is issued for a code                          | `a_code_yields_one_token`                |
+//! | RFC 9700 §4.14.2 one refresh token of a grant is valid             | `a_refresh_token_has_one_successor`      |
+//! | G3, G4 revoked or expired items never return                       | `revoked_items_stay_revoked`             |
+//! | grant sets equal a simple model without indexes                    | `grant_sets_agree_with_plain_maps`       |
+//! | so do sessions; a subject never exceeds its quota                  | `sessions_agree_with_a_plain_map`        |
+//! | failures are limited until the pause begins                        | `failed_attempts_never_exceed_the_limit` |
+//! | a transaction is used once, after its other steps, in its lifetime | `a_transaction_is_used_once`             |
+//! | a suspended journey goes on once, while its link is valid          | `a_journey_goes_on_once`                 |
+//! | documents equal a simple model; proposals are atomic               | `documents_agree_with_a_plain_map`       |
 
 use crate::support::{
     model::{PlainDocuments, PlainGrants, PlainSessions},
@@ -22,20 +22,20 @@ use crate::support::{
 };
 use proptest::{collection::vec, prelude::*, sample::select};
 use quorate_raft::{
-    Batch, Command, DocumentKey, Draft, FormatLevel, Kind, Outcome, ProposalId, RealmPath, Refusal, Span, Stamp, State,
-    TokenHash,
+    Batch, Command, DocumentKey, FormatLevel, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal, Span, Stamp,
+    State, TokenHash,
     attempts::Counter,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
     formats::Leveled,
     grant_sets::{NewToken, RedeemCode, RedeemWithRefresh, StartGrant, devices::DeviceStep, refresh::Refresh},
     journeys::{Resume, Suspend},
-    limits::{DRAFT_WINDOW_MS, MAX_ATTEMPTS, MAX_JOURNEY_BYTES, MAX_JOURNEYS_BYTES, MAX_TRANSACTIONS_OF},
+    limits::{MAX_ATTEMPTS, MAX_JOURNEY_BYTES, MAX_JOURNEYS_BYTES, MAX_TRANSACTIONS_OF, PROPOSAL_WINDOW_MS},
     sessions::{DestroySession, DestroySessionsOf, Exceeded, Quota, TouchSession},
     transactions::{Step, Transact},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Log: entries with the leader's time stamp and a batch of drafts.
+/// Log: entries with the leader's timestamp and a batch of proposals.
 type Log = Vec<Batch>;
 
 fn client() -> impl Strategy<Value = &'static str> {
@@ -59,11 +59,11 @@ fn pkce() -> impl Strategy<Value = Option<&'static str>> {
     prop_oneof![6 => Just(None), 2 => Just(Some("v1")), 1 => Just(Some("v2"))]
 }
 
-/// Any command about grants. Few names, so that commands affect each other: four tokens, three codes with four buyers
-/// each, two grants.
+/// Any command about grants. Few names, so that commands affect each other: four tokens, three codes with four
+/// redemptions each, two grants.
 fn grant_command() -> impl Strategy<Value = Command> {
     let token =
-        || prop_oneof![(0..4u8).prop_map(|n| format!("a{n}")), (0..3u8, 0..4u8).prop_map(|(c, n)| bought(c, n))];
+        || prop_oneof![(0..4u8).prop_map(|n| format!("a{n}")), (0..3u8, 0..4u8).prop_map(|(c, n)| issued_token(c, n))];
     prop_oneof![
         3 => (0..4u8, realm(), client(), span())
             .prop_map(|(n, realm, client, ttl)| words::issue(&format!("a{n}"), &realm, client, ttl)),
@@ -73,13 +73,13 @@ fn grant_command() -> impl Strategy<Value = Command> {
             words::code(&format!("c{n}"), words::authorization(&family, &realm, client, redirect, pkce), ttl)
         }),
         6 => (0..3u8, 0..4u8, realm(), client(), redirect(), pkce(), span()).prop_map(
-            |(code, buyer, realm, client, redirect, pkce, ttl)| {
-                let name = bought(code, buyer);
-                let purchase = match buyer {
+            |(code, redeemer, realm, client, redirect, pkce, ttl)| {
+                let name = issued_token(code, redeemer);
+                let new_token = match redeemer {
                     0 => NewToken::ClientBased { jti: words::hash(&name), ttl },
                     _ => NewToken::Opaque(words::new_access(&name, &realm, client, "demo", ttl)),
                 };
-                words::redeem(&format!("c{code}"), &realm, client, redirect, pkce, purchase)
+                words::redeem(&format!("c{code}"), &realm, client, redirect, pkce, new_token)
             }
         ),
         3 => (token(), realm(), client()).prop_map(|(name, realm, client)| words::revoke(&name, &realm, client)),
@@ -91,25 +91,25 @@ fn grant_command() -> impl Strategy<Value = Command> {
 
 /// Commands about refresh tokens and devices: two grants, whose tokens are replaced up to three times.
 fn refresh_command() -> impl Strategy<Value = Command> {
-    let purchase = |name: String, client: &str, ttl| match ttl {
+    let new_token = |name: String, client: &str, ttl| match ttl {
         Span(0..30_000) => NewToken::ClientBased { jti: words::hash(&name), ttl },
         _ => NewToken::Opaque(words::new_access(&name, &words::alpha(), client, "demo", ttl)),
     };
     let token = (0..2u8, 0..3u8).prop_map(|(family, count)| format!("r{family}.{count}"));
     prop_oneof![
-        2 => (0..2u8, 0..4u8, span()).prop_map(move |(n, buyer, ttl)| {
+        2 => (0..2u8, 0..4u8, span()).prop_map(move |(n, redeemer, ttl)| {
             let redeem = words::redeem(&format!("c{n}"), &words::alpha(), "web", None, None,
-                purchase(format!("c{n} with refresh {buyer}"), "web", ttl));
+                new_token(format!("c{n} with refresh {redeemer}"), "web", ttl));
             words::with_refresh(redeem, words::new_refresh(&format!("r{n}"), Some(ttl)))
         }),
         6 => (token, client(), any::<u32>(), span(), any::<bool>()).prop_map(move |(token, client, n, ttl, keeps)| {
             let next = (!keeps).then_some(Some(Span(2 * ttl.0)));
-            words::refresh(&token, &words::alpha(), client, next, Span(ttl.0 / 8), purchase(format!("n{n}"), client, ttl))
+            words::refresh(&token, &words::alpha(), client, next, Span(ttl.0 / 8), new_token(format!("n{n}"), client, ttl))
         }),
         1 => (0..2u8, span()).prop_map(move |(n, ttl)| {
             let authorization = words::authorization(&format!("g{n}"), &words::alpha(), "web", None, None);
             let refresh = words::new_refresh(&format!("r{n}"), Some(ttl));
-            words::start_grant(&format!("d{n}"), authorization, purchase(format!("d{n}"), "web", ttl), Some(refresh))
+            words::start_grant(&format!("d{n}"), authorization, new_token(format!("d{n}"), "web", ttl), Some(refresh))
         }),
         3 => (0..3u8, 0..5u8, span()).prop_map(|(n, step, ttl)| {
             let authorization = || words::authorization("g0", &words::alpha(), "web", None, None);
@@ -124,8 +124,8 @@ fn refresh_command() -> impl Strategy<Value = Command> {
 }
 
 /// Name of the token that a client gets for a code.
-fn bought(code: u8, buyer: u8) -> String {
-    format!("c{code} for {buyer}")
+fn issued_token(code: u8, redeemer: u8) -> String {
+    format!("c{code} for {redeemer}")
 }
 
 fn other_command() -> impl Strategy<Value = Command> {
@@ -223,7 +223,7 @@ fn precondition() -> impl Strategy<Value = Precondition> {
 fn document_write() -> impl Strategy<Value = Write> {
     let change = prop_oneof![
         3 => (vec(document_key(), 0..3), any::<bool>(), 0..9u8)
-            .prop_map(|(references, fence, n)| Change::Put { body: vec![n].into(), references, fence }),
+            .prop_map(|(references, new_generation, n)| Change::Put { body: vec![n].into(), references, new_generation }),
         1 => Just(Change::Delete),
         1 => Just(Change::Keep),
     ];
@@ -240,24 +240,25 @@ fn document_command() -> impl Strategy<Value = Command> {
     ]
 }
 
-/// The leader's clock advances by up to `most` milliseconds, and sometimes runs backwards. Some drafts appear more than
-/// once, and some have a deadline that is too early or too late.
+/// The leader's clock advances by up to `most` milliseconds, and sometimes runs backwards. Some proposals appear more
+/// than once, and some have a deadline that is too early or too late.
 fn log(command: impl Strategy<Value = Command> + 'static, most: i64) -> impl Strategy<Value = Log> {
     let step = prop_oneof![6 => 0..most, 1 => Just(0), 1 => -most..0];
-    let deadline = prop_oneof![9 => 1..=DRAFT_WINDOW_MS, 1 => 0..2 * DRAFT_WINDOW_MS];
-    let draft = (command, deadline, prop_oneof![9 => any::<u128>(), 1 => 0..4u128]);
-    vec((step, vec(draft, 1..4)), 1..60).prop_map(|entries| {
+    let deadline = prop_oneof![9 => 1..=PROPOSAL_WINDOW_MS, 1 => 0..2 * PROPOSAL_WINDOW_MS];
+    let proposal = (command, deadline, prop_oneof![9 => any::<u128>(), 1 => 0..4u128]);
+    vec((step, vec(proposal, 1..4)), 1..60).prop_map(|entries| {
         let mut now = 0i64;
-        let mut said: BTreeMap<ProposalId, Draft> = BTreeMap::new();
+        let mut said: BTreeMap<ProposalId, Proposal> = BTreeMap::new();
         let mut latest = 0;
-        let entries = entries.into_iter().map(|(step, drafts)| {
+        let entries = entries.into_iter().map(|(step, proposals)| {
             now = (now + step).max(0);
             latest = now.max(latest);
-            let drafts = drafts.into_iter().map(|(command, patience, id)| {
-                let draft = Draft { id: ProposalId(id), deadline: Stamp(latest.unsigned_abs() + patience), command };
-                said.entry(draft.id).or_insert(draft).clone()
+            let proposals = proposals.into_iter().map(|(command, time_limit, id)| {
+                let proposal =
+                    Proposal { id: ProposalId(id), deadline: Stamp(latest.unsigned_abs() + time_limit), command };
+                said.entry(proposal.id).or_insert(proposal).clone()
             });
-            Batch { at: Stamp(now.unsigned_abs()), drafts: drafts.collect() }
+            Batch { at: Stamp(now.unsigned_abs()), proposals: proposals.collect() }
         });
         entries.collect()
     })
@@ -272,39 +273,39 @@ fn live(state: &State) -> impl Iterator<Item = &TokenHash> {
     state.grants.iter().flat_map(|shard| shard.access().iter().map(|(hash, _)| hash))
 }
 
-/// Returns the same log, in which only copies of one draft create the same handle, because handles are random.
+/// Returns the same log, in which only copies of one proposal create the same handle, because handles are random.
 fn only_copies(mut log: Log) -> Log {
-    let mut makers: BTreeMap<TokenHash, Draft> = BTreeMap::new();
-    for draft in log.iter_mut().flat_map(|batch| &mut batch.drafts) {
-        let made = match &draft.command {
+    let mut makers: BTreeMap<TokenHash, Proposal> = BTreeMap::new();
+    for proposal in log.iter_mut().flat_map(|batch| &mut batch.proposals) {
+        let made = match &proposal.command {
             Command::IssueAccess(issue) => issue.access.hash,
             Command::CreateSession(create) => create.hash,
             Command::StartSession(start) => start.hash,
             Command::IssueCode(issue) => issue.hash,
             Command::Transact(Transact { hash, step: Step::Open(_) }) => *hash,
             Command::Suspend(suspend) => suspend.hash,
-            Command::RedeemCode(RedeemCode { purchase: NewToken::Opaque(access), .. })
+            Command::RedeemCode(RedeemCode { new_token: NewToken::Opaque(access), .. })
             | Command::RedeemWithRefresh(RedeemWithRefresh {
-                redeem: RedeemCode { purchase: NewToken::Opaque(access), .. },
+                redeem: RedeemCode { new_token: NewToken::Opaque(access), .. },
                 ..
             })
-            | Command::StartGrant(StartGrant { purchase: NewToken::Opaque(access), .. })
-            | Command::Refresh(Refresh { purchase: NewToken::Opaque(access), .. }) => access.hash,
+            | Command::StartGrant(StartGrant { new_token: NewToken::Opaque(access), .. })
+            | Command::Refresh(Refresh { new_token: NewToken::Opaque(access), .. }) => access.hash,
             _ => continue,
         };
-        *draft = makers.entry(made).or_insert_with(|| draft.clone()).clone();
+        *proposal = makers.entry(made).or_insert_with(|| proposal.clone()).clone();
     }
     log
 }
 
 fn tick(at: Stamp) -> Batch {
-    Batch { at, drafts: vec![Draft { id: ProposalId(u128::MAX), deadline: at, command: Command::Tick }] }
+    Batch { at, proposals: vec![Proposal { id: ProposalId(u128::MAX), deadline: at, command: Command::Tick }] }
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// two replicas that read the same log give the same answers and have the same state, wherever one of them
+    /// two replicas that read the same log give the same outcomes and have the same state, wherever one of them
     /// restarted from a snapshot. They also write the same snapshot, byte by byte (G9).
     #[test]
     fn replicas_agree(log in log(everything(), 30_000), cuts in vec(0..60usize, 0..3)) {
@@ -328,7 +329,7 @@ proptest! {
     ) {
         let mut replica = Replica::default();
         for mut batch in log {
-            batch.drafts.retain(|draft| draft.command.level() <= level);
+            batch.proposals.retain(|proposal| proposal.command.level() <= level);
             for outcome in replica.apply(batch) {
                 prop_assert!(outcome.level() <= level, "{outcome:?}");
             }
@@ -339,7 +340,7 @@ proptest! {
     }
 
     /// log time never runs backwards. A leader whose clock is behind has the same effect as one whose clock shows
-    /// the last time stamp.
+    /// the last timestamp.
     #[test]
     fn time_never_runs_backwards(log in log(everything(), 30_000)) {
         let (mut told, mut straight) = (Replica::default(), Replica::default());
@@ -354,7 +355,7 @@ proptest! {
 
     /// when log time has passed every expiration, only documents are left: no token, no index, no template.
     #[test]
-    fn the_dead_leave_nothing_behind(log in log(everything(), 30_000)) {
+    fn expired_items_leave_nothing_behind(log in log(everything(), 30_000)) {
         let mut replica = Replica::default();
         for batch in log {
             replica.apply(batch);
@@ -374,36 +375,36 @@ proptest! {
         prop_assert_eq!(replica.state.attempts, fresh.state.attempts);
         prop_assert_eq!(replica.state.transactions, fresh.state.transactions);
         prop_assert_eq!(replica.state.journeys, fresh.state.journeys);
-        prop_assert!(replica.state.documents.answers().is_empty());
+        prop_assert!(replica.state.documents.outcomes().is_empty());
     }
 
     /// G4: whoever redeems a code, how often and in which order: at most one token is issued for it, and if two clients
     /// tried, none is left.
     #[test]
-    fn a_code_buys_one_token(
+    fn a_code_yields_one_token(
         pkce in pkce(),
-        buyers in vec((0..4u8, client(), pkce(), 0..20_000u64), 1..12),
+        redeemers in vec((0..4u8, client(), pkce(), 0..20_000u64), 1..12),
     ) {
         let mut replica = Replica::default();
         let mut attempts = 0..;
         let mut once = |replica: &mut Replica, at, command| {
             let id = ProposalId(attempts.next().unwrap_or_default());
-            replica.apply(Batch { at, drafts: vec![Draft { id, deadline: at + Span(1), command }] }).remove(0)
+            replica.apply(Batch { at, proposals: vec![Proposal { id, deadline: at + Span(1), command }] }).remove(0)
         };
         let authorization = words::authorization("g", &words::alpha(), "web", None, pkce);
         once(&mut replica, Stamp(0), words::code("c", authorization, Span::from_secs(60)));
-        let mut sold = None;
+        let mut redeemed = None;
         let mut now = Stamp(0);
-        for (buyer, client, verifier, later) in buyers {
+        for (redeemer, client, verifier, later) in redeemers {
             now = now + Span(later);
-            let name = bought(0, buyer);
+            let name = issued_token(0, redeemer);
             let access = words::new_access(&name, &words::alpha(), client, "demo", Span::from_secs(3600));
             let redeem = words::redeem("c", &words::alpha(), client, None, verifier, NewToken::Opaque(access));
             let outcome = once(&mut replica, now, redeem);
             if let Outcome::Issued { issued, .. } = outcome {
                 prop_assert_eq!(client, "web");
-                let first = *sold.get_or_insert((buyer, issued));
-                prop_assert_eq!((buyer, issued), first, "the code was sold twice");
+                let first = *redeemed.get_or_insert((redeemer, issued));
+                prop_assert_eq!((redeemer, issued), first, "the code was redeemed twice");
             }
             if outcome == Outcome::Refused(Refusal::Replayed) {
                 prop_assert_eq!(live(&replica.state).count(), 0);
@@ -423,7 +424,7 @@ proptest! {
         let (day, hour) = (Some(Span::from_secs(86_400)), Span::from_secs(3600));
         let mut replica = Replica::default();
         let once = |replica: &mut Replica, at: Stamp, id, command| {
-            replica.apply(Batch { at, drafts: vec![Draft { id: ProposalId(id), deadline: at + Span(1), command }] }).remove(0)
+            replica.apply(Batch { at, proposals: vec![Proposal { id: ProposalId(id), deadline: at + Span(1), command }] }).remove(0)
         };
         let access = |name: String| NewToken::Opaque(words::new_access(&name, &words::alpha(), "web", "demo", hour));
         let authorization = words::authorization("g", &words::alpha(), "web", None, None);
@@ -461,10 +462,10 @@ proptest! {
         }
     }
 
-    /// G3, G4: copies of a draft never create a second item, however late they arrive and whatever happened in between.
-    /// Revoked and expired items never return, also after a restart.
+    /// G3, G4: copies of a proposal never create a second item, however late they arrive and whatever happened in
+    /// between. Revoked and expired items never return, also after a restart.
     #[test]
-    fn the_dead_stay_dead(log in log(everything(), 30_000), cut in 0..60usize) {
+    fn revoked_items_stay_revoked(log in log(everything(), 30_000), cut in 0..60usize) {
         let mut replica = Replica::default();
         let mut dead: BTreeSet<TokenHash> = BTreeSet::new();
         let mut seen: BTreeSet<TokenHash> = BTreeSet::new();
@@ -474,11 +475,11 @@ proptest! {
                 replica = replica.through_a_snapshot();
             }
             let outcomes = replica.apply(batch.clone());
-            for (draft, outcome) in batch.drafts.into_iter().zip(outcomes) {
+            for (proposal, outcome) in batch.proposals.into_iter().zip(outcomes) {
                 if outcome != Outcome::Done {
                     continue;
                 }
-                match draft.command {
+                match proposal.command {
                     Command::RevokeAccess(revoke) => drop(dead.insert(revoke.hash)),
                     Command::DestroySession(DestroySession(hash)) => drop(dead.insert(hash)),
                     Command::BlacklistJti(revoke) => {
@@ -501,14 +502,14 @@ proptest! {
         }
     }
 
-    /// A model without shards, indexes, interning or shared structure gives the same answers and has the same state.
+    /// A model without shards, indexes, interning or shared structure gives the same outcomes and has the same state.
     #[test]
     fn grant_sets_agree_with_plain_maps(log in log(grant_command(), 30_000)) {
         let (mut replica, mut plain) = (Replica::default(), PlainGrants::default());
         for batch in log {
             let expected = plain.apply(&batch);
             prop_assert_eq!(replica.apply(batch), expected);
-            // A shard without commands removes expired items a little later, so send a tick, which reaches every owner.
+            // A shard without commands removes expired items a little later, so send a tick, which reaches every actor.
             replica.apply(tick(plain.now));
             plain.assert_same(&replica.state);
         }
@@ -529,7 +530,7 @@ proptest! {
     /// At most `limit` failures are counted within a window. Then a pause begins. Further failures do not extend it,
     /// and a success does not end it.
     #[test]
-    fn nobody_guesses_more_often_than_the_limit(limit in 1..6u32, guesses in vec((any::<bool>(), 0..20_000u64), 1..60)) {
+    fn failed_attempts_never_exceed_the_limit(limit in 1..6u32, guesses in vec((any::<bool>(), 0..20_000u64), 1..60)) {
         let (window, pause) = (Span(30_000), Span(60_000));
         let (mut replica, mut now) = (Replica::default(), Stamp(1));
         let mut plain: Option<Counter> = None;
@@ -551,8 +552,8 @@ proptest! {
                 }
             };
             let command = if right { words::pass("k", None) } else { words::fail("k", limit, window, pause) };
-            let draft = Draft { id: ProposalId(n), deadline: now + Span(1), command };
-            prop_assert_eq!(replica.apply(Batch { at: now, drafts: vec![draft] }).remove(0), expected);
+            let proposal = Proposal { id: ProposalId(n), deadline: now + Span(1), command };
+            prop_assert_eq!(replica.apply(Batch { at: now, proposals: vec![proposal] }).remove(0), expected);
             prop_assert_eq!(replica.state.attempts.counters().get(&words::hash("k")).copied(), plain);
         }
     }
@@ -568,10 +569,10 @@ proptest! {
         for (n, (command, later)) in (0..).zip(said) {
             now = now + Span(later);
             let Command::Transact(Transact { hash, step }) = command.clone() else { unreachable!() };
-            let draft = Draft { id: ProposalId(n), deadline: now + Span(1), command };
+            let proposal = Proposal { id: ProposalId(n), deadline: now + Span(1), command };
             replica.apply(tick(now));
             let before = replica.state.transactions.all().get(&hash).cloned();
-            let outcome = replica.apply(Batch { at: now, drafts: vec![draft] }).remove(0);
+            let outcome = replica.apply(Batch { at: now, proposals: vec![proposal] }).remove(0);
             if before.is_none() {
                 seen.insert(hash, Seen::default());
             }
@@ -607,12 +608,12 @@ proptest! {
         for (n, (command, later)) in (0..).zip(said) {
             now = now + Span(later);
             replica.apply(tick(now));
-            let draft = Draft { id: ProposalId(n), deadline: now + Span(1), command: command.clone() };
+            let proposal = Proposal { id: ProposalId(n), deadline: now + Span(1), command: command.clone() };
             let is_known = |hash| replica.state.journeys.all().get(hash).is_some();
             match command {
                 Command::Suspend(Suspend { hash, life, .. }) => {
                     let is_new = !is_known(&hash);
-                    let outcome = replica.apply(Batch { at: now, drafts: vec![draft] }).remove(0);
+                    let outcome = replica.apply(Batch { at: now, proposals: vec![proposal] }).remove(0);
                     let is_issued = matches!(outcome, Outcome::Issued { .. });
                     prop_assert!(is_issued, "{:?}", outcome);
                     if is_new {
@@ -621,7 +622,7 @@ proptest! {
                 }
                 Command::Resume(Resume(hash)) => {
                     let may = waiting.remove(&hash).is_some_and(|until| now < until);
-                    let outcome = replica.apply(Batch { at: now, drafts: vec![draft] }).remove(0);
+                    let outcome = replica.apply(Batch { at: now, proposals: vec![proposal] }).remove(0);
                     prop_assert_eq!(outcome == Outcome::Done, may);
                 }
                 _ => unreachable!(),
@@ -647,8 +648,8 @@ proptest! {
 #[test]
 fn at_capacity_the_counter_that_matters_least_is_given_up() {
     let hour = Span::from_secs(3600);
-    let drafts = |names: std::ops::Range<usize>| {
-        let fail = move |n: usize| Draft {
+    let proposals = |names: std::ops::Range<usize>| {
+        let fail = move |n: usize| Proposal {
             id: ProposalId(n as u128),
             deadline: Stamp(1),
             command: words::fail(&format!("k{n}"), 5, hour, hour),
@@ -657,11 +658,11 @@ fn at_capacity_the_counter_that_matters_least_is_given_up() {
     };
     let mut replica = Replica::default();
     let target = || words::fail("target", 5, hour, hour);
-    let twice = (0..2).map(|n| Draft { id: ProposalId(1 << 70 | n), deadline: Stamp(1), command: target() });
-    replica.apply(Batch { at: Stamp(0), drafts: twice.collect() });
+    let twice = (0..2).map(|n| Proposal { id: ProposalId(1 << 70 | n), deadline: Stamp(1), command: target() });
+    replica.apply(Batch { at: Stamp(0), proposals: twice.collect() });
     for first in (0..MAX_ATTEMPTS + 100).step_by(1000) {
-        let drafts = drafts(first..(first + 1000).min(MAX_ATTEMPTS + 100));
-        replica.apply(Batch { at: Stamp(0), drafts });
+        let proposals = proposals(first..(first + 1000).min(MAX_ATTEMPTS + 100));
+        replica.apply(Batch { at: Stamp(0), proposals });
     }
     let counters = replica.state.attempts.counters();
     assert_eq!(counters.len(), MAX_ATTEMPTS);
@@ -675,8 +676,8 @@ fn a_subject_has_a_bounded_number_of_transactions() {
     let mut replica = Replica::default();
     let mut open = |name: &str, user: &str, at: u64| {
         let command = words::open(name, user, "s", "w", Span::from_secs(180));
-        let draft = Draft { id: ProposalId(u128::from(at)), deadline: Stamp(at + 1), command };
-        let outcome = replica.apply(Batch { at: Stamp(at), drafts: vec![draft] }).remove(0);
+        let proposal = Proposal { id: ProposalId(u128::from(at)), deadline: Stamp(at + 1), command };
+        let outcome = replica.apply(Batch { at: Stamp(at), proposals: vec![proposal] }).remove(0);
         assert!(matches!(outcome, Outcome::Issued { .. }), "{outcome:?}");
         replica.state.transactions.clone()
     };
@@ -695,8 +696,8 @@ fn a_subject_has_a_bounded_number_of_transactions() {
 fn suspended_journeys_have_a_bounded_size() {
     let mut replica = Replica::default();
     let mut apply = |n: usize, command| {
-        let draft = Draft { id: ProposalId(n as u128), deadline: Stamp(2), command };
-        replica.apply(Batch { at: Stamp(1), drafts: vec![draft] }).remove(0)
+        let proposal = Proposal { id: ProposalId(n as u128), deadline: Stamp(2), command };
+        replica.apply(Batch { at: Stamp(1), proposals: vec![proposal] }).remove(0)
     };
     let suspend = |n: usize, bytes| words::suspend(&format!("l{n}"), bytes, Span::from_secs(60));
     let full = Outcome::Refused(Refusal::Full);
@@ -716,33 +717,34 @@ fn templates_go_with_their_tokens() {
     let issue = |n: u128| {
         let client = format!("client{n}");
         let command = words::issue(&format!("a{n}"), &words::alpha(), &client, Span::from_secs(10));
-        Draft { id: ProposalId(n), deadline: Stamp(1), command }
+        Proposal { id: ProposalId(n), deadline: Stamp(1), command }
     };
     let (mut replica, mut fresh) = (Replica::default(), Replica::default());
-    replica.apply(Batch { at: Stamp(0), drafts: (0..1000).map(issue).collect() });
-    let end = Stamp(DRAFT_WINDOW_MS);
+    replica.apply(Batch { at: Stamp(0), proposals: (0..1000).map(issue).collect() });
+    let end = Stamp(PROPOSAL_WINDOW_MS);
     replica.apply(tick(end));
     fresh.apply(tick(end));
     assert_eq!(replica.state, fresh.state);
 }
 
-/// answers to document proposals are kept as long as a copy can ask for them, and not longer (G8).
+/// outcomes of document proposals are kept as long as a copy can ask for them, and not longer (G8).
 #[test]
-fn answers_are_remembered_as_long_as_anybody_may_ask() {
+fn outcomes_are_kept_while_a_retry_can_arrive() {
     let realm = DocumentKey::new(&RealmPath::root(), Kind::Realm, "/alpha");
     let put = |n: u128| {
         let write = words::put(realm.clone(), Precondition::Any, "{}", Vec::new(), false);
         let command = Command::WriteDocuments(WriteDocuments(vec![write]));
-        Draft { id: ProposalId(n), deadline: Stamp(DRAFT_WINDOW_MS), command }
+        Proposal { id: ProposalId(n), deadline: Stamp(PROPOSAL_WINDOW_MS), command }
     };
     let mut replica = Replica::default();
-    let written = |replica: &mut Replica, at, n| replica.apply(Batch { at: Stamp(at), drafts: vec![put(n)] }).remove(0);
+    let written =
+        |replica: &mut Replica, at, n| replica.apply(Batch { at: Stamp(at), proposals: vec![put(n)] }).remove(0);
     let first: Vec<Outcome> = (0..5000).map(|n| written(&mut replica, 0, n)).collect();
     let mut replica = replica.through_a_snapshot();
-    let last = DRAFT_WINDOW_MS - 1;
+    let last = PROPOSAL_WINDOW_MS - 1;
     let again: Vec<Outcome> = (0..5000).map(|n| written(&mut replica, last, n)).collect();
     assert!(first == again, "every one of them");
-    assert_eq!(written(&mut replica, DRAFT_WINDOW_MS, 0), Outcome::Refused(Refusal::Untimely));
-    replica.apply(tick(Stamp(DRAFT_WINDOW_MS)));
-    assert!(replica.state.documents.answers().is_empty());
+    assert_eq!(written(&mut replica, PROPOSAL_WINDOW_MS, 0), Outcome::Refused(Refusal::Untimely));
+    replica.apply(tick(Stamp(PROPOSAL_WINDOW_MS)));
+    assert!(replica.state.documents.outcomes().is_empty());
 }

@@ -3,7 +3,7 @@
 //! `@10 redeem c1 web -> a1 | issued @10, until @3610` means: at log time 10 s an entry is written, and its outcome is
 //! at the end of the line. A line that begins with `&` belongs to the same entry as the previous line. `#7` names the
 //! attempt, so a second line with the same number is a copy of the first. Without it, every line is a separate
-//! attempt. A draft has the latest deadline that its first entry allows, unless `by=S` sets another. Lines with
+//! attempt. A proposal has the latest deadline that its first entry allows, unless `by=S` sets another. Lines with
 //! questions (`active`, `session`, …) are preceded by a tick with their time, because only log time makes items expire
 //! (G6). After every third entry, a second replica is replaced by one that was built only from its snapshot, and must
 //! have the same state.
@@ -15,8 +15,8 @@
 //! |---------------------------------------------------------|-------------------------------------------------------|
 //! | `issue a1 web [ttl=3600] [grant=a1]`                    | an access token, client credentials                   |
 //! | `code c1 web [ttl=60] [grant=c1] [redirect=U] [pkce=V]` | an authorization code; without U none was sent        |
-//! | `redeem c1 web -> a1 [redirect=U] [verifier=V] [ttl=]`  | buys access token `a1`; `jwt:j1` is client-based       |
-//! | `redeem … refresh=r1 [life=S]`                          | also buys the refresh token `r1.0`                    |
+//! | `redeem c1 web -> a1 [redirect=U] [verifier=V] [ttl=]`  | yields access token `a1`; `jwt:j1` is client-based       |
+//! | `redeem … refresh=r1 [life=S]`                          | also yields the refresh token `r1.0`                    |
 //! | `refresh r1.0 web -> a2 [grace=S] [life=S|never] [keep]` | uses it; `r1.1` replaces it, unless `keep`           |
 //! | `start k1 web -> a1 [grant=k1] [refresh=r1]`            | tokens without a code, once for `k1`                  |
 //! | `device d1 web user=u1 [every=5] [ttl=300]`, `allow d1`, `deny d1`, `poll d1` | a device's request              |
@@ -35,11 +35,11 @@
 
 use crate::support::{replica::Replica, words};
 use quorate_raft::{
-    Batch, Command, DocumentKey, Draft, Kind, Outcome, ProposalId, RealmPath, Refusal, Seq, Span, Stamp, State,
+    Batch, Command, DocumentKey, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal, Seq, Span, Stamp, State,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
     grant_sets::{NewToken, devices::DeviceStep},
     journeys::Resume,
-    limits::DRAFT_WINDOW_MS,
+    limits::PROPOSAL_WINDOW_MS,
     sessions::{DestroySession, DestroySessionsOf, Exceeded, Quota, TouchSession},
     transactions::{Stage, Step as Next},
 };
@@ -88,7 +88,7 @@ enum Line<'a> {
     Step(Step<'a>),
 }
 
-/// `time verb rest | result`. The time is empty in the second and later drafts of an entry.
+/// `time verb rest | result`. The time is empty in the second and later proposals of an entry.
 struct Step<'a> {
     time: &'a str,
     words: Vec<&'a str>,
@@ -100,7 +100,7 @@ struct Story {
     steady: Replica,
     restarted: Replica,
     attempts: u128,
-    /// Deadlines of named attempts: a copy has the same deadline as the first draft.
+    /// Deadlines of named attempts: a copy has the same deadline as the first proposal.
     deadlines: BTreeMap<ProposalId, Stamp>,
 }
 
@@ -125,11 +125,11 @@ impl Story {
             })
             .collect();
         for entry in steps.chunk_by_mut(|_, next| next.time == "&") {
-            let at = stamp(entry[0].time.trim_start_matches('@'));
+            let at = timestamp(entry[0].time.trim_start_matches('@'));
             let asks = entry.len() == 1 && self.ask(at, &entry[0].words, &mut entry[0].result);
             if !asks {
-                let drafts = entry.iter().map(|step| self.draft(name, at, &step.words)).collect();
-                for (step, outcome) in entry.iter_mut().zip(self.apply(Batch { at, drafts })) {
+                let proposals = entry.iter().map(|step| self.proposal(name, at, &step.words)).collect();
+                for (step, outcome) in entry.iter_mut().zip(self.apply(Batch { at, proposals })) {
                     step.result = tell(&outcome);
                 }
             }
@@ -147,8 +147,8 @@ impl Story {
         outcomes
     }
 
-    /// Returns whether the line is a question. If so, writes the answer to `answer`.
-    fn ask(&mut self, at: Stamp, words: &[&str], answer: &mut String) -> bool {
+    /// Returns whether the line is a question. If so, writes the result to `result`.
+    fn ask(&mut self, at: Stamp, words: &[&str], result: &mut String) -> bool {
         let [verb, rest @ ..] = words else { return false };
         if ![
             "active",
@@ -169,12 +169,12 @@ impl Story {
             return false;
         }
         let id = self.attempt(None);
-        self.apply(Batch { at, drafts: vec![Draft { id, deadline: at, command: Command::Tick }] });
+        self.apply(Batch { at, proposals: vec![Proposal { id, deadline: at, command: Command::Tick }] });
         let what = rest.first().copied().unwrap_or_default();
         let State { grants, blacklist, sessions, attempts, transactions, journeys, documents, .. } = &self.steady.state;
         let grants = &grants[usize::from(words::HINT)];
         let yes = |yes: bool| if yes { "yes".into() } else { "no".into() };
-        *answer = match *verb {
+        *result = match *verb {
             "active" => yes(grants.access().get(&words::hash(what)).is_some()),
             "refreshes" => match grants.refresh_tokens().get(&words::hash(what)) {
                 Some(stored) => {
@@ -229,14 +229,14 @@ impl Story {
                 None => "nothing".into(),
             },
             "held" => format!(
-                "{} tokens, {} codes, {} families, {} jti, {} sessions, {} documents, {} answers",
+                "{} tokens, {} codes, {} families, {} jti, {} sessions, {} documents, {} outcomes",
                 grants.access().len() + grants.ended().len(),
                 grants.codes().len(),
                 grants.revoked().len(),
                 blacklist.entries().len(),
                 sessions.live().len() + sessions.ended().len(),
                 documents.iter().count(),
-                documents.answers().len(),
+                documents.outcomes().len(),
             ),
             _ => second(self.steady.clock.now()),
         };
@@ -251,13 +251,13 @@ impl Story {
         })
     }
 
-    fn draft(&mut self, story: &str, at: Stamp, words: &[&str]) -> Draft {
+    fn proposal(&mut self, story: &str, at: Stamp, words: &[&str]) -> Proposal {
         let id = self.attempt(words.iter().find_map(|word| word.strip_prefix('#')));
         let command = command(words).unwrap_or_else(|| panic!("{story}: nobody understands {words:?}"));
-        let latest = at.max(self.steady.clock.now()) + Span(DRAFT_WINDOW_MS);
-        let deadline = option(words, "by").map_or(latest, stamp);
+        let latest = at.max(self.steady.clock.now()) + Span(PROPOSAL_WINDOW_MS);
+        let deadline = option(words, "by").map_or(latest, timestamp);
         let deadline = *self.deadlines.entry(id).or_insert(deadline);
-        Draft { id, deadline, command }
+        Proposal { id, deadline, command }
     }
 }
 
@@ -266,13 +266,13 @@ fn command(words: &[&str]) -> Option<Command> {
     let what = rest.first().copied().unwrap_or_default();
     let whose = rest.get(1).copied().unwrap_or_default();
     let realm = realm(rest);
-    let span = |name, default| option(rest, name).map_or(Span::from_secs(default), |text| Span(stamp(text).0));
-    let until = || option(rest, "until").map(stamp);
-    let purchase = || {
-        let (bought, ttl) = (rest.iter().skip_while(|word| **word != "->").nth(1)?, span("ttl", 3600));
-        Some(match bought.strip_prefix("jwt:") {
+    let span = |name, default| option(rest, name).map_or(Span::from_secs(default), |text| Span(timestamp(text).0));
+    let until = || option(rest, "until").map(timestamp);
+    let new_token = || {
+        let (issued_token, ttl) = (rest.iter().skip_while(|word| **word != "->").nth(1)?, span("ttl", 3600));
+        Some(match issued_token.strip_prefix("jwt:") {
             Some(jti) => NewToken::ClientBased { jti: words::hash(jti), ttl },
-            None => NewToken::Opaque(words::new_access(bought, &realm, whose, "demo", ttl)),
+            None => NewToken::Opaque(words::new_access(issued_token, &realm, whose, "demo", ttl)),
         })
     };
     Some(match *verb {
@@ -291,7 +291,7 @@ fn command(words: &[&str]) -> Option<Command> {
         }
         "redeem" => {
             let (redirect, verifier) = (option(rest, "redirect"), option(rest, "verifier"));
-            let redeem = words::redeem(what, &realm, whose, redirect, verifier, purchase()?);
+            let redeem = words::redeem(what, &realm, whose, redirect, verifier, new_token()?);
             match option(rest, "refresh") {
                 Some(refresh) => words::with_refresh(redeem, words::new_refresh(refresh, life(rest))),
                 None => redeem,
@@ -299,12 +299,12 @@ fn command(words: &[&str]) -> Option<Command> {
         }
         "refresh" => {
             let next = (!rest.contains(&"keep")).then(|| life(rest));
-            words::refresh(what, &realm, whose, next, span("grace", 0), purchase()?)
+            words::refresh(what, &realm, whose, next, span("grace", 0), new_token()?)
         }
         "start" if rest.contains(&"->") => {
             let authorization = words::authorization(option(rest, "grant").unwrap_or(what), &realm, whose, None, None);
             let refresh = option(rest, "refresh").map(|name| words::new_refresh(name, life(rest)));
-            words::start_grant(what, authorization, purchase()?, refresh)
+            words::start_grant(what, authorization, new_token()?, refresh)
         }
         "device" => words::open_device(what, option(rest, "user")?, whose, span("every", 5), span("ttl", 300)),
         "allow" => {
@@ -360,7 +360,7 @@ fn command(words: &[&str]) -> Option<Command> {
 fn life(rest: &[&str]) -> Option<Span> {
     match option(rest, "life") {
         Some("never") => None,
-        life => Some(life.map_or(Span::from_secs(86_400), |text| Span(stamp(text).0))),
+        life => Some(life.map_or(Span::from_secs(86_400), |text| Span(timestamp(text).0))),
     }
 }
 
@@ -426,7 +426,7 @@ fn key(realm: &RealmPath, text: &str) -> DocumentKey {
 }
 
 /// Parses seconds with up to three decimals.
-fn stamp(text: &str) -> Stamp {
+fn timestamp(text: &str) -> Stamp {
     let (whole, thousandths) = text.split_once('.').unwrap_or((text, "0"));
     let number = |text: &str| text.parse::<u64>().unwrap_or_else(|_| panic!("{text} is not a time"));
     Stamp(number(whole) * 1000 + number(&format!("{thousandths:0<3}")))
@@ -461,7 +461,7 @@ fn tell(outcome: &Outcome) -> String {
             Refusal::UnknownCode => "code is unknown".into(),
             Refusal::OtherClient => "belongs to another client".into(),
             Refusal::Expired => "code has expired".into(),
-            Refusal::Replayed => "used before, or revoked; so is what it bought".into(),
+            Refusal::Replayed => "used before, or revoked; so are its tokens".into(),
             Refusal::OtherRedirect => "redirect_uri differs; the code is spent".into(),
             Refusal::MissingVerifier => "code_verifier is missing".into(),
             Refusal::WrongVerifier => "code_verifier does not match; the code is spent".into(),

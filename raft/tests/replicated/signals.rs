@@ -3,7 +3,7 @@
 
 use crate::support::replica::Replica;
 use quorate_raft::{
-    Batch, Command, Committed, DocumentKey, Draft, GrantId, Kind, Outcome, Precondition, ProposalId, RealmPath,
+    Batch, Command, Committed, DocumentKey, GrantId, Kind, Outcome, Precondition, Proposal, ProposalId, RealmPath,
     Refusal, Seq, SessionData, Signals, Span, Stamp, State, TokenHash, Write,
     actors::{Clock, Reported},
     blacklist::BlacklistJti,
@@ -30,16 +30,16 @@ struct Story {
 }
 
 impl Story {
-    fn drafts(&mut self, commands: Vec<Command>) -> Vec<Draft> {
-        let draft = |command| {
+    fn proposals(&mut self, commands: Vec<Command>) -> Vec<Proposal> {
+        let proposal = |command| {
             self.ids += 1;
-            Draft { id: ProposalId(self.ids), deadline: Stamp(self.now + 60_000), command }
+            Proposal { id: ProposalId(self.ids), deadline: Stamp(self.now + 60_000), command }
         };
-        commands.into_iter().map(draft).collect()
+        commands.into_iter().map(proposal).collect()
     }
 
-    fn apply(&mut self, drafts: Vec<Draft>) -> Vec<Outcome> {
-        let batch = Batch { at: Stamp(self.now), drafts };
+    fn apply(&mut self, proposals: Vec<Proposal>) -> Vec<Outcome> {
+        let batch = Batch { at: Stamp(self.now), proposals };
         let outcomes = self.steady.apply(batch.clone());
         self.restarted = self.restarted.through_a_snapshot();
         assert_eq!(self.restarted.apply(batch.clone()), outcomes);
@@ -52,8 +52,8 @@ impl Story {
     }
 
     fn entry(&mut self, commands: Vec<Command>) -> Vec<Outcome> {
-        let drafts = self.drafts(commands);
-        self.apply(drafts)
+        let proposals = self.proposals(commands);
+        self.apply(proposals)
     }
 
     fn wait(&mut self, millis: u64) {
@@ -146,8 +146,8 @@ fn ended(n: u8, cause: Ending) -> Fact {
     Fact::SessionEnded { whose: Whose::User("Ann".into()), session: TokenHash([n; 32]), cause }
 }
 
-fn put(key: DocumentKey, body: &str, references: &[DocumentKey], fence: bool) -> Write {
-    let change = Change::Put { body: body.as_bytes().into(), references: references.to_vec(), fence };
+fn put(key: DocumentKey, body: &str, references: &[DocumentKey], new_generation: bool) -> Write {
+    let change = Change::Put { body: body.as_bytes().into(), references: references.to_vec(), new_generation };
     Write { key, when: Precondition::Any, change }
 }
 
@@ -160,7 +160,7 @@ fn write(writes: impl Into<Vec<Write>>) -> Command {
 }
 
 #[test]
-fn events_of_all_owners_are_kept_in_the_order_of_the_log_from_the_opening_on() {
+fn events_of_all_actors_are_kept_in_log_order_from_the_opening_on() {
     let mut story = Story::default();
     story.entry(vec![issue(1), issue(2), issue(3), sign_in(4), sign_in(5)]);
     let logout = Command::DestroySession(DestroySession(TokenHash([4; 32])));
@@ -186,10 +186,10 @@ fn g10_without_streams_nothing_is_kept_and_snapshots_have_no_new_part() {
 #[test]
 fn a_copy_neither_tells_twice_nor_opens_a_stream_again() {
     let mut story = Story::default();
-    let drafts = story.drafts(vec![open(1), open(2), announce(1), step(1, StreamStep::Verify(None))]);
-    story.apply(drafts.clone());
+    let proposals = story.proposals(vec![open(1), open(2), announce(1), step(1, StreamStep::Verify(None))]);
+    story.apply(proposals.clone());
     story.entry(vec![step(2, StreamStep::Close)]);
-    assert_eq!(story.apply(drafts), [const { Outcome::Done }; 4]);
+    assert_eq!(story.apply(proposals), [const { Outcome::Done }; 4]);
     assert_eq!((story.feed().last(), story.feed().streams().len()), (2, 1));
     assert_eq!(story.entry(vec![step(1, StreamStep::Verify(None))]), [Outcome::Refused(Refusal::Paused)]);
 }
@@ -243,7 +243,7 @@ fn a_paused_stream_keeps_events_and_a_disabled_one_does_not() {
 }
 
 #[test]
-fn documents_tell_what_their_fences_end_and_a_refused_write_tells_nothing() {
+fn a_new_generation_is_reported_and_a_rejected_write_is_not() {
     let mut story = Story::default();
     let (ann, group) = (key(Kind::User, "ann"), key(Kind::AgentGroup, "g"));
     let (sets, policy) = (["a", "b"].map(|id| key(Kind::PolicySet, id)), key(Kind::Policy, "p"));
@@ -294,7 +294,7 @@ fn streams_are_limited_and_end_with_their_receiver_or_realm() {
 fn after_a_restore_every_stream_is_behind() {
     let mut story = Story::default();
     story.entry(vec![open(1), announce(1), step(1, StreamStep::Acknowledge { through: 1, also: Vec::new() })]);
-    let restored = story.steady.state.signals.after_a_loss();
+    let restored = story.steady.state.signals.after_restore();
     let feed = &restored.feeds()[&root()];
     assert!(feed.streams()[&StreamId(1)].position < feed.dropped() && feed.held() == 0);
 }

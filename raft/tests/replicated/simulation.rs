@@ -116,7 +116,7 @@ fn nothing_that_was_said_becomes_untrue() {
     if tried >= MINIMUM {
         for what in [
             "ambushes",
-            "answers lost",
+            "responses lost",
             "codes replayed",
             "transactions used",
             "transactions used before",

@@ -5,7 +5,7 @@ use openraft::{
     testing::log::{StoreBuilder, Suite},
 };
 use quorate_raft::{
-    state::PlainOwners,
+    state::PlainActors,
     store::{
         Disks, LogStore, Machine, TypeConfig,
         memory::{Faults, MemoryDisk},
@@ -15,25 +15,25 @@ use quorate_raft::{
 use std::sync::Arc;
 use tempfile::TempDir;
 
-type Built<G> = Result<(G, LogStore, Machine<PlainOwners>), StorageError<TypeConfig>>;
+type Built<G> = Result<(G, LogStore, Machine<PlainActors>), StorageError<TypeConfig>>;
 
 struct OnFiles;
 
-impl StoreBuilder<TypeConfig, LogStore, Machine<PlainOwners>, TempDir> for OnFiles {
+impl StoreBuilder<TypeConfig, LogStore, Machine<PlainActors>, TempDir> for OnFiles {
     async fn build(&self) -> Built<TempDir> {
         let dir = TempDir::new().expect("a directory");
-        let opened = open(dir.path(), Arc::new(PlainOwners::default())).await.expect("opens");
+        let opened = open(dir.path(), Arc::new(PlainActors::default())).await.expect("opens");
         Ok((dir, opened.log, opened.machine))
     }
 }
 
 struct InMemory;
 
-impl StoreBuilder<TypeConfig, LogStore, Machine<PlainOwners>> for InMemory {
+impl StoreBuilder<TypeConfig, LogStore, Machine<PlainActors>> for InMemory {
     async fn build(&self) -> Built<()> {
         let faults = Faults::new();
         let disks = Disks { log: Arc::new(MemoryDisk::new(&faults)), snap: Arc::new(MemoryDisk::new(&faults)) };
-        let opened = open_on(disks, Arc::new(PlainOwners::default())).await.expect("opens");
+        let opened = open_on(disks, Arc::new(PlainActors::default())).await.expect("opens");
         Ok(((), opened.log, opened.machine))
     }
 }

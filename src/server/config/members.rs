@@ -1,9 +1,9 @@
 //! Settings for members that come and go without an operator.
 
 use super::{peers::Peers, reader::Reader};
-use quorate_cluster::auto_membership::{Joining, Removal, Turnover};
+use quorate_cluster::auto_membership::{AutoMembership, Joining, Removal};
 
-pub(super) fn read(reader: &mut Reader<'_>, peers: Option<&Peers>) -> Option<Turnover> {
+pub(super) fn read(reader: &mut Reader<'_>, peers: Option<&Peers>) -> Option<AutoMembership> {
     let join_after = reader.seconds_or_never("members.join_after_seconds");
     let remove_after = reader.seconds_or_never("members.remove_after_seconds");
     let fewest_voters = reader.number("members.fewest_voters", 1..=99);
@@ -15,7 +15,7 @@ pub(super) fn read(reader: &mut Reader<'_>, peers: Option<&Peers>) -> Option<Tur
     }
     let contacts = peers.others.iter().map(ToString::to_string).collect();
     let fewest_voters = usize::try_from(fewest_voters?).ok()?;
-    Some(Turnover {
+    Some(AutoMembership {
         joining: join_after?.map(|after| Joining { after, contacts }),
         removal: remove_after?.map(|after| Removal { after, fewest_voters }),
     })

@@ -534,7 +534,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         client,
         redirect_uri: None,
         verifier: None,
-        purchase: NewToken::ClientBased { jti, ttl: Span::from_secs(7200) },
+        new_token: NewToken::ClientBased { jti, ttl: Span::from_secs(7200) },
     };
     for command in [Command::IssueCode(issue_code), Command::RedeemCode(redeem)] {
         assert!(matches!(rig.app.propose(command).await, Ok(Outcome::Issued { .. })));

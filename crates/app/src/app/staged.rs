@@ -54,7 +54,7 @@ impl AppState {
         let written = async {
             for (key, part) in keys.iter().zip(&parts) {
                 let body = codec::encode(*part).map_err(|_| Unavailable::TooLarge)?.into();
-                let change = Change::Put { body, references: Vec::new(), fence: false };
+                let change = Change::Put { body, references: Vec::new(), new_generation: false };
                 self.unrecorded(vec![Write { key: key.clone(), when: Precondition::Absent, change }]).await?;
             }
             let meant = Command::WriteDocuments(WriteDocuments(writes.clone()));

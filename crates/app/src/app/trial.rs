@@ -24,8 +24,8 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::NewSecrets;
 use quorate_raft::{
-    Command, Outcome, Owned, Owners, Seq, SessionData, State, TokenHash, actors::Clock, codec, limits::MAX_DRAFT_BYTES,
-    sessions::CreateSession,
+    ActorSet, ActorState, Command, Outcome, Seq, SessionData, State, TokenHash, actors::Clock, codec,
+    limits::MAX_PROPOSAL_BYTES, sessions::CreateSession,
 };
 use std::{
     collections::HashMap,
@@ -179,7 +179,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> 
     };
     let last = documents.iter().filter_map(|(_, document)| Some(document?.revision)).max().unwrap_or(Seq(0));
     let clock = Clock::at(documents.now());
-    // Uses its own thread: publishing all documents takes a while, and must not delay the node's owners.
+    // Uses its own thread: publishing all documents takes a while, and must not delay the node's actors.
     let arbiter = Arbiter::new();
     let views = Arc::new(Views::default());
     let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or_else(|| io::Error::other("no thread"))?;
@@ -189,7 +189,7 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> 
     Ok(TrialState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
 }
 
-/// Log of a trial. When it is dropped, the thread of the owners ends.
+/// Log of a trial. When it is dropped, the thread of the actors ends.
 struct Log {
     solo: Solo,
     arbiter: Arbiter,
@@ -199,7 +199,7 @@ struct Log {
 impl Consensus for Log {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         let decided = async move {
-            if !codec::encode(&command).is_ok_and(|bytes| bytes.len() <= MAX_DRAFT_BYTES) {
+            if !codec::encode(&command).is_ok_and(|bytes| bytes.len() <= MAX_PROPOSAL_BYTES) {
                 return Err(Unavailable::TooLarge);
             }
             let outcome = self.solo.decide(command.clone(), host::now()).await?;

@@ -1,12 +1,13 @@
 //! Actors that hold the replicated state, change it in log order, and publish read views before they respond.
 //!
-//! [`Actors`] is the production implementation of [`Owners`]. [`apply`] decides the order of a batch, as it does in the
-//! simulation. As its [`Executor`], `Actors` sends one [`Apply`] per actor and waits for the result, so that
-//! `last_applied` is never ahead of a view. `Apply` messages may exceed the mailbox limit, because this wait allows only
-//! one in flight per actor. All other messages use `try_send`, which fails with `Overloaded` when a mailbox is full.
+//! [`Actors`] is the production implementation of [`ActorSet`]. [`apply`] decides the order of a batch, as it does in
+//! the simulation. As its [`Executor`], `Actors` sends one [`Apply`] per actor and waits for the result, so that
+//! `last_applied` is never ahead of a view. `Apply` messages may exceed the mailbox limit, because this wait allows
+//! only one in flight per actor. All other messages use `try_send`, which fails with `Overloaded` when a mailbox is
+//! full.
 //!
-//! If an owner panics, its state may be incomplete. It is not restarted: the node stops and replays the log
-//! (`owner_lost`).
+//! If an actor panics, its state may be incomplete. It is not restarted: the node stops and replays the log
+//! (`actor_lost`).
 
 mod attempts;
 mod blacklist;
@@ -19,13 +20,13 @@ mod signals;
 pub mod state_actor;
 mod transactions;
 
-use self::state_actor::Owner;
+use self::state_actor::StateActor;
 use crate::state::views::Views;
 use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelope};
 use futures_util::future::join_all;
 use quorate_raft::{
-    Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys, Outcome, Owned,
-    Owners, Sessions, Signals, Stamp, State, Transactions,
+    ActorSet, ActorState, Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys,
+    Outcome, Sessions, Signals, Stamp, State, Transactions,
     actors::{Decided, Reported, Task},
     apply::{Executor, apply},
     attempts::AttemptCommand,
@@ -43,10 +44,10 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
-/// Capacity of an owner's mailbox. When it is full, the owner reports that it is overloaded.
+/// Capacity of an actor's mailbox. When it is full, the actor reports that it is overloaded.
 pub const MAILBOX: usize = 1024;
 
-/// Applies committed commands in log order. The only message that changes an owner.
+/// Applies committed commands in log order. The only message that changes an actor.
 #[derive(Message)]
 #[rtype(result = "Decided")]
 pub struct Apply<C: 'static>(pub Vec<Task<C>>);
@@ -61,13 +62,13 @@ pub struct Freeze<S: 'static>(std::marker::PhantomData<fn() -> S>);
 #[rtype(result = "()")]
 pub struct Install<S>(pub S);
 
-/// Time at which the next entry of an owner expires, for the leader's ticker; `u64::MAX` means never.
+/// Time at which the next entry of an actor expires, for the leader's ticker; `u64::MAX` means never.
 #[derive(Clone, Default)]
 pub struct NextExpiration(Arc<AtomicU64>);
 
 impl NextExpiration {
     fn set(&self, next: Option<Stamp>) {
-        self.0.store(next.map_or(u64::MAX, |stamp| stamp.0), Ordering::Release);
+        self.0.store(next.map_or(u64::MAX, |timestamp| timestamp.0), Ordering::Release);
     }
 
     fn get(&self) -> Option<Stamp> {
@@ -75,17 +76,17 @@ impl NextExpiration {
     }
 }
 
-/// Addresses of all owners.
+/// Addresses of all actors.
 pub struct Actors {
-    grants: Vec<Addr<Owner<GrantSets>>>,
-    blacklist: Addr<Owner<Blacklist>>,
-    sessions: Addr<Owner<Sessions>>,
-    attempts: Addr<Owner<Attempts>>,
-    transactions: Addr<Owner<Transactions>>,
-    journeys: Addr<Owner<Journeys>>,
-    documents: Addr<documents::DocumentsOwner>,
-    policy_sets: Addr<policy_sets::PolicySetsOwner>,
-    signals: Addr<signals::SignalsOwner>,
+    grants: Vec<Addr<StateActor<GrantSets>>>,
+    blacklist: Addr<StateActor<Blacklist>>,
+    sessions: Addr<StateActor<Sessions>>,
+    attempts: Addr<StateActor<Attempts>>,
+    transactions: Addr<StateActor<Transactions>>,
+    journeys: Addr<StateActor<Journeys>>,
+    documents: Addr<documents::DocumentsActor>,
+    policy_sets: Addr<policy_sets::PolicySetsActor>,
+    signals: Addr<signals::SignalsActor>,
     signals_expiration: NextExpiration,
     expirations: Vec<NextExpiration>,
     views: Arc<Views>,
@@ -103,54 +104,58 @@ where
 }
 
 /// Stops the process at once. Otherwise the state would diverge from the other replicas. The restart replays the log.
-fn owner_lost() -> ! {
-    tracing::error!("an owner of replicated state is gone; stopping this node so that it replays from its log");
+fn actor_lost() -> ! {
+    tracing::error!(
+        "an actor of the replicated state has stopped; aborting, so that the node replays its log at the next start"
+    );
     std::process::abort()
 }
 
-async fn ask<A, M>(owner: &Addr<A>, message: M) -> M::Result
+async fn ask<A, M>(actor: &Addr<A>, message: M) -> M::Result
 where
     A: Actor<Context = Context<A>> + Handler<M>,
     M: Message + Send + 'static,
     M::Result: Send,
     A::Context: ToEnvelope<A, M>,
 {
-    owner.send(message).await.unwrap_or_else(|_| owner_lost())
+    actor.send(message).await.unwrap_or_else(|_| actor_lost())
 }
 
 impl Actors {
-    /// Starts all owners on the given arbiters; the shards of grant sets are distributed over them.
+    /// Starts all actors on the given arbiters; the shards of grant sets are distributed over them.
     pub fn start(arbiters: &[ArbiterHandle], views: Arc<Views>) -> Option<Self> {
         let first = arbiters.first()?;
         let expirations: Vec<NextExpiration> = (0..SHARDS + 7).map(|_| NextExpiration::default()).collect();
-        expirations.iter().for_each(|death| death.set(None));
+        expirations.iter().for_each(|expiration| expiration.set(None));
         let grants = expirations
             .iter()
             .take(usize::from(SHARDS))
             .zip(arbiters.iter().cycle())
-            .map(|(death, arbiter)| {
-                let (views, death) = (views.clone(), death.clone());
-                start(arbiter, move || Owner::new(views, death))
+            .map(|(expiration, arbiter)| {
+                let (views, expiration) = (views.clone(), expiration.clone());
+                start(arbiter, move || StateActor::new(views, expiration))
             })
             .collect();
         let mut rest = expirations.iter().skip(usize::from(SHARDS)).cloned();
-        let (blacklist_death, session_death, answer_death) = (rest.next()?, rest.next()?, rest.next()?);
-        let (attempts_death, transactions_death, journeys_death) = (rest.next()?, rest.next()?, rest.next()?);
+        let (blacklist_expiration, sessions_expiration, documents_expiration) =
+            (rest.next()?, rest.next()?, rest.next()?);
+        let (attempts_expiration, transactions_expiration, journeys_expiration) =
+            (rest.next()?, rest.next()?, rest.next()?);
         let signals_expiration = rest.next()?;
         let own = || views.clone();
         let (a, b, c, d, e, f, g) = (own(), own(), own(), own(), own(), own(), own());
         Some(Self {
             grants,
-            blacklist: start(first, move || Owner::new(a, blacklist_death)),
-            sessions: start(first, move || Owner::new(b, session_death)),
-            attempts: start(first, move || Owner::new(e, attempts_death)),
-            transactions: start(first, move || Owner::new(f, transactions_death)),
-            journeys: start(first, move || Owner::new(g, journeys_death)),
-            documents: start(first, move || documents::DocumentsOwner::new(c, answer_death)),
-            policy_sets: start(first, move || policy_sets::PolicySetsOwner::new(d)),
+            blacklist: start(first, move || StateActor::new(a, blacklist_expiration)),
+            sessions: start(first, move || StateActor::new(b, sessions_expiration)),
+            attempts: start(first, move || StateActor::new(e, attempts_expiration)),
+            transactions: start(first, move || StateActor::new(f, transactions_expiration)),
+            journeys: start(first, move || StateActor::new(g, journeys_expiration)),
+            documents: start(first, move || documents::DocumentsActor::new(c, documents_expiration)),
+            policy_sets: start(first, move || policy_sets::PolicySetsActor::new(d)),
             signals: start(first, {
                 let (views, next) = (own(), signals_expiration.clone());
-                move || signals::SignalsOwner::new(views, next)
+                move || signals::SignalsActor::new(views, next)
             }),
             signals_expiration,
             expirations,
@@ -158,8 +163,8 @@ impl Actors {
         })
     }
 
-    /// Returns the owner of the documents, for listings.
-    pub fn documents(&self) -> &Addr<documents::DocumentsOwner> {
+    /// Returns the actor of the documents, for listings.
+    pub fn documents(&self) -> &Addr<documents::DocumentsActor> {
         &self.documents
     }
 
@@ -168,8 +173,8 @@ impl Actors {
         ask(&self.documents, Freeze::<Documents>::now()).await.thawed()
     }
 
-    /// Returns the owner of the sessions, for listings.
-    pub fn sessions(&self) -> &Addr<Owner<Sessions>> {
+    /// Returns the actor of the sessions, for listings.
+    pub fn sessions(&self) -> &Addr<StateActor<Sessions>> {
         &self.sessions
     }
 
@@ -231,7 +236,7 @@ impl Executor for Actors {
     }
 }
 
-impl Owners for Actors {
+impl ActorSet for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let reached = batch.last().map(|committed| (committed.at, committed.seq));
         let outcomes = apply(self, batch).await;
@@ -244,7 +249,7 @@ impl Owners for Actors {
     }
 
     async fn freeze(&self) -> Frozen {
-        let grants = join_all(self.grants.iter().map(|owner| ask(owner, Freeze::<GrantSets>::now()))).await;
+        let grants = join_all(self.grants.iter().map(|actor| ask(actor, Freeze::<GrantSets>::now()))).await;
         Frozen::new(State {
             grants,
             blacklist: ask(&self.blacklist, Freeze::<Blacklist>::now()).await,
@@ -261,7 +266,7 @@ impl Owners for Actors {
         let State { grants, blacklist, sessions, attempts, transactions, journeys, documents, signals } = state;
         let others = [blacklist.now(), sessions.now(), attempts.now(), transactions.now(), documents.now()];
         let now = grants.iter().map(GrantSets::now).chain(others).max();
-        join_all(self.grants.iter().zip(grants).map(|(owner, shard)| ask(owner, Install(shard)))).await;
+        join_all(self.grants.iter().zip(grants).map(|(actor, shard)| ask(actor, Install(shard)))).await;
         ask(&self.blacklist, Install(blacklist)).await;
         ask(&self.sessions, Install(sessions)).await;
         self.views.forget_ended();

@@ -6,8 +6,8 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::Overloaded;
 use quorate_raft::{
-    Batch, Command, Draft, FormatLevel, Outcome, Owners, ProposalId, Seq, Span, Stamp, actors::Clock,
-    limits::DRAFT_WINDOW_MS,
+    ActorSet, Batch, Command, FormatLevel, Outcome, Proposal, ProposalId, Seq, Span, Stamp, actors::Clock,
+    limits::PROPOSAL_WINDOW_MS,
 };
 use serde_json::Value;
 use std::sync::Arc;
@@ -87,7 +87,7 @@ pub trait Consensus: Send + Sync + 'static {
     }
 
     /// Returns the state of all nodes; null if this is no node of a cluster.
-    fn survey(&self) -> BoxFuture<'_, Value> {
+    fn cluster_status(&self) -> BoxFuture<'_, Value> {
         async { Value::Null }.boxed()
     }
 
@@ -112,13 +112,13 @@ impl Solo {
     /// Applies a command at the time `at`.
     ///
     /// # Errors
-    /// [`Unavailable::Unknown`] if the owners return no outcome.
+    /// [`Unavailable::Unknown`] if the actors return no outcome.
     pub async fn decide(&self, command: Command, at: Stamp) -> Result<Outcome, Unavailable> {
         let mut log = self.log.lock().await;
         let (index, clock) = &mut *log;
         *index += 1;
-        let deadline = at.max(clock.now()) + Span(DRAFT_WINDOW_MS / 2);
-        let batch = Batch { at, drafts: vec![Draft { id: ProposalId(host::random_id()), deadline, command }] };
+        let deadline = at.max(clock.now()) + Span(PROPOSAL_WINDOW_MS / 2);
+        let batch = Batch { at, proposals: vec![Proposal { id: ProposalId(host::random_id()), deadline, command }] };
         let committed = clock.commit(*index, batch).collect();
         self.actors.apply(committed).await.pop().ok_or(Unavailable::Unknown)
     }

@@ -70,7 +70,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         client: client.id.clone(),
         redirect_uri: Some(redirect_uri.into()),
         verifier: params.get("code_verifier").map(pkce::verifier),
-        purchase: tokens.purchase(),
+        new_token: tokens.new_token(),
     };
     let refresh_token = tokens.refresh_token(presented.hint)?;
     let refresh = refresh_token.as_ref().map(|token| refresh::stored(token, &asked.settings));

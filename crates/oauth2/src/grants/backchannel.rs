@@ -23,11 +23,11 @@ use quorate_crypto::secrets::{HandleKind, Presented};
 use quorate_raft::{
     Command, Outcome, Refusal, Span,
     grant_sets::devices::{Decision, Device, DeviceStep},
-    limits::{DRAFT_WINDOW_MS, MAX_CODE_SECS},
+    limits::{MAX_CODE_SECS, PROPOSAL_WINDOW_MS},
 };
 
 /// Time for which a used `auth_req_id` is remembered: longer than its request is stored.
-const MEMORY: Span = Span(MAX_CODE_SECS * 1000 + DRAFT_WINDOW_MS);
+const MEMORY: Span = Span(MAX_CODE_SECS * 1000 + PROPOSAL_WINDOW_MS);
 
 /// Answers a client that asks whether the user has decided.
 ///

@@ -26,7 +26,7 @@ use quorate_authn::{
     settings::AuthenticationSettings,
 };
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
-use quorate_raft::{FormatLevel, OwnerId, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
+use quorate_raft::{FormatLevel, OwnerId, Span, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
 use std::sync::Arc;
 
 /// Issues tokens for a user's name and password.
@@ -76,7 +76,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         auth_time: login.time,
     });
     let tokens = UserTokens::prepare(asked, authorization.clone(), entry, scope).await?;
-    tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(DRAFT_WINDOW_MS)).await
+    tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(PROPOSAL_WINDOW_MS)).await
 }
 
 /// Returns the tree or chain that authenticates; `None` for the realm's default. Clients do not choose another one,

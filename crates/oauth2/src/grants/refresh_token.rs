@@ -80,7 +80,7 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
         client: client.id.clone(),
         next: next.as_ref().map(|next| (next.hash(), settings.refresh.ttl)),
         grace: settings.refresh.grace,
-        purchase: tokens.purchase(),
+        new_token: tokens.new_token(),
     };
     let issued = match redeem::propose(request, authorization, Redemption::Refresh(command)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),

@@ -33,7 +33,7 @@ use crate::{
     },
 };
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
-use quorate_raft::{FormatLevel, GrantId, OwnerId, Seq, Span, grant_sets::Authorization, limits::DRAFT_WINDOW_MS};
+use quorate_raft::{FormatLevel, GrantId, OwnerId, Seq, Span, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
 use serde_json::Map;
 use std::sync::Arc;
 
@@ -148,7 +148,7 @@ impl Exchange<'_> {
             return tokens.issue().await;
         }
         let hint = grant_set_hint(&request.realm, &client.id, &authorization.owner);
-        tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(DRAFT_WINDOW_MS)).await
+        tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(PROPOSAL_WINDOW_MS)).await
     }
 
     async fn access_token_alone(

@@ -87,7 +87,7 @@ pub enum Prepared {
 
 impl Prepared {
     /// Returns the token data for the command that redeems an authorization code.
-    pub fn purchase(&self, ttl: Span) -> NewToken {
+    pub fn new_token(&self, ttl: Span) -> NewToken {
         match self {
             Self::Opaque(_, access) => NewToken::Opaque(access.clone()),
             Self::ClientBased(jti, ..) => NewToken::ClientBased { jti: jti.hash(), ttl },

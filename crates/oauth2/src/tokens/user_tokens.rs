@@ -182,8 +182,8 @@ impl<'t> UserTokens<'t> {
     }
 
     /// Returns the access token as the log stores it.
-    pub fn purchase(&self) -> NewToken {
-        self.prepared.purchase(self.grant.content.ttl)
+    pub fn new_token(&self) -> NewToken {
+        self.prepared.new_token(self.grant.content.ttl)
     }
 
     /// Issues an access token that needs neither code nor refresh token.
@@ -210,7 +210,7 @@ impl<'t> UserTokens<'t> {
             once,
             memory,
             authorization: authorization.clone(),
-            purchase: self.purchase(),
+            new_token: self.new_token(),
             refresh: refresh_token.as_ref().map(|token| refresh::stored(token, settings)),
         };
         let issued = issue::commit(app, Command::StartGrant(command)).await?;

@@ -13,7 +13,7 @@ use crate::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::principal::user_key;
 use quorate_crypto::secrets::{self, HandleKind};
-use quorate_raft::{Command, Outcome, Seq, Span, TokenHash, blacklist::BlacklistJti, limits::DRAFT_WINDOW_MS};
+use quorate_raft::{Command, Outcome, Seq, Span, TokenHash, blacklist::BlacklistJti, limits::PROPOSAL_WINDOW_MS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -53,7 +53,7 @@ fn blacklist_key(ticket: Uuid, client: &str) -> TokenHash {
 
 /// Revokes the RPT that the client got, or is about to get, for a ticket (Grant §5.5).
 pub(super) async fn revoke(asked: &TokenRequest<'_>, ticket: Uuid) -> Result<()> {
-    let until = now(asked.http.app) + MAX_LIFE + Span(DRAFT_WINDOW_MS);
+    let until = now(asked.http.app) + MAX_LIFE + Span(PROPOSAL_WINDOW_MS);
     let jti = blacklist_key(ticket, asked.client.id.as_str());
     match asked.http.app.propose(Command::BlacklistJti(BlacklistJti { jti, until })).await? {
         Outcome::Refused(refusal) => Err(refusal.into()),

@@ -15,7 +15,7 @@ use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Seq,
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_DRAFT_BYTES`).
+/// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_PROPOSAL_BYTES`).
 pub const MAX_ENTRY: usize = 1 << 20;
 
 /// Size to which a document is filled with members, in bytes. One new member rewrites two documents.

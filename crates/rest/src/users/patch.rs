@@ -76,14 +76,14 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
     if status(&body) == Some("Inactive") {
         return Err(Error::plain(403));
     }
-    let mut fence = false;
+    let mut new_generation = false;
     let mut content = Object::new();
     for replacement in replacements {
         match replacement {
             Replacement::Password(password) => {
                 check_password(password)?;
                 body.insert(PASSWORD.into(), call.app.passwords().verifier(password).await?.into());
-                fence = true;
+                new_generation = true;
             }
             Replacement::Questions(given) => {
                 let mut stored = Vec::with_capacity(given.len());
@@ -98,6 +98,6 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
         }
     }
     stamped(&mut body);
-    call.write(put(key, when, &Value::Object(body), Vec::new(), fence)).await?;
+    call.write(put(key, when, &Value::Object(body), Vec::new(), new_generation)).await?;
     Ok(Item { id: "result".into(), revision: Some("1".into()), content })
 }

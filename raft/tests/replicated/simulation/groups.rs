@@ -4,9 +4,9 @@
 //! replicated state, and moves as a real snapshot. Messages are lost, repeated and late, routes are out of date, clocks
 //! differ, and the mover repeats any step at any time, as one does that has crashed.
 
-use super::rng::Dice;
+use super::rng::Rng;
 use crate::support::{replica::Replica, words};
-use quorate_raft::{Batch, Command, Draft, Outcome, ProposalId, Span, Stamp};
+use quorate_raft::{Batch, Command, Outcome, Proposal, ProposalId, Span, Stamp};
 use std::collections::BTreeMap;
 
 const GROUPS: u64 = 3;
@@ -21,9 +21,9 @@ const HOUR: Span = Span::from_secs(3600);
 enum Without {
     /// The source takes no write once the copy is made.
     StoppingWrites,
-    /// The source answers no read once the copy is made.
+    /// The source responds to no read once the copy is made.
     StoppingReads,
-    /// A group remembers the number of each realm's last move, and refuses copies that are not newer.
+    /// A group remembers the number of each realm's last move, and rejects copies that are not newer.
     Numbers,
 }
 
@@ -46,9 +46,9 @@ struct Place {
 
 #[derive(Clone)]
 enum Message {
-    Issue(String, Draft),
-    Revoke(String, Draft),
-    Spend(String, Draft),
+    Issue(String, Proposal),
+    Revoke(String, Proposal),
+    Spend(String, Proposal),
     Read(String),
     /// To the source: stop serving, and send a copy to `to`.
     Stop {
@@ -81,7 +81,7 @@ enum Token {
 }
 
 struct World {
-    dice: Dice,
+    rng: Rng,
     without: Option<Without>,
     now: u64,
     /// Realms by group and realm.
@@ -100,7 +100,7 @@ impl World {
     fn new(seed: u64, without: Option<Without>) -> Self {
         let first = || Held { number: 0, is_stopped: false, realm: Some(Replica::default()) };
         Self {
-            dice: Dice::new(seed),
+            rng: Rng::new(seed),
             without,
             now: 1_800_000_000_000,
             held: (0..REALMS).map(|realm| ((0, realm), first())).collect(),
@@ -116,8 +116,8 @@ impl World {
     fn run(&mut self) -> Result<(), String> {
         for step in 0..STEPS {
             self.now += STEP_MS;
-            let realm = self.dice.within(0..REALMS);
-            match self.dice.within(0..20) {
+            let realm = self.rng.within(0..REALMS);
+            match self.rng.within(0..20) {
                 0 => self.move_on(realm),
                 1 | 2 => self.routes[realm as usize] = self.directory[realm as usize].group,
                 3..10 => self.ask(realm, step),
@@ -130,32 +130,32 @@ impl World {
     /// Begins a move, or begins the unfinished one again.
     fn move_on(&mut self, realm: u64) {
         let place = &mut self.directory[realm as usize];
-        let other = (place.group + self.dice.within(1..GROUPS)) % GROUPS;
+        let other = (place.group + self.rng.within(1..GROUPS)) % GROUPS;
         let to = *place.moving_to.get_or_insert(other);
         self.network.push((place.group, realm, Message::Stop { number: place.number, to }));
     }
 
     /// Sends a client's request.
     fn ask(&mut self, realm: u64, step: u64) {
-        let (id, deadline) = (ProposalId(self.dice.id()), Stamp(self.now) + Span::from_secs(60));
-        let draft = |command: Command| Draft { id, deadline, command };
+        let (id, deadline) = (ProposalId(self.rng.id()), Stamp(self.now) + Span::from_secs(60));
+        let proposal = |command: Command| Proposal { id, deadline, command };
         let known: Vec<_> = self.tokens.keys().filter(|(of, _)| *of == realm).map(|(_, name)| name.clone()).collect();
-        let message = match (self.dice.within(0..8), self.dice.pick(&known).cloned()) {
+        let message = match (self.rng.within(0..8), self.rng.pick(&known).cloned()) {
             (0, Some(name)) => {
                 let token = self.tokens.get_mut(&(realm, name.clone())).expect("known");
                 if *token == Token::Issued {
                     *token = Token::BeingRevoked;
                 }
-                Message::Revoke(name.clone(), draft(words::revoke(&name, &words::alpha(), "client")))
+                Message::Revoke(name.clone(), proposal(words::revoke(&name, &words::alpha(), "client")))
             }
             (1, _) => {
                 let name = format!("s{}", step / 100);
-                Message::Spend(name.clone(), draft(words::spend(&name, deadline + HOUR)))
+                Message::Spend(name.clone(), proposal(words::spend(&name, deadline + HOUR)))
             }
             (2..7, Some(name)) => Message::Read(name),
             _ => {
                 let name = format!("t{step}");
-                Message::Issue(name.clone(), draft(words::issue(&name, &words::alpha(), "client", HOUR)))
+                Message::Issue(name.clone(), proposal(words::issue(&name, &words::alpha(), "client", HOUR)))
             }
         };
         self.network.push((self.routes[realm as usize], realm, message));
@@ -166,14 +166,14 @@ impl World {
         if self.network.is_empty() {
             return Ok(());
         }
-        let which = self.dice.within(0..self.network.len() as u64) as usize;
+        let which = self.rng.within(0..self.network.len() as u64) as usize;
         let (group, realm, message) = self.network.swap_remove(which);
-        if self.dice.per_mille(100) {
+        if self.rng.per_mille(100) {
             // A client repeats its request at the group that it knows by then.
             let is_request = matches!(message, Message::Issue(..) | Message::Revoke(..) | Message::Spend(..));
             self.network.push((if is_request { self.routes[realm as usize] } else { group }, realm, message.clone()));
         }
-        if self.dice.per_mille(50) { Ok(()) } else { self.receive(group, realm, message) }
+        if self.rng.per_mille(50) { Ok(()) } else { self.receive(group, realm, message) }
     }
 
     /// Returns the realm if the group serves it.
@@ -182,26 +182,26 @@ impl World {
         self.held.get_mut(&(group, realm)).filter(|held| is_lax || !held.is_stopped)?.realm.as_mut()
     }
 
-    fn write(&mut self, group: u64, realm: u64, draft: Draft) -> Option<Outcome> {
+    fn write(&mut self, group: u64, realm: u64, proposal: Proposal) -> Option<Outcome> {
         let at = Stamp(self.now + group * 4000);
-        self.served(group, realm, Without::StoppingWrites)?.apply(Batch { at, drafts: vec![draft] }).pop()
+        self.served(group, realm, Without::StoppingWrites)?.apply(Batch { at, proposals: vec![proposal] }).pop()
     }
 
     fn receive(&mut self, group: u64, realm: u64, message: Message) -> Result<(), String> {
         match message {
-            Message::Issue(name, draft) => {
-                if let Some(Outcome::Issued { .. }) = self.write(group, realm, draft) {
+            Message::Issue(name, proposal) => {
+                if let Some(Outcome::Issued { .. }) = self.write(group, realm, proposal) {
                     self.tokens.entry((realm, name)).or_insert(Token::Issued);
                 }
             }
-            Message::Revoke(name, draft) => {
-                if self.write(group, realm, draft) == Some(Outcome::Done) {
+            Message::Revoke(name, proposal) => {
+                if self.write(group, realm, proposal) == Some(Outcome::Done) {
                     self.tokens.insert((realm, name), Token::Revoked);
                 }
             }
-            Message::Spend(name, draft) => {
-                let id = draft.id;
-                if self.write(group, realm, draft) == Some(Outcome::Done)
+            Message::Spend(name, proposal) => {
+                let id = proposal.id;
+                if self.write(group, realm, proposal) == Some(Outcome::Done)
                     && *self.spent.entry((realm, name.clone())).or_insert(id) != id
                 {
                     return Err(format!("G4: {name} was used twice"));

@@ -1,10 +1,10 @@
 //! Simulated network that loses, delays, duplicates and reorders messages, and that can be cut in either direction.
 //!
-//! Messages are independent, so a later one may overtake an earlier one. The sender gets no answer if a message is lost
-//! or meets a cut. A node that is down refuses messages at once. A copy of a message may arrive seconds later, even
-//! after its sender has crashed.
+//! Messages are independent, so a later one may overtake an earlier one. The sender gets no response if a message is
+//! lost or meets a cut. A node that is down rejects messages at once. A copy of a message may arrive seconds later,
+//! even after its sender has crashed.
 
-use super::{node::Node, oracle::Oracle, rng::Dice};
+use super::{node::Node, oracle::Oracle, rng::Rng};
 use futures_util::future::{BoxFuture, FutureExt};
 use openraft::{
     AnyError, OptionalSend, RaftNetworkFactory, RaftNetworkV2,
@@ -39,16 +39,16 @@ pub struct Life {
 
 /// Fault rates of the network, per thousand messages.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Weather {
+pub struct FaultRates {
     pub lost: u64,
     pub doubled: u64,
     /// Messages that are delayed by up to half a second instead of a few milliseconds.
     pub late: u64,
-    /// Messages after whose answer the node crashes at once.
+    /// Messages after whose response the node crashes at once.
     pub ambushed: u64,
 }
 
-/// Whether an answer contains a promise that a node must not forget.
+/// Whether a response contains a promise that a node must not forget.
 #[derive(Clone, Copy, Debug)]
 pub enum Mood {
     Plain,
@@ -56,7 +56,7 @@ pub enum Mood {
     Delicate,
 }
 
-/// Reason for a missing answer.
+/// Reason for a missing response.
 #[derive(Clone, Copy, Debug)]
 pub enum Lost {
     /// The request was certainly not delivered.
@@ -72,8 +72,8 @@ pub struct Network {
 }
 
 struct Inner {
-    dice: Dice,
-    weather: Weather,
+    rng: Rng,
+    fault_rates: FaultRates,
     /// Cut connections: sender and receiver.
     cuts: BTreeSet<(u64, u64)>,
     nodes: BTreeMap<u64, Arc<Node>>,
@@ -91,18 +91,18 @@ struct Fate {
 
 impl Network {
     /// Creates a network. Also returns the channel of nodes that must crash at once.
-    pub fn new(dice: Dice, oracle: Arc<Oracle>) -> (Arc<Self>, mpsc::UnboundedReceiver<Life>) {
+    pub fn new(rng: Rng, oracle: Arc<Oracle>) -> (Arc<Self>, mpsc::UnboundedReceiver<Life>) {
         let (victims, dying) = mpsc::unbounded_channel();
-        let (weather, cuts, nodes) = (Weather::default(), BTreeSet::new(), BTreeMap::new());
-        (Arc::new(Self { oracle, inner: Mutex::new(Inner { dice, weather, cuts, nodes, victims }) }), dying)
+        let (fault_rates, cuts, nodes) = (FaultRates::default(), BTreeSet::new(), BTreeMap::new());
+        (Arc::new(Self { oracle, inner: Mutex::new(Inner { rng, fault_rates, cuts, nodes, victims }) }), dying)
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn set_weather(&self, weather: Weather) {
-        self.inner().weather = weather;
+    pub fn set_fault_rates(&self, fault_rates: FaultRates) {
+        self.inner().fault_rates = fault_rates;
     }
 
     /// Cuts the connection in one direction.
@@ -139,13 +139,13 @@ impl Network {
 
     fn fate(&self) -> Fate {
         let mut inner = self.inner();
-        let Weather { lost, doubled, late, .. } = inner.weather;
-        let dice = &mut inner.dice;
-        let delay = if dice.per_mille(late) { dice.millis(10..500) } else { dice.millis(0..4) };
-        let lost = dice.per_mille(lost);
-        let copy = dice.per_mille(doubled).then(|| match dice.within(0..10) {
-            0 => dice.millis(1000..6000),
-            _ => dice.millis(0..200),
+        let FaultRates { lost, doubled, late, .. } = inner.fault_rates;
+        let rng = &mut inner.rng;
+        let delay = if rng.per_mille(late) { rng.millis(10..500) } else { rng.millis(0..4) };
+        let lost = rng.per_mille(lost);
+        let copy = rng.per_mille(doubled).then(|| match rng.within(0..10) {
+            0 => rng.millis(1000..6000),
+            _ => rng.millis(0..200),
         });
         Fate { delay, lost, copy }
     }
@@ -154,7 +154,7 @@ impl Network {
         self.inner().cuts.contains(&(from, to))
     }
 
-    /// Sends a request and waits for the answer, without a timeout: the caller has its own.
+    /// Sends a request and waits for the response, without a timeout: the caller has its own.
     pub async fn call<Q, A>(
         self: &Arc<Self>,
         mood: Mood,
@@ -189,32 +189,32 @@ impl Network {
         let (tell, told) = oneshot::channel();
         // The request is processed even if the sender has stopped waiting.
         tokio::spawn(async move { drop(tell.send(handle(node, request).await)) });
-        let answer = told.await.ok().flatten().filter(|_| self.lives(life));
+        let response = told.await.ok().flatten().filter(|_| self.lives(life));
         let Fate { delay, lost, .. } = self.fate();
-        // The answer is in flight, even if the node crashes now.
+        // The response is in flight, even if the node crashes now.
         self.ambush(life, mood);
         sleep(delay).await;
         if lost || self.is_cut(to, from.id) || !self.lives(from) {
             return pending().await;
         }
-        answer.ok_or(Lost::Broken)
+        response.ok_or(Lost::Broken)
     }
 
-    /// Sometimes lets a node crash just after it has answered.
+    /// Sometimes lets a node crash just after it has responded.
     fn ambush(&self, life: Life, mood: Mood) {
         let mut inner = self.inner();
         let chance = match mood {
-            Mood::Plain => inner.weather.ambushed,
-            Mood::Delicate => 20 * inner.weather.ambushed,
+            Mood::Plain => inner.fault_rates.ambushed,
+            Mood::Delicate => 20 * inner.fault_rates.ambushed,
         };
-        if inner.dice.per_mille(chance) {
+        if inner.rng.per_mille(chance) {
             // The receiver is closed when the simulation has ended.
             let _ = inner.victims.send(life);
         }
     }
 }
 
-/// Handler of a request. Returns `None` if the node cannot answer.
+/// Handler of a request. Returns `None` if the node cannot respond.
 pub type Handler<Q, A> = fn(Arc<Node>, Q) -> BoxFuture<'static, Option<A>>;
 
 /// Creates the clients that openraft uses for replication.
@@ -254,16 +254,16 @@ impl Link {
         Q: Clone + Send + 'static,
         A: Send + 'static,
     {
-        let patience = option.soft_ttl();
+        let time_limit = option.soft_ttl();
         let mood = match action {
             RPCTypes::Vote => Mood::Delicate,
             _ => Mood::Plain,
         };
-        match timeout(patience, self.network.call(mood, self.from, self.to, request, handle)).await {
-            Ok(Ok(answer)) => Ok(answer),
+        match timeout(time_limit, self.network.call(mood, self.from, self.to, request, handle)).await {
+            Ok(Ok(response)) => Ok(response),
             Ok(Err(Lost::Refused)) => Err(Unreachable::new(&AnyError::error("refused")).into()),
             Ok(Err(Lost::Broken)) => Err(NetworkError::new(&AnyError::error("broken")).into()),
-            Err(_) => Err(Timeout { action, id: self.from.id, target: self.to, timeout: patience }.into()),
+            Err(_) => Err(Timeout { action, id: self.from.id, target: self.to, timeout: time_limit }.into()),
         }
     }
 }
@@ -326,8 +326,8 @@ impl RaftNetworkV2<TypeConfig> for Link {
         tokio::select! {
             biased;
             closed = cancel => Err(closed.into()),
-            answer = transfer => match answer {
-                Ok(Ok(answer)) => Ok(answer),
+            response = transfer => match response {
+                Ok(Ok(response)) => Ok(response),
                 Ok(Err(_)) | Err(_) => Err(Unreachable::new(&AnyError::error("no answer")).into()),
             },
         }

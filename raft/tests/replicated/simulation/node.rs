@@ -14,10 +14,10 @@ use openraft::{
     raft::linearizable_read::LinearizerOption,
 };
 use quorate_raft::{
-    Batch, Command, Committed, Draft, FormatLevel, Frozen, Outcome, Owners, ProposalId, Span, Stamp, State,
-    state::PlainOwners,
+    ActorSet, Batch, Command, Committed, FormatLevel, Frozen, Outcome, Proposal, ProposalId, Span, Stamp, State,
+    state::PlainActors,
     store::{Applied, Disks, Machine, Snapshot, Snapshots, TypeConfig, Vote, open_on},
-    time::{Comparison, Reading, Reckoning, Sample},
+    time::{ClockEstimate, Comparison, Reading, Sample},
     vote_check::{FollowerVote, VoteCheck, partners},
 };
 use std::{
@@ -38,7 +38,7 @@ use tokio::{
 pub struct Watched {
     id: u64,
     oracle: Arc<Oracle>,
-    plain: PlainOwners,
+    plain: PlainActors,
 }
 
 impl Watched {
@@ -47,7 +47,7 @@ impl Watched {
     }
 }
 
-impl Owners for Watched {
+impl ActorSet for Watched {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
         let known: Vec<_> = batch.iter().map(|committed| (committed.seq, committed.id, committed.at)).collect();
         let outcomes = self.plain.apply(batch).await;
@@ -75,7 +75,7 @@ const BEGIN: i64 = 2 * 365 * 86_400_000;
 
 /// Interval at which a node checks the time, and the number of these checks after which it compares its clock with the
 /// others.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const COMPARE: u32 = 5;
 
 /// One read in this many skips the vote check and is confirmed by heartbeats, as all reads are in larger clusters.
@@ -112,12 +112,12 @@ pub enum Unsettled {
 pub struct Node {
     pub life: Life,
     pub raft: Raft<TypeConfig, Machine<Watched>>,
-    pub owners: Arc<Watched>,
+    pub actors: Arc<Watched>,
     pub applied: watch::Receiver<Applied>,
     pub fatal: watch::Receiver<Option<quorate_raft::store::Fatal>>,
     snapshots: Snapshots,
     clock: Clock,
-    reckoning: Reckoning,
+    clock_estimate: ClockEstimate,
     vote_check: VoteCheck,
     /// Number of reads that have begun.
     reads: AtomicUsize,
@@ -136,8 +136,8 @@ impl Node {
         network: &Arc<Network>,
         oracle: &Arc<Oracle>,
     ) -> io::Result<Arc<Self>> {
-        let owners = Arc::new(Watched { id: life.id, oracle: oracle.clone(), plain: PlainOwners::default() });
-        let opened = open_on(disks, owners.clone()).await?;
+        let actors = Arc::new(Watched { id: life.id, oracle: oracle.clone(), plain: PlainActors::default() });
+        let opened = open_on(disks, actors.clone()).await?;
         opened.identity.claim_node(life.id).await?;
         let (applied, fatal, snapshots) = (opened.applied, opened.fatal, opened.snapshots);
         oracle.restored(life.id, applied.borrow().index(), applied.borrow().at);
@@ -147,12 +147,12 @@ impl Node {
         let node = Arc::new(Self {
             life,
             raft,
-            owners,
+            actors,
             applied,
             fatal,
             snapshots,
             clock,
-            reckoning: Reckoning::default(),
+            clock_estimate: ClockEstimate::default(),
             vote_check,
             reads: AtomicUsize::new(0),
             compared: watch::Sender::new(()),
@@ -172,17 +172,17 @@ impl Node {
         while network.lives(self.life) {
             if look % COMPARE == 0 {
                 self.compare(&network).await;
-                live = live || self.barrier(&network).await;
+                live = live || self.read_barrier(&network).await;
             }
             look += 1;
             let leads = self.raft.current_leader().await == Some(self.life.id);
             let (reading, applied) = (self.clock.read(), self.applied.borrow().at);
-            self.reckoning.follow(reading.steady, applied, live, leads);
-            let next = self.owners.read(State::next_expiration);
-            if leads && next.is_some_and(|next| next <= self.reckoning.now(reading, applied)) {
-                drop(timeout(LOOK, self.clone().tick()).await);
+            self.clock_estimate.follow(reading.steady, applied, live, leads);
+            let next = self.actors.read(State::next_expiration);
+            if leads && next.is_some_and(|next| next <= self.clock_estimate.now(reading, applied)) {
+                drop(timeout(POLL_INTERVAL, self.clone().tick()).await);
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -196,7 +196,7 @@ impl Node {
         };
         let others = join_all(IDS.into_iter().filter(|id| *id != self.life.id).map(ask)).await;
         let others: Vec<Sample> = others.into_iter().flatten().collect();
-        let comparison = self.reckoning.compare(self.clock.read(), true, &others, IDS.len());
+        let comparison = self.clock_estimate.compare(self.clock.read(), true, &others, IDS.len());
         self.compared.send_replace(());
         match comparison {
             comparison if comparison.is_wrong() => self.oracle.count("clocks found wrong"),
@@ -207,12 +207,12 @@ impl Node {
 
     async fn tick(self: Arc<Self>) -> Result<(u64, Vec<Outcome>), Unsettled> {
         let (id, deadline) = (ProposalId(u128::from(self.life.id)), Stamp::default());
-        self.propose(vec![Draft { id, deadline, command: Command::Tick }]).await
+        self.propose(vec![Proposal { id, deadline, command: Command::Tick }]).await
     }
 
     /// Waits until reads from this node reflect everything that was acknowledged before the call. Returns whether this
     /// succeeded.
-    pub async fn barrier(self: &Arc<Self>, network: &Arc<Network>) -> bool {
+    pub async fn read_barrier(self: &Arc<Self>, network: &Arc<Network>) -> bool {
         let visible = self.oracle.visible_index();
         let Some(leader) = self.raft.current_leader().await else { return false };
         let number = self.reads.fetch_add(1, Ordering::Relaxed);
@@ -270,14 +270,14 @@ impl Node {
 
     /// Whether something should have expired by now, but log time has not reached that point.
     fn is_overdue(&self) -> bool {
-        let (applied, next) = (self.applied.borrow().at, self.owners.read(State::next_expiration));
-        self.reckoning.is_overdue(self.clock.read(), applied, next)
+        let (applied, next) = (self.applied.borrow().at, self.actors.read(State::next_expiration));
+        self.clock_estimate.is_overdue(self.clock.read(), applied, next)
     }
 
-    /// Returns the answer, if the node can give one. A panic of the node counts as a violation.
+    /// Returns the response, if the node can give one. A panic of the node counts as a violation.
     pub fn note<T, E: Debug>(&self, result: Result<T, RaftError<TypeConfig, E>>) -> Option<T> {
         match result {
-            Ok(answer) => Some(answer),
+            Ok(response) => Some(response),
             Err(RaftError::Fatal(fatal)) => self.note_fatal(Err(fatal)),
             Err(RaftError::APIError(_)) => None,
         }
@@ -290,30 +290,30 @@ impl Node {
         result.ok()
     }
 
-    /// Returns the deadline for new drafts of this node.
+    /// Returns the deadline for new proposals of this node.
     pub fn deadline(&self) -> Stamp {
-        self.reckoning.deadline(self.clock.read(), self.applied.borrow().at)
+        self.clock_estimate.deadline(self.clock.read(), self.applied.borrow().at)
     }
 
-    /// Corrects the estimate of log time after the log refused a draft of this node as untimely.
+    /// Corrects the estimate of log time after the log rejected a proposal of this node as untimely.
     pub fn correct(&self) {
-        self.reckoning.correct(self.clock.read().steady, self.applied.borrow().at);
+        self.clock_estimate.correct(self.clock.read().steady, self.applied.borrow().at);
     }
 
-    /// Writes drafts with a time stamp, if this node is the leader.
-    pub async fn propose(self: Arc<Self>, drafts: Vec<Draft>) -> Result<(u64, Vec<Outcome>), Unsettled> {
+    /// Writes proposals with a timestamp, if this node is the leader.
+    pub async fn propose(self: Arc<Self>, proposals: Vec<Proposal>) -> Result<(u64, Vec<Outcome>), Unsettled> {
         // This node may not know yet whether it is the leader. In any case, it must know the time first.
-        if !self.reckoning.is_sure() {
+        if !self.clock_estimate.is_sure() {
             let mut compared = self.compared.subscribe();
-            let sure = compared.wait_for(|()| self.reckoning.is_sure());
+            let sure = compared.wait_for(|()| self.clock_estimate.is_sure());
             if timeout(Duration::from_secs(2), sure).await.is_err()
                 && self.raft.current_leader().await == Some(self.life.id)
             {
                 self.oracle.guessed();
             }
         }
-        let at = self.reckoning.stamp(self.clock.read(), self.applied.borrow().at);
-        let batch = Batch { at, drafts };
+        let at = self.clock_estimate.timestamp(self.clock.read(), self.applied.borrow().at);
+        let batch = Batch { at, proposals };
         match self.raft.client_write(batch).await {
             Ok(written) => Ok((written.log_id.index, written.data.0)),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
@@ -345,10 +345,10 @@ impl Node {
     }
 
     /// Waits until this node has applied the entry at `index`.
-    pub async fn has_applied(&self, index: u64, patience: Duration) -> bool {
+    pub async fn has_applied(&self, index: u64, time_limit: Duration) -> bool {
         let mut applied = self.applied.clone();
         let reached = applied.wait_for(|applied| applied.index().is_some_and(|at| at >= index));
-        matches!(timeout(patience, reached).await, Ok(Ok(_)))
+        matches!(timeout(time_limit, reached).await, Ok(Ok(_)))
     }
 
     /// Describes the state of the node, for the analysis of a failure.

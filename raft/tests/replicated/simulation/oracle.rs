@@ -1,19 +1,19 @@
 //! Checks for what must never happen in the simulation.
 //!
-//! | check                                                                            | where                 |
-//! |----------------------------------------------------------------------------------|-----------------------|
-//! | every node applies the same drafts at the same positions, with the same outcomes | `applied`             |
-//! | log time never runs backwards, on any node and after any restart (G6)            | `applied`, `restored` |
-//! | acknowledged outcomes are in the log (G1, G4)                                    | `acknowledged`        |
-//! | a read index covers every entry that was acknowledged or read before (G2)        | `check_read_index`    |
-//! | items acknowledged as issued are active in every later read (G1, G2)             | `seen`                |
-//! | items acknowledged as revoked are inactive in every later read (G3)              | `seen`                |
-//! | items that a read found inactive never become active again (G2, G3)              | `seen`                |
-//! | items that a read found active stay active until revoked or expired (G2)         | `seen`                |
-//! | lifetimes are right by a true clock, whatever the clocks of the nodes (G6)       | `seen_at_age`         |
-//! | a code is redeemed once; after a second use, no token for it is left (G4)        | `sold`, `replayed`    |
-//! | a transaction is used once (G4)                                                  | `used`                |
-//! | no write of an administrator is lost or applied twice (G4)                       | `counted`             |
+//! | check                                                                               | where                  |
+//! |-------------------------------------------------------------------------------------|------------------------|
+//! | every node applies the same proposals at the same positions, with the same outcomes | `applied`              |
+//! | log time never runs backwards, on any node and after any restart (G6)               | `applied`, `restored`  |
+//! | acknowledged outcomes are in the log (G1, G4)                                       | `acknowledged`         |
+//! | a read index covers every entry that was acknowledged or read before (G2)           | `check_read_index`     |
+//! | items acknowledged as issued are active in every later read (G1, G2)                | `seen`                 |
+//! | items acknowledged as revoked are inactive in every later read (G3)                 | `seen`                 |
+//! | items that a read found inactive never become active again (G2, G3)                 | `seen`                 |
+//! | items that a read found active stay active until revoked or expired (G2)            | `seen`                 |
+//! | lifetimes are right by a true clock, whatever the clocks of the nodes (G6)          | `seen_at_age`          |
+//! | a code is redeemed once; after a second use, no token for it is left (G4)           | `redeemed`, `replayed` |
+//! | a transaction is used once (G4)                                                     | `used`                 |
+//! | no write of an administrator is lost or applied twice (G4)                          | `counted`              |
 
 use quorate_raft::{Outcome, ProposalId, Refusal, Seq, Stamp};
 use std::{
@@ -59,7 +59,7 @@ struct Age {
 }
 
 /// Largest tolerated error of an expiration, too early or too late. A new leader's log time may be a second ahead,
-/// because entries arrive with a delay. Right clocks differ by up to 400 ms, and answers take time. And if a node
+/// because entries arrive with a delay. Right clocks differ by up to 400 ms, and responses take time. And if a node
 /// cannot ask the others, the time during which all were down is unknown.
 const EARLY: Duration = Duration::from_millis(2000);
 const LATE: Duration = Duration::from_millis(6000);
@@ -71,7 +71,7 @@ struct Counter {
     tried: u64,
     done: u64,
     /// Number of increments that certainly failed.
-    refused: u64,
+    rejected: u64,
 }
 
 #[derive(Default)]
@@ -98,7 +98,7 @@ struct Inner {
 /// Checks for what must never happen. See the module documentation.
 pub struct Oracle {
     start: Instant,
-    /// Whether a majority of the nodes has right clocks, and no leader had to guess the time after all nodes were down.
+    /// Whether a quorum of the nodes has right clocks, and no leader had to guess the time after all nodes were down.
     right_clocks: AtomicBool,
     /// Whether a leader had to guess the time. Log time may then be wrong by as much as the leader's clock, so any item
     /// may have expired.
@@ -176,7 +176,7 @@ impl Oracle {
         self.inner().position.insert(node, (index.unwrap_or_default(), at));
     }
 
-    /// Checks a draft that a node has applied.
+    /// Checks a proposal that a node has applied.
     pub fn applied(&self, node: u64, seq: Seq, id: ProposalId, at: Stamp, outcome: &Outcome) {
         let index = seq.0 >> 16;
         let mut wrong = None;
@@ -196,7 +196,7 @@ impl Oracle {
                 Some(_) => {}
                 None => {
                     inner.log.insert(seq, now);
-                    // `Untimely` is not the final answer: an earlier or later copy may have one.
+                    // `Untimely` is not the final outcome: an earlier or later copy may have one.
                     if *outcome != Outcome::Refused(Refusal::Untimely) {
                         inner.first.entry(id).or_insert_with(|| outcome.clone());
                     }
@@ -208,7 +208,7 @@ impl Oracle {
         }
     }
 
-    /// Checks an outcome that a client got for its draft.
+    /// Checks an outcome that a client got for its proposal.
     pub fn acknowledged(&self, index: u64, id: ProposalId, outcome: &Outcome) {
         self.made_visible(index);
         let inner = self.inner();
@@ -350,7 +350,7 @@ impl Oracle {
     }
 
     /// Records an attempt to redeem a code for the token `name`. Other tokens for the code may be revoked by it.
-    pub fn buying(&self, code: &str, name: &str, rivals: &[String]) {
+    pub fn redeeming(&self, code: &str, name: &str, rivals: &[String]) {
         rivals.iter().filter(|rival| *rival != name).for_each(|rival| self.threatened(rival));
         if !rivals.is_empty() {
             self.threatened(name);
@@ -359,13 +359,13 @@ impl Oracle {
     }
 
     /// Checks that a code was redeemed only once, for the token `name`.
-    pub fn sold(&self, code: &str, name: &str) {
+    pub fn redeemed(&self, code: &str, name: &str) {
         let mut inner = self.inner();
-        let sold = inner.codes.entry(code.into()).or_default();
-        let before = sold.get_or_insert_with(|| name.into()).clone();
+        let redeemed = inner.codes.entry(code.into()).or_default();
+        let before = redeemed.get_or_insert_with(|| name.into()).clone();
         drop(inner);
         if before != name {
-            self.violated(format!("{code} was sold twice: for {before} and for {name}"));
+            self.violated(format!("{code} was redeemed twice: for {before} and for {name}"));
         }
         self.born(name);
     }
@@ -379,7 +379,7 @@ impl Oracle {
         self.count("transactions used");
     }
 
-    /// Records that a code was refused as replayed. All tokens for it must be inactive from then on.
+    /// Records that a code was rejected as replayed. All tokens for it must be inactive from then on.
     pub fn replayed(&self, names: &[String]) {
         names.iter().for_each(|name| self.ended(name));
     }
@@ -389,14 +389,14 @@ impl Oracle {
         self.inner().counters.entry(document.into()).or_default().tried += 1;
     }
 
-    /// Records whether an increment was acknowledged or refused.
+    /// Records whether an increment was acknowledged or rejected.
     pub fn counted(&self, document: &str, done: bool) {
         let mut inner = self.inner();
         let counter = inner.counters.entry(document.into()).or_default();
         if done {
             counter.done += 1;
         } else {
-            counter.refused += 1;
+            counter.rejected += 1;
         }
     }
 
@@ -411,7 +411,7 @@ impl Oracle {
         if found < least {
             self.violated(format!("{document} is {found} on node {node}, though {least} writes had been acknowledged"));
         }
-        if found > counter.tried - counter.refused {
+        if found > counter.tried - counter.rejected {
             self.violated(format!("{document} is {found} on node {node}, but {counter:?}"));
         }
     }

@@ -4,9 +4,9 @@ use std::{ops::Range, time::Duration};
 
 /// Random number generator with a seed.
 #[derive(Clone, Debug)]
-pub struct Dice(u64);
+pub struct Rng(u64);
 
-impl Dice {
+impl Rng {
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }

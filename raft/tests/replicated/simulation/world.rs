@@ -2,10 +2,10 @@
 
 use super::{
     clients::Clients,
-    network::{Life, Network, Weather},
+    network::{FaultRates, Life, Network},
     node::{Clock, Node},
     oracle::Oracle,
-    rng::Dice,
+    rng::Rng,
 };
 use openraft::{Config, SnapshotPolicy};
 use quorate_raft::{
@@ -33,7 +33,7 @@ pub const IDS: [u64; 3] = [1, 2, 3];
 const CLIENTS: usize = 5;
 
 /// Largest error of a clock, in milliseconds, if no clock has to be right. Two clocks that are wrong in opposite
-/// directions differ by twice as much, which is more than a draft's window.
+/// directions differ by twice as much, which is more than a proposal's window.
 const SKEW: u64 = 120_000;
 
 /// Largest error of a right clock; smallest error of a wrong one; and how much larger that may be, in either direction.
@@ -62,7 +62,7 @@ struct Slot {
     starting: bool,
     /// Disk operation that will fail.
     fails_at: u64,
-    /// Number of barriers per thousand that stall.
+    /// Number of fsyncs per thousand that stall.
     stalls: Arc<AtomicU64>,
 }
 
@@ -72,7 +72,7 @@ struct World {
     clients: Arc<Clients>,
     config: Arc<Config>,
     slots: Mutex<BTreeMap<u64, Slot>>,
-    dice: Mutex<Dice>,
+    rng: Mutex<Rng>,
     /// The only node whose clock may be wrong. `None` if all clocks may be.
     odd: Option<u64>,
 }
@@ -94,10 +94,10 @@ pub fn run(seed: u64, chaos: Duration) -> Report {
 
 impl World {
     fn new(seed: u64) -> Arc<Self> {
-        let mut dice = Dice::new(seed);
-        let odd = dice.per_mille(700).then(|| dice.within(1..4));
+        let mut rng = Rng::new(seed);
+        let odd = rng.per_mille(700).then(|| rng.within(1..4));
         let oracle = Arc::new(Oracle::new(odd.is_some()));
-        let (network, dying) = Network::new(dice.fork(), oracle.clone());
+        let (network, dying) = Network::new(rng.fork(), oracle.clone());
         let clients = Clients::new(network.clone(), oracle.clone());
         let config = Config {
             heartbeat_interval: 50,
@@ -116,8 +116,8 @@ impl World {
         let start = Instant::now();
         let slots = IDS.map(|id| {
             let stalls = Arc::new(AtomicU64::new(0));
-            let faults = faults(dice.fork(), &stalls);
-            let off = Arc::new(AtomicI64::new(clock_of(id, odd, &mut dice)));
+            let faults = faults(rng.fork(), &stalls);
+            let off = Arc::new(AtomicI64::new(clock_of(id, odd, &mut rng)));
             let clock = Clock { start, off };
             let (log, snap) = (MemoryDisk::new(&faults), MemoryDisk::new(&faults));
             (id, Slot { log, snap, faults, clock, epoch: 0, starting: false, fails_at: u64::MAX, stalls })
@@ -128,22 +128,22 @@ impl World {
             clients,
             config: Arc::new(config.validate().expect("a valid configuration")),
             slots: Mutex::new(slots.into()),
-            dice: Mutex::new(dice),
+            rng: Mutex::new(rng),
             odd,
         });
         tokio::spawn(world.clone().ambush(dying));
         world
     }
 
-    /// Crashes nodes that have just answered. Most restart before the others notice.
+    /// Crashes nodes that have just responded. Most restart before the others notice.
     async fn ambush(self: Arc<Self>, mut dying: mpsc::UnboundedReceiver<Life>) {
         while let Some(life) = dying.recv().await {
             if self.network.lives(life) {
                 self.oracle.count("ambushes");
                 self.crash(life.id);
-                let after = self.roll(|dice| match dice.within(0..4) {
-                    0 => dice.millis(0..1000),
-                    _ => dice.millis(0..10),
+                let after = self.roll(|rng| match rng.within(0..4) {
+                    0 => rng.millis(0..1000),
+                    _ => rng.millis(0..10),
                 });
                 let world = self.clone();
                 tokio::spawn(async move {
@@ -158,8 +158,8 @@ impl World {
         self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn roll<T>(&self, roll: impl FnOnce(&mut Dice) -> T) -> T {
-        roll(&mut self.dice.lock().unwrap_or_else(PoisonError::into_inner))
+    fn roll<T>(&self, roll: impl FnOnce(&mut Rng) -> T) -> T {
+        roll(&mut self.rng.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     async fn live_through(self: &Arc<Self>, chaos: Duration) {
@@ -172,14 +172,14 @@ impl World {
         }
         let mut clients = Vec::new();
         for _ in 0..CLIENTS {
-            clients.push(tokio::spawn(self.clients.clone().run(self.roll(Dice::fork))));
+            clients.push(tokio::spawn(self.clients.clone().run(self.roll(Rng::fork))));
         }
         let end = Instant::now() + chaos;
         while Instant::now() < end && self.oracle.violation().is_none() {
-            sleep(self.roll(|dice| dice.millis(100..1500))).await;
-            self.trouble().await;
+            sleep(self.roll(|rng| rng.millis(100..1500))).await;
+            self.inject_fault().await;
         }
-        self.peace().await;
+        self.repair_all().await;
         self.clients.stop.store(true, Ordering::Relaxed);
         for client in clients {
             if client.await.is_err() {
@@ -190,7 +190,7 @@ impl World {
             return;
         }
         self.verify().await;
-        if self.roll(|dice| dice.per_mille(500)) {
+        if self.roll(|rng| rng.per_mille(500)) {
             self.oracle.trace(|| "all power off at the end".into());
             IDS.into_iter().for_each(|id| self.crash(id));
             for id in IDS {
@@ -245,7 +245,7 @@ impl World {
             self.oracle.count("disks failed");
             self.oracle.trace(|| format!("the disk of node {} failed", node.life.id));
             self.crash(node.life.id);
-            sleep(self.roll(|dice| dice.millis(100..2000))).await;
+            sleep(self.roll(|rng| rng.millis(100..2000))).await;
             self.revive(node.life.id);
         }
     }
@@ -262,11 +262,11 @@ impl World {
         tokio::spawn(async move { drop(node.raft.shutdown().await) });
     }
 
-    /// Simulates a power failure: of the writes that no barrier covered, only some of the first are kept.
+    /// Simulates a power failure: of the writes that no fsync covered, only some of the first are kept.
     fn lose_power(&self, slot: &mut Slot) {
-        slot.faults = faults(self.roll(Dice::fork), &slot.stalls);
+        slot.faults = faults(self.roll(Rng::fork), &slot.stalls);
         slot.fails_at = u64::MAX;
-        let keep = |disk: &MemoryDisk| self.roll(|dice| dice.within(0..disk.unsynced() as u64 + 1)) as usize;
+        let keep = |disk: &MemoryDisk| self.roll(|rng| rng.within(0..disk.unsynced() as u64 + 1)) as usize;
         let (log, snap) = (keep(&slot.log), keep(&slot.snap));
         slot.log = slot.log.crash(log, &slot.faults);
         slot.snap = slot.snap.crash(snap, &slot.faults);
@@ -277,7 +277,7 @@ impl World {
     }
 
     fn revive_later(self: &Arc<Self>, id: u64) {
-        let (world, after) = (self.clone(), self.roll(|dice| dice.millis(50..4000)));
+        let (world, after) = (self.clone(), self.roll(|rng| rng.millis(50..4000)));
         tokio::spawn(async move {
             sleep(after).await;
             world.revive(id);
@@ -290,15 +290,15 @@ impl World {
             Some(node) => node.raft.current_leader().await,
             None => None,
         };
-        self.roll(|dice| match leader {
-            Some(leader) if dice.per_mille(500) => leader,
-            _ => dice.within(1..4),
+        self.roll(|rng| match leader {
+            Some(leader) if rng.per_mille(500) => leader,
+            _ => rng.within(1..4),
         })
     }
 
-    async fn trouble(self: &Arc<Self>) {
+    async fn inject_fault(self: &Arc<Self>) {
         let victim = self.victim().await;
-        match self.roll(|dice| dice.within(0..16)) {
+        match self.roll(|rng| rng.within(0..16)) {
             0..=2 => {
                 self.crash(victim);
                 self.revive_later(victim);
@@ -317,33 +317,33 @@ impl World {
                 }
             }
             6..=7 => {
-                let other = self.roll(|dice| dice.within(1..4));
+                let other = self.roll(|rng| rng.within(1..4));
                 self.oracle.count("partitions");
                 self.oracle.trace(|| format!("nothing gets from {victim} to {other}"));
                 self.network.cut(victim, other);
             }
             8..=9 => self.network.heal(),
             10 => {
-                let weather = self.roll(|dice| Weather {
-                    lost: dice.within(0..150),
-                    doubled: dice.within(0..150),
-                    late: dice.within(0..100),
-                    ambushed: dice.within(0..10),
+                let fault_rates = self.roll(|rng| FaultRates {
+                    lost: rng.within(0..150),
+                    doubled: rng.within(0..150),
+                    late: rng.within(0..100),
+                    ambushed: rng.within(0..10),
                 });
-                self.oracle.trace(|| format!("{weather:?}"));
-                self.network.set_weather(weather);
+                self.oracle.trace(|| format!("{fault_rates:?}"));
+                self.network.set_fault_rates(fault_rates);
             }
             11 => {
                 if let Some(slot) = self.slots().get_mut(&victim) {
-                    slot.fails_at = slot.faults.operations() + self.roll(|dice| dice.within(0..40));
-                    let full = self.roll(|dice| dice.per_mille(500));
+                    slot.fails_at = slot.faults.operations() + self.roll(|rng| rng.within(0..40));
+                    let full = self.roll(|rng| rng.per_mille(500));
                     let kind = if full { io::ErrorKind::StorageFull } else { io::ErrorKind::Other };
                     slot.faults.fail_at(slot.fails_at, kind);
                 }
             }
             12 => {
                 if let Some(slot) = self.slots().get(&victim) {
-                    let stalls = self.roll(|dice| dice.within(0..300));
+                    let stalls = self.roll(|rng| rng.within(0..300));
                     slot.stalls
                         .store(if slot.stalls.load(Ordering::Relaxed) > 0 { 0 } else { stalls }, Ordering::Relaxed);
                 }
@@ -351,7 +351,7 @@ impl World {
             13 => {
                 let victim = self.odd.unwrap_or(victim);
                 if let Some(slot) = self.slots().get(&victim) {
-                    let off = self.roll(|dice| clock_of(victim, self.odd, dice));
+                    let off = self.roll(|rng| clock_of(victim, self.odd, rng));
                     slot.clock.off.store(off, Ordering::Relaxed);
                     self.oracle.trace(|| format!("the clock of node {victim} is off by {off} ms"));
                 }
@@ -362,7 +362,7 @@ impl World {
                 }
             }
             _ => {
-                let to = self.roll(|dice| dice.within(1..4));
+                let to = self.roll(|rng| rng.within(1..4));
                 if let Some(node) = self.network.node(victim) {
                     self.oracle.trace(|| format!("node {victim} hands over to {to}"));
                     drop(node.raft.trigger().transfer_leader(to).await);
@@ -372,10 +372,10 @@ impl World {
     }
 
     /// Repairs all faults.
-    async fn peace(self: &Arc<Self>) {
+    async fn repair_all(self: &Arc<Self>) {
         self.oracle.trace(|| "peace".into());
         self.network.heal();
-        self.network.set_weather(Weather::default());
+        self.network.set_fault_rates(FaultRates::default());
         self.slots().values_mut().for_each(|slot| {
             slot.stalls.store(0, Ordering::Relaxed);
             slot.fails_at = u64::MAX;
@@ -386,18 +386,18 @@ impl World {
     }
 
     /// Checks that the cluster works after all repairs, that all nodes have the same state, and that it matches the
-    /// answers to clients.
+    /// responses to clients.
     async fn verify(self: &Arc<Self>) {
-        let mut dice = self.roll(Dice::fork);
+        let mut rng = self.roll(Rng::fork);
         let deadline = Instant::now() + Duration::from_secs(30);
-        while self.clients.propose(&mut dice, vec![Command::Tick]).await.is_none() {
+        while self.clients.propose(&mut rng, vec![Command::Tick]).await.is_none() {
             if Instant::now() > deadline {
                 let states: Vec<String> = self.network.nodes().iter().map(|node| node.describe()).collect();
                 return self.oracle.violated(format!("there is peace, and no leader: {states:#?}"));
             }
         }
         for id in IDS {
-            while !self.clients.look_at_everything(&mut dice, id).await {
+            while !self.clients.look_at_everything(&mut rng, id).await {
                 if Instant::now() > deadline {
                     let states: Vec<String> = self.network.nodes().iter().map(|node| node.describe()).collect();
                     return self.oracle.violated(format!("there is peace, and no answer from node {id}: {states:#?}"));
@@ -418,7 +418,7 @@ impl World {
         }
         if let [first, others @ ..] = nodes.as_slice() {
             for other in others {
-                let same = first.owners.read(|one| other.owners.read(|two| one == two));
+                let same = first.actors.read(|one| other.actors.read(|two| one == two));
                 let applied = *first.applied.borrow() == *other.applied.borrow();
                 if !same || !applied {
                     let (one, two) = (first.life.id, other.life.id);
@@ -430,22 +430,24 @@ impl World {
 }
 
 /// Returns the error of a node's clock in milliseconds, if only the clock of `odd` may be wrong.
-fn clock_of(id: u64, odd: Option<u64>, dice: &mut Dice) -> i64 {
+fn clock_of(id: u64, odd: Option<u64>, rng: &mut Rng) -> i64 {
     let (least, more) = match odd {
         None => (0, SKEW),
-        Some(odd) if odd == id && dice.per_mille(750) => (WRONG, dice.pick(&FURTHER).copied().unwrap_or(1)),
+        Some(odd) if odd == id && rng.per_mille(750) => (WRONG, rng.pick(&FURTHER).copied().unwrap_or(1)),
         Some(_) => (0, DRIFT),
     };
-    let off = (least + dice.within(0..more)) as i64;
-    if dice.per_mille(500) { off } else { -off }
+    let off = (least + rng.within(0..more)) as i64;
+    if rng.per_mille(500) { off } else { -off }
 }
 
 /// Returns faults for a disk with latency that sometimes stalls.
-fn faults(mut dice: Dice, stalls: &Arc<AtomicU64>) -> Faults {
+fn faults(mut rng: Rng, stalls: &Arc<AtomicU64>) -> Faults {
     let faults = Faults::new();
     let stalls = stalls.clone();
-    faults.latency(move || {
-        if dice.per_mille(stalls.load(Ordering::Relaxed)) { dice.millis(100..900) } else { dice.millis(0..4) }
-    });
+    faults.latency(
+        move || {
+            if rng.per_mille(stalls.load(Ordering::Relaxed)) { rng.millis(100..900) } else { rng.millis(0..4) }
+        },
+    );
     faults
 }

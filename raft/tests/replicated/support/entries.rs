@@ -2,7 +2,7 @@
 
 use openraft::{entry::RaftEntry, testing::log_id};
 use quorate_raft::{
-    Batch, Command, DocumentKey, Draft, Kind, Precondition, ProposalId, RealmPath, Span, Stamp, Write,
+    Batch, Command, DocumentKey, Kind, Precondition, Proposal, ProposalId, RealmPath, Span, Stamp, Write,
     documents::{Change, WriteDocuments},
     store::{Entry, LogId, TypeConfig},
 };
@@ -18,14 +18,15 @@ pub fn id(term: u64, index: u64) -> LogId {
 pub fn document(n: u64, size: usize) -> Command {
     let key = DocumentKey::new(&RealmPath::root(), Kind::Settings, &format!("d{n}"));
     let body = (0..size).map(|i| b'a' + (i as u64 * n % 26) as u8).collect();
-    let change = Change::Put { body, references: vec![], fence: false };
+    let change = Change::Put { body, references: vec![], new_generation: false };
     Command::WriteDocuments(WriteDocuments(vec![Write { key, when: Precondition::Any, change }]))
 }
 
 /// Returns an entry with these commands.
 pub fn normal(term: u64, index: u64, commands: Vec<Command>) -> Entry {
-    let drafts = (0..).zip(commands);
+    let proposals = (0..).zip(commands);
     let at = Stamp(1000 * index);
-    let draft = |(n, command)| Draft { id: ProposalId(u128::from(index) << 64 | n), deadline: at + Span(1), command };
-    Entry::new_normal(id(term, index), Batch { at, drafts: drafts.map(draft).collect() })
+    let proposal =
+        |(n, command)| Proposal { id: ProposalId(u128::from(index) << 64 | n), deadline: at + Span(1), command };
+    Entry::new_normal(id(term, index), Batch { at, proposals: proposals.map(proposal).collect() })
 }

@@ -1,12 +1,12 @@
 //! Simpler models of the state, to compare the real one with: no shards, no indexes, nothing shared. They search
-//! everything for each answer.
+//! everything for each outcome.
 
 use quorate_raft::{
-    Batch, Command, Document, DocumentKey, Documents, Draft, GrantId, Kind, Outcome, ProposalId, RealmPath, Refusal,
+    Batch, Command, Document, DocumentKey, Documents, GrantId, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal,
     Seq, Session, Sessions, Span, Stamp, State, TokenHash, TokenId, Write,
     documents::{Change, Precondition, RemoveRealm, WriteDocuments},
     grant_sets::{AccessToken, Authorization, Code, NewAccess, NewToken, RedeemCode, StoredCode},
-    limits::{CODE_MARGIN_MS, DRAFT_WINDOW_MS},
+    limits::{CODE_MARGIN_MS, PROPOSAL_WINDOW_MS},
     sessions::{
         CreateSession, DestroySession, DestroySessionsOf, Exceeded, Quota, SessionData, StartSession, TouchSession,
         UpdateSession,
@@ -14,11 +14,11 @@ use quorate_raft::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-const WINDOW: Span = Span(DRAFT_WINDOW_MS);
+const WINDOW: Span = Span(PROPOSAL_WINDOW_MS);
 
-/// Whether a draft has no effect: from its deadline on, and if the deadline is more than a window away.
-fn untimely(draft: &Draft, now: Stamp) -> bool {
-    draft.command != Command::Tick && (now >= draft.deadline || draft.deadline.0 - now.0 > WINDOW.0)
+/// Whether a proposal has no effect: from its deadline on, and if the deadline is more than a window away.
+fn untimely(proposal: &Proposal, now: Stamp) -> bool {
+    proposal.command != Command::Tick && (now >= proposal.deadline || proposal.deadline.0 - now.0 > WINDOW.0)
 }
 
 /// Model of codes and access tokens.
@@ -38,11 +38,11 @@ impl PlainGrants {
         self.tokens.retain(|_, (token, forget)| now < forget.unwrap_or(token.expires.max(token.issued + WINDOW)));
         self.codes.retain(|_, code| now < code.forget);
         self.revoked.retain(|_, until| now < *until);
-        let decide = |draft: &Draft| match untimely(draft, now) {
+        let decide = |proposal: &Proposal| match untimely(proposal, now) {
             true => Outcome::Refused(Refusal::Untimely),
-            false => self.decide(&draft.command),
+            false => self.decide(&proposal.command),
         };
-        batch.drafts.iter().map(decide).collect()
+        batch.proposals.iter().map(decide).collect()
     }
 
     fn decide(&mut self, command: &Command) -> Outcome {
@@ -95,7 +95,7 @@ impl PlainGrants {
             return Outcome::Refused(Refusal::UnknownCode);
         };
         let authorization: &Authorization = &code.authorization;
-        let (hash, ttl) = match &redeem.purchase {
+        let (hash, ttl) = match &redeem.new_token {
             NewToken::Opaque(access) => (access.hash, access.ttl),
             NewToken::ClientBased { jti, ttl } => (*jti, *ttl),
         };
@@ -103,7 +103,9 @@ impl PlainGrants {
             return Outcome::Refused(Refusal::OtherClient);
         }
         match code.state {
-            Code::Spent { bought, issued, expires } if bought == hash => return Outcome::Issued { issued, expires },
+            Code::Spent { issued_token, issued, expires } if issued_token == hash => {
+                return Outcome::Issued { issued, expires };
+            }
             Code::Spent { expires, .. } => {
                 self.revoke_family(authorization.grant, expires);
                 return Outcome::Refused(Refusal::Replayed);
@@ -138,9 +140,9 @@ impl PlainGrants {
         let (issued, expires) = (self.now, self.now + ttl);
         let grant = authorization.grant;
         let forget = code.forget.max(expires).max(self.now + WINDOW);
-        let state = Code::Spent { bought: hash, issued, expires };
+        let state = Code::Spent { issued_token: hash, issued, expires };
         self.codes.insert(redeem.code, StoredCode { state, forget, ..code });
-        if let NewToken::Opaque(access) = &redeem.purchase {
+        if let NewToken::Opaque(access) = &redeem.new_token {
             self.store(grant, access);
         }
         Outcome::Issued { issued, expires }
@@ -197,28 +199,28 @@ impl PlainGrants {
     }
 }
 
-/// Model of documents. Keeps all answers.
+/// Model of documents. Keeps all outcomes.
 #[derive(Clone, Default)]
 pub struct PlainDocuments {
     documents: BTreeMap<DocumentKey, Document>,
-    answers: BTreeMap<ProposalId, Outcome>,
+    outcomes: BTreeMap<ProposalId, Outcome>,
 }
 
 impl PlainDocuments {
     pub fn apply(&mut self, index: u64, now: Stamp, batch: &Batch) -> Vec<Outcome> {
-        let drafts = (0u16..).zip(&batch.drafts);
-        drafts
-            .map(|(position, draft)| {
-                if untimely(draft, now) {
+        let proposals = (0u16..).zip(&batch.proposals);
+        proposals
+            .map(|(position, proposal)| {
+                if untimely(proposal, now) {
                     return Outcome::Refused(Refusal::Untimely);
                 }
-                if let Some(first) = self.answers.get(&draft.id) {
+                if let Some(first) = self.outcomes.get(&proposal.id) {
                     return first.clone();
                 }
                 let seq = Seq::new(index, position);
                 // All or nothing: work on a copy, and keep it only if everything succeeded.
                 let mut copy = self.documents.clone();
-                let outcome = match &draft.command {
+                let outcome = match &proposal.command {
                     Command::WriteDocuments(WriteDocuments(writes)) => writes
                         .iter()
                         .try_for_each(|write| put_or_delete(&mut copy, seq, write))
@@ -238,7 +240,7 @@ impl PlainDocuments {
                     }
                     Err(refusal) => Outcome::Refused(refusal),
                 };
-                self.answers.insert(draft.id, outcome.clone());
+                self.outcomes.insert(proposal.id, outcome.clone());
                 outcome
             })
             .collect()
@@ -273,7 +275,7 @@ fn put_or_delete(all: &mut BTreeMap<DocumentKey, Document>, seq: Seq, write: &Wr
         },
     }
     match &write.change {
-        Change::Put { body, references, fence } => {
+        Change::Put { body, references, new_generation } => {
             if key.realm != RealmPath::root() && !all.contains_key(&realm_key(&key.realm)) {
                 return Err(Refusal::Dangling(realm_key(&key.realm)));
             }
@@ -293,7 +295,7 @@ fn put_or_delete(all: &mut BTreeMap<DocumentKey, Document>, seq: Seq, write: &Wr
                     return Err(Refusal::Dangling(target.clone()));
                 }
             }
-            let fence = stored.filter(|_| !fence).map_or(seq, |document| document.fence);
+            let fence = stored.filter(|_| !new_generation).map_or(seq, |document| document.fence);
             let document = Document { body: body.clone(), revision: seq, fence, references: references.clone() };
             all.insert(key.clone(), document);
         }
@@ -348,17 +350,17 @@ pub struct PlainSessions {
     live: BTreeMap<TokenHash, Session>,
     /// Ended sessions, with the time until which each is remembered.
     ended: BTreeMap<TokenHash, (Session, Stamp)>,
-    answers: BTreeMap<ProposalId, (Outcome, Stamp)>,
+    outcomes: BTreeMap<ProposalId, (Outcome, Stamp)>,
 }
 
 impl PlainSessions {
     pub fn apply(&mut self, batch: &Batch) -> Vec<Outcome> {
         self.now = self.now.max(batch.at);
-        let outcomes = batch.drafts.iter().map(|draft| {
+        let outcomes = batch.proposals.iter().map(|proposal| {
             self.let_go();
-            match untimely(draft, self.now) {
+            match untimely(proposal, self.now) {
                 true => Outcome::Refused(Refusal::Untimely),
-                false => self.decide(draft).unwrap_or_else(Outcome::Refused),
+                false => self.decide(proposal).unwrap_or_else(Outcome::Refused),
             }
         });
         outcomes.collect()
@@ -367,7 +369,7 @@ impl PlainSessions {
     fn let_go(&mut self) {
         let now = self.now;
         self.ended.retain(|_, (_, forget)| *forget > now);
-        self.answers.retain(|_, (_, forget)| *forget > now);
+        self.outcomes.retain(|_, (_, forget)| *forget > now);
         for (hash, session) in self.live.clone() {
             if session.expires() <= now {
                 self.live.remove(&hash);
@@ -379,15 +381,15 @@ impl PlainSessions {
         }
     }
 
-    fn decide(&mut self, draft: &Draft) -> Result<Outcome, Refusal> {
+    fn decide(&mut self, proposal: &Proposal) -> Result<Outcome, Refusal> {
         let issued = |session: &Session| Outcome::Issued { issued: session.created, expires: session.expires() };
         if let Command::CreateSession(CreateSession { hash, .. }) | Command::StartSession(StartSession { hash, .. }) =
-            &draft.command
+            &proposal.command
             && let Some(session) = self.live.get(hash).or(self.ended.get(hash).map(|(session, _)| session))
         {
             return Ok(issued(session));
         }
-        match &draft.command {
+        match &proposal.command {
             Command::CreateSession(create) => Ok(self.begin(create.hash, &create.data)),
             Command::TouchSession(TouchSession(hash)) => {
                 let session = self.live.get_mut(hash).ok_or(Refusal::UnknownSession)?;
@@ -401,12 +403,12 @@ impl PlainSessions {
                 Ok(Outcome::Done)
             }
             Command::StartSession(_) | Command::UpdateSession(_) | Command::DestroySessionsOf(_) => {
-                if let Some((first, _)) = self.answers.get(&draft.id) {
+                if let Some((first, _)) = self.outcomes.get(&proposal.id) {
                     return Ok(first.clone());
                 }
-                let outcome = self.decide_once(&draft.command).unwrap_or_else(Outcome::Refused);
-                if !matches!((&draft.command, &outcome), (Command::StartSession(_), Outcome::Issued { .. })) {
-                    self.answers.insert(draft.id, (outcome.clone(), self.now + WINDOW));
+                let outcome = self.decide_once(&proposal.command).unwrap_or_else(Outcome::Refused);
+                if !matches!((&proposal.command, &outcome), (Command::StartSession(_), Outcome::Issued { .. })) {
+                    self.outcomes.insert(proposal.id, (outcome.clone(), self.now + WINDOW));
                 }
                 Ok(outcome)
             }

@@ -119,7 +119,7 @@ pub fn redeem(
     client: &str,
     redirect: Option<&str>,
     verifier: Option<&str>,
-    purchase: NewToken,
+    new_token: NewToken,
 ) -> Command {
     Command::RedeemCode(RedeemCode {
         hint: HINT,
@@ -128,7 +128,7 @@ pub fn redeem(
         client: ClientId::from(client),
         redirect_uri: redirect.map(Arc::from),
         verifier: verifier.map(challenge),
-        purchase,
+        new_token,
     })
 }
 
@@ -152,7 +152,7 @@ pub fn refresh(
     client: &str,
     next: Option<Option<Span>>,
     grace: Span,
-    purchase: NewToken,
+    new_token: NewToken,
 ) -> Command {
     let (name, count) = token.split_once('.').expect("a refresh token is name.number");
     let successor = format!("{name}.{}", count.parse::<u32>().expect("a number") + 1);
@@ -164,18 +164,18 @@ pub fn refresh(
         client: ClientId::from(client),
         next: next.map(|ttl| (hash(&successor), ttl)),
         grace,
-        purchase,
+        new_token,
     })
 }
 
 pub fn start_grant(
     once: &str,
     authorization: Arc<Authorization>,
-    purchase: NewToken,
+    new_token: NewToken,
     refresh: Option<NewRefresh>,
 ) -> Command {
     let memory = Span::from_secs(300);
-    Command::StartGrant(StartGrant { hint: HINT, once: hash(once), memory, authorization, purchase, refresh })
+    Command::StartGrant(StartGrant { hint: HINT, once: hash(once), memory, authorization, new_token, refresh })
 }
 
 pub fn device(name: &str, step: DeviceStep) -> Command {
@@ -287,8 +287,14 @@ pub fn suspend(name: &str, bytes: usize, life: Span) -> Command {
     Command::Suspend(Suspend { hash: hash(name), state: vec![7; bytes].into(), life })
 }
 
-pub fn put(key: DocumentKey, when: Precondition, body: &str, references: Vec<DocumentKey>, fence: bool) -> Write {
-    Write { key, when, change: Change::Put { body: body.as_bytes().into(), references, fence } }
+pub fn put(
+    key: DocumentKey,
+    when: Precondition,
+    body: &str,
+    references: Vec<DocumentKey>,
+    new_generation: bool,
+) -> Write {
+    Write { key, when, change: Change::Put { body: body.as_bytes().into(), references, new_generation } }
 }
 
 pub fn delete(key: DocumentKey, when: Precondition) -> Write {

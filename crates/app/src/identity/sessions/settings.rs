@@ -213,7 +213,7 @@ mod tests {
     use super::*;
     use crate::app;
     use crate::testing;
-    use quorate_raft::{DocumentKey, Kind, Owners, Precondition, State};
+    use quorate_raft::{ActorSet, DocumentKey, Kind, Precondition, State};
     use serde_json::json;
 
     async fn store(app: &AppState, key: DocumentKey, body: Value) {

@@ -12,8 +12,8 @@ use std::sync::atomic::Ordering;
 
 const ALPHA: &str = "/alpha";
 
-async fn store(app: &AppState, key: DocumentKey, body: Value, fence: bool) {
-    app.write(vec![app::put(key, Precondition::Any, &body, vec![], fence)]).await.expect("stored");
+async fn store(app: &AppState, key: DocumentKey, body: Value, new_generation: bool) {
+    app.write(vec![app::put(key, Precondition::Any, &body, vec![], new_generation)]).await.expect("stored");
 }
 
 /// Cluster of one node with realm `/alpha`, its user `Demo`, and these service settings.

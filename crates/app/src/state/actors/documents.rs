@@ -1,11 +1,11 @@
-//! Owner of the documents.
+//! Actor of the documents.
 
 use super::{Freeze, Install, NextExpiration, policy_sets};
 use crate::state::views::{Entry, LoginNames, Ordered, Views};
 use actix::{Actor, Context, Handler, Message, MessageResult};
 use quorate_raft::{
     Documents, Kind, RealmPath,
-    actors::{Decided, Owned, Task, run},
+    actors::{ActorState, Decided, Task, run},
     documents::{DocumentChange, DocumentCommand},
 };
 use std::{
@@ -24,12 +24,12 @@ pub struct Applied {
     pub decided: Decided,
     /// Whether any document changed.
     pub changed: bool,
-    /// Changes for [`policy_sets::PolicySetsOwner`].
+    /// Changes for [`policy_sets::PolicySetsActor`].
     pub policy: Vec<DocumentChange>,
 }
 
 /// State of the documents, with the views that publish it.
-pub struct DocumentsOwner {
+pub struct DocumentsActor {
     state: Documents,
     views: Arc<Views>,
     next: NextExpiration,
@@ -37,7 +37,7 @@ pub struct DocumentsOwner {
     collections: HashMap<(RealmPath, Kind), Ordered>,
 }
 
-impl DocumentsOwner {
+impl DocumentsActor {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
         Self { state: Documents::default(), views, next, collections: HashMap::new() }
     }
@@ -90,11 +90,11 @@ impl DocumentsOwner {
     }
 }
 
-impl Actor for DocumentsOwner {
+impl Actor for DocumentsActor {
     type Context = Context<Self>;
 }
 
-impl Handler<ApplyDocuments> for DocumentsOwner {
+impl Handler<ApplyDocuments> for DocumentsActor {
     type Result = MessageResult<ApplyDocuments>;
 
     fn handle(&mut self, ApplyDocuments(tasks): ApplyDocuments, _: &mut Self::Context) -> Self::Result {
@@ -107,7 +107,7 @@ impl Handler<ApplyDocuments> for DocumentsOwner {
     }
 }
 
-impl Handler<Freeze<Documents>> for DocumentsOwner {
+impl Handler<Freeze<Documents>> for DocumentsActor {
     type Result = MessageResult<Freeze<Documents>>;
 
     fn handle(&mut self, _: Freeze<Documents>, _: &mut Self::Context) -> Self::Result {
@@ -115,7 +115,7 @@ impl Handler<Freeze<Documents>> for DocumentsOwner {
     }
 }
 
-impl Handler<Install<Documents>> for DocumentsOwner {
+impl Handler<Install<Documents>> for DocumentsActor {
     type Result = ();
 
     fn handle(&mut self, Install(state): Install<Documents>, _: &mut Self::Context) {

@@ -1,4 +1,4 @@
-//! Owner of the compiled policy sets: one index per set, used for decisions. A change replaces the whole index, so that
+//! Actor of the compiled policy sets: one index per set, used for decisions. A change replaces the whole index, so that
 //! no decision sees a partial change. Indexes share the policies that did not change.
 
 use super::Install;
@@ -15,7 +15,7 @@ use std::{
     sync::Arc,
 };
 
-/// Changed documents, in order. Sent by the owner of the documents.
+/// Changed documents, in order. Sent by the actor of the documents.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub struct Changed(pub Vec<DocumentChange>);
@@ -26,7 +26,7 @@ pub fn concerns(key: &DocumentKey) -> bool {
 }
 
 /// Compiled policy sets, with the views that publish them.
-pub struct PolicySetsOwner {
+pub struct PolicySetsActor {
     realms: BTreeMap<RealmPath, Realm>,
     views: Arc<Views>,
 }
@@ -53,7 +53,7 @@ fn read<T>(
         .ok()
 }
 
-impl PolicySetsOwner {
+impl PolicySetsActor {
     pub(super) fn new(views: Arc<Views>) -> Self {
         Self { realms: BTreeMap::new(), views }
     }
@@ -139,11 +139,11 @@ pub fn set_id(name: &str) -> Arc<str> {
     name.to_lowercase().into()
 }
 
-impl Actor for PolicySetsOwner {
+impl Actor for PolicySetsActor {
     type Context = Context<Self>;
 }
 
-impl Handler<Changed> for PolicySetsOwner {
+impl Handler<Changed> for PolicySetsActor {
     type Result = ();
 
     fn handle(&mut self, Changed(changes): Changed, _: &mut Self::Context) {
@@ -151,7 +151,7 @@ impl Handler<Changed> for PolicySetsOwner {
     }
 }
 
-impl Handler<Install<Vec<DocumentChange>>> for PolicySetsOwner {
+impl Handler<Install<Vec<DocumentChange>>> for PolicySetsActor {
     type Result = ();
 
     /// Applies policies before sets, so that each index is built once.

@@ -1,6 +1,6 @@
-//! Publishes valid sessions, and lists sessions by means of the owner's indexes.
+//! Publishes valid sessions, and lists sessions by means of the actor's indexes.
 
-use super::state_actor::{Owner, Published, replaced};
+use super::state_actor::{Published, StateActor, replaced};
 use crate::state::views::Views;
 use actix::{AsyncContext, Handler, Message, MessageResult, fut::wrap_future};
 use quorate_raft::{DocumentKey, RealmPath, Session, Sessions, TokenHash, sessions::SessionChange};
@@ -46,7 +46,7 @@ impl SessionSelection {
     }
 }
 
-/// Most sessions in one answer. No entry is applied while the owner collects them.
+/// Most sessions in one answer. No entry is applied while the actor collects them.
 pub const PIECE: usize = if cfg!(test) { 3 } else { 2048 };
 
 /// Sessions with their keys.
@@ -58,11 +58,11 @@ pub type Listed = Vec<(TokenHash, Arc<Session>)>;
 pub struct ListSessions {
     /// Filter.
     pub whose: SessionSelection,
-    /// Subject and key of the last session in the answer before.
+    /// Subject and key of the last session in the response before.
     pub after: Option<(DocumentKey, TokenHash)>,
 }
 
-impl Handler<ListSessions> for Owner<Sessions> {
+impl Handler<ListSessions> for StateActor<Sessions> {
     type Result = MessageResult<ListSessions>;
 
     fn handle(&mut self, ListSessions { whose, after }: ListSessions, context: &mut Self::Context) -> Self::Result {

@@ -1,4 +1,4 @@
-//! Owner of the streams and their events.
+//! Actor of the streams and their events.
 
 use super::{Freeze, Install, NextExpiration};
 use crate::state::views::Views;
@@ -10,19 +10,19 @@ use quorate_raft::{
 };
 use std::sync::Arc;
 
-/// Arguments of [`Signals::apply`]. The answer has all outcomes.
+/// Arguments of [`Signals::apply`]. The response has all outcomes.
 #[derive(Message)]
 #[rtype(result = "Vec<Outcome>")]
 pub struct ApplySignals(pub Vec<Task<SignalCommand>>, pub Vec<Reported>, pub Vec<Outcome>);
 
 /// State of the signals, with the views that publish it.
-pub struct SignalsOwner {
+pub struct SignalsActor {
     state: Signals,
     views: Arc<Views>,
     next: NextExpiration,
 }
 
-impl SignalsOwner {
+impl SignalsActor {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
         Self { state: Signals::default(), views, next }
     }
@@ -43,11 +43,11 @@ impl SignalsOwner {
     }
 }
 
-impl Actor for SignalsOwner {
+impl Actor for SignalsActor {
     type Context = Context<Self>;
 }
 
-impl Handler<ApplySignals> for SignalsOwner {
+impl Handler<ApplySignals> for SignalsActor {
     type Result = MessageResult<ApplySignals>;
 
     fn handle(
@@ -61,7 +61,7 @@ impl Handler<ApplySignals> for SignalsOwner {
     }
 }
 
-impl Handler<Freeze<Signals>> for SignalsOwner {
+impl Handler<Freeze<Signals>> for SignalsActor {
     type Result = MessageResult<Freeze<Signals>>;
 
     fn handle(&mut self, _: Freeze<Signals>, _: &mut Self::Context) -> Self::Result {
@@ -69,7 +69,7 @@ impl Handler<Freeze<Signals>> for SignalsOwner {
     }
 }
 
-impl Handler<Install<Signals>> for SignalsOwner {
+impl Handler<Install<Signals>> for SignalsActor {
     type Result = ();
 
     fn handle(&mut self, Install(state): Install<Signals>, _: &mut Self::Context) {

@@ -3,11 +3,11 @@
 use super::{Apply, Freeze, Install, NextExpiration};
 use crate::state::views::Views;
 use actix::{Actor, Context, Handler, MessageResult};
-use quorate_raft::actors::{Owned, run};
+use quorate_raft::actors::{ActorState, run};
 use std::sync::Arc;
 
 /// State that is published to [`Views`].
-pub trait Published: Owned<Command: 'static> + Unpin + 'static {
+pub trait Published: ActorState<Command: 'static> + Unpin + 'static {
     /// Publishes changes to the views.
     fn publish(changed: Vec<Self::Change>, views: &Views);
 
@@ -17,13 +17,13 @@ pub trait Published: Owned<Command: 'static> + Unpin + 'static {
 }
 
 /// State with the views that publish it. Only this actor can access the state.
-pub struct Owner<S> {
+pub struct StateActor<S> {
     state: S,
     views: Arc<Views>,
     next: NextExpiration,
 }
 
-impl<S: Published> Owner<S> {
+impl<S: Published> StateActor<S> {
     pub(super) fn new(views: Arc<Views>, next: NextExpiration) -> Self {
         Self { state: S::default(), views, next }
     }
@@ -49,11 +49,11 @@ pub(super) fn replaced<K, V>(
     lost.chain(now.map(|(key, value)| (key, Some(value))))
 }
 
-impl<S: Published> Actor for Owner<S> {
+impl<S: Published> Actor for StateActor<S> {
     type Context = Context<Self>;
 }
 
-impl<S: Published> Handler<Apply<S::Command>> for Owner<S> {
+impl<S: Published> Handler<Apply<S::Command>> for StateActor<S> {
     type Result = MessageResult<Apply<S::Command>>;
 
     fn handle(&mut self, Apply(tasks): Apply<S::Command>, _: &mut Self::Context) -> Self::Result {
@@ -64,7 +64,7 @@ impl<S: Published> Handler<Apply<S::Command>> for Owner<S> {
     }
 }
 
-impl<S: Published> Handler<Freeze<S>> for Owner<S> {
+impl<S: Published> Handler<Freeze<S>> for StateActor<S> {
     type Result = MessageResult<Freeze<S>>;
 
     fn handle(&mut self, _: Freeze<S>, _: &mut Self::Context) -> Self::Result {
@@ -72,7 +72,7 @@ impl<S: Published> Handler<Freeze<S>> for Owner<S> {
     }
 }
 
-impl<S: Published> Handler<Install<S>> for Owner<S> {
+impl<S: Published> Handler<Install<S>> for StateActor<S> {
     type Result = ();
 
     fn handle(&mut self, Install(state): Install<S>, _: &mut Self::Context) {

@@ -1,7 +1,8 @@
 //! View of the live access tokens, of which there may be millions that come and go all the time.
 //!
 //! The maps of the other views leave a mark for each removed entry, and are copied whole when the marks have filled them.
-//! With a million tokens, that would take a third of the owners' time. This view is many small tables, each with its own lock.
+//! With a million tokens, that would take a third of the actors' time. This view is many small tables, each with its
+//! own lock.
 
 use hashbrown::hash_table::{HashTable, OccupiedEntry};
 use quorate_raft::{AccessToken, TokenHash};

@@ -28,7 +28,7 @@ use quorate_raft::{
         Authorization,
         devices::{Decision, Device, DeviceRequest, DeviceStep, StoredDevice},
     },
-    limits::DRAFT_WINDOW_MS,
+    limits::PROPOSAL_WINDOW_MS,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -220,7 +220,7 @@ impl BackchannelRequest {
     /// # Errors
     /// Without a decision.
     pub async fn reach(&self, app: &AppState, milestone: Milestone) -> Result<()> {
-        let entry = BlacklistJti { jti: self.entry(milestone), until: self.record.expires + Span(DRAFT_WINDOW_MS) };
+        let entry = BlacklistJti { jti: self.entry(milestone), until: self.record.expires + Span(PROPOSAL_WINDOW_MS) };
         match app.propose(Command::BlacklistJti(entry)).await? {
             Outcome::Refused(refusal) => Err(refusal.into()),
             Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(()),
