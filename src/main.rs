@@ -21,7 +21,9 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 /// jemalloc looks through a thread's cache of free memory after every 64 KiB that the thread got: at every other request, which
 /// is a twentieth of what requests cost. A megabyte is soon enough. A C string, found by its name.
 #[cfg(feature = "jemalloc")]
-// SAFETY: nothing else has this name; jemalloc's own definition is weak, for this purpose.
+#[allow(unsafe_code, reason = "jemalloc reads its options from a C symbol, and has no safe interface to set them")]
+// SAFETY: no other strong symbol has this name; jemalloc's own definition is weak, so that a program can replace it. It
+// expects a pointer to a string that ends with a zero byte, which this reference is.
 #[unsafe(export_name = "_rjem_malloc_conf")]
 pub static MALLOC_CONF: &[u8; 29] = b"tcache_gc_incr_bytes:1048576\0";
 

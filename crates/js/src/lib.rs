@@ -14,7 +14,7 @@
 //! | computes or waits for too long           | the interrupt handler of the worker; then the pool kills the process |
 //! | needs too much memory or stack           | an error of the engine                                               |
 //! | crashes the engine                       | its process; the request fails, the node goes on                     |
-//! | changes built-in objects or sets globals | nothing: all memory of the engine is set back after each run         |
+//! | changes built-in objects or sets globals | nothing: each run has a fresh context, and the library is frozen     |
 //! | wants files, sockets, the environment    | nothing: its process has none of them and may open none              |
 //!
 //! QuickJS is written in C, so it runs in processes of its own (`quorate script-worker`). They hold no key, no secret
@@ -75,7 +75,7 @@ pub struct Job<'j> {
     pub source: Arc<str>,
     /// Data for the bindings.
     pub input: Value,
-    /// Further members of the input, which are the same in each run. The engine keeps them with the compiled script.
+    /// Further fields of the input, from the configuration. They take precedence over those of `input`.
     pub setting: Value,
     /// Limits.
     pub limits: Limits,

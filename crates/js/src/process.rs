@@ -8,8 +8,10 @@ use crate::{
 use bytes::{Buf, Bytes, BytesMut};
 use serde_json::Value;
 use std::{
+    env,
     io::{self, Write},
     os::{fd::OwnedFd, unix::net::UnixStream as Socket},
+    path::PathBuf,
     process::{Child, Command, Stdio},
     sync::{Mutex, MutexGuard, PoisonError},
     thread,
@@ -41,6 +43,11 @@ pub enum Launch {
     Process,
     /// On threads of this process: for tests, whose program has no such command.
     Thread,
+}
+
+/// Returns the path of this program. On Linux, it is the running program even if an upgrade has replaced its file.
+fn this_program() -> io::Result<PathBuf> {
+    if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { env::current_exe() }
 }
 
 /// A worker that is doing nothing.
@@ -92,9 +99,8 @@ impl Workers {
                 thread::Builder::new().name("scripts".into()).stack_size(THREAD_STACK).spawn(serve)?;
                 None
             }
-            // This very program, even if its file was replaced meanwhile.
             Launch::Process => {
-                let mut command = Command::new("/proc/self/exe");
+                let mut command = Command::new(this_program()?);
                 command.arg(COMMAND).env_clear().current_dir("/");
                 command.stdin(Stdio::from(OwnedFd::from(theirs))).stdout(Stdio::null()).stderr(Stdio::null());
                 Some(Running(command.spawn()?))

@@ -171,6 +171,56 @@ async fn the_accessors_of_globals_carry_nothing_to_the_next_script() {
     }
 }
 
+/// The library's realm is shared, and scripts reach its built-in objects through the values that it gives them.
+#[tokio::test]
+async fn shared_objects_carry_nothing_to_the_next_script() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    let source = "var iterator = new java.util.HashSet(['a']).toArray().values(), Shared = iterator.constructor, error;
+        try { java.util.Arrays.copyOfRange(null) } catch (e) { error = e }
+        var found = new Set([Math.random, error, java.util.Base64.getEncoder(), java.util.Locale.US, iterator.drop(0),
+            Shared.concat(), Shared.from({next() {}}), new java.util.HashMap({a: 1}).entrySet().iterator().next(),
+            new javax.security.auth.callback.ConfirmationCallback(0, 0, 0).shown({}).options]);
+        var seen = [error.constructor.prepareStackTrace, error.constructor.stackTraceLimit];
+        for (var object of found) {
+            if (Object.getPrototypeOf(object)) found.add(Object.getPrototypeOf(object));
+            seen.push(Object.getOwnPropertyDescriptor(object, 'leaked'));
+        }
+        for (var object of found) Reflect.defineProperty(object, 'leaked', {value: 1});
+        error.constructor.prepareStackTrace = error.constructor.stackTraceLimit = 1;
+        [Shared === Iterator, error instanceof Error, seen.filter(Boolean).length]";
+    for _ in 0..2 {
+        assert_eq!(engine.run(&job(source), &host).await, Ok(json!([false, false, 0])));
+    }
+}
+
+#[tokio::test]
+async fn stack_traces_expose_no_functions_of_the_library() {
+    let source = "Error.prepareStackTrace = function (error, sites) { return sites }; typeof new Error().stack";
+    assert_eq!(result(source).await, Ok(json!("string")));
+}
+
+#[tokio::test]
+async fn users_of_a_journey_do_not_reach_the_next_script() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    engine.run(&Job { context: "decision", ..job("outcome = 'true'") }, &host).await.expect("a result");
+    let source = "com.sun.identity.idm.IdUtils.getIdentity('ann')";
+    let failure = engine.run(&job(source), &host).await.expect_err("no journey");
+    assert!(failure.to_string().starts_with("TypeError: cannot read property 'getIdentity' of undefined"), "{failure}");
+}
+
+#[tokio::test]
+async fn memory_of_former_scripts_does_not_count() {
+    let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
+    let kept = "var much = new java.lang.String('x'.repeat(30 << 20)); 1";
+    // QuickJS never frees a value that this setter replaces.
+    let leaked = "Error.stackTraceLimit = 'x'.repeat(30 << 20); Error.stackTraceLimit = 10; 1";
+    for source in [kept, kept, leaked, kept] {
+        assert_eq!(engine.run(&job(source), &host).await, Ok(json!(1)), "{source}");
+    }
+    let too_much = engine.run(&job("'x'.repeat(35 << 20).length"), &host).await;
+    assert_eq!(too_much, Err(Failure::Stopped(Limit::Memory)));
+}
+
 #[tokio::test]
 async fn promises_of_former_scripts_take_no_memory() {
     let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
@@ -194,7 +244,7 @@ async fn each_run_declares_its_own_names_and_draws_its_own_numbers() {
 }
 
 #[tokio::test]
-async fn more_scripts_run_than_stay_compiled() {
+async fn more_scripts_run_than_are_cached() {
     let (engine, host) = (Engine::new(Launch::Thread), Echo::default());
     for n in (0..300).chain(0..3) {
         let job = Job { setting: json!({"k": n % 2}), ..job(&format!("k + ' {}'", n / 2)) };

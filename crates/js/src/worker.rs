@@ -1,26 +1,26 @@
 //! Process that runs scripts, one after the other. It ends when its node closes the connection.
 //!
-//! | step                                                                       | where           |
-//! |----------------------------------------------------------------------------|-----------------|
-//! | give up files, sockets, privileges                                         | [`run_process`] |
-//! | load the library once, and freeze it; compile each script once             | `library`       |
-//! | lower a script's priority if it takes long, and stop it at its limits      | `watch`         |
-//! | after each script, set all memory of the engine back to what it was before | `heap`          |
+//! | step                                                                  | where           |
+//! |-----------------------------------------------------------------------|-----------------|
+//! | give up files, sockets, privileges                                    | [`run_process`] |
+//! | load the library once, and freeze it                                  | `modules`       |
+//! | run each script in a fresh context                                    | `library`       |
+//! | lower a script's priority if it takes long, and stop it at its limits | `watch`         |
 
 mod crypto;
-mod heap;
 mod library;
+mod modules;
 pub mod rego;
 mod watch;
 
 use crate::{
-    Failure, Limits,
+    Failure, Limit, Limits,
     wire::{self, Kind},
 };
 use library::{Library, Script};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use std::{
-    io,
+    io, mem,
     os::{fd::AsFd, unix::net::UnixStream},
     rc::Rc,
 };
@@ -36,6 +36,8 @@ pub fn run_process() -> io::Result<()> {
     for resource in [Resource::Nofile, Resource::Nproc, Resource::Core, Resource::Fsize] {
         setrlimit(resource, Rlimit { current: Some(0), maximum: Some(0) })?;
     }
+    // The worker never starts a program, so this is only a second line of defense.
+    #[cfg(target_os = "linux")]
     rustix::thread::set_no_new_privs(true)?;
     run(&Rc::new(Watch::new(socket, true)))
 }
@@ -58,14 +60,13 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
         };
         let [context, source, input, limits, setting] = std::array::from_fn(|index| message.part(index));
         let limits: Limits = serde_json::from_str(limits)?;
-        let script = Script { context, setting, source };
-        library.allow(limits.memory);
+        let script = Script { context, source, input, setting };
         watch.begin(limits);
         let ended = match message.kind {
-            Kind::Run => library.prepared(script)?.and_then(|prepared| library.run(prepared, input)),
-            Kind::Attempt => library.prepared(script)?.and_then(|prepared| {
+            Kind::Run => library.variables(source).and_then(|variables| library.run(script, &variables)),
+            Kind::Attempt => library.variables(source).and_then(|variables| {
                 watch.keep_short();
-                let ended = library.run(prepared, input);
+                let ended = library.run(script, &variables);
                 // The script may have caught the error of its question.
                 watch.reached().map_or(ended, |limit| Err(Failure::Stopped(limit)))
             }),
@@ -73,16 +74,19 @@ fn run(watch: &Rc<Watch>) -> io::Result<()> {
             Kind::Rego => watch.with_memory_limit(|| programs.run(source, input, limits.processor))?,
             _ => return Err(io::Error::other("the node sent no script")),
         };
-        let is_last = watch.end();
+        // After a failed allocation, the state of the engine cannot be trusted.
+        let is_last = watch.end() || ended == Err(Failure::Stopped(Limit::Memory)) || !library.clean_up();
         let last = if is_last { wire::LAST } else { "" };
         let sent = match &ended {
             Ok(result) => watch.send(Kind::Done, &[result, last]),
             Err(failure) => watch.send(Kind::Failed, &[&serde_json::to_string(failure)?, last]),
         };
-        // Also before the end: after a failed allocation, the engine may be in no state to be freed.
-        library.rewind()?;
-        if is_last || sent.is_err() {
+        if is_last {
+            // QuickJS aborts the process if it is freed with leaked objects.
+            mem::forget(library);
             return sent.and_then(|()| watch.flush());
         }
+        sent?;
+        library.prepare()?;
     }
 }

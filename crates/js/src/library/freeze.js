@@ -1,4 +1,4 @@
-// Closes the realm of the library, so that no script can change the code that reads its result.
+// Closes the realm of the library. All runs share it, so no script may change it or leave data in it.
 
 /** Built-in objects that no global name leads to. */
 const nameless = () => [
@@ -10,6 +10,9 @@ const nameless = () => [
   new Set()[Symbol.iterator](),
   ""[Symbol.iterator](),
   "".matchAll(/x/g),
+  [].values().drop(0),
+  Iterator.concat(),
+  Iterator.from({ next() {} }),
 ];
 
 /** Takes away what compiles text: scripts reach the constructor of each function that they get. */
@@ -21,9 +24,16 @@ function removeCompilers() {
   delete globalThis.eval;
 }
 
+/** Takes away the accessors that store a value in the realm itself, where freezing does not reach. */
+function removeStackTraceSettings() {
+  delete Error.prepareStackTrace;
+  delete Error.stackTraceLimit;
+}
+
 /** Freezes all built-in objects of this realm, and everything that `roots` lead to. */
 export function freeze(roots) {
   removeCompilers();
+  removeStackTraceSettings();
   const found = new Set();
   const add = (value) => {
     if (typeof value === "function" || (typeof value === "object" && value !== null)) found.add(value);

@@ -9,14 +9,14 @@ import { JavaObject } from "./java/object.js";
 /** Characters that a message may have; the rest is cut off. */
 const LONGEST = 8192;
 
-const PLACEHOLDER = /(\\*)\{\}/g;
+const placeholders = () => /(\\*)\{\}/g;
 
 /** Formats a message with its arguments. */
 export function format(message, given) {
   const values = [...given];
   const exception = Throwable.is(values[values.length - 1]) ? values.pop() : undefined;
   let next = 0;
-  const text = String(message).replace(PLACEHOLDER, (placeholder, backslashes) => {
+  const text = String(message).replace(placeholders(), (placeholder, backslashes) => {
     // One backslash keeps the braces; two are one backslash in front of the argument.
     if (backslashes.length % 2 === 1) return `${backslashes.slice(1)}{}`;
     return next < values.length ? backslashes.slice(backslashes.length / 2) + shown(values[next++]) : placeholder;

@@ -1,24 +1,17 @@
-// One run of a script: its globals, its result, and what it threw. The engine loads this module once, calls `start`, and then
-// `prepare` for each script that it has not seen. Whatever is changed from the beginning of a run on, the engine undoes afterwards.
+// One run of a script: its globals, its result, and what it threw. The engine loads this module once and calls `start`.
+// For each run, it creates a realm and calls `initialize`, `begin` and `end`.
 
 import { CONTEXTS } from "./contexts.js";
-import { classesFor, common } from "./contexts/common.js";
 import { extend } from "./java/builtins.js";
 import { attach } from "./java/realm.js";
-import { reset } from "./java/strings.js";
-import { className, declare, exceptionMessage, expect, fail, freeze, provide } from "./library.js";
-
-/** Names of the globals that the realm of scripts has before any script. */
-let usual;
+import { className, declare, exceptionMessage, fail, freeze, provide } from "./library.js";
+import { reset, state } from "./state.js";
 
 /**
  * What the engine does: `ask(name, json)` for JSON, `random(count)` and `crypto(…)` for bytes, which return `[value, error]`;
  * `log(level, text)`, and `fraction()` for a random number below one.
  */
-let engine;
-
-/** Global object of the realm of scripts. */
-let globals;
+const engine = {};
 
 /** Returns the value of an answer of the engine, or throws its error. */
 function valueOf([value, error]) {
@@ -36,17 +29,22 @@ const host = {
   },
 };
 
-/** Takes the functions of the engine and the realm of scripts, and closes the library: `modules` are all modules that there are. */
-export function start(given, modules, realm) {
-  [engine, globals] = [given, realm];
-  // The engine's own generator is part of its memory, and would give each run the same numbers.
-  const { random } = { random: () => engine.fraction() };
-  Math.random = globals.Math.random = random;
-  attach(globals, host);
+/** Replaces `Math.random`: QuickJS seeds its generator with the time at which the realm was created. */
+const random = () => engine.fraction();
+
+/** Takes the functions of the engine, and freezes the library: `modules` are all modules that there are. */
+export function start(given, modules) {
+  Object.assign(engine, given);
+  Math.random = random;
+  freeze(modules.map((module) => [{ ...module }, module.privateDeclarations?.()]));
+}
+
+/** Completes the built-in objects of a new realm. */
+export function initialize(globals) {
+  globals.Math.random = random;
+  // Its call sites would expose the library's private methods, which cannot be frozen.
+  delete globals.Error.prepareStackTrace;
   extend(globals);
-  expect(globals, Object.keys(common({ request: {}, client: {}, identity: null, session: null })));
-  usual = new Set(Object.getOwnPropertyNames(globals));
-  freeze(modules.map((module) => ({ ...module })));
 }
 
 /** Asks the node for something that scripts may have. */
@@ -55,28 +53,30 @@ function ask(name, input) {
 }
 
 /**
- * Does what is the same for each run of a script. `variables` are the names that `declared` found in it.
+ * Begins a run: defines the globals of the script. `variables` are the names that `declared` found in it.
  *
- * Returns the function that begins a run: it defines the globals, and returns the function that turns the completion value
- * into the result, as JSON.
+ * Returns the function that turns the completion value into the result, as JSON.
  */
-export function prepare(context, setting, variables) {
+export function begin(globals, context, input, setting, variables) {
   if (!Object.hasOwn(CONTEXTS, context)) throw new Error(`Scripts for ${context} do not run here`);
-  const { nextGeneration, open } = CONTEXTS[context];
-  const [same, names] = [JSON.parse(setting), nextGeneration ? [] : JSON.parse(variables)];
-  if (same?.classes) classesFor(same.classes);
-  return (input) => {
-    reset({ nextGeneration });
-    const run = open(Object.assign(JSON.parse(input), same), { ask, log: engine.log }, globals);
-    provide(globals, run.globals);
-    declare(globals, names);
-    return (value) => JSON.stringify(run.result(value, globals) ?? null);
-  };
+  const { nextGeneration = false, open } = CONTEXTS[context];
+  reset();
+  state.primitives = nextGeneration;
+  attach(globals, host);
+  const run = open(Object.assign(JSON.parse(input), JSON.parse(setting)), { ask, log: engine.log }, globals);
+  provide(globals, run.globals);
+  if (!nextGeneration) declare(globals, JSON.parse(variables));
+  return (value) => JSON.stringify(run.result(value, globals) ?? null);
+}
+
+/** Ends a run. Afterwards, the library has no reference to the realm of the script. */
+export function end() {
+  reset();
 }
 
 /** Returns the names of the variables that a script has declared at its top level, as JSON. */
-export function declared() {
-  const isVariable = (name) => !usual.has(name) && globals[name] === undefined;
+export function declared(globals) {
+  const isVariable = (name) => name !== "undefined" && globals[name] === undefined;
   return JSON.stringify(Object.getOwnPropertyNames(globals).filter(isVariable));
 }
 

@@ -1,6 +1,5 @@
 //! Connection of a worker to its node, and the limits of the script that runs.
 
-use super::heap;
 use crate::{
     Limit, Limits,
     wire::{self, BATCH_BYTES, Kind, Message},
@@ -50,12 +49,24 @@ impl Priority {
             Self::Usual => {}
             Self::Low => drop(setpriority_process(None, 10)),
             Self::Lower => drop(setpriority_process(None, 19)),
-            Self::Idle => {
-                // SAFETY: zeros are valid parameters, and the only ones that this policy takes.
-                unsafe { libc::sched_setscheduler(0, libc::SCHED_IDLE, &std::mem::zeroed()) };
-            }
+            Self::Idle => take_idle_priority(),
         }
     }
+}
+
+/// Lets this process run only when no other one wants to.
+#[cfg(target_os = "linux")]
+#[allow(unsafe_code, reason = "rustix has no wrapper for sched_setscheduler")]
+fn take_idle_priority() {
+    // SAFETY: `sched_param` contains only integers, so zeros are a valid value, and the only one that `SCHED_IDLE`
+    // accepts. The call only reads it.
+    unsafe { libc::sched_setscheduler(0, libc::SCHED_IDLE, &std::mem::zeroed()) };
+}
+
+/// Only Linux has a scheduling class below the lowest priority.
+#[cfg(not(target_os = "linux"))]
+fn take_idle_priority() {
+    Priority::Lower.take();
 }
 
 /// Connection to the node, and limits of the current run.
@@ -118,7 +129,7 @@ impl Watch {
         }
     }
 
-    /// Counts from now on. A script that lost its priority by being compiled would end its process, and be compiled again.
+    /// Restarts the clocks and counters of the current run.
     pub fn begin_again(&self) {
         self.begin(self.limits.get());
     }
@@ -133,14 +144,19 @@ impl Watch {
         self.limits.update(|limits| Limits { processor: limits.processor.min(processor), ..limits });
     }
 
-    /// Runs code that does not count its memory: the system refuses more than the limit, which ends the process.
+    /// Returns the memory that the current run may use, bytes.
+    pub fn memory_limit(&self) -> usize {
+        self.limits.get().memory
+    }
+
+    /// Runs code that does not count its memory: the system refuses more than the limit, which ends the process. Only
+    /// Linux counts a process's heap this way; elsewhere, `run` has no memory limit.
     pub fn with_memory_limit<T>(&self, run: impl FnOnce() -> T) -> io::Result<T> {
-        if !self.is_alone {
+        if !self.is_alone || !cfg!(target_os = "linux") {
             return Ok(run());
         }
         let before = getrlimit(Resource::Data);
-        // The system counts all of the engine's region, used or not.
-        let limit = ((heap::SIZE + self.limits.get().memory) as u64).min(before.current.unwrap_or(u64::MAX));
+        let limit = (self.memory_limit() as u64).min(before.current.unwrap_or(u64::MAX));
         setrlimit(Resource::Data, Rlimit { current: Some(limit), ..before })?;
         let result = run();
         setrlimit(Resource::Data, before)?;

@@ -144,6 +144,13 @@ export class ChoiceCallback extends callback(SECURITY, "ChoiceCallback", choice)
 
 const confirmation = ["messageType options defaultOption", "prompt messageType options defaultOption"];
 
+/** Options of a confirmation by their type: texts, and the constants that stand for them. */
+const OPTION_TYPES = [
+  { options: ["Yes", "No"], constants: [0, 1] },
+  { options: ["Yes", "No", "Cancel"], constants: [0, 1, 2] },
+  { options: ["OK", "Cancel"], constants: [3, 2] },
+];
+
 export class ConfirmationCallback extends callback(SECURITY, "ConfirmationCallback", confirmation) {
   static INFORMATION = 0;
   static WARNING = 1;
@@ -157,15 +164,8 @@ export class ConfirmationCallback extends callback(SECURITY, "ConfirmationCallba
   static CANCEL = 2;
   static OK = 3;
 
-  /** Options by their type: texts, and the constants that stand for them. */
-  static #types = [
-    { options: ["Yes", "No"], constants: [0, 1] },
-    { options: ["Yes", "No", "Cancel"], constants: [0, 1, 2] },
-    { options: ["OK", "Cancel"], constants: [3, 2] },
-  ];
-
   #type() {
-    return ConfirmationCallback.#types[Callback.member(this, "optionType") ?? Callback.member(this, "options")];
+    return OPTION_TYPES[Callback.member(this, "optionType") ?? Callback.member(this, "options")];
   }
 
   /** Clients get texts in any case, and answer with the number of one. */
@@ -177,7 +177,7 @@ export class ConfirmationCallback extends callback(SECURITY, "ConfirmationCallba
   }
 
   getOptionType() {
-    return this.#type() ? ConfirmationCallback.#types.indexOf(this.#type()) : -1;
+    return this.#type() ? OPTION_TYPES.indexOf(this.#type()) : -1;
   }
 
   getSelectedIndex() {

@@ -29,7 +29,7 @@ const configured = new Map();
 const MOST_CONFIGURED = 64;
 
 /** Returns the globals that lead to the classes which a configuration allows. */
-export function classesFor({ allowed, forbidden }) {
+function classesFor({ allowed, forbidden }) {
   const name = JSON.stringify([allowed, forbidden]);
   if (!configured.has(name)) {
     if (configured.size >= MOST_CONFIGURED) configured.clear();

@@ -3,18 +3,16 @@
 
 import { register } from "../java/classes.js";
 import { JavaObject } from "../java/object.js";
+import { state } from "../state.js";
 
-/** Users of the journey that is under way. */
-let repository;
-
-/** Begins a run. */
+/** Takes the users of the journey, for the current run. */
 export function inject(users) {
-  repository = users;
+  state.repository = users;
 }
 
 /** Returns null if there is no such user. */
 function getIdentity(name) {
-  const user = repository.getIdentity(name);
+  const user = state.repository.getIdentity(name);
   return user.exists() ? user : null;
 }
 

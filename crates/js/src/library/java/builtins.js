@@ -51,8 +51,8 @@ const place = (name, part) => ({
   configurable: true,
 });
 
-/** Descriptors by built-in class. Exported, so that the freeze reaches the functions. */
-export const additions = {
+/** Descriptors by built-in class. */
+const additions = {
   String: hidden(Object.fromEntries(STRING_METHODS.map((name) => [name, ofString(name)]))),
   Number: hidden(conversions),
   Boolean: hidden({

@@ -1,6 +1,6 @@
 // The Java classes that scripts can name. Each context adds its own with `register`, before the library is frozen.
 
-/** Classes by full name. Exported, so that the freeze reaches them. */
+/** Classes by full name. */
 export const classes = Object.create(null);
 
 /** Names of the packages that contain them. */

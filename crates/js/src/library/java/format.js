@@ -2,7 +2,7 @@
 
 import { fail } from "./exceptions.js";
 
-const SPECIFIER = /%(?:(\d+)\$)?([-0,+]*)(\d{1,4})?(?:\.(\d{1,2}))?([a-zA-Z%])/g;
+const specifiers = () => /%(?:(\d+)\$)?([-0,+]*)(\d{1,4})?(?:\.(\d{1,2}))?([a-zA-Z%])/g;
 
 const CONVERSIONS = {
   s: (value) => String(value),
@@ -18,7 +18,7 @@ const CONVERSIONS = {
 /** Formats like `java.lang.String.format`: `%s %d %f %x %b %c %n %%`, with width, precision, `-`, `0`, `+` and `,`. */
 export function format(template, ...values) {
   let next = 0;
-  return String(template).replace(SPECIFIER, (specifier, position, flags, width = 0, precision, type) => {
+  return String(template).replace(specifiers(), (specifier, position, flags, width = 0, precision, type) => {
     if (type === "%") return "%";
     if (type === "n") return "\n";
     const convert = CONVERSIONS[type] ?? fail("java.util.UnknownFormatConversionException", `Conversion = '${type}'`);

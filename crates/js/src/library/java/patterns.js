@@ -1,12 +1,12 @@
 // Regular expressions and replacements in the spelling of Java, for the methods of Java strings that take them.
 
-const QUOTED = /\\Q([^]*?)(?:\\E|$)/g;
+const quotations = () => /\\Q([^]*?)(?:\\E|$)/g;
 const FLAGS = /^\(\?([ims]+)\)/;
 const CLASSES = { Alpha: "a-zA-Z", Digit: "0-9", Alnum: "a-zA-Z0-9", Upper: "A-Z", Lower: "a-z", Space: "\\s" };
 
 /** Returns the pattern that this Java expression means, between `before` and `after`. */
 export function pattern(regex, before = "", after = "", flags = "") {
-  let source = String(regex).replace(QUOTED, (_, text) => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
+  let source = String(regex).replace(quotations(), (_, text) => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
   const leading = FLAGS.exec(source);
   if (leading) source = source.slice(leading[0].length);
   source = source

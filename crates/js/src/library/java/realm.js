@@ -13,6 +13,7 @@
 // `getPublicKey(key)`, after an algorithm such as `{name: "HMAC", hash: "SHA-256"}`. Bytes are `Uint8Array`s. The host
 // throws for what it does not support.
 
+import { state } from "../state.js";
 import { signed } from "./bytes.js";
 
 const library = { global: {}, Error, TypeError, Function: undefined, parse: JSON.parse };
@@ -23,24 +24,24 @@ const missing = (what) => () => {
 
 const hostless = { random: missing("random numbers"), subtle: missing("cryptography") };
 
-let script = library;
-let host = hostless;
+const script = () => state.script ?? library;
+const host = () => state.host ?? hostless;
 
-/** Takes the global object of the script's realm, and the host. */
-export function attach(globals, given = {}) {
-  const { Error, TypeError, Function, JSON } = globals ?? {};
-  script = globals ? { global: globals, Error, TypeError, Function, parse: JSON.parse } : library;
-  host = { ...hostless, ...given };
+/** Takes the global object of the script's realm, and the host, for the current run. */
+export function attach(globals, given) {
+  const { Error, TypeError, Function, JSON } = globals;
+  state.script = { global: globals, Error, TypeError, Function, parse: JSON.parse };
+  state.host = given;
 }
 
 /** Returns the global object of the script. */
 export function globalObject() {
-  return script.global;
+  return script().global;
 }
 
 /** Makes an error of the script's realm; `properties` are added to it. */
 export function error(name, message, properties = {}) {
-  const made = new script.Error(message);
+  const made = new (script().Error)(message);
   for (const [key, value] of Object.entries({ name, ...properties })) {
     Object.defineProperty(made, key, { value, writable: true, configurable: true });
   }
@@ -49,22 +50,22 @@ export function error(name, message, properties = {}) {
 
 /** Makes the `TypeError` of the script's realm. */
 export function typeError(message) {
-  return new script.TypeError(message);
+  return new (script().TypeError)(message);
 }
 
 /** Compiles the body of a function with these parameters, in the script's realm. */
 export function compile(parameters, body) {
-  return new script.Function(...parameters, body);
+  return new (script().Function)(...parameters, body);
 }
 
 /** Parses JSON to objects and arrays of the script's realm. */
 export function parse(json) {
-  return script.parse(json);
+  return script().parse(json);
 }
 
 /** Returns random bytes, from 0 to 255. */
 export function random(count) {
-  return Array.from(host.random(count));
+  return Array.from(host().random(count));
 }
 
 /** Runs a cryptographic operation. Bytes go in and come out as Java has them, also those of the algorithm. */
@@ -72,6 +73,6 @@ export function subtle(operation, algorithm, ...given) {
   if (!given.every(Array.isArray)) throw typeError("Keys and data must be arrays of bytes");
   const toHost = (value) => (Array.isArray(value) ? Uint8Array.from(value) : value);
   const named = Object.fromEntries(Object.entries(algorithm).map(([name, value]) => [name, toHost(value)]));
-  const result = host.subtle(operation, named, ...given.map(toHost));
+  const result = host().subtle(operation, named, ...given.map(toHost));
   return typeof result === "boolean" ? result : Array.from(result, signed);
 }

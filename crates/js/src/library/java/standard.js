@@ -28,12 +28,12 @@ import * as text from "./text.js";
 import * as time from "./time.js";
 import * as util from "./util.js";
 
-const java = [cipher, collections, exceptions, interfaces, lang, net, numbers, object, security, text, time, util];
-const others = [claims, form, headers, identity, jsonValue, jwt, keys, messages, oauth2, promise, rhino, status];
-
 /** The exports of the modules. */
-export const standard = [...java, ...others].map((module) => ({ ...module }));
+const standard = [
+  ...[cipher, collections, exceptions, interfaces, lang, net, numbers, object, security, text, time, util],
+  ...[claims, form, headers, identity, jsonValue, jwt, keys, messages, oauth2, promise, rhino, status],
+].flatMap(Object.values);
 
-for (const exported of standard.flatMap(Object.values).flat()) {
+for (const exported of standard.flat()) {
   if (typeof exported === "function" && Object.hasOwn(exported, "className")) register(exported.className, exported);
 }

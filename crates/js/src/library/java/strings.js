@@ -10,33 +10,22 @@
 // | `s.match(/x/)`, `s.slice(1)` …     | methods of JavaScript where Java has none         |
 // | `"" + s`, `o[s]`, `JSON.stringify` | the text                                          |
 
+import { state } from "../state.js";
 import { beans } from "./beans.js";
 import { utf8 } from "./bytes.js";
 import { pattern, replacement } from "./patterns.js";
 
-/** Strings of this run. Two of the same text are the same object, because `==` compares objects by identity. */
-let interned = new Map();
-
-/** Whether scripts get strings of JavaScript instead, as those of the next generation do. */
-let primitives = false;
-
-/** Begins a run, without the strings that the library has made for itself. */
-export function reset({ nextGeneration = false } = {}) {
-  interned = new Map();
-  primitives = nextGeneration;
-}
-
 /** Returns the string that the script gets for this text. */
 export function string(text) {
-  return primitives ? text : javaString(text);
+  return state.primitives ? text : javaString(text);
 }
 
-/** Returns the Java string with this text. */
+/** Returns the Java string with this text: within a run, always the same object. */
 export function javaString(text) {
-  let found = interned.get(text);
+  let found = state.interned.get(text);
   if (found === undefined) {
     found = new JavaString(text);
-    interned.set(text, found);
+    state.interned.set(text, found);
   }
   return found;
 }

@@ -11,7 +11,7 @@ const MONTHS = [
 ];
 
 /** A quoted text, two quotes, or the same letter several times. */
-const FIELD = /'([^']+)'|''|([a-zA-Z])\2*/g;
+const fields = () => /'([^']+)'|''|([a-zA-Z])\2*/g;
 
 const padded = (number, width) => String(number).padStart(width, "0");
 const named = (names, index, width) => (width > 3 ? names[index] : names[index].slice(0, 3));
@@ -48,7 +48,7 @@ export class SimpleDateFormat extends JavaObject {
   /** Formats a date of Java or of JavaScript. */
   format(given) {
     const date = new Date(Number(given));
-    const formatted = this.#pattern.replace(FIELD, (field, quoted, letter) => {
+    const formatted = this.#pattern.replace(fields(), (field, quoted, letter) => {
       if (letter === undefined) return quoted ?? "'";
       const write =
         FIELDS[letter] ?? fail("java.lang.IllegalArgumentException", `Illegal pattern character '${letter}'`);

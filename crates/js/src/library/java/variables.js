@@ -23,30 +23,12 @@ export function declare(globals, names) {
   }
 }
 
-/** Functions that make the globals of the current script, by name. */
-let makers = {};
-
-/** Names that `expect` has defined, until `provide` has used them. */
-let expected = [];
-
-/** Defines a global that is made when it is first read. */
-function defineLazy(globals, name) {
-  const set = (value) =>
-    Object.defineProperty(globals, name, { value, writable: true, enumerable: true, configurable: true });
-  const get = () => set(makers[name]?.(name))[name];
-  Object.defineProperty(globals, name, { get, set, enumerable: true, configurable: true });
-}
-
-/** Defines the globals that most scripts get, once for all runs. */
-export function expect(globals, names) {
-  expected = names;
-  for (const name of names) defineLazy(globals, name);
-}
-
 /** Gives a script its globals, a function for each. It gets the name, when the script first reads it: most read few. */
-export function provide(globals, given) {
-  makers = given;
-  for (const name of expected) if (!(name in given)) delete globals[name];
-  for (const name in given) if (!expected.includes(name)) defineLazy(globals, name);
-  expected = [];
+export function provide(globals, makers) {
+  for (const name in makers) {
+    const set = (value) =>
+      Object.defineProperty(globals, name, { value, writable: true, enumerable: true, configurable: true });
+    const get = () => set(makers[name](name))[name];
+    Object.defineProperty(globals, name, { get, set, enumerable: true, configurable: true });
+  }
 }
