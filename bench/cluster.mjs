@@ -77,7 +77,6 @@ export async function withNodes(binary, count, measure, environment = {}) {
     const send = (method, path, body, node) => ask(method, path, body, { iPlanetDirectoryPro: tokenId }, node);
     return await measure({ am, all, peers, pids: nodes.map((node) => node.pid), folder, session: tokenId, send });
   } finally {
-    // In order: a program that counts what it does writes its counts when it ends.
     for (const node of nodes) node.kill("SIGTERM");
     await Promise.all(ended);
     rmSync(folder, { recursive: true });

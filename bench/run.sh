@@ -4,7 +4,7 @@
 #
 #   bench/run.sh                         everything, about forty minutes and longer on slow disks
 #   bench/run.sh --quick                 about a minute, to see that it works
-#   bench/run.sh --quorate PATH …        another binary than that of deploy/build, or else target/dist/quorate
+#   bench/run.sh --quorate PATH …        another binary than target/release/quorate
 #   bench/run.sh --help                  all flags
 #
 # Debian packages that are missing are installed (as root; their services are not started). Results go to
@@ -52,8 +52,6 @@ elif [ ! -d "$peer/node_modules" ] || ! diff -q "$here/peer/server.mjs" "$peer/s
 fi
 
 # A path that the user names is relative to where the user is; the default is relative to the repository.
-binary=$here/../target/trained/quorate
-[ -x "$binary" ] || binary=$here/../target/dist/quorate
-defaults=(--quorate "$binary" --work "$here/target/work" --peer "$peer"
+defaults=(--quorate "$here/../target/release/quorate" --work "$here/target/work" --peer "$peer"
           --out "$here/target/results/$(date -u +%Y%m%dT%H%M%SZ)")
 exec "$here/target/release/quorate-bench" "${defaults[@]}" "$@"

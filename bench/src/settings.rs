@@ -14,7 +14,7 @@ use clap::{ArgAction, Parser, Subcommand, ValueEnum};
 #[command(version, about, args_override_self = true)]
 pub struct Args {
     /// The Quorate binary.
-    #[arg(long, value_name = "PATH", default_value = "../target/dist/quorate")]
+    #[arg(long, value_name = "PATH", default_value = "../target/release/quorate")]
     quorate: PathBuf,
     /// The etcd binary.
     #[arg(long, value_name = "PATH", default_value = "etcd")]
