@@ -7,12 +7,17 @@ use std::{fs, io, path::Path};
 /// reserve is a quarter of the limit, within this range.
 const RESERVE: (u64, u64) = (128, 4096);
 
+/// Highest limit that the system accepts, whatever the allowed maximum is. macOS reports no maximum, but may reject
+/// more than `OPEN_MAX`.
+const CEILING: Option<u64> = if cfg!(target_os = "macos") { Some(10_240) } else { None };
+
 /// Raises the limit of open files to the allowed maximum and returns it. `None`: no limit.
 pub fn raise_limit() -> Option<u64> {
     let mut limit = getrlimit(Resource::Nofile);
-    if limit.current != limit.maximum {
+    let highest = limit.maximum.into_iter().chain(CEILING).min();
+    if limit.current.is_some_and(|current| highest.is_none_or(|highest| current < highest)) {
         let before = limit.current;
-        limit.current = limit.maximum;
+        limit.current = highest;
         if let Err(error) = setrlimit(Resource::Nofile, limit) {
             tracing::warn!(%error, limit = before, "the limit of open files could not be raised");
             return before;

@@ -1,4 +1,5 @@
-//! Memory of this process, which grows with the number of live tokens and sessions, and its limit.
+//! Memory of this process, which grows with the number of live tokens and sessions, and its limit. Only Linux reports
+//! them; elsewhere both are unknown, and their metrics are left out.
 
 use std::{fs, path::Path};
 
@@ -7,14 +8,17 @@ const GROUPS: &str = "/sys/fs/cgroup";
 
 /// Returns the resident memory of this process in bytes; `None` if it cannot be determined.
 pub fn used() -> Option<u64> {
-    let pages = fs::read_to_string("/proc/self/statm").ok()?;
+    let pages = proc_file("self/statm")?;
     Some(pages.split(' ').nth(1)?.parse::<u64>().ok()? * rustix::param::page_size() as u64)
 }
 
 /// Returns the bytes beyond which the system ends this process: the lowest limit of its control groups, or the memory
 /// of the machine.
 pub fn limit() -> Option<u64> {
-    let group = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    if !cfg!(target_os = "linux") {
+        return None;
+    }
+    let group = proc_file("self/cgroup").unwrap_or_default();
     let group = group.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();
     let group = Path::new(GROUPS).join(group);
     let groups = group.ancestors().take_while(|dir| dir.starts_with(GROUPS));
@@ -23,12 +27,18 @@ pub fn limit() -> Option<u64> {
 }
 
 fn machine() -> Option<u64> {
-    let memory = fs::read_to_string("/proc/meminfo").ok()?;
+    let memory = proc_file("meminfo")?;
     let total = memory.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
     Some(total.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()? * 1024)
 }
 
+/// Reads a file of Linux's `/proc`.
+fn proc_file(name: &str) -> Option<String> {
+    if cfg!(target_os = "linux") { fs::read_to_string(Path::new("/proc").join(name)).ok() } else { None }
+}
+
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
 
