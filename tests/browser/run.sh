@@ -6,12 +6,12 @@ binary=$(realpath "${1:?usage: tests/browser/run.sh BINARY}")
 cd "$(dirname "$0")"
 chromium=${CHROMIUM:-$(command -v chromium || command -v google-chrome || true)}
 if [ -z "$chromium" ]; then
-    echo "skipped: there is no chromium (apt-get install -y chromium), and CHROMIUM names none"
-    exit 0
+    echo "run.sh: Chromium is missing. Install it (apt-get install -y chromium), or set CHROMIUM to its path." >&2
+    exit 1
 fi
 if ! command -v node > /dev/null || ! command -v npm > /dev/null; then
-    echo "skipped: there is no node with npm (apt-get install -y nodejs npm)"
-    exit 0
+    echo "run.sh: Node.js or npm is missing. Install them (apt-get install -y nodejs npm)." >&2
+    exit 1
 fi
 [ -d node_modules/@forgerock ] || npm install --no-audit --no-fund --silent
 node node_modules/typescript/bin/tsc -p . # types of the console

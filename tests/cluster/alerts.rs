@@ -124,10 +124,6 @@ impl Evening {
     /// Checks that these alerts are quiet at the first look, and fire later.
     fn fires(&self, alerts: &[&str]) {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let places = [PathBuf::from("promtool"), root.join("target/prometheus/usr/bin/promtool")];
-        let Some(promtool) = places.iter().find(|place| Command::new(place).arg("--version").output().is_ok()) else {
-            return eprintln!("skipped: the reasons were caused, but the rules need promtool");
-        };
         let rules: String =
             RULES.split("- alert: ").filter(|rule| alerts.iter().any(|alert| rule.starts_with(alert))).collect();
         let is_needed = |series: &&String| series.split('{').next().is_some_and(|name| rules.contains(name));
@@ -146,7 +142,8 @@ impl Evening {
         }]});
         let mut file = tempfile::NamedTempFile::new().expect("a file");
         file.write_all(test.to_string().as_bytes()).expect("writes");
-        let output = Command::new(promtool).args(["test", "rules"]).arg(file.path()).output().expect("runs");
+        let output = Command::new("promtool").args(["test", "rules"]).arg(file.path()).output();
+        let output = output.expect("promtool is on the PATH; it is part of Prometheus");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
     }
 }
@@ -164,6 +161,7 @@ fn every_alert_has_an_evening_here() {
 }
 
 #[actix_web::test]
+#[ignore = "needs promtool"]
 async fn leaders_change_and_nodes_are_lost() {
     let mut cluster = Cluster::of(3).await;
     let mut evening = Evening::begin(&mut cluster).await;
@@ -199,10 +197,9 @@ async fn leaders_change_and_nodes_are_lost() {
 }
 
 #[actix_web::test]
+#[ignore = "needs promtool, and the privilege to mount a tmpfs"]
 async fn a_disk_fills_up() {
-    let Some(disk) = SmallDisk::mount() else {
-        return eprintln!("skipped: mounting a small file system needs privileges that this run does not have");
-    };
+    let disk = SmallDisk::mount();
     let mut cluster = Cluster::with_first_on(3, disk.0.path()).await;
     let admin = cluster.admin(1).await;
     cluster.register(1, &admin, "root", "svc", json!({})).await;
@@ -222,6 +219,7 @@ async fn a_disk_fills_up() {
 }
 
 #[actix_web::test]
+#[ignore = "needs promtool"]
 async fn clocks_are_wrong() {
     let (dir, library) = trouble();
     let troubles = ["0", "1", "2"].map(|node| dir.path().join(node));
@@ -257,6 +255,7 @@ async fn clocks_are_wrong() {
 }
 
 #[actix_web::test]
+#[ignore = "needs promtool"]
 async fn a_node_is_neglected() {
     let (dir, library) = trouble();
     let [pki, audit, backups] = ["pki", "audit", "backups"].map(|name| dir.path().join(name));
@@ -314,6 +313,7 @@ async fn a_node_is_neglected() {
 }
 
 #[actix_web::test]
+#[ignore = "needs promtool"]
 async fn one_node_comes_back_with_few_files_and_another_version() {
     let (dir, library) = trouble();
     let mut cluster = Cluster::of(2).await;
@@ -356,6 +356,7 @@ fn corrupt(node: &Node) {
 
 /// G9: replicas that have applied the same log agree, also after a restart. One that differs is reported by all.
 #[actix_web::test]
+#[ignore = "needs promtool"]
 async fn a_replica_diverges() {
     const COMPARISONS: &str = "quorate_state_digest_comparisons_total";
     const MISMATCHES: &str = "quorate_state_digest_mismatches";

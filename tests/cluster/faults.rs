@@ -4,7 +4,6 @@ use crate::harness::{Cluster, plain_command};
 use reqwest::StatusCode;
 use serde_json::json;
 use std::{
-    path::Path,
     process::Command,
     time::{Duration, Instant},
 };
@@ -189,11 +188,11 @@ async fn two_nodes_are_down() {
 pub struct SmallDisk(pub tempfile::TempDir);
 
 impl SmallDisk {
-    pub fn mount() -> Option<Self> {
-        let dir = tempfile::tempdir().ok()?;
-        let mount =
-            |path: &Path| Command::new("mount").args(["-t", "tmpfs", "-o", "size=12m", "tmpfs"]).arg(path).status();
-        mount(dir.path()).is_ok_and(|status| status.success()).then_some(Self(dir))
+    pub fn mount() -> Self {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mount = Command::new("mount").args(["-t", "tmpfs", "-o", "size=12m", "tmpfs"]).arg(dir.path()).output();
+        assert!(mount.as_ref().is_ok_and(|mount| mount.status.success()), "cannot mount a tmpfs: {mount:?}");
+        Self(dir)
     }
 }
 
@@ -206,11 +205,9 @@ impl Drop for SmallDisk {
 /// Goal: a node with a full disk loses nothing, and the others continue. With free space, the node works again. It is
 /// restarted if the disk was full before it could refuse writes (G1).
 #[actix_web::test]
+#[ignore = "needs the privilege to mount a tmpfs"]
 async fn a_disk_is_full() {
-    let Some(disk) = SmallDisk::mount() else {
-        eprintln!("skipped: mounting a small file system needs privileges that this run does not have");
-        return;
-    };
+    let disk = SmallDisk::mount();
     let mut cluster = Cluster::with_first_on(3, disk.0.path()).await;
     let admin = cluster.admin(1).await;
     cluster.register(1, &admin, "root", "svc", json!({})).await;
