@@ -23,7 +23,8 @@ use quorate_cluster::{Follower, Health};
 use quorate_crypto::keys::KeyError;
 use quorate_oauth2::{self as oauth2, authzen, cors, microservices, signals, uma};
 use quorate_rest::{
-    self as rest, Csrf, Scope, authenticate, authorization, descriptors, environment, registration, sessions, things,
+    self as rest, Csrf, Routes, Scope, authenticate, authorization, descriptors, environment, registration, sessions,
+    things,
 };
 use serde_json::json;
 use std::{
@@ -146,17 +147,21 @@ async fn ready(request: HttpRequest, status: web::Data<Status>) -> HttpResponse 
     response.insert_header(("Cache-Control", "no-store")).json(body)
 }
 
-/// Configures everything below `/json`.
-fn json(cfg: &mut web::ServiceConfig) {
-    // Things sign their requests. All others go to the resource `sessions`.
-    let is_signed = guard::Header("content-type", "application/jose");
-    cfg.service(web::resource("/sessions").guard(guard::Post()).guard(is_signed).to(things::session));
-    let routes = authorization::routes(rest::routes())
+/// Returns the endpoints below `/json`.
+pub fn rest_routes() -> Routes {
+    authorization::routes(rest::routes())
         .resource(Scope::Realm, "sessions", sessions::Sessions)
         .resource(Scope::Global, "global-config/transfer", transfer::Transfer)
         .plain(Scope::Realm, "authenticate", Csrf::Checked, authenticate::handle)
         .described(descriptors::authenticate())
-        .plain(Scope::Realm, "things/*", Csrf::Checked, things::handle);
+        .plain(Scope::Realm, "things/*", Csrf::Checked, things::handle)
+}
+
+/// Configures everything below `/json`.
+fn json(routes: Routes, cfg: &mut web::ServiceConfig) {
+    // Things sign their requests. All others go to the resource `sessions`.
+    let is_signed = guard::Header("content-type", "application/jose");
+    cfg.service(web::resource("/sessions").guard(guard::Post()).guard(is_signed).to(things::session));
     rest::mount(routes, cfg);
 }
 
@@ -287,6 +292,24 @@ pub fn service(
         InitError = (),
     >,
 > {
+    service_with(rest_routes(), app, status, metrics)
+}
+
+/// Like [`service`], with `routes` below `/json`.
+pub fn service_with(
+    routes: Routes,
+    app: AppState,
+    status: Status,
+    metrics: Option<Metrics>,
+) -> App<
+    impl ServiceFactory<
+        ServiceRequest,
+        Config = (),
+        Response = ServiceResponse<impl MessageBody>,
+        Error = Error,
+        InitError = (),
+    >,
+> {
     let context = app.front().context_path.clone();
     let measuring = Measuring { context_path: context.clone(), tracer: status.tracer.clone() };
     let service = App::new()
@@ -300,7 +323,7 @@ pub fn service(
                 .route("/json/health/live", reading().to(live))
                 .route("/json/health/ready", reading().to(ready))
                 // These two come first, because each pattern that a request is held against costs it time.
-                .service(web::scope("/json").configure(json))
+                .service(web::scope("/json").configure(|cfg| json(routes, cfg)))
                 .service(
                     web::scope("/oauth2")
                         .guard(guard::fn_guard(is_only_for_oauth2))

@@ -1,34 +1,21 @@
 //! Tests of the specification's rules, over HTTP.
 
-use crate::support::rest::Rig;
-use actix_web::{App, body::MessageBody, dev::Service, http::header::HeaderMap, test, web};
+use crate::support::{Response, TestServer};
 use quorate_crest::{Object, revision};
 use quorate_oauth2::{
-    self as oauth2,
-    authzen::{Evaluation, MAX_EVALUATIONS, WELL_KNOWN, configure, configure_root},
+    authzen::{Evaluation, MAX_EVALUATIONS, WELL_KNOWN},
     settings::client::EVALUATE,
 };
 use quorate_raft::{Kind, RealmPath};
-use quorate_rest::{
-    authorization::{self, routes},
-    registration,
-};
 use serde_json::{Value, json};
 
-pub(crate) struct Answer {
-    pub status: u16,
-    headers: HeaderMap,
-    text: String,
-    pub json: Value,
-}
-
 /// Creates realm `alpha` with policy set `docs`: users in sales may read everything, mona may write one document.
-async fn rig() -> Rig {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+async fn setup() -> TestServer {
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     let send = |path: &'static str, body: Value| {
-        let ask = rig.admin("POST", &format!("/realms/root/realms/alpha/{path}?_action=create"));
-        async move { assert_eq!(ask.at(authorization::routes(quorate_rest::routes())).json(&body).await.status, 201) }
+        let request = server.admin("POST", &format!("/realms/root/realms/alpha/{path}?_action=create"));
+        async move { assert_eq!(request.json(&body).send().await.status, 201) }
     };
     send(
         "resourcetypes",
@@ -51,31 +38,25 @@ async fn rig() -> Rig {
     dated["condition"] = json!({"type": "IPv4", "startIp": "198.51.100.1", "endIp": "198.51.100.9"});
     dated["actionValues"] = json!({"can_write": true});
     send("policies", dated).await;
-    rig
+    server
 }
 
-pub(crate) async fn call(rig: &Rig, method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
-    let context = web::scope("/am")
-        .service(web::scope("/oauth2").configure(oauth2::routes::configure(registration::handle)))
-        .configure(configure);
-    let service = App::new().app_data(web::Data::new(rig.app.clone())).service(context).configure(configure_root);
-    let service = test::init_service(service).await;
-    let mut request = test::TestRequest::default().method(method.parse().expect("a method")).uri(path);
-    for header in headers {
-        request = request.insert_header(*header);
-    }
-    let response = service.call(request.set_payload(body.to_owned()).to_request()).await.expect("an answer");
-    let (status, headers) = (response.status().as_u16(), response.headers().clone());
-    let bytes = response.into_body().try_into_bytes().unwrap_or_default();
-    let text = String::from_utf8(bytes.to_vec()).expect("UTF-8");
-    let json = serde_json::from_str(&text).unwrap_or(Value::Null);
-    Answer { status, headers, text, json }
+pub(crate) async fn call(
+    server: &TestServer,
+    method: &str,
+    path: &str,
+    headers: &[(&str, &str)],
+    body: &str,
+) -> Response {
+    let request =
+        headers.iter().fold(server.request(method, path), |request, (name, value)| request.header(name, value));
+    request.body(body.to_owned()).send().await
 }
 
-async fn ask(rig: &Rig, api: &str, body: Value) -> Answer {
+async fn ask(server: &TestServer, api: &str, body: Value) -> Response {
     let path = format!("/am/realms/root/realms/alpha/access/v1/{api}");
-    let headers = [("iPlanetDirectoryPro", rig.admin.as_str()), ("Content-Type", "application/json")];
-    call(rig, "POST", &path, &headers, &body.to_string()).await
+    let headers = [("iPlanetDirectoryPro", server.admin.as_str()), ("Content-Type", "application/json")];
+    call(server, "POST", &path, &headers, &body.to_string()).await
 }
 
 fn alice() -> Value {
@@ -84,7 +65,7 @@ fn alice() -> Value {
 
 /// Conditions can use the properties of resource and action; nothing is dropped silently.
 #[test]
-async fn properties_are_circumstances() {
+fn properties_are_circumstances() {
     let asked = json!({"subject": alice(), "action": {"name": "read", "properties": {"method": "GET"}},
         "resource": {"type": "docs", "id": "1", "properties": {"owner": "mona", "size": 7}},
         "context": {"resource.owner": "alice", "time": "late"}});
@@ -101,7 +82,7 @@ async fn properties_are_circumstances() {
 /// A denial holds for every JSON form of the value that it is about.
 #[actix_web::test]
 async fn properties_of_every_type_reach_policies() {
-    let rig = rig().await;
+    let server = setup().await;
     let claim = |name: &str| json!({"type": "JwtClaim", "claimName": name, "claimValue": "7"});
     let block = |name: &str, subject: Value, condition: Value| {
         json!({"name": name, "applicationName": "docs", "resourceTypeUuid": "D", "resources": ["*"],
@@ -112,8 +93,8 @@ async fn properties_of_every_type_reach_policies() {
         block("held", json!({"type": "OR", "subjects": [claim("holds"), claim("lock.by")]}), Value::Null),
         block("scope", everybody, json!({"type": "OAuth2Scope", "requiredScopes": ["7"]})),
     ] {
-        let create = rig.admin("POST", "/realms/root/realms/alpha/policies?_action=create");
-        assert_eq!(create.at(routes(quorate_rest::routes())).json(&policy).await.status, 201);
+        let create = server.admin("POST", "/realms/root/realms/alpha/policies?_action=create");
+        assert_eq!(create.json(&policy).send().await.status, 201);
     }
     for (value, decision) in [
         (json!(8), true),
@@ -127,19 +108,19 @@ async fn properties_of_every_type_reach_policies() {
         by_subject["subject"]["properties"]["holds"] = value.clone();
         by_context["context"] = json!({"scope": value});
         for mut body in [by_subject, by_context] {
-            assert_eq!(ask(&rig, "evaluation", body.clone()).await.json["decision"], decision, "{body}");
+            assert_eq!(ask(&server, "evaluation", body.clone()).await.json["decision"], decision, "{body}");
             body["evaluations"] = json!([{}, {"context": null}]);
-            let batch = ask(&rig, "evaluations", body.clone()).await.json;
+            let batch = ask(&server, "evaluations", body.clone()).await.json;
             assert_eq!([0, 1].map(|n| batch["evaluations"][n]["decision"].as_bool()), [Some(decision); 2], "{body}");
         }
     }
     let mut nested = question("1", "can_read");
     nested["subject"]["properties"]["lock"] = json!({"by": 7});
-    assert_eq!(ask(&rig, "evaluation", nested).await.json["decision"], false);
+    assert_eq!(ask(&server, "evaluation", nested).await.json["decision"], false);
     for entity in ["subject", "resource", "action"] {
         let mut body = question("1", "can_read");
         body[entity]["properties"] = json!({"a.b": 1, "a": {"b": 2}});
-        let answer = ask(&rig, "evaluation", body).await;
+        let answer = ask(&server, "evaluation", body).await;
         assert_eq!(answer.status, 400);
         assert!(answer.text.starts_with(&format!("{entity}.properties: ")), "{}", answer.text);
     }
@@ -151,11 +132,11 @@ fn question(id: &str, action: &str) -> Value {
 
 #[actix_web::test]
 async fn one_evaluation() {
-    let rig = rig().await;
-    let answer = ask(&rig, "evaluation", question("1", "can_read")).await;
+    let server = setup().await;
+    let answer = ask(&server, "evaluation", question("1", "can_read")).await;
     let granted = json!({"decision": true, "context": {"attributes": {"by": ["sales read"]}}});
     assert_eq!((answer.status, answer.json), (200, granted));
-    assert_eq!(ask(&rig, "evaluation", question("1", "can_write")).await.json["decision"], false);
+    assert_eq!(ask(&server, "evaluation", question("1", "can_write")).await.json["decision"], false);
     let with = |member: &str, value: Value| {
         let mut body = question("home", "can_write");
         body[member] = value;
@@ -168,18 +149,18 @@ async fn one_evaluation() {
         (json!({"requestIp": "203.0.113.5"}), false),
         (json!({}), false),
     ] {
-        assert_eq!(ask(&rig, "evaluation", with("context", context)).await.json["decision"], decision);
+        assert_eq!(ask(&server, "evaluation", with("context", context)).await.json["decision"], decision);
     }
     // Properties cannot replace the subject's id. Unknown policy sets and invalid resources permit nothing.
     let forged = json!({"type": "user", "id": "alice", "properties": {"sub": "mona", "subject": "mona"}});
     let body = json!({"subject": forged, "action": {"name": "can_write"}, "resource": {"type": "docs", "id": "1"}});
-    assert_eq!(ask(&rig, "evaluation", body).await.json, json!({"decision": false}));
-    let unknown = ask(&rig, "evaluation", with("resource", json!({"type": "nope", "id": "1"}))).await;
+    assert_eq!(ask(&server, "evaluation", body).await.json, json!({"decision": false}));
+    let unknown = ask(&server, "evaluation", with("resource", json!({"type": "nope", "id": "1"}))).await;
     assert_eq!((unknown.status, unknown.json), (200, json!({"decision": false})));
     // Unknown members are ignored. A session can be the subject.
-    assert_eq!(ask(&rig, "evaluation", with("colour", json!("red"))).await.status, 200);
-    let session = json!({"type": "session", "id": rig.admin});
-    assert_eq!(ask(&rig, "evaluation", with("subject", session)).await.json["decision"], false);
+    assert_eq!(ask(&server, "evaluation", with("colour", json!("red"))).await.status, 200);
+    let session = json!({"type": "session", "id": server.admin});
+    assert_eq!(ask(&server, "evaluation", with("subject", session)).await.json["decision"], false);
     for (member, value, message) in [
         ("subject", Value::Null, "subject is missing"),
         ("action", Value::Null, "action is missing"),
@@ -194,20 +175,20 @@ async fn one_evaluation() {
         ("resource", json!({"type": "docs", "id": "http://h:80x/"}), "Invalid port 80x"),
         ("context", json!([]), "context must be an object"),
     ] {
-        let answer = ask(&rig, "evaluation", with(member, value)).await;
+        let answer = ask(&server, "evaluation", with(member, value)).await;
         assert_eq!((answer.status, answer.text.as_str()), (400, message));
     }
 }
 
 #[actix_web::test]
 async fn several_evaluations() {
-    let rig = rig().await;
+    let server = setup().await;
     let resource = |id: &str| json!({"resource": {"type": "docs", "id": id}});
     let with_defaults = |semantic: &str, evaluations: Value| {
         json!({"subject": alice(), "action": {"name": "can_write"}, "context": {"requestIp": "198.51.100.5"},
             "evaluations": evaluations, "options": {"evaluations_semantic": semantic, "other": 1}})
     };
-    let decisions = |answer: &Answer| -> Vec<bool> {
+    let decisions = |answer: &Response| -> Vec<bool> {
         let all = answer.json["evaluations"].as_array().expect("decisions").iter();
         all.map(|decision| decision["decision"].as_bool().expect("a truth")).collect()
     };
@@ -219,22 +200,22 @@ async fn several_evaluations() {
         ("deny_on_first_deny", vec![false]),
         ("permit_on_first_permit", vec![false, true]),
     ] {
-        let answer = ask(&rig, "evaluations", with_defaults(semantic, three.clone())).await;
+        let answer = ask(&server, "evaluations", with_defaults(semantic, three.clone())).await;
         assert_eq!((answer.status, decisions(&answer)), (200, expected), "{semantic}");
         assert_eq!(answer.json.get("decision"), None);
     }
     // An error in one evaluation denies that evaluation only.
     let bad = json!([resource("home"), {"resource": {"type": "docs"}}, resource("home")]);
-    let answer = ask(&rig, "evaluations", with_defaults("execute_all", bad.clone())).await;
+    let answer = ask(&server, "evaluations", with_defaults("execute_all", bad.clone())).await;
     assert_eq!(decisions(&answer), [true, false, true]);
     let error = json!({"status": 400, "message": "resource.id must be a string"});
     assert_eq!(answer.json["evaluations"][1]["context"]["error"], error);
-    assert_eq!(decisions(&ask(&rig, "evaluations", with_defaults("deny_on_first_deny", bad)).await), [true, false]);
+    assert_eq!(decisions(&ask(&server, "evaluations", with_defaults("deny_on_first_deny", bad)).await), [true, false]);
     // Without `evaluations`, the request is a single evaluation.
     let mut none = question("1", "can_read");
-    assert_eq!(ask(&rig, "evaluations", none.clone()).await.json["decision"], true);
+    assert_eq!(ask(&server, "evaluations", none.clone()).await.json["decision"], true);
     none["evaluations"] = json!([]);
-    assert_eq!(ask(&rig, "evaluations", none).await.json["decision"], true);
+    assert_eq!(ask(&server, "evaluations", none).await.json["decision"], true);
     // Errors in the request itself are reported before any evaluation.
     let many = json!(vec![resource("1"); MAX_EVALUATIONS + 1]);
     for (body, message) in [
@@ -244,21 +225,21 @@ async fn several_evaluations() {
         (with_defaults("execute_all", many), "more than 1000 evaluations"),
         (json!({"evaluations": [resource("1")], "options": 1}), "options must be an object"),
     ] {
-        let answer = ask(&rig, "evaluations", body).await;
+        let answer = ask(&server, "evaluations", body).await;
         assert_eq!((answer.status, answer.text.as_str()), (400, message));
     }
 }
 
 #[actix_web::test]
 async fn who_may_ask() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = "/am/realms/root/realms/alpha/access/v1/evaluation";
     let body = question("1", "can_read").to_string();
     let json = ("Content-Type", "application/json");
     let root = RealmPath::root();
     let admin = |path: &'static str, body: Value| {
-        let ask = rig.admin("PUT", path);
-        async move { assert_eq!(ask.at(routes(quorate_rest::routes())).json(&body).await.status, 201) }
+        let request = server.admin("PUT", path);
+        async move { assert_eq!(request.json(&body).send().await.status, 201) }
     };
     admin("/realms/root/users/demo", json!({"userpassword": "correct horse"})).await;
     admin("/realms/root/realms/alpha/realm-config/agents/IdentityGateway/gw", json!({"userpassword": "gateway pass"}))
@@ -271,18 +252,18 @@ async fn who_may_ask() {
     admin("/realms/root/realms/alpha/realm-config/agents/OAuth2Client/app", client(json!(["read"]))).await;
     admin("/realms/root/realm-config/agents/OAuth2Client/pep", client(json!([EVALUATE]))).await;
     let token = |realm: &'static str, client: &'static str| {
-        let rig = &rig;
+        let server = &server;
         async move {
             let form = format!("grant_type=client_credentials&client_id={client}&client_secret=secret%20of%20app");
             let headers = [("Content-Type", "application/x-www-form-urlencoded")];
-            let answer = call(rig, "POST", &format!("/am/oauth2{realm}/access_token"), &headers, &form).await;
+            let answer = call(server, "POST", &format!("/am/oauth2{realm}/access_token"), &headers, &form).await;
             format!("Bearer {}", answer.json["access_token"].as_str().unwrap_or_else(|| panic!("{}", answer.text)))
         }
     };
     let alpha = "/realms/root/realms/alpha";
     let (pep, service, elsewhere) = (token(alpha, "pep").await, token(alpha, "app").await, token("", "pep").await);
-    let demo = rig.session(&root, Kind::User, "demo").await;
-    let gateway = rig.session(&"/alpha".into(), Kind::IdentityGateway, "gw").await;
+    let demo = server.session(&root, Kind::User, "demo").await;
+    let gateway = server.session(&"/alpha".into(), Kind::IdentityGateway, "gw").await;
     let bearer = format!("Bearer {gateway}");
     let cookie = format!("iPlanetDirectoryPro={gateway}");
     for (header, status) in [
@@ -297,7 +278,7 @@ async fn who_may_ask() {
         (("Authorization", bearer.as_str()), 200),
         (("iPlanetDirectoryPro", gateway.as_str()), 200),
     ] {
-        let answer = call(&rig, "POST", path, &[header, json], &body).await;
+        let answer = call(&server, "POST", path, &[header, json], &body).await;
         assert_eq!(answer.status, status, "{header:?}: {}", answer.text);
         assert_eq!(answer.headers.contains_key("WWW-Authenticate"), status == 401);
     }
@@ -305,17 +286,17 @@ async fn who_may_ask() {
 
 #[actix_web::test]
 async fn transport() {
-    let rig = rig().await;
-    let admin = ("iPlanetDirectoryPro", rig.admin.as_str());
+    let server = setup().await;
+    let admin = ("iPlanetDirectoryPro", server.admin.as_str());
     let json = ("Content-Type", "application/json");
     let body = question("1", "can_read").to_string();
     let path = "/am/realms/root/realms/alpha/access/v1/evaluation";
-    let identified = call(&rig, "POST", path, &[admin, json, ("X-Request-ID", "bfe9eb29")], &body).await;
+    let identified = call(&server, "POST", path, &[admin, json, ("X-Request-ID", "bfe9eb29")], &body).await;
     let header =
-        |answer: &Answer, name: &str| answer.headers.get(name).and_then(|v| v.to_str().ok()).map(str::to_owned);
+        |answer: &Response, name: &str| answer.headers.get(name).and_then(|v| v.to_str().ok()).map(str::to_owned);
     assert_eq!(header(&identified, "X-Request-ID").as_deref(), Some("bfe9eb29"));
     assert_eq!(header(&identified, "Content-Type").as_deref(), Some("application/json"));
-    let refused = call(&rig, "POST", path, &[("X-Request-ID", "1"), json], &body).await;
+    let refused = call(&server, "POST", path, &[("X-Request-ID", "1"), json], &body).await;
     assert_eq!((refused.status, header(&refused, "X-Request-ID").as_deref()), (401, Some("1")));
     for (method, path, headers, body, status) in [
         ("GET", path, vec![admin], "", 405),
@@ -334,23 +315,23 @@ async fn transport() {
         ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "x")], body.as_str(), 400),
         ("POST", path, vec![admin, json, (revision::AT_LEAST_HEADER, "99999999999999")], body.as_str(), 412),
     ] {
-        let answer = call(&rig, method, path, &headers, body).await;
+        let answer = call(&server, method, path, &headers, body).await;
         assert_eq!(answer.status, status, "{method} {path} {headers:?} {body}: {}", answer.text);
     }
-    rig.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
-    let cut_off = call(&rig, "POST", path, &[admin, json], &body).await;
+    server.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+    let cut_off = call(&server, "POST", path, &[admin, json], &body).await;
     assert_eq!((cut_off.status, header(&cut_off, "Retry-After").as_deref()), (503, Some("1")));
 }
 
 #[actix_web::test]
 async fn metadata_names_its_endpoints() {
-    let rig = rig().await;
+    let server = setup().await;
     for (path, pdp) in [
         ("", "https://am.example.com:8443"),
         ("/am", "https://am.example.com:8443/am"),
         ("/am/realms/root/realms/alpha", "https://am.example.com:8443/am/realms/root/realms/alpha"),
     ] {
-        let answer = call(&rig, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await;
+        let answer = call(&server, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await;
         assert_eq!(answer.status, 200, "{path}: {}", answer.text);
         assert_eq!(
             answer.json,
@@ -362,6 +343,6 @@ async fn metadata_names_its_endpoints() {
         );
     }
     for path in ["/am/realms/root/realms/nope", "/other", "/amx", "/am/x"] {
-        assert_eq!(call(&rig, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await.status, 404, "{path}");
+        assert_eq!(call(&server, "GET", &format!("{WELL_KNOWN}{path}"), &[], "").await.status, 404, "{path}");
     }
 }

@@ -1,18 +1,12 @@
-use crate::support::rest::Rig;
-use actix_web::{
-    App, HttpRequest,
-    test::{self as web_test, TestRequest},
-    web,
-};
+use crate::support::TestServer;
+use actix_web::{HttpRequest, test::TestRequest};
 use quorate_app::{
     app::{AppState, login_limits::Guard},
     identity::base_url::{BaseUrl, RealmForm, SERVICE, is_fixed_value},
     testing::{self, front},
 };
 use quorate_base::text::network::Network;
-use quorate_oauth2 as oauth2;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
-use quorate_rest::registration;
 use reqwest::Url;
 use serde_json::{Value, json};
 
@@ -146,11 +140,11 @@ async fn a_fixed_value_may_have_a_path() {
 /// A fixed value changes what the realm calls itself and nothing else, whatever the request says.
 #[actix_web::test]
 async fn a_fixed_value_is_the_realms_own_name() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     let (root, alpha) = (RealmPath::root(), RealmPath::from("/alpha"));
     let request = asked(&[("Host", "am.internal"), ("X-Forwarded-Host", "am.internal")], "192.0.2.7");
-    let before = BaseUrl::in_realm(&rig.app, &alpha, &request).issuer(&alpha, RealmForm::Long);
+    let before = BaseUrl::in_realm(&server.app, &alpha, &request).issuer(&alpha, RealmForm::Long);
     assert_eq!(before, "https://am.example.com:8443/am/oauth2/realms/root/realms/alpha");
     for (body, label) in [
         (json!({"fixedValue": "https://login.example.org/am?x"}), "Fixed value base URL"),
@@ -159,31 +153,26 @@ async fn a_fixed_value_is_the_realms_own_name() {
         (json!({"contextPath": "//evil.example"}), "Context path"),
         (json!({"source": "HOST"}), "Base URL Source"),
     ] {
-        let refused = rig.send("PUT", OWN, body).await;
+        let refused = server.admin_send("PUT", OWN, body).await;
         assert_eq!(refused.error(), (400, format!("Data validation failed for the attribute, {label}").as_str()));
     }
     let said = json!({"source": "FIXED_VALUE", "fixedValue": "https://login.example.org/", "contextPath": "/sso"});
-    let created = rig.send("POST", &format!("{OWN}?_action=create"), said).await;
+    let created = server.admin_send("POST", &format!("{OWN}?_action=create"), said).await;
     assert_eq!(created.status, 201, "{}", created.text);
     let links = "https://login.example.org/sso/json/realms/root/realms/alpha/realm-config/services/baseurl";
     assert_eq!(created.header("Location"), Some(links));
-    let now = BaseUrl::in_realm(&rig.app, &alpha, &request);
+    let now = BaseUrl::in_realm(&server.app, &alpha, &request);
     assert_eq!(now.issuer(&alpha, RealmForm::Long), "https://login.example.org/sso/oauth2/realms/root/realms/alpha");
-    assert_eq!(BaseUrl::in_realm(&rig.app, &root, &request).origin(), "https://am.example.com:8443");
+    assert_eq!(BaseUrl::in_realm(&server.app, &root, &request).origin(), "https://am.example.com:8443");
     // Tokens issued before remain valid.
     assert!(
-        BaseUrl::has_issued(&rig.app, &alpha, &before)
-            && BaseUrl::has_issued(&rig.app, &alpha, &now.issuer(&alpha, RealmForm::Long))
+        BaseUrl::has_issued(&server.app, &alpha, &before)
+            && BaseUrl::has_issued(&server.app, &alpha, &now.issuer(&alpha, RealmForm::Long))
     );
-    assert!(!BaseUrl::has_issued(&rig.app, &root, &now.issuer(&root, RealmForm::Long)));
+    assert!(!BaseUrl::has_issued(&server.app, &root, &now.issuer(&root, RealmForm::Long)));
 
-    let service = App::new().app_data(web::Data::new(rig.app.clone()));
-    let service = web_test::init_service(
-        service.service(web::scope("/am/oauth2").configure(oauth2::routes::configure(registration::handle))),
-    )
-    .await;
     let path = "/am/oauth2/realms/root/realms/alpha/.well-known/openid-configuration";
-    let metadata: Value = web_test::call_and_read_body_json(&service, TestRequest::get().uri(path).to_request()).await;
+    let metadata = server.request("GET", path).send().await.json();
     let issuer = "https://login.example.org/sso/oauth2/realms/root/realms/alpha";
     assert_eq!(
         (&metadata["issuer"], &metadata["token_endpoint"]),

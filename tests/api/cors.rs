@@ -1,25 +1,18 @@
-use crate::support::rest::Rig;
-use actix_web::{
-    dev::Service,
-    http::{
-        Method,
-        header::{self, HeaderName},
-    },
-    test::{TestRequest, init_service},
+use crate::support::{Request, TestServer};
+use actix_web::http::{
+    Method,
+    header::{self, HeaderName},
 };
-use quorate::server::http::{self, Status};
-use quorate_app::testing::health;
 use quorate_oauth2::cors::{Configuration, MAX_HEADERS, MAX_ORIGIN_BYTES, is_reckless, origin};
 use serde_json::{Value, json};
-use std::path::Path;
 
 const CONFIGURATIONS: &str = "/global-config/services/CorsService/configuration";
 const APP: &str = "https://app.example.com";
 const JSON: &str = "/am/json/realms/root/users/amadmin";
 const TOKEN: &str = "/am/oauth2/realms/root/access_token";
 
-/// Response: status and CORS headers.
-struct Told {
+/// Status and CORS headers of a response.
+struct CorsHeaders {
     status: u16,
     origin: Option<String>,
     credentials: Option<String>,
@@ -30,7 +23,7 @@ struct Told {
     vary: String,
 }
 
-impl Told {
+impl CorsHeaders {
     /// Whether the response has no CORS headers for the page.
     fn is_silent(&self) -> bool {
         let all = [&self.origin, &self.credentials, &self.methods, &self.headers, &self.exposed, &self.max_age];
@@ -38,18 +31,15 @@ impl Told {
     }
 }
 
-async fn send(rig: &Rig, request: TestRequest) -> Told {
-    // Uses the whole application, because the position of the middleware matters.
-    let status = Status::new(rig.app.clone(), Path::new("/nonexistent"), health);
-    let service = init_service(http::service(rig.app.clone(), status, None)).await;
-    let response = service.call(request.to_request()).await.expect("an answer");
-    let headers = response.headers();
+async fn send(request: Request) -> CorsHeaders {
+    let response = request.send().await;
+    let headers = &response.headers;
     let text = |name: HeaderName| {
         let all: Vec<&str> = headers.get_all(name).filter_map(|value| value.to_str().ok()).collect();
         (!all.is_empty()).then(|| all.join(", "))
     };
-    Told {
-        status: response.status().as_u16(),
+    CorsHeaders {
+        status: response.status,
         origin: text(header::ACCESS_CONTROL_ALLOW_ORIGIN),
         credentials: text(header::ACCESS_CONTROL_ALLOW_CREDENTIALS),
         methods: text(header::ACCESS_CONTROL_ALLOW_METHODS),
@@ -60,19 +50,19 @@ async fn send(rig: &Rig, request: TestRequest) -> Told {
     }
 }
 
-async fn get(rig: &Rig, path: &str, origin: &str) -> Told {
-    send(rig, TestRequest::get().uri(path).insert_header(("Origin", origin))).await
+async fn get(server: &TestServer, path: &str, origin: &str) -> CorsHeaders {
+    send(server.get(path).header("Origin", origin)).await
 }
 
-async fn preflight(rig: &Rig, path: &str, origin: &str, method: &str, headers: &str) -> Told {
-    let request = TestRequest::default().method(Method::OPTIONS).uri(path).insert_header(("Origin", origin));
-    let request = request.insert_header(("Access-Control-Request-Method", method));
-    let named = request.insert_header(("Access-Control-Request-Headers", headers));
-    send(rig, named).await
+async fn preflight(server: &TestServer, path: &str, origin: &str, method: &str, headers: &str) -> CorsHeaders {
+    let request = server.request(Method::OPTIONS, path).header("Origin", origin);
+    let request = request.header("Access-Control-Request-Method", method);
+    let named = request.header("Access-Control-Request-Headers", headers);
+    send(named).await
 }
 
-async fn configure(rig: &Rig, name: &str, body: Value) {
-    let reply = rig.send("PUT", &format!("{CONFIGURATIONS}/{name}"), body).await;
+async fn configure(server: &TestServer, name: &str, body: Value) {
+    let reply = server.admin_send("PUT", &format!("{CONFIGURATIONS}/{name}"), body).await;
     assert!(reply.status == 200 || reply.status == 201, "{}", reply.text);
 }
 
@@ -85,34 +75,34 @@ fn app_with_credentials() -> Value {
 /// CORS is off until it is configured, and after it is disabled again.
 #[actix_web::test]
 async fn nothing_is_granted_unasked() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     for path in [JSON, TOKEN] {
-        assert!(get(&rig, path, APP).await.is_silent(), "{path}");
-        let asked = preflight(&rig, path, APP, "POST", "content-type").await;
+        assert!(get(&server, path, APP).await.is_silent(), "{path}");
+        let asked = preflight(&server, path, APP, "POST", "content-type").await;
         assert!(asked.is_silent() && asked.status >= 400, "{path}: {}", asked.status);
     }
-    let told = send(&rig, TestRequest::get().uri(JSON)).await;
-    assert!(told.is_silent() && told.vary.is_empty());
-    configure(&rig, "one", json!({"acceptedOrigins": [APP]})).await;
-    assert!(get(&rig, JSON, APP).await.is_silent(), "a configuration is off until it is turned on");
-    configure(&rig, "one", app_with_credentials()).await;
-    assert_eq!(get(&rig, JSON, APP).await.origin.as_deref(), Some(APP));
-    rig.send("PUT", "/global-config/services/CorsService", json!({"enabled": false})).await;
-    assert!(get(&rig, JSON, APP).await.is_silent());
-    assert!(preflight(&rig, JSON, APP, "PUT", "").await.is_silent());
+    let cors = send(server.get(JSON)).await;
+    assert!(cors.is_silent() && cors.vary.is_empty());
+    configure(&server, "one", json!({"acceptedOrigins": [APP]})).await;
+    assert!(get(&server, JSON, APP).await.is_silent(), "a configuration is off until it is turned on");
+    configure(&server, "one", app_with_credentials()).await;
+    assert_eq!(get(&server, JSON, APP).await.origin.as_deref(), Some(APP));
+    server.admin_send("PUT", "/global-config/services/CorsService", json!({"enabled": false})).await;
+    assert!(get(&server, JSON, APP).await.is_silent());
+    assert!(preflight(&server, JSON, APP, "PUT", "").await.is_silent());
 }
 
 /// Requests from different origins, without preflight.
 #[actix_web::test]
 async fn an_origin_matches_exactly_or_not_at_all() {
-    let rig = Rig::new().await;
-    configure(&rig, "one", app_with_credentials()).await;
+    let server = TestServer::new().await;
+    configure(&server, "one", app_with_credentials()).await;
     for path in [JSON, TOKEN] {
         for origin in [APP, "https://other.example.com"] {
-            let told = get(&rig, path, origin).await;
-            assert_eq!((told.origin.as_deref(), told.credentials.as_deref()), (Some(origin), Some("true")), "{path}");
-            assert_eq!((told.exposed.as_deref(), told.vary.as_str()), (Some("WWW-Authenticate, ETag"), "Origin"));
-            assert_eq!(told.methods, None);
+            let cors = get(&server, path, origin).await;
+            assert_eq!((cors.origin.as_deref(), cors.credentials.as_deref()), (Some(origin), Some("true")), "{path}");
+            assert_eq!((cors.exposed.as_deref(), cors.vary.as_str()), (Some("WWW-Authenticate, ETag"), "Origin"));
+            assert_eq!(cors.methods, None);
         }
         for foreign in [
             "https://evil.example",
@@ -129,30 +119,30 @@ async fn an_origin_matches_exactly_or_not_at_all() {
             "*",
             "",
         ] {
-            let told = get(&rig, path, foreign).await;
-            assert!(told.is_silent(), "{path} {foreign}");
-            assert_eq!(told.vary, "Origin", "{path} {foreign}");
+            let cors = get(&server, path, foreign).await;
+            assert!(cors.is_silent(), "{path} {foreign}");
+            assert_eq!(cors.vary, "Origin", "{path} {foreign}");
         }
-        let twice = TestRequest::get().uri(path).append_header(("Origin", APP)).append_header(("Origin", APP));
-        assert!(send(&rig, twice).await.is_silent());
+        let twice = server.get(path).append_header("Origin", APP).append_header("Origin", APP);
+        assert!(send(twice).await.is_silent());
         // Caches must not give a page the response to a request without an origin.
-        let told = send(&rig, TestRequest::get().uri(path)).await;
-        assert_eq!((told.is_silent(), told.vary.as_str()), (true, "Origin"));
+        let cors = send(server.get(path)).await;
+        assert_eq!((cors.is_silent(), cors.vary.as_str()), (true, "Origin"));
     }
 }
 
 /// Preflight requests (Fetch §3.3.3).
 #[actix_web::test]
 async fn a_preflight_is_granted_as_a_whole() {
-    let rig = Rig::new().await;
-    configure(&rig, "one", app_with_credentials()).await;
-    let told = preflight(&rig, JSON, APP, "PUT", "content-type, Accept-API-Version").await;
-    assert_eq!((told.status, told.origin.as_deref(), told.credentials.as_deref()), (204, Some(APP), Some("true")));
-    assert_eq!((told.methods.as_deref(), told.max_age.as_deref()), (Some("PUT, DELETE"), Some("60")));
-    assert_eq!(told.headers.as_deref(), Some("accept-api-version, content-type, iplanetdirectorypro"));
-    assert_eq!(told.vary, "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
+    let server = TestServer::new().await;
+    configure(&server, "one", app_with_credentials()).await;
+    let cors = preflight(&server, JSON, APP, "PUT", "content-type, Accept-API-Version").await;
+    assert_eq!((cors.status, cors.origin.as_deref(), cors.credentials.as_deref()), (204, Some(APP), Some("true")));
+    assert_eq!((cors.methods.as_deref(), cors.max_age.as_deref()), (Some("PUT, DELETE"), Some("60")));
+    assert_eq!(cors.headers.as_deref(), Some("accept-api-version, content-type, iplanetdirectorypro"));
+    assert_eq!(cors.vary, "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
     for method in ["GET", "HEAD", "POST", "DELETE"] {
-        assert_eq!(preflight(&rig, TOKEN, APP, method, "").await.status, 204, "{method}");
+        assert_eq!(preflight(&server, TOKEN, APP, method, "").await.status, 204, "{method}");
     }
     for (origin, method, headers) in [
         (APP, "PATCH", ""),
@@ -163,42 +153,42 @@ async fn a_preflight_is_granted_as_a_whole() {
         ("https://evil.example", "PUT", ""),
         ("null", "GET", ""),
     ] {
-        let told = preflight(&rig, JSON, origin, method, headers).await;
-        assert!(told.is_silent() && told.status >= 400, "{origin} {method} {headers}: {}", told.status);
+        let cors = preflight(&server, JSON, origin, method, headers).await;
+        assert!(cors.is_silent() && cors.status >= 400, "{origin} {method} {headers}: {}", cors.status);
     }
     let many = vec!["content-type"; MAX_HEADERS + 1].join(",");
-    assert!(preflight(&rig, JSON, APP, "PUT", &many).await.is_silent());
+    assert!(preflight(&server, JSON, APP, "PUT", &many).await.is_silent());
     // AM's SDK signs out by a script.
     let end_session = "/am/oauth2/connect/endSession";
-    assert_eq!(preflight(&rig, end_session, APP, "GET", "").await.status, 204);
-    assert_eq!(get(&rig, end_session, APP).await.origin.as_deref(), Some(APP));
+    assert_eq!(preflight(&server, end_session, APP, "GET", "").await.status, 204);
+    assert_eq!(get(&server, end_session, APP).await.origin.as_deref(), Some(APP));
     // These paths do not support CORS.
     for path in
         ["/am/oauth2/authorize", "/am/oauth2/realms/root/authorize", "/am/oauth2/nosuch", "/am/jsonx", "/am/XUI/"]
     {
-        let told = preflight(&rig, path, APP, "GET", "").await;
-        assert!(told.is_silent() && told.vary.is_empty(), "{path}");
-        assert!(get(&rig, path, APP).await.is_silent(), "{path}");
+        let cors = preflight(&server, path, APP, "GET", "").await;
+        assert!(cors.is_silent() && cors.vary.is_empty(), "{path}");
+        assert!(get(&server, path, APP).await.is_silent(), "{path}");
     }
 }
 
 /// All origins can be allowed, but never with credentials.
 #[actix_web::test]
 async fn all_origins_never_come_with_credentials() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let both = json!({"enabled": true, "acceptedOrigins": ["*"], "allowCredentials": true});
-    let refused = rig.send("PUT", &format!("{CONFIGURATIONS}/all"), both.clone()).await;
+    let refused = server.admin_send("PUT", &format!("{CONFIGURATIONS}/all"), both.clone()).await;
     assert_eq!(refused.error(), (400, "Data validation failed for the attribute, Allow Credentials"));
-    configure(&rig, "all", json!({"enabled": true, "acceptedOrigins": ["*"]})).await;
-    let wider = rig.send("PUT", &format!("{CONFIGURATIONS}/all"), json!({"allowCredentials": true})).await;
+    configure(&server, "all", json!({"enabled": true, "acceptedOrigins": ["*"]})).await;
+    let wider = server.admin_send("PUT", &format!("{CONFIGURATIONS}/all"), json!({"allowCredentials": true})).await;
     assert_eq!(wider.status, 400, "{}", wider.text);
-    let told = get(&rig, JSON, "https://anybody.example").await;
-    assert_eq!((told.origin.as_deref(), told.credentials), (Some("*"), None));
-    assert!(get(&rig, JSON, "null").await.is_silent());
+    let cors = get(&server, JSON, "https://anybody.example").await;
+    assert_eq!((cors.origin.as_deref(), cors.credentials), (Some("*"), None));
+    assert!(get(&server, JSON, "null").await.is_silent());
     // An origin that is listed gets its own configuration, including credentials.
-    configure(&rig, "zoe", app_with_credentials()).await;
-    let told = get(&rig, JSON, APP).await;
-    assert_eq!((told.origin.as_deref(), told.credentials.as_deref()), (Some(APP), Some("true")));
+    configure(&server, "zoe", app_with_credentials()).await;
+    let cors = get(&server, JSON, APP).await;
+    assert_eq!((cors.origin.as_deref(), cors.credentials.as_deref()), (Some(APP), Some("true")));
     // If a stored configuration has both, credentials are off.
     assert!(is_reckless(both.as_object().expect("an object")));
     assert!(!Configuration::read(&both).credentials);
@@ -213,7 +203,7 @@ async fn all_origins_never_come_with_credentials() {
         ("exposedHeaders", json!(["a\r\nSet-Cookie"]), "Exposed Headers"),
         ("maxAge", json!(-1), "Max Age"),
     ] {
-        let refused = rig.send("PUT", &format!("{CONFIGURATIONS}/bad"), json!({name: value})).await;
+        let refused = server.admin_send("PUT", &format!("{CONFIGURATIONS}/bad"), json!({name: value})).await;
         assert_eq!(refused.error(), (400, format!("Data validation failed for the attribute, {label}").as_str()));
     }
 }
@@ -221,12 +211,12 @@ async fn all_origins_never_come_with_credentials() {
 /// Discovery documents and keys are public and set the header themselves.
 #[actix_web::test]
 async fn metadata_may_be_read_by_anybody() {
-    let rig = Rig::new().await;
-    configure(&rig, "one", app_with_credentials()).await;
+    let server = TestServer::new().await;
+    configure(&server, "one", app_with_credentials()).await;
     for path in ["/am/oauth2/.well-known/openid-configuration", "/am/oauth2/connect/jwk_uri"] {
         for origin in [APP, "https://anybody.example"] {
-            let told = get(&rig, path, origin).await;
-            assert_eq!((told.origin.as_deref(), told.credentials), (Some("*"), None), "{path}");
+            let cors = get(&server, path, origin).await;
+            assert_eq!((cors.origin.as_deref(), cors.credentials), (Some("*"), None), "{path}");
         }
     }
 }
@@ -235,40 +225,40 @@ async fn metadata_may_be_read_by_anybody() {
 /// call directly.
 #[actix_web::test]
 async fn a_clients_own_origins_reach_its_realms_endpoints() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     let spa = "https://spa.example.com";
     let client = |status: &str, origins: Value| {
         json!({"coreOAuth2ClientConfig": {"status": status, "userpassword": "a long secret"},
             "advancedOAuth2ClientConfig": {"javascriptOrigins": origins}})
     };
     let path = "/realms/root/realms/alpha/realm-config/agents/OAuth2Client/spa";
-    let put = rig.send("PUT", path, client("Active", json!(["https://SPA.example.com:443", "*"]))).await;
+    let put = server.admin_send("PUT", path, client("Active", json!(["https://SPA.example.com:443", "*"]))).await;
     assert_eq!(put.status, 201, "{}", put.text);
     let (token, json) =
         ("/am/oauth2/realms/root/realms/alpha/access_token", "/am/json/realms/root/realms/alpha/users/x");
     for path in
         [token, "/am/oauth2/alpha/userinfo", "/am/oauth2/introspect?realm=/alpha", "/am/oauth2/alpha/token/revoke"]
     {
-        let told = get(&rig, path, spa).await;
-        assert_eq!((told.origin.as_deref(), told.credentials), (Some(spa), None), "{path}");
-        assert!(get(&rig, path, "https://evil.example").await.is_silent(), "{path}");
+        let cors = get(&server, path, spa).await;
+        assert_eq!((cors.origin.as_deref(), cors.credentials), (Some(spa), None), "{path}");
+        assert!(get(&server, path, "https://evil.example").await.is_silent(), "{path}");
     }
-    let told = preflight(&rig, token, spa, "POST", "authorization, content-type").await;
-    assert_eq!((told.status, told.methods.as_deref()), (204, Some("GET, POST")));
+    let cors = preflight(&server, token, spa, "POST", "authorization, content-type").await;
+    assert_eq!((cors.status, cors.methods.as_deref()), (204, Some("GET, POST")));
     for (path, what) in [(TOKEN, "another realm"), (json, "not OAuth 2.0"), ("/am/oauth2/alpha/authorize", "pages")] {
-        assert!(get(&rig, path, spa).await.is_silent(), "{what}");
-        assert!(preflight(&rig, path, spa, "POST", "").await.is_silent(), "{what}");
+        assert!(get(&server, path, spa).await.is_silent(), "{what}");
+        assert!(preflight(&server, path, spa, "POST", "").await.is_silent(), "{what}");
     }
-    assert!(preflight(&rig, token, spa, "PUT", "").await.is_silent());
+    assert!(preflight(&server, token, spa, "PUT", "").await.is_silent());
     // The permission ends when the client is deactivated, changed or deleted.
     for (status, origins) in [("Inactive", json!([spa])), ("Active", json!(["https://new.example.com"]))] {
-        rig.send("PUT", path, client(status, origins)).await;
-        assert!(get(&rig, token, spa).await.is_silent(), "{status}");
+        server.admin_send("PUT", path, client(status, origins)).await;
+        assert!(get(&server, token, spa).await.is_silent(), "{status}");
     }
-    assert!(get(&rig, token, "https://new.example.com").await.origin.is_some());
-    rig.admin("DELETE", path).go().await;
-    assert!(get(&rig, token, "https://new.example.com").await.is_silent());
+    assert!(get(&server, token, "https://new.example.com").await.origin.is_some());
+    server.admin("DELETE", path).send().await;
+    assert!(get(&server, token, "https://new.example.com").await.is_silent());
 }
 
 #[test]

@@ -1,125 +1,61 @@
 //! The services over HTTP, as their clients call them.
 
-use actix_web::{
-    App,
-    test::{TestRequest, call_service, init_service, read_body},
-    web,
-};
+use crate::support::TestServer;
 use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::{
-    app::{AppState, put},
-    identity::caller,
-    state::actors::policy_sets::set_id,
-    testing::{self, Alone},
-};
-use quorate_oauth2::{microservices::configure_root, oidc::session_reference::SessionReference};
-use quorate_raft::{
-    Command, DocumentKey, Kind, Precondition, Span,
-    sessions::{CreateSession, SessionData},
-};
-use quorate_rest::registration;
+use quorate_app::{identity::caller, state::actors::policy_sets::set_id};
+use quorate_oauth2::oidc::session_reference::SessionReference;
+use quorate_raft::{DocumentKey, Kind, Precondition};
 use serde_json::{Value, json};
-use std::sync::Arc;
 
 mod issuers;
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const URL_TYPE: &str = quorate_policy::model::built_in::URL;
 
-struct World {
-    app: AppState,
-    _alone: Arc<Alone>,
-}
-
-impl World {
-    async fn new(settings: Value) -> Self {
-        let (app, alone) = testing::app().await;
-        let world = Self { app, _alone: alone };
-        let verifier = world.app.passwords().hash("orders").await.expect("hashes");
-        let client = |scopes: Value, more: Value| {
-            json!({"_verifier": verifier, "coreOAuth2ClientConfig": {"scopes": scopes},
+/// Starts a server with the clients `orders` and `portal`, two users, and these settings of the services.
+async fn setup(settings: Value) -> TestServer {
+    let server = TestServer::new().await;
+    let verifier = server.app.passwords().hash("orders").await.expect("hashes");
+    let client = |scopes: Value, more: Value| {
+        json!({"_verifier": verifier, "coreOAuth2ClientConfig": {"scopes": scopes},
                 "advancedOAuth2ClientConfig": {"grantTypes": ["client_credentials"], "customProperties": ["costCentre=4711"],
                     "mayActClients": more["clients"], "mayActSubjects": more["subjects"]}})
-        };
-        let both = json!(["exchange", "introspect"]);
-        world.write(Kind::OAuth2Client, "orders", client(both, json!({}))).await;
-        world
-            .write(
-                Kind::OAuth2Client,
-                "portal",
-                client(json!(["openid"]), json!({"clients": ["orders"], "subjects": ["bob"]})),
-            )
-            .await;
-        for name in ["alice", "bob"] {
-            world.write(Kind::User, name, json!({"username": name, "inetUserStatus": ["Active"]})).await;
-        }
-        world.write(Kind::Service, "microservices", settings).await;
-        world
-    }
-
-    async fn write(&self, kind: Kind, id: &str, body: Value) {
-        let key = DocumentKey::new(&"/".into(), kind, id);
-        self.app.write(vec![put(key, Precondition::Any, &body, vec![], false)]).await.expect("writes");
-    }
-
-    async fn send(&self, request: TestRequest) -> (u16, Value) {
-        let service = App::new().app_data(web::Data::new(self.app.clone())).configure(configure_root);
-        let response = call_service(&init_service(service).await, request.to_request()).await;
-        let status = response.status().as_u16();
-        (status, serde_json::from_slice(&read_body(response).await).unwrap_or_default())
-    }
-
-    /// Requests a token as the clients of that time do: parameters in the query, no body, and a media type without sense.
-    async fn own_token(&self) -> Value {
-        let basic = format!("Basic {}", STANDARD.encode("orders:orders"));
-        let request = TestRequest::post().uri("/service/access_token?grant_type=client_credentials");
-        let (status, answer) = self
-            .send(
-                request.insert_header(("Authorization", basic)).insert_header(("Content-Type", "multipart/form-data")),
-            )
-            .await;
-        assert_eq!(status, 200, "{answer}");
-        answer
-    }
-
-    async fn post(&self, path: &str, token: &str, form: &[(&str, &str)]) -> (u16, Value) {
-        let mut body = form_urlencoded::Serializer::new(String::new());
-        body.extend_pairs(form);
-        let request = TestRequest::post().uri(path).insert_header(("Authorization", format!("Bearer {token}")));
-        self.send(
-            request.insert_header(("Content-Type", "application/x-www-form-urlencoded")).set_payload(body.finish()),
+    };
+    let both = json!(["exchange", "introspect"]);
+    server.write("/", Kind::OAuth2Client, "orders", client(both, json!({}))).await;
+    server
+        .write(
+            "/",
+            Kind::OAuth2Client,
+            "portal",
+            client(json!(["openid"]), json!({"clients": ["orders"], "subjects": ["bob"]})),
         )
-        .await
+        .await;
+    for name in ["alice", "bob"] {
+        server.write("/", Kind::User, name, json!({"username": name, "inetUserStatus": ["Active"]})).await;
     }
+    server.write("/", Kind::Service, "microservices", settings).await;
+    server
+}
 
-    /// Creates a session.
-    async fn session(&self, name: &str) -> String {
-        self.session_of(Kind::User, name).await
-    }
+/// Requests a token as the clients of that time do: parameters in the query, no body, and a meaningless media type.
+async fn own_token(server: &TestServer) -> Value {
+    let request =
+        server.request("POST", "/service/access_token?grant_type=client_credentials").basic("orders", "orders");
+    let response = request.header("Content-Type", "multipart/form-data").send().await;
+    assert_eq!(response.status, 200, "{}", response.text);
+    response.json
+}
 
-    async fn session_of(&self, kind: Kind, name: &str) -> String {
-        let subject = DocumentKey::new(&"/".into(), kind, name);
-        let minted = quorate_crypto::secrets::Minted::new(quorate_crypto::secrets::HandleKind::Session, 0);
-        let data = SessionData {
-            realm: "/".into(),
-            fence: self.app.views().entry(&subject).expect("exists").document.fence,
-            subject,
-            name: name.into(),
-            universal_id: format!("id={name},ou=user,ou=am-config").into(),
-            auth_level: 0,
-            max_life: Span::from_secs(7200),
-            max_idle: Span::from_secs(1800),
-            properties: std::collections::BTreeMap::default(),
-        };
-        self.app
-            .propose(Command::CreateSession(CreateSession { hash: minted.hash(), data: Arc::new(data) }))
-            .await
-            .expect("decides");
-        minted.reveal()
-    }
+async fn post_with_token(server: &TestServer, path: &str, token: &str, form: &[(&str, &str)]) -> (u16, Value) {
+    server.request("POST", path).bearer(token).form(form).send().await.status_and_json()
+}
+
+async fn user_session(server: &TestServer, name: &str) -> String {
+    server.session(&"/".into(), Kind::User, name).await
 }
 
 fn claims(token: &Value) -> Value {
@@ -129,10 +65,10 @@ fn claims(token: &Value) -> Value {
 
 #[actix_web::test]
 async fn a_client_gets_the_token_that_it_always_got() {
-    let world = World::new(json!({"issuer": "https://old.example.com", "audience": ["https://api.example.com"],
+    let server = setup(json!({"issuer": "https://old.example.com", "audience": ["https://api.example.com"],
         "additionalClaims": ["costCentre"]}))
     .await;
-    let answer = world.own_token().await;
+    let answer = own_token(&server).await;
     assert_eq!((&answer["scope"], &answer["token_type"]), (&json!("exchange introspect"), &json!("Bearer")));
     let claims = claims(&answer["access_token"]);
     let both = json!(["exchange", "introspect"]);
@@ -151,26 +87,34 @@ async fn a_client_gets_the_token_that_it_always_got() {
         assert_eq!(claims[name], value, "{name}");
     }
     let token = answer["access_token"].as_str().expect("a token");
-    let (status, told) =
-        world.post("/service/introspect", token, &[("token", token), ("token_type_hint", "access_token")]).await;
+    let (status, told) = post_with_token(
+        &server,
+        "/service/introspect",
+        token,
+        &[("token", token), ("token_type_hint", "access_token")],
+    )
+    .await;
     assert_eq!((status, &told["active"], &told["scope"]), (200, &json!(true), &claims["scope"]), "{told}");
-    assert_eq!(world.post("/service/introspect", token, &[("token", "x")]).await.1, json!({"active": false}));
-    let session = world.session("alice").await;
+    assert_eq!(
+        post_with_token(&server, "/service/introspect", token, &[("token", "x")]).await.1,
+        json!({"active": false})
+    );
+    let session = user_session(&server, "alice").await;
     let (_, told) =
-        world.post("/service/introspect", token, &[("token", &session), ("token_type_hint", "ssotoken")]).await;
+        post_with_token(&server, "/service/introspect", token, &[("token", &session), ("token_type_hint", "ssotoken")])
+            .await;
     assert_eq!((&told["active"], &told["uid"]), (&json!(true), &json!("alice")));
-    assert_eq!(world.post("/service/introspect", "x", &[("token", token)]).await.0, 401);
+    assert_eq!(post_with_token(&server, "/service/introspect", "x", &[("token", token)]).await.0, 401);
 }
 
 #[actix_web::test]
 async fn a_realm_without_the_service_has_no_such_paths() {
-    let (app, _alone) = testing::app().await;
-    let world = World { app, _alone };
-    let request = TestRequest::post().uri("/service/access_token?grant_type=client_credentials");
-    assert_eq!(world.send(request).await.0, 404);
-    assert_eq!(world.send(TestRequest::get().uri("/exchange/info/ping")).await.0, 404);
-    let secret = TestRequest::post().uri("/service/access_token?client_secret=x");
-    assert_eq!(world.send(secret).await.0, 400, "secrets in the URI");
+    let server = TestServer::new().await;
+    let request = server.post("/service/access_token?grant_type=client_credentials");
+    assert_eq!(request.send().await.status, 404);
+    assert_eq!(server.get("/exchange/info/ping").send().await.status, 404);
+    let secret = server.post("/service/access_token?client_secret=x");
+    assert_eq!(secret.send().await.status, 400, "secrets in the URI");
 }
 
 /// The same exchange by each back end that needs no other server.
@@ -181,11 +125,12 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
     // The syntax and the function of modules from the time of the microservices.
     let module = "package forgerock.exchange
         match[rule] { rule := data.resources[_]; re_match(rule.patterns[_], input.resources[_]) }";
-    let world = World::new(json!({"rules": rules.to_string(), "rego": module, "regoTimeout": 5000,
+    let server = setup(json!({"rules": rules.to_string(), "rego": module, "regoTimeout": 5000,
         "expiresInAttribute": "expiresIn"}))
     .await;
-    world
+    server
         .write(
+            "/",
             Kind::PolicySet,
             &set_id("resource_policies"),
             json!({"name": "resource_policies",
@@ -194,17 +139,17 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
         .await;
     let attribute =
         |name: &str, values: Value| json!({"type": "Static", "propertyName": name, "propertyValues": values});
-    world.write(Kind::Policy, "invoices", json!({"name": "invoices", "applicationName": "resource_policies",
+    server.write("/", Kind::Policy, "invoices", json!({"name": "invoices", "applicationName": "resource_policies",
         "resourceTypeUuid": URL_TYPE, "resources": ["https://invoices.example.com:443/*"], "actionValues": {"GET": true},
         "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "orders"},
         "resourceAttributes": [attribute("aud", json!(["invoices"])), attribute("scp", json!(["read", "write"])),
             attribute("allowedActors", json!(["orders", "bob"])), attribute("expiresIn", json!(["600"]))]})).await;
-    let stored = world.app.document(&"/".into(), Kind::Service, "microservices").expect("exists").json().clone();
+    let stored = server.app.document(&"/".into(), Kind::Service, "microservices").expect("exists").json().clone();
     for policy in ["policySet", "rules", "rego"] {
         let mut settings = stored.clone();
         settings["exchangePolicies"] = json!([policy]);
-        world.write(Kind::Service, "microservices", settings).await;
-        let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+        server.write("/", Kind::Service, "microservices", settings).await;
+        let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
         let asked = [
             ("grant_type", EXCHANGE),
             ("subject_token", &*own),
@@ -212,7 +157,7 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
             ("resource", "https://invoices.example.com/2026"),
             ("scope", "read"),
         ];
-        let (status, answer) = world.post("/service/tokensts", &own, &asked).await;
+        let (status, answer) = post_with_token(&server, "/service/tokensts", &own, &asked).await;
         assert_eq!(
             (status, &answer["scope"], &answer["expires_in"]),
             (200, &json!("read"), &json!(600)),
@@ -225,19 +170,23 @@ async fn policies_of_all_kinds_exchange_tokens_alike() {
             "{policy}"
         );
         let elsewhere = [asked[0], asked[1], ("resource", "https://other.example.com/")];
-        let (status, answer) = world.post("/service/tokensts", &own, &elsewhere).await;
+        let (status, answer) = post_with_token(&server, "/service/tokensts", &own, &elsewhere).await;
         assert_eq!((status, &answer["error"]), (400, &json!("invalid_target")), "{policy}");
-        let (_, answer) = world.post("/service/tokensts", &own, &asked[..2]).await;
+        let (_, answer) = post_with_token(&server, "/service/tokensts", &own, &asked[..2]).await;
         assert_eq!(answer["error"], "invalid_request", "{policy}: no resource");
         let more = [asked[0], asked[1], asked[3], ("scope", "admin")];
-        assert_eq!(world.post("/service/tokensts", &own, &more).await.1["error"], "invalid_scope", "{policy}");
+        assert_eq!(
+            post_with_token(&server, "/service/tokensts", &own, &more).await.1["error"],
+            "invalid_scope",
+            "{policy}"
+        );
     }
 }
 
 #[actix_web::test]
 async fn only_a_module_without_a_match_lets_the_next_back_end_decide() {
-    let world = World::new(json!({})).await;
-    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let server = setup(json!({})).await;
+    let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
     let slow = "match contains a if { all := numbers.range(1, 9999); some a in all; some b in all; a + b < 0 }";
     for (rule, milliseconds, status) in [
         ("match := []", 5000, 200),
@@ -251,17 +200,17 @@ async fn only_a_module_without_a_match_lets_the_next_back_end_decide() {
     ] {
         let settings = json!({"exchangePolicies": ["rego", "rules"], "rules": r#"{"resources": [{"audience": "a"}]}"#,
             "rego": format!("package p\n{rule}"), "regoTimeout": milliseconds});
-        world.write(Kind::Service, "microservices", settings).await;
+        server.write("/", Kind::Service, "microservices", settings).await;
         let asked = [("grant_type", EXCHANGE), ("subject_token", &*own), ("audience", "a")];
-        assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{rule}");
+        assert_eq!(post_with_token(&server, "/service/tokensts", &own, &asked).await.0, status, "{rule}");
     }
 }
 
 #[actix_web::test]
 async fn advice_does_not_hide_a_policy_that_forbids() {
-    let world = World::new(json!({"policySet": "iPlanetAMWebAgentService"})).await;
-    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
-    let (session, resource) = (world.session("alice").await, "https://invoices.example.com:443/a");
+    let server = setup(json!({"policySet": "iPlanetAMWebAgentService"})).await;
+    let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
+    let (session, resource) = (user_session(&server, "alice").await, "https://invoices.example.com:443/a");
     let step_up = json!({"type": "AuthLevel", "authLevel": 9});
     for (name, allows, condition, status) in
         [("allow", true, Value::Null, 200), ("deny", false, Value::Null, 400), ("advise", true, step_up, 400)]
@@ -270,44 +219,43 @@ async fn advice_does_not_hide_a_policy_that_forbids() {
             "resources": [resource], "actionValues": {"GET": allows}, "subject": {"type": "AuthenticatedUsers"},
             "resourceAttributes": [{"type": "Static", "propertyName": "aud", "propertyValues": ["invoices"]}],
             "condition": condition});
-        world.write(Kind::Policy, name, policy).await;
+        server.write("/", Kind::Policy, name, policy).await;
         let asked = [("grant_type", EXCHANGE), ("subject_token", &*session), ("resource", resource)];
-        assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{name}");
+        assert_eq!(post_with_token(&server, "/service/tokensts", &own, &asked).await.0, status, "{name}");
     }
 }
 
 #[actix_web::test]
 async fn a_policy_that_cannot_be_evaluated_lets_nothing_be_exchanged() {
-    let world = World::new(json!({"policySet": "iPlanetAMWebAgentService"})).await;
-    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
-    let (session, resource) = (world.session("alice").await, "https://invoices.example.com:443/a");
+    let server = setup(json!({"policySet": "iPlanetAMWebAgentService"})).await;
+    let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
+    let (session, resource) = (user_session(&server, "alice").await, "https://invoices.example.com:443/a");
     let broken = json!({"type": "Script", "scriptId": "missing"});
     for (name, allows, condition, status) in [("allow", true, Value::Null, 200), ("deny", false, broken, 503)] {
         let policy = json!({"name": name, "applicationName": "iPlanetAMWebAgentService", "resourceTypeUuid": URL_TYPE,
             "resources": [resource], "actionValues": {"GET": allows}, "subject": {"type": "AuthenticatedUsers"},
             "resourceAttributes": [{"type": "Static", "propertyName": "aud", "propertyValues": ["invoices"]}],
             "condition": condition});
-        world.write(Kind::Policy, name, policy).await;
+        server.write("/", Kind::Policy, name, policy).await;
         let asked = [("grant_type", EXCHANGE), ("subject_token", &*session), ("resource", resource)];
-        assert_eq!(world.post("/service/tokensts", &own, &asked).await.0, status, "{name}");
+        assert_eq!(post_with_token(&server, "/service/tokensts", &own, &asked).await.0, status, "{name}");
     }
 }
 
 /// Also in a realm whose other tokens are macaroons.
 #[actix_web::test]
 async fn a_token_comes_again_with_its_claims_and_no_more_scope() {
-    let world =
-        World::new(json!({"additionalClaims": ["costCentre"], "exchangeIssuer": "https://sts.example.com"})).await;
-    world.write(Kind::Service, "oauth-oidc", json!({"coreOAuth2Config": {"macaroonTokensEnabled": true}})).await;
-    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
+    let server = setup(json!({"additionalClaims": ["costCentre"], "exchangeIssuer": "https://sts.example.com"})).await;
+    server.write("/", Kind::Service, "oauth-oidc", json!({"coreOAuth2Config": {"macaroonTokensEnabled": true}})).await;
+    let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
     let again = async |scope: &str| {
         let asked =
             [("grant_type", EXCHANGE), ("subject_token", &*own), ("requested_token_type", "jwt"), ("scope", scope)];
-        world.post("/service/tokensts", &own, &asked).await.1
+        post_with_token(&server, "/service/tokensts", &own, &asked).await.1
     };
     let answer = again("introspect").await;
     let jwt = answer["access_token"].as_str().expect("a token");
-    let (_, told) = world.post("/service/introspect", &own, &[("token", jwt)]).await;
+    let (_, told) = post_with_token(&server, "/service/introspect", &own, &[("token", jwt)]).await;
     let token = claims(&answer["access_token"]);
     assert_eq!([&told["iss"], &token["iss"]], ["https://sts.example.com"; 2]);
     assert_eq!(
@@ -321,29 +269,33 @@ async fn a_token_comes_again_with_its_claims_and_no_more_scope() {
 #[actix_web::test]
 async fn a_token_ends_with_the_session_of_its_actor() {
     let rules = json!({"resources": [{"audience": "invoices", "allowedActors": ["(usr!bob)", "orders"]}]});
-    let world = World::new(json!({"exchangePolicies": ["rules"], "rules": rules.to_string()})).await;
-    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
-    let alice = id_token(&world, "alice").await;
+    let server = setup(json!({"exchangePolicies": ["rules"], "rules": rules.to_string()})).await;
+    let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
+    let alice = id_token(&server, "alice").await;
     let asked = [("grant_type", EXCHANGE), ("audience", "invoices")];
     for by in ["logout", "deactivation"] {
-        let bob = world.session("bob").await;
+        let bob = user_session(&server, "bob").await;
         let form = [asked[0], asked[1], ("subject_token", &alice), ("actor_token", &bob)];
-        let (_, answer) = world.post("/service/tokensts", &own, &form).await;
+        let (_, answer) = post_with_token(&server, "/service/tokensts", &own, &form).await;
         let token = [("token", answer["access_token"].as_str().unwrap_or_else(|| panic!("{answer}")))];
-        assert_eq!(world.post("/service/introspect", &own, &token).await.1["act"], json!({"sub": "bob"}));
+        assert_eq!(post_with_token(&server, "/service/introspect", &own, &token).await.1["act"], json!({"sub": "bob"}));
         if by == "logout" {
-            let caller = caller::session(&world.app, &bob).expect("a session");
+            let caller = caller::session(&server.app, &bob).expect("a session");
             let owner = (caller.realm(), quorate_raft::events::Whose::User(caller.name().into()));
-            assert!(SessionReference::of(&caller).end(&world.app, owner).await.expect("decides"));
+            assert!(SessionReference::of(&caller).end(&server.app, owner).await.expect("decides"));
         } else {
-            world.write(Kind::User, "bob", json!({"username": "bob", "inetUserStatus": ["Inactive"]})).await;
+            server.write("/", Kind::User, "bob", json!({"username": "bob", "inetUserStatus": ["Inactive"]})).await;
         }
-        assert_eq!(world.post("/service/introspect", &own, &token).await.1, json!({"active": false}), "{by}");
+        assert_eq!(
+            post_with_token(&server, "/service/introspect", &own, &token).await.1,
+            json!({"active": false}),
+            "{by}"
+        );
     }
-    let of_client = world.session_of(Kind::OAuth2Client, "portal").await;
-    assert!(caller::session(&world.app, &of_client).is_some());
+    let of_client = server.session(&"/".into(), Kind::OAuth2Client, "portal").await;
+    assert!(caller::session(&server.app, &of_client).is_some());
     let form = [asked[0], asked[1], ("subject_token", &of_client)];
-    assert_eq!(world.post("/service/tokensts", &own, &form).await.0, 400, "not a user");
+    assert_eq!(post_with_token(&server, "/service/tokensts", &own, &form).await.0, 400, "not a user");
 }
 
 /// Alice lets Bob act for her: her token says so, and the policy, too.
@@ -353,10 +305,10 @@ async fn the_actor_must_be_named_by_token_and_policy() {
         json!({"exchangePolicies": ["rules"], "rules": json!({"resources": [{"patterns": ["delegate"],
         "audience": "invoices", "scopes": ["read"], "allowedActors": actors}]}).to_string()})
     };
-    let world = World::new(rules(json!(["bob"]))).await;
-    let own = world.own_token().await["access_token"].as_str().expect("a token").to_owned();
-    let (alice, bob) = (id_token(&world, "alice").await, id_token(&world, "bob").await);
-    let session = world.session("alice").await;
+    let server = setup(rules(json!(["bob"]))).await;
+    let own = own_token(&server).await["access_token"].as_str().expect("a token").to_owned();
+    let (alice, bob) = (id_token(&server, "alice").await, id_token(&server, "bob").await);
+    let session = user_session(&server, "alice").await;
     let asked = |subject: &str, actor: Option<&str>| {
         let tokens = [("subject_token", Some(subject)), ("actor_token", actor)];
         let tokens = tokens.into_iter().filter_map(|(name, token)| Some((name.to_owned(), token?.to_owned())));
@@ -367,7 +319,7 @@ async fn the_actor_must_be_named_by_token_and_policy() {
     let exchange = async |subject: &str, actor: Option<&str>| {
         let form = asked(subject, actor);
         let form: Vec<(&str, &str)> = form.iter().map(|(name, value)| (&**name, &**value)).collect();
-        world.post("/service/tokensts", &own, &form).await
+        post_with_token(&server, "/service/tokensts", &own, &form).await
     };
     let (status, answer) = exchange(&alice, Some(&bob)).await;
     assert_eq!(status, 200, "{answer}");
@@ -382,25 +334,30 @@ async fn the_actor_must_be_named_by_token_and_policy() {
     }
     for (subject, status) in [(&own, 200), (&session, 400), (&alice, 400)] {
         let again = [("grant_type", EXCHANGE), ("subject_token", subject), ("requested_token_type", "jwt")];
-        assert_eq!(world.post("/service/tokensts", &own, &again).await.0, status, "only access tokens come again");
+        assert_eq!(
+            post_with_token(&server, "/service/tokensts", &own, &again).await.0,
+            status,
+            "only access tokens come again"
+        );
     }
-    world.write(Kind::Service, "microservices", rules(json!(["carol"]))).await;
+    server.write("/", Kind::Service, "microservices", rules(json!(["carol"]))).await;
     assert_eq!(exchange(&alice, Some(&bob)).await.0, 400, "the policy was changed a moment ago");
-    world.write(Kind::Service, "microservices", rules(json!(["orders"]))).await;
+    server.write("/", Kind::Service, "microservices", rules(json!(["orders"]))).await;
     assert_eq!(exchange(&session, None).await.0, 200, "the client itself stands for her");
 }
 
 /// Signs a user in at the portal by the authorization endpoint.
-async fn id_token(world: &World, name: &str) -> String {
-    let session = world.session(name).await;
+async fn id_token(server: &TestServer, name: &str) -> String {
+    let session = user_session(server, name).await;
     let callback = "https://portal.example.com/cb";
-    let portal = world.app.document(&"/".into(), Kind::OAuth2Client, "portal").expect("exists").json().clone();
+    let portal = server.app.document(&"/".into(), Kind::OAuth2Client, "portal").expect("exists").json().clone();
     let mut portal = portal;
     portal["coreOAuth2ClientConfig"]["redirectionUris"] = json!([callback]);
     portal["advancedOAuth2ClientConfig"]["grantTypes"] = json!(["implicit"]);
-    world.write(Kind::OAuth2Client, "portal", portal).await;
-    world
+    server.write("/", Kind::OAuth2Client, "portal", portal).await;
+    server
         .write(
+            "/",
             Kind::Service,
             "oauth-oidc",
             json!({"advancedOAuth2Config": {"grantTypes": ["implicit", "client_credentials", EXCHANGE]}}),
@@ -416,17 +373,9 @@ async fn id_token(world: &World, name: &str) -> String {
         ("decision", "allow"),
         ("csrf", &session),
     ]);
-    let service = web::scope("/am/oauth2").configure(quorate_oauth2::routes::configure(registration::handle));
-    let service = init_service(App::new().app_data(web::Data::new(world.app.clone())).service(service)).await;
-    let request = TestRequest::post()
-        .uri("/am/oauth2/authorize")
-        .insert_header(("Content-Type", "application/x-www-form-urlencoded"))
-        .insert_header(("Cookie", format!("iPlanetDirectoryPro={session}")))
-        .set_payload(form.finish());
-    let response = call_service(&service, request.to_request()).await;
-    let header =
-        |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned();
-    let location = format!("{}{}", header("location"), header("refresh"));
-    let start = location.find("id_token=").unwrap_or_else(|| panic!("no ID token: {} {location}", response.status()));
+    let request = server.request("POST", "/am/oauth2/authorize").session_cookie(&session);
+    let response = request.content("application/x-www-form-urlencoded", &form.finish()).send().await;
+    let location = format!("{}{}", response.header_text("location"), response.header_text("refresh"));
+    let start = location.find("id_token=").unwrap_or_else(|| panic!("no ID token: {} {location}", response.status));
     location[start + 9..].split('&').next().expect("a token").to_owned()
 }

@@ -27,9 +27,10 @@ pub(crate) mod things;
 pub(crate) mod trials;
 pub(crate) mod users;
 
-use crate::support::rest::{Reply, Rig};
+use crate::support::{Options, Response, TestServer};
 use actix_web::HttpResponse;
 use quorate_raft::Kind;
+use quorate_rest::Routes;
 use quorate_rest::{Csrf, Scope, routes};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
@@ -41,37 +42,42 @@ fn user(name: &str) -> Value {
 /// The first failing check determines the error.
 #[actix_web::test]
 async fn checks_come_in_the_order_of_the_reference() {
-    let rig = Rig::new().await;
-    rig.send("POST", "/realms/root/users?_action=create", user("demo")).await;
-    let demo = rig.session(&quorate_raft::RealmPath::root(), Kind::User, "demo").await;
+    let server = TestServer::new().await;
+    server.admin_send("POST", "/realms/root/users?_action=create", user("demo")).await;
+    let demo = server.session(&quorate_raft::RealmPath::root(), Kind::User, "demo").await;
 
     // No session, and all later checks would fail too.
     let path = "/realms/root/realms/nosuch/users/x";
-    let reply = rig.ask("DELETE", path).header("Accept-API-Version", "nonsense").raw("text/plain", "").await;
+    let reply =
+        server.rest("DELETE", path).header("Accept-API-Version", "nonsense").content("text/plain", "").send().await;
     assert_eq!(reply.error(), (400, "Version string is in an invalid format: nonsense"));
-    let reply = rig.ask("DELETE", path).raw("text/plain", "").await;
+    let reply = server.rest("DELETE", path).content("text/plain", "").send().await;
     assert_eq!(reply.status, 400, "{}", reply.text);
-    assert_eq!(rig.ask("DELETE", path).go().await.error(), (404, "Realm \"/nosuch\" not found"));
-    let unversioned = rig.ask("DELETE", "/realms/root/users/x").header("Accept-API-Version", "resource=9.0").go().await;
+    assert_eq!(server.rest("DELETE", path).send().await.error(), (404, "Realm \"/nosuch\" not found"));
+    let unversioned =
+        server.rest("DELETE", "/realms/root/users/x").header("Accept-API-Version", "resource=9.0").send().await;
     assert_eq!(unversioned.error(), (404, "Accept-API-Version: Requested version \"9.0\" does not match any routes."));
     assert_eq!(unversioned.header("Content-API-Version"), None);
-    let stranger = rig.ask("DELETE", "/realms/root/users/x").go().await;
+    let stranger = server.rest("DELETE", "/realms/root/users/x").send().await;
     assert_eq!(stranger.error(), (401, "Access Denied"));
     assert_eq!(stranger.header("Content-API-Version"), Some("resource=4.1"));
-    let reply = rig.ask("DELETE", "/realms/root/users/x").session("no such token").go().await;
+    let reply = server.rest("DELETE", "/realms/root/users/x").session("no such token").send().await;
     assert_eq!(reply.error(), (401, "Access Denied"));
-    let reply = rig.ask("DELETE", "/realms/root/users/x").session(&demo).go().await;
+    let reply = server.rest("DELETE", "/realms/root/users/x").session(&demo).send().await;
     assert_eq!(reply.error(), (403, "The user has insufficient privileges"));
-    assert_eq!(rig.admin("DELETE", "/realms/root/users/x").go().await.error(), (404, "Resource cannot be found."));
-    assert_eq!(rig.get("/realms/root/users").await.error(), (400, "The resource collection users cannot be read"));
+    assert_eq!(server.admin("DELETE", "/realms/root/users/x").send().await.error(), (404, "Resource cannot be found."));
+    assert_eq!(
+        server.admin_get("/realms/root/users").await.error(),
+        (400, "The resource collection users cannot be read")
+    );
 }
 
 /// Every resource refuses unauthenticated callers and normal users by default.
 #[actix_web::test]
 async fn strangers_and_users_administer_nothing() {
-    let rig = Rig::new().await;
-    rig.send("POST", "/realms/root/users?_action=create", user("demo")).await;
-    let demo = rig.session(&quorate_raft::RealmPath::root(), Kind::User, "demo").await;
+    let server = TestServer::new().await;
+    server.admin_send("POST", "/realms/root/users?_action=create", user("demo")).await;
+    let demo = server.session(&quorate_raft::RealmPath::root(), Kind::User, "demo").await;
     for path in [
         "/global-config/realms",
         "/global-config/services/rest",
@@ -95,9 +101,9 @@ async fn strangers_and_users_administer_nothing() {
             // Singletons and lists have no instances, so the request goes to them directly.
             let whole = ["oauth-oidc", "agents", "services", "rest"].iter().any(|end| path.ends_with(end));
             let path = format!("{path}{}", if whole { tail.trim_start_matches("/x") } else { tail });
-            let stranger = rig.ask(method, &path).json(&json!({})).await;
+            let stranger = server.rest(method, &path).json(&json!({})).send().await;
             assert_eq!(stranger.error(), (401, "Access Denied"), "{method} {path}");
-            let user = rig.ask(method, &path).session(&demo).json(&json!({})).await;
+            let user = server.rest(method, &path).session(&demo).json(&json!({})).send().await;
             let says = match (method, path.ends_with("/users/x")) {
                 ("PATCH", true) => "Only admin can patch user values",
                 _ => "The user has insufficient privileges",
@@ -110,24 +116,28 @@ async fn strangers_and_users_administer_nothing() {
 /// A request with only the session cookie cannot change anything (CSRF).
 #[actix_web::test]
 async fn a_cookie_alone_changes_nothing() {
-    let rig = Rig::new().await;
-    let cookie = format!("iPlanetDirectoryPro={}", rig.admin);
-    let forged =
-        rig.bare("POST", "/realms/root/users?_action=create").header("Cookie", &cookie).json(&user("demo")).await;
+    let server = TestServer::new().await;
+    let cookie = format!("iPlanetDirectoryPro={}", server.admin);
+    let forged = server
+        .rest_unversioned("POST", "/realms/root/users?_action=create")
+        .header("Cookie", &cookie)
+        .json(&user("demo"))
+        .send()
+        .await;
     assert_eq!(forged.error(), (403, "Forbidden"));
-    let reading = rig.bare("GET", "/realms/root/users?_queryFilter=true").header("Cookie", &cookie).go().await;
+    let reading =
+        server.rest_unversioned("GET", "/realms/root/users?_queryFilter=true").header("Cookie", &cookie).send().await;
     assert_eq!((reading.status, &reading.json["resultCount"]), (200, &json!(1)));
-    let meant = rig.bare("POST", "/realms/root/users?_action=create").header("Cookie", &cookie);
-    assert_eq!(meant.header("X-Requested-With", "curl").json(&user("demo")).await.status, 201);
+    let meant = server.rest_unversioned("POST", "/realms/root/users?_action=create").header("Cookie", &cookie);
+    assert_eq!(meant.header("X-Requested-With", "curl").json(&user("demo")).send().await.status, 201);
 }
 
 #[actix_web::test]
 async fn hostile_bodies_change_nothing() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let path = "/realms/root/users?_action=create";
     let invalid = "The request could not be processed because the provided content is not valid JSON";
-    let admin = &rig;
-    let send = |body: String| async move { admin.admin("POST", path).raw("application/json", &body).await };
+    let send = async |body: String| server.admin("POST", path).content("application/json", &body).send().await;
     for body in [
         "{\"username\":\"a\",\"username\":\"demo\",\"userpassword\":\"correct horse\"}".to_owned(),
         "{\"username\":\"de\\u0000mo\",\"userpassword\":\"correct horse\"}".to_owned(),
@@ -139,25 +149,25 @@ async fn hostile_bodies_change_nothing() {
     assert_eq!(deep.error(), (400, "The request could not be processed because it has more than 64 levels"));
     let large = format!("{{\"username\":\"demo\",\"cn\":\"{}\"}}", "x".repeat(1 << 20));
     assert_eq!(send(large).await.error(), (413, "Request Entity Too Large: limits.json_bytes is the limit"));
-    let listed = rig.get("/realms/root/users?_queryFilter=true").await;
+    let listed = server.admin_get("/realms/root/users?_queryFilter=true").await;
     assert_eq!(listed.json["resultCount"], 1);
 }
 
-fn tag(reply: &Reply) -> String {
+fn tag(reply: &Response) -> String {
     reply.header("ETag").expect("a tag").to_owned()
 }
 
 /// Preconditions of PUT, PATCH and DELETE.
 #[actix_web::test]
 async fn preconditions_decide_as_in_the_table() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let path = "/realms/root/users/demo";
     let put = |protocol: &'static str, condition: Option<(&'static str, String)>| {
-        let mut ask = rig.admin("PUT", path).header("Accept-API-Version", protocol);
+        let mut request = server.admin("PUT", path).header("Accept-API-Version", protocol);
         if let Some((name, value)) = condition {
-            ask = ask.header(name, &value);
+            request = request.header(name, &value);
         }
-        async { ask.json(&user("demo")).await }
+        async { request.json(&user("demo")).send().await }
     };
     let (v2, v1) = ("protocol=2.0", "protocol=1.0");
     let any = || Some(("If-Match", "*".to_owned()));
@@ -179,32 +189,32 @@ async fn preconditions_decide_as_in_the_table() {
     assert_eq!(put(v1, None).await.status, 200);
     let stale = "The resource with ID 'demo' could not be updated because it does not have the required version";
     assert_eq!(put(v2, revision(&tag(&updated))).await.error(), (412, stale));
-    let now = rig.get(path).await;
+    let now = server.admin_get(path).await;
     let updated = put(v2, revision(&tag(&now))).await;
     assert_eq!(updated.status, 200);
     assert_ne!(tag(&updated), tag(&now));
 
-    let known = rig.admin("GET", path).header("If-None-Match", &tag(&updated)).go().await;
+    let known = server.admin("GET", path).header("If-None-Match", &tag(&updated)).send().await;
     assert_eq!((known.status, known.text.as_str(), tag(&known)), (304, "", tag(&updated)));
-    assert_eq!(rig.admin("GET", path).header("If-None-Match", &tag(&now)).go().await.status, 200);
+    assert_eq!(server.admin("GET", path).header("If-None-Match", &tag(&now)).send().await.status, 200);
 
-    let delete = |condition: &str| rig.admin("DELETE", path).header("If-Match", condition).go();
+    let delete = |condition: &str| server.admin("DELETE", path).header("If-Match", condition).send();
     assert_eq!(delete(&tag(&now)).await.error(), (412, stale));
     assert_eq!(delete("nonsense").await.error(), (412, stale));
     assert_eq!(delete(&tag(&updated)).await.status, 200);
     assert_eq!(delete("*").await.status, 404);
     assert_eq!(put(v1, absent()).await.status, 201);
     let patch = json!([{"operation": "add", "field": "/mail", "value": "a@x.org"}]);
-    let refused = rig.admin("PATCH", path).json(&patch).await;
+    let refused = server.admin("PATCH", path).json(&patch).send().await;
     assert_eq!(refused.error(), (400, "PATCH of user does not support operation add"));
 }
 
 /// G7: without quorum, requests are neither allowed nor refused based on outdated data.
 #[actix_web::test]
 async fn without_quorum_there_is_no_answer_but_503() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    rig.alone.cut_off.store(true, Ordering::Relaxed);
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    server.alone.cut_off.store(true, Ordering::Relaxed);
     for (method, path) in [
         ("GET", "/realms/root/users/amadmin"),
         ("GET", "/realms/root/realms/alpha/users?_queryFilter=true"),
@@ -215,25 +225,25 @@ async fn without_quorum_there_is_no_answer_but_503() {
         ("GET", "/realms/root/realm-config/agents/OAuth2Client/x"),
         ("GET", "/realms/root/realms/alpha/serverinfo/*"),
     ] {
-        let reply = rig.admin(method, path).json(&user("demo")).await;
+        let reply = server.admin(method, path).json(&user("demo")).send().await;
         assert_eq!(reply.error(), (503, "Service Unavailable"), "{method} {path}");
         assert_eq!((reply.header("Retry-After"), &reply.json["reason"]), (Some("1"), &json!("Service Unavailable")));
     }
-    assert_eq!(rig.ask("GET", "/realms/root/users/x").go().await.status, 503, "not even 401");
-    assert_eq!(rig.ask("GET", "/serverinfo/*").go().await.status, 200);
-    rig.alone.cut_off.store(false, Ordering::Relaxed);
-    assert_eq!(rig.get("/realms/root/users/demo").await.status, 404);
+    assert_eq!(server.rest("GET", "/realms/root/users/x").send().await.status, 503, "not even 401");
+    assert_eq!(server.rest("GET", "/serverinfo/*").send().await.status, 200);
+    server.alone.cut_off.store(false, Ordering::Relaxed);
+    assert_eq!(server.admin_get("/realms/root/users/demo").await.status, 404);
 }
 
 #[actix_web::test]
 async fn answers_look_as_they_should() {
-    let rig = Rig::new().await;
-    let pretty = rig.get("/realms/root/users/nosuch?_prettyPrint=TRUE").await;
+    let server = TestServer::new().await;
+    let pretty = server.admin_get("/realms/root/users/nosuch?_prettyPrint=TRUE").await;
     let body = "{\n  \"code\" : 404,\n  \"reason\" : \"Not Found\",\n  \"message\" : \"Resource cannot be found.\"\n}";
     assert_eq!(pretty.text, body);
     assert_eq!(pretty.header("Content-Type"), Some("application/json;charset=UTF-8"));
     assert_eq!(pretty.header("Cache-Control"), Some("private"));
-    let listed = rig.get("/realms/root/users?_queryFilter=true&_fields=username").await;
+    let listed = server.admin_get("/realms/root/users?_queryFilter=true&_fields=username").await;
     let revision = listed.json["result"][0]["_rev"].as_str().expect("a revision").to_owned();
     let body = format!(
         "{{\"result\":[{{\"_id\":\"amAdmin\",\"_rev\":\"{revision}\",\"username\":\"amAdmin\"}}],\"resultCount\":1,\
@@ -242,14 +252,14 @@ async fn answers_look_as_they_should() {
     );
     assert_eq!(listed.text, body);
     assert_eq!(listed.header("Content-API-Version"), Some("protocol=2.1,resource=4.1"));
-    let nowhere = rig.get("/realms/root/nosuch/x").await;
+    let nowhere = server.admin_get("/realms/root/nosuch/x").await;
     assert_eq!(nowhere.text, r#"{"code":404,"reason":"Not Found","message":"Resource 'nosuch/x' not found"}"#);
 }
 
 /// RFC 9110 §9.3.2: HEAD gets the status and the headers of GET, and has its permissions.
 #[actix_web::test]
 async fn head_is_answered_like_get() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     for (path, status) in [
         ("/serverinfo/*", 200),
         ("/realms/root/users/amAdmin", 200),
@@ -258,24 +268,24 @@ async fn head_is_answered_like_get() {
         ("/realms/root/realm-config/agents/OAuth2Client?_queryFilter=true", 200),
         ("/realms/root/users/nobody", 404),
     ] {
-        let (get, head) = (rig.get(path).await, rig.admin("HEAD", path).go().await);
+        let (get, head) = (server.admin_get(path).await, server.admin("HEAD", path).send().await);
         assert_eq!((get.status, head.status), (status, status), "{path}");
         for name in ["ETag", "Content-Type", "Content-API-Version"] {
             assert_eq!(head.header(name), get.header(name), "{name} of {path}");
         }
     }
-    assert_eq!(rig.bare("HEAD", "/realms/root/users/amAdmin").go().await.status, 401);
+    assert_eq!(server.rest_unversioned("HEAD", "/realms/root/users/amAdmin").send().await.status, 401);
 }
 
 /// All forms of addressing a realm, and their precedence.
 #[actix_web::test]
 async fn a_realm_is_found_in_every_form() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     let body = json!({"name": "beta", "parentPath": "/alpha", "active": true, "aliases": ["beta.example.com"]});
-    assert_eq!(rig.send("POST", "/global-config/realms?_action=create", body).await.status, 201);
+    assert_eq!(server.admin_send("POST", "/global-config/realms?_action=create", body).await.status, 201);
     let realm = |path: &'static str| async {
-        let reply = rig.ask("GET", path).go().await;
+        let reply = server.rest("GET", path).send().await;
         if reply.status == 200 { reply.json["realm"].as_str().expect("a realm").to_owned() } else { reply.text }
     };
     assert_eq!(realm("/serverinfo/*").await, "/");
@@ -308,9 +318,7 @@ async fn a_realm_is_found_in_every_form() {
 /// Plain handlers in the same table: with and without the CSRF check, in existing realms.
 #[actix_web::test]
 async fn plain_handlers_share_the_table() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    let table = || {
+    fn extra_routes(routes: Routes) -> Routes {
         let echo = |call: quorate_rest::PlainCall| async move {
             let body = String::from_utf8_lossy(&call.body).into_owned();
             let text = format!("{} {} {} {body}", call.request.method(), call.realm, call.rest.join("|"));
@@ -318,15 +326,17 @@ async fn plain_handlers_share_the_table() {
             quorate_crest::response::headers(&mut response, "no-store");
             response.body(text)
         };
-        routes().plain(Scope::Realm, "checked", Csrf::Checked, echo).plain(Scope::Realm, "own", Csrf::Own, echo)
-    };
-    let reply = rig.ask("POST", "/realms/root/realms/alpha/checked/a%2Fb/c").at(table()).raw("x/y", "body").await;
+        routes.plain(Scope::Realm, "checked", Csrf::Checked, echo).plain(Scope::Realm, "own", Csrf::Own, echo)
+    }
+    let server = TestServer::with(Options { extra_routes, ..Options::default() }).await;
+    server.create_realm("alpha").await;
+    let reply = server.rest("POST", "/realms/root/realms/alpha/checked/a%2Fb/c").content("x/y", "body").send().await;
     assert_eq!((reply.status, reply.text.as_str()), (200, "POST /alpha a/b|c body"));
-    assert_eq!(rig.bare("POST", "/checked").at(table()).go().await.error(), (403, "Forbidden"));
-    assert_eq!(rig.bare("POST", "/own").at(table()).go().await.text, "POST /  ");
-    let reply = rig.ask("GET", "/realms/root/realms/nosuch/own").at(table()).go().await;
+    assert_eq!(server.rest_unversioned("POST", "/checked").send().await.error(), (403, "Forbidden"));
+    assert_eq!(server.rest_unversioned("POST", "/own").send().await.text, "POST /  ");
+    let reply = server.rest("GET", "/realms/root/realms/nosuch/own").send().await;
     assert_eq!(reply.error(), (404, "Realm \"/nosuch\" not found"));
-    let reply = rig.ask("POST", "/own").at(table()).raw("x/y", &"x".repeat((1 << 20) + 1)).await;
+    let reply = server.rest("POST", "/own").content("x/y", &"x".repeat((1 << 20) + 1)).send().await;
     assert_eq!(reply.error(), (413, "Request Entity Too Large: limits.json_bytes is the limit"));
 }
 

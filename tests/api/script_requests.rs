@@ -1,9 +1,5 @@
-use crate::support::rest::Rig;
-use actix_web::{
-    App, HttpRequest, HttpResponse, rt,
-    test::{TestRequest, call_and_read_body_json, init_service},
-    web,
-};
+use crate::support::{Options, TestServer};
+use actix_web::{App, HttpRequest, HttpResponse, rt, test::TestRequest, web};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate::server::{
     config::Limits,
@@ -126,19 +122,19 @@ fn cause(response: &Response) -> &str {
     response.cause.as_deref().expect("a cause")
 }
 
-/// Server of a test. Answers all requests the same, or not at all.
-struct Server {
+/// Remote server on loopback. Gives the same response to all requests, or none.
+struct Remote {
     port: u16,
     heard: Arc<Mutex<Vec<String>>>,
     connections: Arc<Mutex<usize>>,
 }
 
-impl Server {
+impl Remote {
     async fn start(answer: impl Into<String>, tls: Option<TlsAcceptor>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let port = listener.local_addr().expect("an address").port();
-        let server = Self { port, heard: Arc::default(), connections: Arc::default() };
-        let (heard, connections, answer) = (server.heard.clone(), server.connections.clone(), answer.into());
+        let remote = Self { port, heard: Arc::default(), connections: Arc::default() };
+        let (heard, connections, answer) = (remote.heard.clone(), remote.connections.clone(), answer.into());
         rt::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 *connections.lock().expect("no panic") += 1;
@@ -154,7 +150,7 @@ impl Server {
                 });
             }
         });
-        server
+        remote
     }
 
     fn heard(&self) -> Vec<String> {
@@ -185,8 +181,8 @@ async fn serve(
 }
 
 /// Creates a gateway's agent and a policy in `/alpha`, as scripts for calls between services need them.
-async fn set_up_policies(rig: &Rig) {
-    rig.realm("alpha").await;
+async fn set_up_policies(server: &TestServer) {
+    server.create_realm("alpha").await;
     let granted = json!({"name": "r", "active": true, "applicationName": "w", "resourceTypeUuid": "W",
         "resources": ["api://w/r"], "actionValues": {"GRANT": true},
         "subject": {"type": "JwtClaim", "claimName": "subject", "claimValue": "c1"}});
@@ -198,15 +194,15 @@ async fn set_up_policies(rig: &Rig) {
         ("POST", "applications?_action=create", set),
         ("POST", "policies?_action=create", granted),
     ] {
-        let reply = rig.send(method, &format!("{ALPHA}/{path}"), body).await;
+        let reply = server.admin_send(method, &format!("{ALPHA}/{path}"), body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
     }
 }
 
 /// Stores the only script of `/alpha`.
-async fn store_script(rig: &Rig, context: &str, source: &str) {
+async fn store_script(server: &TestServer, context: &str, source: &str) {
     let body = json!({"name": "test", "script": STANDARD.encode(source), "language": "JAVASCRIPT", "context": context});
-    let reply = rig.send("PUT", &format!("{ALPHA}/scripts/{SCRIPT}"), body).await;
+    let reply = server.admin_send("PUT", &format!("{ALPHA}/scripts/{SCRIPT}"), body).await;
     assert_eq!(reply.status, 201, "{}", reply.text);
 }
 
@@ -235,26 +231,24 @@ const BY_POLICY: &str = r#"
 
 #[actix_web::test]
 async fn a_token_is_issued_after_its_script_asked_this_server() {
-    let rig = Rig::new().await;
-    set_up_policies(&rig).await;
-    store_script(&rig, "OAUTH2_ACCESS_TOKEN_MODIFICATION", BY_POLICY).await;
+    let script_client = |app: &AppState| client(only(&[]), RootCertStore::empty(), own_application(app));
+    let server = TestServer::with(Options { script_client: Some(script_client), ..Options::default() }).await;
+    set_up_policies(&server).await;
+    store_script(&server, "OAUTH2_ACCESS_TOKEN_MODIFICATION", BY_POLICY).await;
     let c1 = json!({
         "coreOAuth2ClientConfig": {"status": "Active", "clientType": "Confidential", "scopes": ["read"]},
         "advancedOAuth2ClientConfig":
             {"tokenEndpointAuthMethod": "client_secret_post", "grantTypes": ["client_credentials"]},
         "overrideOAuth2ClientConfig": {"providerOverridesEnabled": true,
             "accessTokenModificationPluginType": "SCRIPTED", "accessTokenModificationScript": SCRIPT},
-        "_verifier": rig.app.passwords().hash("secret").await.expect("a hash"),
+        "_verifier": server.app.passwords().hash("secret").await.expect("a hash"),
     });
     let key = DocumentKey::new(&"/alpha".into(), Kind::OAuth2Client, "c1");
-    rig.app.write(vec![put(key, Precondition::Any, &c1, vec![], false)]).await.expect("is written");
-    let status = Status::new(rig.app.clone(), Path::new("/nonexistent"), health);
-    let scripts = client(only(&[]), RootCertStore::empty(), own_application(&rig.app));
-    let service = init_service(http::service(rig.app.clone(), status, None).app_data(scripts)).await;
+    server.app.write(vec![put(key, Precondition::Any, &c1, vec![], false)]).await.expect("is written");
     let form =
         [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "c1"), ("client_secret", "secret")];
-    let ask = TestRequest::post().uri("/am/oauth2/realms/root/realms/alpha/access_token").peer_addr(OTHER);
-    let answer: Value = call_and_read_body_json(&service, ask.set_form(form).to_request()).await;
+    let request = server.post("/am/oauth2/realms/root/realms/alpha/access_token").peer_addr(OTHER);
+    let answer = request.form(form).send().await.json();
     assert!(answer["access_token"].is_string() && answer["granted"] == json!(true), "{answer}");
 }
 
@@ -262,13 +256,13 @@ async fn a_token_is_issued_after_its_script_asked_this_server() {
 async fn requests_to_this_server_are_authenticated_limited_and_recorded_as_the_clients() {
     let settings = TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() };
     let (audit, events) = Audit::recording(settings);
-    let rig = Rig::under(audit, &Default::default()).await;
-    set_up_policies(&rig).await;
-    assert!(rig.app.audit().settle(Duration::from_secs(10)));
+    let server = TestServer::with_audit(audit).await;
+    set_up_policies(&server).await;
+    assert!(server.app.audit().settle(Duration::from_secs(10)));
     drop(events.try_iter().collect::<Vec<_>>());
 
     // Nothing may leave this process.
-    let script = Script::new(&rig.app, client(only(&[]), RootCertStore::empty(), own_application(&rig.app)));
+    let script = Script::new(&server.app, client(only(&[]), RootCertStore::empty(), own_application(&server.app)));
     let home = format!("https://am.example.com:8443/am/json{ALPHA}");
     let login = format!("{home}/authenticate?authIndexType=service&authIndexValue=AgentLogin");
     let sign_in = async |secret| {
@@ -305,7 +299,7 @@ async fn requests_to_this_server_are_authenticated_limited_and_recorded_as_the_c
     let large = format!("\"{}\"", "x".repeat(limits().json_bytes));
     assert_eq!(script.send("POST", &evaluate, &headers, &large).await.status, 413, "limits hold");
 
-    assert!(rig.app.audit().settle(Duration::from_secs(10)));
+    assert!(server.app.audit().settle(Duration::from_secs(10)));
     let events: Vec<Value> = events.try_iter().collect();
     let transaction = TransactionId::of(&script.request);
     assert!(events.iter().any(|event| event["eventName"] == "AM-LOGIN-COMPLETED"), "{events:?}");
@@ -343,17 +337,17 @@ async fn scripts_wait_for_each_other_to_the_third_level_and_never_for_a_free_thr
         }
     }
 
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    store_script(&rig, "OAUTH2_VALIDATE_SCOPE", AGAIN).await;
-    let data = web::Data::new(rig.app.clone());
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    store_script(&server, "OAUTH2_VALIDATE_SCOPE", AGAIN).await;
+    let data = web::Data::new(server.app.clone());
     let home = home(
         move || App::new().app_data(data.clone()).route("/am/again", web::get().to(again)),
         "127.0.0.1:8080".parse().expect("an address"),
         limits(),
     );
-    let script = Script::new(&rig.app, client(only(&[]), RootCertStore::empty(), home));
-    let runs = (0..4).map(|_| run(&script.request, &rig.app));
+    let script = Script::new(&server.app, client(only(&[]), RootCertStore::empty(), home));
+    let runs = (0..4).map(|_| run(&script.request, &server.app));
     for answer in futures_util::future::join_all(runs).await {
         let refused = javascript::Failure::TooDeep;
         assert_eq!(answer.expect("a result"), format!("200 200 500 {refused}"));
@@ -362,10 +356,10 @@ async fn scripts_wait_for_each_other_to_the_third_level_and_never_for_a_free_thr
 
 #[actix_web::test]
 async fn a_script_decides_about_the_request_but_not_about_the_connection() {
-    let rig = Rig::new().await;
-    let server = Server::start(OK, None).await;
-    let address = format!("127.0.0.1:{}", server.port);
-    let script = Script::new(&rig.app, client(only(&[&address]), RootCertStore::empty(), nowhere()));
+    let server = TestServer::new().await;
+    let remote = Remote::start(OK, None).await;
+    let address = format!("127.0.0.1:{}", remote.port);
+    let script = Script::new(&server.app, client(only(&[&address]), RootCertStore::empty(), nowhere()));
     let headers = [
         ("X-Test", "näh"),
         ("Host", "other.example.com"),
@@ -381,8 +375,8 @@ async fn a_script_decides_about_the_request_but_not_about_the_connection() {
     }
     let expected =
         format!("PUT /a?b=c%20d HTTP/1.1\r\nx-test: nÃ¤h\r\nhost: {address}\r\ncontent-length: 4\r\n\r\nbody");
-    assert_eq!(server.heard(), [expected.clone(), expected]);
-    assert_eq!(*server.connections.lock().expect("no panic"), 1, "it is used again");
+    assert_eq!(remote.heard(), [expected.clone(), expected]);
+    assert_eq!(*remote.connections.lock().expect("no panic"), 1, "it is used again");
 
     let large = "x".repeat(MAX_REQUEST + 1);
     let url = format!("http://{address}/");
@@ -401,12 +395,12 @@ async fn a_script_decides_about_the_request_but_not_about_the_connection() {
         let refused = script.send(method, uri, &[(name, value)], body).await;
         assert!(!cause(&refused).is_empty(), "{method} {uri}");
     }
-    assert_eq!(server.heard().len(), 2, "nothing was sent");
+    assert_eq!(remote.heard().len(), 2, "nothing was sent");
 }
 
 #[actix_web::test]
 async fn answers_come_as_they_are_within_time_and_size() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let redirect = "HTTP/1.1 302 Found\r\nLocation: /b\r\nContent-Length: 0\r\n\r\n";
     let body = "x".repeat(MAX_RESPONSE);
     let fits = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{body}", body.len());
@@ -414,12 +408,12 @@ async fn answers_come_as_they_are_within_time_and_size() {
         format!("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{:x}\r\n{body}x\r\n0\r\n\r\n", body.len() + 1);
     let mut servers = Vec::new();
     for answer in [redirect, &fits, &too_large, "nonsense\r\n\r\n", ""] {
-        servers.push(Server::start(answer, None).await);
+        servers.push(Remote::start(answer, None).await);
     }
     let closed = TcpListener::bind("127.0.0.1:0").await.expect("a port").local_addr().expect("an address");
-    let script = Script::new(&rig.app, client(only(&["127.0.0.1"]), RootCertStore::empty(), nowhere()));
+    let script = Script::new(&server.app, client(only(&["127.0.0.1"]), RootCertStore::empty(), nowhere()));
     let [redirect, fits, too_large, nonsense, silent] = servers.as_slice() else { panic!("five") };
-    let url = |server: &Server| format!("http://127.0.0.1:{}/a", server.port);
+    let url = |remote: &Remote| format!("http://127.0.0.1:{}/a", remote.port);
 
     let answer = script.get(&url(redirect)).await;
     assert_eq!((answer.status, redirect.heard().len()), (302, 1), "the script decides whether to go there");
@@ -434,18 +428,18 @@ async fn answers_come_as_they_are_within_time_and_size() {
 
 #[actix_web::test]
 async fn servers_of_this_machine_are_called_only_if_the_configuration_names_them() {
-    let rig = Rig::new().await;
-    let (server, other) = (Server::start(OK, None).await, Server::start(OK, None).await);
-    let public = OutgoingSettings { public_hosts: true, ..only(&[&format!("localhost:{}", server.port)]) };
-    let script = Script::new(&rig.app, client(public, RootCertStore::empty(), nowhere()));
-    assert_eq!(script.get(&format!("http://LOCALHOST:{}/", server.port)).await.status, 200);
+    let server = TestServer::new().await;
+    let (remote, other) = (Remote::start(OK, None).await, Remote::start(OK, None).await);
+    let public = OutgoingSettings { public_hosts: true, ..only(&[&format!("localhost:{}", remote.port)]) };
+    let script = Script::new(&server.app, client(public, RootCertStore::empty(), nowhere()));
+    assert_eq!(script.get(&format!("http://LOCALHOST:{}/", remote.port)).await.status, 200);
     for host in ["127.0.0.1", "localhost", "0x7f.1", "2130706433", "[::ffff:127.0.0.1]", "0"] {
         let url = format!("https://{host}:{}/", other.port);
         assert!(cause(&script.get(&url).await).contains("no public address"), "{host}");
         let plain = url.replace("https:", "http:");
         assert!(cause(&script.get(&plain).await).contains("only by https"), "{host}");
     }
-    let script = Script::new(&rig.app, client(only(&[]), RootCertStore::empty(), nowhere()));
+    let script = Script::new(&server.app, client(only(&[]), RootCertStore::empty(), nowhere()));
     let refused = script.get(&format!("https://localhost:{}/", other.port)).await;
     assert!(cause(&refused).contains("name it in `scripts.allowed_hosts`"));
     assert_eq!(*other.connections.lock().expect("no panic"), 0);
@@ -455,7 +449,7 @@ async fn servers_of_this_machine_are_called_only_if_the_configuration_names_them
 
 #[actix_web::test]
 async fn a_server_proves_who_it_is() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let (ca_key, key) = (KeyPair::generate().expect("a key"), KeyPair::generate().expect("a key"));
     let mut ca = CertificateParams::default();
     ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -466,34 +460,34 @@ async fn a_server_proves_who_it_is() {
     roots.add(certificate.der().clone()).expect("a CA");
     // Also makes the provider of this process known.
     let trusting = client(only(&["localhost", "127.0.0.1"]), roots, nowhere());
-    let server = ServerConfig::builder().with_no_client_auth().with_single_cert(
+    let remote = ServerConfig::builder().with_no_client_auth().with_single_cert(
         vec![named.expect("a certificate").der().clone()],
         PrivatePkcs8KeyDer::from(key.serialize_der()).into(),
     );
-    let server = Server::start(OK, Some(Arc::new(server.expect("a pair")).into())).await;
-    let url = format!("https://localhost:{}/", server.port);
-    let script = Script::new(&rig.app, trusting);
+    let remote = Remote::start(OK, Some(Arc::new(remote.expect("a pair")).into())).await;
+    let url = format!("https://localhost:{}/", remote.port);
+    let script = Script::new(&server.app, trusting);
     assert_eq!(script.get(&url).await.body, "hi");
     let wrong_name = script.get(&url.replace("localhost", "127.0.0.1")).await;
     assert!(cause(&wrong_name).contains("certificate"), "{:?}", wrong_name.cause);
-    let strict = Script::new(&rig.app, client(only(&["localhost"]), RootCertStore::empty(), nowhere()));
+    let strict = Script::new(&server.app, client(only(&["localhost"]), RootCertStore::empty(), nowhere()));
     assert!(cause(&strict.get(&url).await).contains("UnknownIssuer"));
-    assert_eq!(server.heard().len(), 1);
+    assert_eq!(remote.heard().len(), 1);
 }
 
 #[actix_web::test]
 async fn the_short_way_home_can_be_turned_off() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    let server = Server::start(OK, None).await;
-    let address = format!("127.0.0.1:{}", server.port);
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    let remote = Remote::start(OK, None).await;
+    let address = format!("127.0.0.1:{}", remote.port);
     let base = json!({"source": "FIXED_VALUE", "fixedValue": format!("http://{address}")});
     let path = format!("{ALPHA}/realm-config/services/baseurl");
-    assert_eq!(rig.send("PUT", &path, base).await.status, 201);
+    assert_eq!(server.admin_send("PUT", &path, base).await.status, 201);
     let url = format!("http://{address}/am/json/health/live");
     for (call_home_over_network, expected) in [(false, "{\"live\":true}"), (true, "hi")] {
         let settings = OutgoingSettings { call_home_over_network, ..only(&[&address]) };
-        let script = Script::new(&rig.app, client(settings, RootCertStore::empty(), own_application(&rig.app)));
+        let script = Script::new(&server.app, client(settings, RootCertStore::empty(), own_application(&server.app)));
         assert_eq!(script.get(&url).await.body, expected);
         // Other paths of the host may belong to another application.
         assert_eq!(script.get(&url.replace("/am/", "/openidm/")).await.body, "hi");

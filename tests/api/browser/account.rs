@@ -1,7 +1,7 @@
 //! The account page.
 
 use super::{Browser, LOGIN, Page};
-use crate::support::journeys::{Am, PASSWORD};
+use crate::support::{TestServer, journeys::PASSWORD};
 use quorate_authn::profile::{OATH_DEVICES, WEBAUTHN_DEVICES};
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
@@ -18,33 +18,33 @@ async fn change(browser: &Browser<'_>, page: &Page, change: &str, values: &[(&st
 
 #[actix_web::test]
 async fn people_see_and_change_their_profile() {
-    let am = Am::new().await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    let browser = Browser::new(&server);
     let sent = browser.open(ACCOUNT).await;
     assert_eq!((sent.status, sent.leads_to()), (302, "/am/UI/Login?realm=%2F&goto=%2Fam%2Faccount"));
     assert_eq!(browser.sign_in("demo").await.leads_to(), "/am/console");
     let page = browser.open(ACCOUNT).await;
-    assert_eq!(page.headers["cache-control"], "no-store");
+    assert_eq!(page.header("cache-control").expect("a header"), "no-store");
     let saved = change(&browser, &page, "profile", &[("name", "Zoë <b>"), ("mail", "")]).await;
     saved.assert_says("is saved");
-    assert_eq!((saved.fields["name"].as_str(), am.profile("demo")["cn"][0].as_str()), ("Zoë <b>", Some("Zoë <b>")));
+    assert_eq!((saved.fields["name"].as_str(), server.profile("demo")["cn"][0].as_str()), ("Zoë <b>", Some("Zoë <b>")));
     // A stolen session is not enough to take over the mail address.
     let mail = ("mail", "zoe@example.com");
     let refused = change(&browser, &saved, "profile", &[mail]).await;
     refused.assert_says("current password is not right");
-    assert_eq!(am.profile("demo").get("mail"), None);
+    assert_eq!(server.profile("demo").get("mail"), None);
     change(&browser, &saved, "profile", &[mail, ("current", PASSWORD)]).await.assert_says("is saved");
-    assert_eq!(am.profile("demo")["mail"][0], "zoe@example.com");
+    assert_eq!(server.profile("demo")["mail"][0], "zoe@example.com");
     // Nothing happens without the proof of the form.
     change(&browser, &page, "profile", &[("name", "x"), ("csrf", "x")]).await.assert_says("too old");
-    assert_eq!(am.profile("demo")["cn"][0], "Zoë <b>");
+    assert_eq!(server.profile("demo")["cn"][0], "Zoë <b>");
 }
 
 #[actix_web::test]
 async fn the_administrator_has_an_account_too() {
-    let am = Am::new().await;
-    let browser = Browser::new(&am);
-    browser.cookies.borrow_mut().insert("iPlanetDirectoryPro".into(), am.rig.admin.clone());
+    let server = TestServer::for_journeys().await;
+    let browser = Browser::new(&server);
+    browser.cookies.borrow_mut().insert("iPlanetDirectoryPro".into(), server.admin.clone());
     let page = browser.open(ACCOUNT).await;
     assert_eq!(page.status, 200, "{}", page.shown());
     page.assert_says("this browser");
@@ -52,8 +52,8 @@ async fn the_administrator_has_an_account_too() {
 
 #[actix_web::test]
 async fn a_new_password_ends_all_sessions() {
-    let am = Am::new().await;
-    let (browser, other) = (Browser::new(&am), Browser::new(&am));
+    let server = TestServer::for_journeys().await;
+    let (browser, other) = (Browser::new(&server), Browser::new(&server));
     browser.sign_in("demo").await;
     other.sign_in("demo").await;
     let page = browser.open(ACCOUNT).await;
@@ -72,10 +72,10 @@ async fn a_new_password_ends_all_sessions() {
 
 #[actix_web::test]
 async fn people_end_their_other_sessions() {
-    let am = Am::new().await;
-    let browsers = [(); 4].map(|()| Browser::new(&am));
-    am.user("babs", json!({})).await;
-    let stranger = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    let browsers = [(); 4].map(|()| Browser::new(&server));
+    server.store_user("babs", json!({})).await;
+    let stranger = Browser::new(&server);
     stranger.sign_in("babs").await;
     for browser in &browsers {
         browser.sign_in("demo").await;
@@ -97,40 +97,40 @@ async fn people_end_their_other_sessions() {
 
 #[actix_web::test]
 async fn devices_go_and_get_new_codes_with_the_password_only() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let algorithm = json!({"basis": "TOTP", "digest": "HMAC_SHA1", "length": "SIX_DIGITS", "interval": 30, "offset": -1, "checksum": false});
     let device = json!([{"id": "d1", "algorithm": algorithm, "sealed": "", "next": 0, "drift": 0, "recovery": []}]);
     let passkey = json!([{"id": "k1", "deviceName": "My laptop", "credentialId": "aWQ"}]);
-    am.user("demo", json!({ OATH_DEVICES: device, WEBAUTHN_DEVICES: passkey })).await;
-    let browser = Browser::new(&am);
+    server.store_user("demo", json!({ OATH_DEVICES: device, WEBAUTHN_DEVICES: passkey })).await;
+    let browser = Browser::new(&server);
     browser.sign_in("demo").await;
     let page = browser.open(ACCOUNT).await;
     page.assert_says("Authenticator app");
     change(&browser, &page, "codes", &[("id", "d1"), ("current", "wrong")]).await.assert_says("is not right");
     let codes = change(&browser, &page, "codes", &[("id", "d1"), ("current", PASSWORD)]).await;
     codes.assert_says("Your new recovery codes");
-    assert!(am.profile("demo")[OATH_DEVICES][0]["recovery"].as_array().is_some_and(|codes| codes.len() >= 8));
+    assert!(server.profile("demo")[OATH_DEVICES][0]["recovery"].as_array().is_some_and(|codes| codes.len() >= 8));
     change(&browser, &page, "device", &[("id", "d1"), ("current", PASSWORD)]).await.assert_says("is removed");
-    assert_eq!(am.profile("demo").get(OATH_DEVICES), None);
+    assert_eq!(server.profile("demo").get(OATH_DEVICES), None);
     let page = browser.open(ACCOUNT).await;
     page.assert_says("My laptop");
     change(&browser, &page, "codes", &[("id", "k1"), ("current", PASSWORD)]).await.assert_says("recovery codes");
     change(&browser, &page, "device", &[("id", "k1"), ("current", "wrong")]).await.assert_says("is not right");
     change(&browser, &page, "device", &[("id", "k1"), ("current", PASSWORD)]).await.assert_says("is removed");
-    assert_eq!(am.profile("demo").get(WEBAUTHN_DEVICES), None);
+    assert_eq!(server.profile("demo").get(WEBAUTHN_DEVICES), None);
 }
 
 #[actix_web::test]
 async fn people_withdraw_the_access_of_applications() {
-    let am = Am::new().await;
-    am.put(Kind::Service, "oauth-oidc", &json!({})).await;
+    let server = TestServer::for_journeys().await;
+    server.put(Kind::Service, "oauth-oidc", &json!({})).await;
     let client = json!({
         "coreOAuth2ClientConfig": {"redirectionUris": ["https://shop.example/cb"], "scopes": ["read|Your orders"],
             "status": "Active", "clientType": "Public"},
         "advancedOAuth2ClientConfig": {"name": ["Shop"], "responseTypes": ["code"], "grantTypes": ["authorization_code"]},
     });
-    am.put_in(&RealmPath::root(), Kind::OAuth2Client, "shop", &client).await;
-    let browser = Browser::new(&am);
+    server.write(RealmPath::root().as_str(), Kind::OAuth2Client, "shop", client).await;
+    let browser = Browser::new(&server);
     browser.sign_in("demo").await;
     browser.open(ACCOUNT).await.assert_says("No application has access");
     let request = "/am/oauth2/authorize?response_type=code&client_id=shop&scope=read\
@@ -147,10 +147,11 @@ async fn people_withdraw_the_access_of_applications() {
 
 #[actix_web::test]
 async fn people_end_their_other_client_based_sessions() {
-    let am = Am::new().await;
-    am.put(quorate_raft::Kind::Service, "authentication", &json!({"general": {"statelessSessionsEnabled": true}}))
+    let server = TestServer::for_journeys().await;
+    server
+        .put(quorate_raft::Kind::Service, "authentication", &json!({"general": {"statelessSessionsEnabled": true}}))
         .await;
-    let browsers = [(); 3].map(|()| Browser::new(&am));
+    let browsers = [(); 3].map(|()| Browser::new(&server));
     for browser in &browsers {
         browser.sign_in("demo").await;
     }

@@ -1,7 +1,7 @@
 //! Steps of a login.
 
 use super::{Browser, LOGIN, link_in, page_tree};
-use crate::support::journeys::{Am, PASSWORD};
+use crate::support::{TestServer, journeys::PASSWORD};
 use actix_web::{body::to_bytes, test::TestRequest};
 use quorate::web::login::page::Step;
 use quorate_app::app::mail::mock_smtp::PostOffice;
@@ -16,9 +16,9 @@ use serde_json::{Value, json};
 
 #[actix_web::test]
 async fn name_and_password_lead_to_where_people_wanted_to_go() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Example&goto=/am/elsewhere")).await;
     page.assert_says("autocomplete=\"username\"");
     let page = browser.fill(&page, &[("IDToken1", "demo")]).await;
@@ -33,7 +33,7 @@ async fn name_and_password_lead_to_where_people_wanted_to_go() {
     assert_eq!((again.status, again.leads_to()), (302, "/am/elsewhere"));
     assert!(browser.open(&format!("{LOGIN}?ForceAuth=true")).await.asks("IDToken1"));
 
-    let other = Browser::new(&am);
+    let other = Browser::new(&server);
     let page = other.open(&format!("{LOGIN}?service=Page")).await;
     page.assert_says("<h1>Welcome &#60;b&#62;here&#60;/b&#62;</h1>");
     let done = other.fill(&page, &[("IDToken1", "demo"), ("IDToken2", PASSWORD)]).await;
@@ -42,12 +42,12 @@ async fn name_and_password_lead_to_where_people_wanted_to_go() {
 
 #[actix_web::test]
 async fn nobody_learns_which_names_exist() {
-    let am = Am::new().await;
-    page_tree(&am).await;
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
     let address = format!("{LOGIN}?service=Page");
     let mut lengths = Vec::new();
     for name in ["demo", "nemo"] {
-        let browser = Browser::new(&am);
+        let browser = Browser::new(&server);
         let page = browser.open(&address).await;
         let page = browser.fill(&page, &[("IDToken1", name), ("IDToken2", "wrong")]).await;
         page.assert_says("User name or password is not right");
@@ -62,9 +62,9 @@ async fn nobody_learns_which_names_exist() {
 
 #[actix_web::test]
 async fn after_too_many_attempts_the_page_says_when_to_come_back() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let mut page = browser.open(&format!("{LOGIN}?service=Page")).await;
     for _ in 0..10 {
         page = browser.fill(&page, &[("IDToken1", "demo"), ("IDToken2", "wrong")]).await;
@@ -80,7 +80,7 @@ async fn after_too_many_attempts_the_page_says_when_to_come_back() {
 
 #[actix_web::test]
 async fn one_time_passwords_are_registered_and_asked_for() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let registration = json!({"issuer": "Example", "accountName": "USERNAME", "generateRecoveryCodes": true});
     let verifier = json!({"isRecoveryCodeAllowed": true});
     let verified = [
@@ -89,27 +89,33 @@ async fn one_time_passwords_are_registered_and_asked_for() {
         ("notRegisteredOutcome", "register"),
         ("recoveryCodeOutcome", "recover"),
     ];
-    am.tree(
-        "Oath",
-        &[
-            ("name", "UsernameCollectorNode", json!({}), &[("outcome", "verify")]),
-            ("verify", "OathTokenVerifierNode", verifier, &verified),
-            (
-                "register",
-                "OathRegistrationNode",
-                registration,
-                &[("successOutcome", "codes"), ("failureOutcome", "FAILURE")],
-            ),
-            ("codes", "RecoveryCodeDisplayNode", json!({}), &[("outcome", "verify")]),
-            ("recover", "RecoveryCodeCollectorDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
-        ],
-    )
-    .await;
-    let browser = Browser::new(&am);
+    server
+        .tree(
+            "Oath",
+            &[
+                ("name", "UsernameCollectorNode", json!({}), &[("outcome", "verify")]),
+                ("verify", "OathTokenVerifierNode", verifier, &verified),
+                (
+                    "register",
+                    "OathRegistrationNode",
+                    registration,
+                    &[("successOutcome", "codes"), ("failureOutcome", "FAILURE")],
+                ),
+                ("codes", "RecoveryCodeDisplayNode", json!({}), &[("outcome", "verify")]),
+                (
+                    "recover",
+                    "RecoveryCodeCollectorDecisionNode",
+                    json!({}),
+                    &[("true", "SUCCESS"), ("false", "FAILURE")],
+                ),
+            ],
+        )
+        .await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Oath")).await;
     let page = browser.fill(&page, &[("IDToken1", "demo")]).await;
     page.assert_says("<svg class=\"qr\"");
-    assert_eq!(page.headers["cache-control"], "no-store", "a secret is on the page");
+    assert_eq!(page.header("cache-control").expect("a header"), "no-store", "a secret is on the page");
     let page = browser.fill(&page, &[("IDToken3", "0")]).await;
     let codes: Vec<&str> = page.shown().split("<li>").skip(1).filter_map(|rest| rest.split("</li>").next()).collect();
     assert!(codes.len() >= 8, "{}", page.shown());
@@ -126,15 +132,15 @@ async fn one_time_passwords_are_registered_and_asked_for() {
 /// The script asks for a passkey. Without it, the form says that the browser cannot.
 #[actix_web::test]
 async fn passkeys_are_asked_for_by_a_script() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     for as_script in [true, false] {
         let plan = [
             ("name", "UsernameCollectorNode", json!({}), &[("outcome", "create")][..]),
             ("create", "WebAuthnRegistrationNode", json!({"asScript": as_script}), &[("unsupported", "password")]),
             ("password", "PasswordCollectorNode", json!({}), &[("outcome", "FAILURE")]),
         ];
-        am.tree("Passkey", &plan).await;
-        let browser = Browser::new(&am);
+        server.tree("Passkey", &plan).await;
+        let browser = Browser::new(&server);
         let page = browser.open(&format!("{LOGIN}?service=Passkey")).await;
         let page = browser.fill(&page, &[("IDToken1", "demo")]).await;
         page.assert_says("webauthn_registration");
@@ -143,7 +149,10 @@ async fn passkeys_are_asked_for_by_a_script() {
         let (_, address) = page.text.split_once("type=\"module\" src=\"").expect("a script");
         let address = address.split('"').next().expect("its address");
         let script = browser.open(address).await;
-        assert_eq!((script.status, script.headers["content-type"].as_str()), (200, "text/javascript;charset=UTF-8"));
+        assert_eq!(
+            (script.status, script.header("content-type").expect("a header")),
+            (200, "text/javascript;charset=UTF-8")
+        );
         assert_eq!(browser.open(&format!("{address}x")).await.status, 404, "the script of another version");
         let page = browser.fill(&page, &[]).await;
         page.assert_says("autocomplete=\"current-password\"");
@@ -153,7 +162,7 @@ async fn passkeys_are_asked_for_by_a_script() {
 /// Without script, the browser asks again by itself.
 #[actix_web::test]
 async fn waiting_ends_by_itself() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let plan = [
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "wait")][..]),
         (
@@ -163,8 +172,8 @@ async fn waiting_ends_by_itself() {
             &[("DONE", "SUCCESS"), ("EXITED", "FAILURE")],
         ),
     ];
-    am.tree("Wait", &plan).await;
-    let browser = Browser::new(&am);
+    server.tree("Wait", &plan).await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Wait&goto=/am/there")).await;
     let again = |page: &super::Page| {
         let (_, refresh) = page.text.split_once("http-equiv=\"refresh\" ").expect("a refresh");
@@ -175,13 +184,13 @@ async fn waiting_ends_by_itself() {
     page.assert_says("data-wait=\"5\"");
     let page = browser.open(&again(&page)).await;
     page.assert_says("Check now");
-    browser.wait(6).await;
-    let stranger = Browser::new(&am);
+    server.advance_clock(6).await;
+    let stranger = Browser::new(&server);
     assert!(stranger.open(&again(&page)).await.asks("first"), "the address alone is worth nothing");
     let done = browser.open(&again(&page)).await;
     assert_eq!((done.leads_to(), browser.user().as_deref()), ("/am/there", Some("demo")));
 
-    let browser = Browser::new(&am);
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Wait")).await;
     let page = browser.fill(&page, &[("IDToken1", "demo")]).await;
     assert!(browser.fill(&page, &[("IDToken2", "0")]).await.asks("first"), "the way out was taken");
@@ -233,9 +242,9 @@ fn callbacks() -> Vec<Callback> {
 /// A form says what an SDK would say: each field that a page shows is read by the engine.
 #[actix_web::test]
 async fn every_callback_has_a_control_that_answers_it() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let request = TestRequest::get().uri(LOGIN).to_http_request();
-    let frame = Frame::of(&am.rig.app, &RealmPath::root(), &request, None);
+    let frame = Frame::of(&server.app, &RealmPath::root(), &request, None);
     for callback in callbacks() {
         let (name, asked) = (callback.kind().name(), [callback.asked()]);
         let prompt = Prompt { callbacks: vec![callback], ..Prompt::default() };
@@ -263,7 +272,7 @@ async fn every_callback_has_a_control_that_answers_it() {
 /// The same journey through both doors gives the same result.
 #[actix_web::test]
 async fn forms_and_sdks_get_the_same_answers() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let choices = json!({"choices": ["in", "out"], "prompt": "Where?"});
     let attributes = json!({"message": {"en": "Hello"}, "messageYes": {"en": "Fine"}, "stateField": "answer"});
     let plan = [
@@ -271,23 +280,23 @@ async fn forms_and_sdks_get_the_same_answers() {
         ("message", "MessageNode", attributes, &[("true", "name"), ("false", "FAILURE")]),
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "SUCCESS")]),
     ];
-    am.tree("Both", &plan).await;
+    server.tree("Both", &plan).await;
     for (choice, yes) in [("0", "0"), ("0", "1"), ("1", "0")] {
-        let browser = Browser::new(&am);
+        let browser = Browser::new(&server);
         let mut page = browser.open(&format!("{LOGIN}?service=Both")).await;
-        let mut step = am.start("Both").await;
+        let mut step = server.start_journey("Both").await;
         for values in [&[("IDToken1", choice)][..], &[("IDToken2", yes)], &[("IDToken1", "demo")]] {
             if !page.asks("authId") || step.status != 200 {
                 break;
             }
             let opened =
-                auth_id::open(&am.rig.app, &RealmPath::root(), &page.fields["authId"], am.rig.app.views().now());
+                auth_id::open(&server.app, &RealmPath::root(), &page.fields["authId"], server.app.views().now());
             let asked = opened.expect("a step").journey.asked;
             let kinds: Vec<&str> = asked.iter().map(callback::SentCallback::kind).collect();
             assert_eq!(kinds, crate::support::journeys::types(&step));
             let texts: Vec<Value> = values.iter().map(|(_, value)| json!(value)).collect();
             page = browser.fill(&page, values).await;
-            step = am.answer(&step, &texts).await;
+            step = server.submit(&step, &texts).await;
         }
         assert_eq!(browser.user().is_some(), step.status == 200, "{choice} {yes}: {}", step.text);
     }
@@ -296,9 +305,9 @@ async fn forms_and_sdks_get_the_same_answers() {
 /// Registration as a person without script does it: a page, a mistake, an account.
 #[actix_web::test]
 async fn people_register_on_a_page() {
-    let am = Am::new().await;
-    am.registration().await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    server.registration().await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Registration&goto=/am/elsewhere")).await;
     for text in
         ["autocomplete=\"email\"", "autocomplete=\"given-name\"", "type=\"checkbox\"", "autocomplete=\"new-password\""]
@@ -319,9 +328,9 @@ async fn people_register_on_a_page() {
     let again = [("IDToken1", "nora"), ("IDToken4", "nora@example.com"), ("IDToken6", PASSWORD)];
     let done = browser.fill(&page, &again).await;
     assert_eq!((done.leads_to(), browser.user().as_deref()), ("/am/elsewhere", Some("nora")), "{}", done.shown());
-    assert_eq!(am.profile("nora")["_managedObject"], json!({"preferences": {"marketing": false}}));
+    assert_eq!(server.profile("nora")["_managedObject"], json!({"preferences": {"marketing": false}}));
     // A name that is taken is named as the reason.
-    let other = Browser::new(&am);
+    let other = Browser::new(&server);
     let page = other.open(&format!("{LOGIN}?service=Registration")).await;
     let refused = other.fill(&page, &[&filled[..3], &again[1..]].concat()).await;
     refused.assert_says("This user name is taken.");
@@ -329,20 +338,21 @@ async fn people_register_on_a_page() {
 
 #[actix_web::test]
 async fn links_in_mails_lead_on_but_only_by_their_button() {
-    let (am, office) = (Am::new().await, PostOffice::open().await);
-    am.mails_through(&office).await;
-    am.user("demo", json!({"mail": ["demo@example.com"]})).await;
-    am.tree(
-        "Reset",
-        &[
-            ("name", "UsernameCollectorNode", json!({}), &[("outcome", "mail")]),
-            ("mail", "EmailSuspendNode", json!({"objectLookup": true}), &[("outcome", "password")]),
-            ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
-            ("decide", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
-        ],
-    )
-    .await;
-    let browser = Browser::new(&am);
+    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
+    server.use_smtp(&office).await;
+    server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
+    server
+        .tree(
+            "Reset",
+            &[
+                ("name", "UsernameCollectorNode", json!({}), &[("outcome", "mail")]),
+                ("mail", "EmailSuspendNode", json!({"objectLookup": true}), &[("outcome", "password")]),
+                ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
+                ("decide", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
+            ],
+        )
+        .await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Reset&goto=/am/elsewhere")).await;
     let page = browser.fill(&page, &[("IDToken1", "demo")]).await;
     page.assert_says("<h1>Check your mail</h1>");
@@ -352,14 +362,14 @@ async fn links_in_mails_lead_on_but_only_by_their_button() {
     let link = link_in(&letter);
     // Scanners of mails open links, too.
     for _ in 0..3 {
-        Browser::new(&am).open(&link).await.assert_says("<h1>Go on here?</h1>");
+        Browser::new(&server).open(&link).await.assert_says("<h1>Go on here?</h1>");
     }
     // A form of another site has no proof.
-    let stranger = Browser::new(&am);
+    let stranger = Browser::new(&server);
     let page = stranger.fill(&stranger.open(&link).await, &[("csrf", "x")]).await;
     page.assert_says("<h1>Go on here?</h1>");
     // The link may be opened in another browser.
-    let phone = Browser::new(&am);
+    let phone = Browser::new(&server);
     let page = phone.fill(&phone.open(&link).await, &[]).await;
     page.assert_says("autocomplete=\"current-password\"");
     assert!(!page.action.contains("suspendedId"), "{}", page.action);

@@ -1,8 +1,7 @@
 //! Back, reload, a second tab, an old page: each leads on.
 
 use super::{Browser, LOGIN, page_tree};
-use crate::support::journeys::{Am, PASSWORD};
-use actix_web::test::TestRequest;
+use crate::support::{TestServer, journeys::PASSWORD};
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
@@ -10,9 +9,9 @@ const PAGE: &str = "/am/UI/Login?service=Page&goto=/am/there";
 
 #[actix_web::test]
 async fn a_step_that_is_sent_again_starts_anew() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let page = browser.open(PAGE).await;
     let wrong = [("IDToken1", "demo"), ("IDToken2", "wrong")];
     browser.fill(&page, &wrong).await.assert_says("is not right");
@@ -25,11 +24,11 @@ async fn a_step_that_is_sent_again_starts_anew() {
 
 #[actix_web::test]
 async fn a_page_that_was_open_for_an_hour_just_works() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let page = browser.open(PAGE).await;
-    browser.wait(3600).await;
+    server.advance_clock(3600).await;
     let wrong = browser.fill(&page, &[("IDToken1", "demo"), ("IDToken2", "wrong")]).await;
     wrong.assert_says("is not right");
     let done = browser.fill(&page, &[("IDToken1", "demo"), ("IDToken2", PASSWORD)]).await;
@@ -38,9 +37,9 @@ async fn a_page_that_was_open_for_an_hour_just_works() {
 
 #[actix_web::test]
 async fn two_tabs_both_arrive() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let (one, two) = (browser.open(PAGE).await, browser.open(&format!("{LOGIN}?service=Page&goto=/am/two")).await);
     let right = [("IDToken1", "demo"), ("IDToken2", PASSWORD)];
     assert_eq!(browser.fill(&one, &right).await.leads_to(), "/am/there");
@@ -49,9 +48,9 @@ async fn two_tabs_both_arrive() {
 
 #[actix_web::test]
 async fn a_lost_cookie_shows_the_form_again() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let page = browser.open(PAGE).await;
     browser.cookies.borrow_mut().clear();
     let right = [("IDToken1", "demo"), ("IDToken2", PASSWORD)];
@@ -64,25 +63,25 @@ async fn a_lost_cookie_shows_the_form_again() {
 /// The old form holds name and password of whoever used the browser before.
 #[actix_web::test]
 async fn an_old_form_lets_nobody_in_after_signing_out() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    let browser = Browser::new(&server);
     let page = browser.open(PAGE).await;
     let right = [("IDToken1", "demo"), ("IDToken2", PASSWORD)];
     browser.fill(&page, &right).await;
     let logout = browser.open("/am/UI/Logout").await;
     browser.fill(&logout, &[]).await;
-    browser.wait(3600).await;
+    server.advance_clock(3600).await;
     let again = browser.fill(&page, &right).await;
     assert_eq!((again.fields["IDToken2"].as_str(), browser.user()), ("", None));
 }
 
 #[actix_web::test]
 async fn somebody_else_signs_in_and_the_former_session_ends() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    am.user("babs", json!({})).await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    server.store_user("babs", json!({})).await;
+    let browser = Browser::new(&server);
     browser.sign_in("demo").await;
     let former = browser.cookies.borrow()["iPlanetDirectoryPro"].clone();
     let page = browser.open("/am/UI/Login?service=Page&arg=newsession").await;
@@ -90,7 +89,7 @@ async fn somebody_else_signs_in_and_the_former_session_ends() {
     let babs = [("IDToken1", "babs"), ("IDToken2", PASSWORD)];
     browser.fill(&page, &babs).await;
     assert_eq!(browser.user().as_deref(), Some("babs"));
-    assert!(quorate_app::identity::caller::session(&am.rig.app, &former).is_none());
+    assert!(quorate_app::identity::caller::session(&server.app, &former).is_none());
 
     // A login that renews a session is for its owner, and says so.
     let page = browser.open("/am/UI/Login?service=Page&arg=newsession").await;
@@ -103,15 +102,15 @@ async fn somebody_else_signs_in_and_the_former_session_ends() {
 }
 
 /// Adds the provider, and a client with a name and two scopes.
-async fn shop(am: &Am, provider: Value) {
-    am.put(Kind::Service, "oauth-oidc", &provider).await;
+async fn shop(server: &TestServer, provider: Value) {
+    server.put(Kind::Service, "oauth-oidc", &provider).await;
     let client = json!({
         "coreOAuth2ClientConfig": {"redirectionUris": ["https://shop.example/cb"], "scopes": ["read|Your orders", "write"],
             "status": "Active", "clientType": "Public"},
         "advancedOAuth2ClientConfig": {"name": ["Shop"], "responseTypes": ["code"], "grantTypes": ["authorization_code"],
             "tokenEndpointAuthMethod": "none"},
     });
-    am.put(Kind::OAuth2Client, "shop", &client).await;
+    server.put(Kind::OAuth2Client, "shop", &client).await;
 }
 
 fn request(scope: &str, more: &str) -> String {
@@ -124,13 +123,13 @@ fn request(scope: &str, more: &str) -> String {
 /// An application sends somebody here, and gets its code: with a long request, a new login, and by giving up.
 #[actix_web::test]
 async fn applications_get_people_back() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    am.settings(json!({"core": {"orgConfig": "Page"}})).await;
-    shop(&am, json!({})).await;
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    server.authentication_settings(json!({"core": {"orgConfig": "Page"}})).await;
+    shop(&server, json!({})).await;
     let state = "s".repeat(4000);
     let path = |url: &str| url.replace("https://am.example.com:8443", "");
-    let browser = Browser::new(&am);
+    let browser = Browser::new(&server);
     for more in ["", "&prompt=login"] {
         let sent = browser.open(&request("read", &format!("&state={state}{more}"))).await;
         let page = browser.open(&path(sent.leads_to())).await;
@@ -151,16 +150,15 @@ async fn applications_get_people_back() {
 /// Login and consent know what an application has pushed, although the address does not show it.
 #[actix_web::test]
 async fn applications_can_push_their_requests() {
-    let am = Am::new().await;
-    page_tree(&am).await;
-    am.settings(json!({"core": {"orgConfig": "Page"}})).await;
-    shop(&am, json!({})).await;
+    let server = TestServer::for_journeys().await;
+    page_tree(&server).await;
+    server.authentication_settings(json!({"core": {"orgConfig": "Page"}})).await;
+    shop(&server, json!({})).await;
     let path = |url: &str| url.replace("https://am.example.com:8443", "");
-    let browser = Browser::new(&am);
+    let browser = Browser::new(&server);
     let asked = request("read", "&state=pushed&prompt=login");
-    let form = ("content-type", "application/x-www-form-urlencoded");
-    let push = TestRequest::post().uri("/am/oauth2/par").insert_header(form);
-    let pushed = browser.send(push.set_payload(asked.split_once('?').expect("a query").1.to_owned())).await;
+    let push = server.post("/am/oauth2/par").header("content-type", "application/x-www-form-urlencoded");
+    let pushed = browser.send(push.body(asked.split_once('?').expect("a query").1.to_owned())).await;
     let pushed: Value = serde_json::from_str(&pushed.text).expect("JSON");
     let uri = pushed["request_uri"].as_str().expect("a reference");
     let sent = browser.open(&format!("/am/oauth2/authorize?client_id=shop&request_uri={uri}")).await;
@@ -176,12 +174,12 @@ async fn applications_can_push_their_requests() {
 
 #[actix_web::test]
 async fn a_client_changes_its_own_pages_only() {
-    let am = Am::new().await;
-    shop(&am, json!({})).await;
+    let server = TestServer::for_journeys().await;
+    shop(&server, json!({})).await;
     let look =
         json!({"clients": ["shop|colour|#7a1f5c"], "texts": ["sign-in-to|Hello at {client}", "sign-in|de|Servus"]});
-    assert_eq!(am.rig.send("PUT", "/realm-config/services/pages", look).await.status, 201);
-    let browser = Browser::new(&am);
+    assert_eq!(server.admin_send("PUT", "/realm-config/services/pages", look).await.status, 201);
+    let browser = Browser::new(&server);
     let sent = browser.open(&request("read", "")).await;
     let page = browser.open(&sent.leads_to().replace("https://am.example.com:8443", "")).await;
     page.assert_says("--brand: #7a1f5c");
@@ -195,16 +193,17 @@ async fn a_client_changes_its_own_pages_only() {
 
 #[actix_web::test]
 async fn saved_consent_is_not_asked_for_again() {
-    let am = Am::new().await;
-    let browser = Browser::new(&am);
+    let server = TestServer::for_journeys().await;
+    let browser = Browser::new(&server);
     browser.sign_in("demo").await;
-    shop(&am, json!({})).await;
+    shop(&server, json!({})).await;
     assert!(!browser.open(&request("read", "")).await.says("save_consent"), "the realm cannot save it");
     // Members of the document that are no attributes cannot hold it.
-    shop(&am, json!({"consent": {"savedConsentAttribute": "userpassword"}})).await;
+    shop(&server, json!({"consent": {"savedConsentAttribute": "userpassword"}})).await;
     assert!(!browser.open(&request("read", "")).await.says("save_consent"));
 
-    shop(&am, json!({"consent": {"savedConsentAttribute": "custom-consent", "clientsCanSkipConsent": false}})).await;
+    shop(&server, json!({"consent": {"savedConsentAttribute": "custom-consent", "clientsCanSkipConsent": false}}))
+        .await;
     let arrives = |page: &super::Page| page.leads_to().contains("code=");
     let consent = browser.open(&request("read", "")).await;
     let mut fields = consent.fields.clone();
@@ -213,7 +212,7 @@ async fn saved_consent_is_not_asked_for_again() {
     let consent = browser.open(&request("read", "")).await;
     consent.assert_says("Your orders");
     browser.fill(&consent, &[("decision", "allow")]).await;
-    assert_eq!(am.profile("demo")["custom-consent"], json!(["shop read"]));
+    assert_eq!(server.profile("demo")["custom-consent"], json!(["shop read"]));
     assert!(arrives(&browser.open(&request("read", "")).await));
     assert!(arrives(&browser.open(&request("read", "&prompt=none")).await));
     assert!(!arrives(&browser.open(&request("read", "&prompt=consent")).await));
@@ -221,6 +220,6 @@ async fn saved_consent_is_not_asked_for_again() {
 
     let account = browser.open("/am/account").await;
     browser.fill(&account, &[("change", "application"), ("id", "shop")]).await;
-    assert_eq!(am.profile("demo")["custom-consent"], json!([]));
+    assert_eq!(server.profile("demo")["custom-consent"], json!([]));
     assert!(!arrives(&browser.open(&request("read", "")).await));
 }

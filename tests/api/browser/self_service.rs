@@ -1,7 +1,10 @@
 //! The journeys of `deploy/journeys`, with a mail server on loopback.
 
 use super::{Browser, LOGIN, Page, link_in};
-use crate::support::journeys::{Am, PASSWORD, named};
+use crate::support::{
+    TestServer,
+    journeys::{PASSWORD, named},
+};
 use quorate_app::app::mail::mock_smtp::PostOffice;
 use quorate_migrate::transfer::frodo;
 use quorate_raft::Kind;
@@ -9,9 +12,9 @@ use serde_json::{Value, json};
 
 const JOURNEYS: &str = include_str!("../../../deploy/journeys/self-service.json");
 
-async fn am() -> (Am, PostOffice) {
-    let (am, office) = (Am::new().await, PostOffice::open().await);
-    am.mails_through(&office).await;
+async fn setup() -> (TestServer, PostOffice) {
+    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
+    server.use_smtp(&office).await;
     let journeys: Value = serde_json::from_str(JOURNEYS).expect("JSON");
     let read = frodo::read(journeys.as_object().expect("an object"), "/", &[]).expect("an export");
     assert_eq!(read.left, []);
@@ -20,16 +23,16 @@ async fn am() -> (Am, PostOffice) {
             Some(subtype) => (Kind::Node, format!("{subtype}/{}", item.id)),
             None => (Kind::Tree, item.id),
         };
-        am.put(kind, &id, &item.body.into()).await;
+        server.put(kind, &id, &item.body.into()).await;
     }
-    (am, office)
+    (server, office)
 }
 
 /// Follows the link in letter `n`, in a browser of its own.
-async fn followed<'a>(am: &'a Am, office: &PostOffice, n: usize) -> (Browser<'a>, Page) {
+async fn followed<'a>(server: &'a TestServer, office: &PostOffice, n: usize) -> (Browser<'a>, Page) {
     let letter = office.letter(n).await;
     let link = link_in(&letter);
-    let browser = Browser::new(am);
+    let browser = Browser::new(server);
     let page = browser.open(&link).await;
     page.assert_says("<h1>Go on here?</h1>");
     let page = browser.fill(&page, &[]).await;
@@ -38,9 +41,9 @@ async fn followed<'a>(am: &'a Am, office: &PostOffice, n: usize) -> (Browser<'a>
 
 #[actix_web::test]
 async fn an_account_begins_with_a_proved_address() {
-    let (am, office) = am().await;
+    let (server, office) = setup().await;
     let register = async |name: &str| {
-        let browser = Browser::new(&am);
+        let browser = Browser::new(&server);
         let page = browser.open(&format!("{LOGIN}?service=Registration")).await;
         page.assert_says("<h1>Create an account</h1>");
         let mail = format!("{name}@example.com");
@@ -54,33 +57,33 @@ async fn an_account_begins_with_a_proved_address() {
         browser.fill(&page, &filled).await.assert_says("<h1>Check your mail</h1>");
     };
     register("nora").await;
-    let users = || am.rig.app.document(&quorate_raft::RealmPath::root(), Kind::User, "nora");
+    let users = || server.app.document(&quorate_raft::RealmPath::root(), Kind::User, "nora");
     assert!(users().is_none(), "nobody has followed the link yet");
-    let (browser, done) = followed(&am, &office, 1).await;
+    let (browser, done) = followed(&server, &office, 1).await;
     assert_eq!((browser.user().as_deref(), done.leads_to()), (Some("nora"), "/am/console"), "{}", done.shown());
-    assert_eq!(am.profile("nora")["mail"], json!(["nora@example.com"]));
-    let again = am.headers(&named("Example"), "nora", PASSWORD).await;
+    assert_eq!(server.profile("nora")["mail"], json!(["nora@example.com"]));
+    let again = server.login_with_headers(&named("Example"), "nora", PASSWORD).await;
     assert_eq!(again.status, 200, "the password that was typed before the mail");
 }
 
 #[actix_web::test]
 async fn who_owns_the_mailbox_gets_back_in() {
-    let (am, office) = am().await;
-    am.user("demo", json!({"mail": ["demo@example.com"]})).await;
+    let (server, office) = setup().await;
+    server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     let ask = async |service: &str, address: &str| {
-        let browser = Browser::new(&am);
+        let browser = Browser::new(&server);
         let page = browser.open(&format!("{LOGIN}?service={service}")).await;
         browser.fill(&page, &[("IDToken1", address)]).await.assert_says("<h1>Check your mail</h1>");
     };
     ask("ForgottenUsername", "nobody@example.com").await;
     ask("ForgottenUsername", "demo@example.com").await;
     assert!(office.letter(1).await.text.contains("<b>demo</b>"));
-    let (browser, page) = followed(&am, &office, 1).await;
+    let (browser, page) = followed(&server, &office, 1).await;
     browser.fill(&page, &[("IDToken1", PASSWORD)]).await;
     assert_eq!(browser.user().as_deref(), Some("demo"));
 
     ask("ForgottenPassword", "demo@example.com").await;
-    let (phone, page) = followed(&am, &office, 2).await;
+    let (phone, page) = followed(&server, &office, 2).await;
     page.assert_says("<h1>Set a new password</h1>");
     let page = phone.fill(&page, &[("IDToken1", "short")]).await;
     page.assert_says("<h1>Set a new password</h1>");

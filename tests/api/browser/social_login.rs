@@ -2,23 +2,23 @@
 
 use super::{Browser, LOGIN, Page};
 use crate::support::{
-    journeys::{Am, Plan},
-    provider::{FakeProvider, am},
+    TestServer,
+    journeys::Plan,
+    provider::{FakeProvider, setup},
 };
-use actix_web::test::TestRequest;
 use quorate_app::state::attributes::ALIASES;
 use reqwest::Url;
 use serde_json::json;
 
-async fn social(am: &Am) {
-    am.user("kim", json!({ ALIASES: ["there-7"] })).await;
+async fn social(server: &TestServer) {
+    server.store_user("kim", json!({ ALIASES: ["there-7"] })).await;
     let plan: [Plan<'_>; 1] = [(
         "there",
         "SocialProviderHandlerNode",
         json!({}),
         &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "FAILURE")],
     )];
-    am.tree("Social", &plan).await;
+    server.tree("Social", &plan).await;
 }
 
 /// Returns an address of this server as the browser asks for it.
@@ -43,17 +43,17 @@ async fn follow(browser: &Browser<'_>, address: &str) -> Page {
 
 #[actix_web::test]
 async fn a_browser_comes_back_to_the_login_it_has_left() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    social(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    social(&server).await;
     let kim = json!({ "sub": "7" });
     for (name, back) in [
         ("own", ""),
         ("root", "https://am.example.com:8443/am"),
         ("pages", "https://am.example.com:8443/am/XUI/?realm=/&x=1"),
     ] {
-        there.join(&am, "", "there", json!({ "redirectURI": back })).await;
-        let browser = Browser::new(&am);
+        there.join(&server, "", "there", json!({ "redirectURI": back })).await;
+        let browser = Browser::new(&server);
         // Two tabs that a browser opens at the same time.
         let first = browser.open(&format!("{LOGIN}?service=Social&goto=/am/account")).await;
         let second = browser.open(&format!("{LOGIN}?service=Social&goto=/am/console")).await;
@@ -68,24 +68,24 @@ async fn a_browser_comes_back_to_the_login_it_has_left() {
         follow(&browser, &first).await;
         assert_eq!(browser.user().as_deref(), Some("kim"), "{name}");
         // Nobody else can use the answer.
-        let stranger = Browser::new(&am);
+        let stranger = Browser::new(&server);
         let page = stranger.open(&format!("{LOGIN}?service=Social")).await;
         let stolen = there.sign_in(page.leads_to(), &kim).replace("/&x=1?", "/&x=1&");
-        let victim = Browser::new(&am);
+        let victim = Browser::new(&server);
         follow(&victim, &stolen).await;
         assert_eq!(victim.user(), None, "{name}");
         let path = "/realm-config/services/SocialIdentityProviders/oidcConfig/there";
-        assert_eq!(am.rig.admin("DELETE", path).go().await.status, 200);
+        assert_eq!(server.admin("DELETE", path).send().await.status, 200);
     }
 }
 
 #[actix_web::test]
 async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    social(&am).await;
-    there.join(&am, "", "there", json!({})).await;
-    let browser = Browser::new(&am);
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    social(&server).await;
+    there.join(&server, "", "there", json!({})).await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Social")).await;
     let to = there.sign_in(page.leads_to(), &json!({ "sub": "7" })).replace("code=", "error=access_denied&x=");
     let page = follow(&browser, &to).await;
@@ -97,12 +97,12 @@ async fn a_provider_that_lets_nobody_in_is_not_asked_again() {
 /// Apple posts its answers.
 #[actix_web::test]
 async fn a_provider_can_post_its_answer() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    social(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    social(&server).await;
     let back = "https://am.example.com:8443/am/oauth2/client/form_post/there";
-    there.join(&am, "", "there", json!({ "redirectURI": back, "responseMode": "FORM_POST" })).await;
-    let browser = Browser::new(&am);
+    there.join(&server, "", "there", json!({ "redirectURI": back, "responseMode": "FORM_POST" })).await;
+    let browser = Browser::new(&server);
     let page = browser.open(&format!("{LOGIN}?service=Social")).await;
     assert!(page.leads_to().contains("response_mode=form_post"), "{}", page.leads_to());
     let (address, answer) = {
@@ -110,9 +110,9 @@ async fn a_provider_can_post_its_answer() {
         let (address, answer) = to.split_once('?').expect("an answer");
         (here(address), answer.to_owned())
     };
-    let form = TestRequest::post().uri(&address).insert_header(("content-type", "application/x-www-form-urlencoded"));
+    let form = server.post(&address).header("content-type", "application/x-www-form-urlencoded");
     // Another site's form comes without cookies.
-    let posted = Browser::new(&am).send(form.set_payload(answer.clone())).await;
+    let posted = Browser::new(&server).send(form.body(answer.clone())).await;
     assert_eq!(posted.status, 303);
     let code = answer.split(['=', '&']).nth(1).expect("a code");
     assert!(!posted.leads_to().contains(code), "{}", posted.leads_to());

@@ -1,4 +1,7 @@
-use crate::support::journeys::{Am, PASSWORD, answered, named, token, types};
+use crate::support::{
+    TestServer,
+    journeys::{PASSWORD, filled_in, named, token, types},
+};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use futures_util::future::join_all;
 use quorate_app::{app::put, testing};
@@ -8,7 +11,7 @@ use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Stamp};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
 
-fn auth_id(step: &crate::support::rest::Reply) -> String {
+fn auth_id(step: &crate::support::Response) -> String {
     step.json["authId"].as_str().expect("an authId").to_owned()
 }
 
@@ -20,8 +23,8 @@ fn claims(auth_id: &str) -> Value {
 /// Tests the format of an `authId`.
 #[actix_web::test]
 async fn an_auth_id_looks_as_in_am() {
-    let am = Am::new().await;
-    let first = auth_id(&am.start("Example").await);
+    let server = TestServer::for_journeys().await;
+    let first = auth_id(&server.start_journey("Example").await);
     let header = BASE64.decode(first.split('.').next().expect("a header")).expect("base64url");
     assert_eq!(header, br#"{"typ":"JWT","alg":"HS256"}"#);
     let known = claims(&first);
@@ -33,19 +36,19 @@ async fn an_auth_id_looks_as_in_am() {
     assert_eq!(known["exp"].as_u64().zip(known["iat"].as_u64()).map(|(exp, iat)| exp - iat), Some(300));
     let reference = known["sessionId"].as_str().expect("a reference");
     assert!(reference.starts_with("*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQAA*eyJ0eXAi"));
-    let again = claims(&auth_id(&am.start("Example").await));
+    let again = claims(&auth_id(&server.start_journey("Example").await));
     assert_ne!(again["otk"], known["otk"]);
-    let default = claims(&auth_id(&am.ask("").go().await));
+    let default = claims(&auth_id(&server.authenticate("").send().await));
     assert_eq!((default.get("authIndexType"), default.get("authIndexValue")), (None, None));
 }
 
 /// The state is encrypted, and cannot be changed or moved to another `authId`.
 #[actix_web::test]
 async fn the_state_is_nobodys_to_read_or_to_change() {
-    let am = Am::new().await;
-    let step = am.start("Example").await;
+    let server = TestServer::for_journeys().await;
+    let step = server.start_journey("Example").await;
     let first = auth_id(&step);
-    let second = auth_id(&am.answer(&step, &[json!("a-name-that-nobody-else-has")]).await);
+    let second = auth_id(&server.submit(&step, &[json!("a-name-that-nobody-else-has")]).await);
     let reference = claims(&second)["sessionId"].as_str().expect("a reference").to_owned();
     for part in reference.split(['*', '.']).chain(second.split('.')) {
         let bytes = BASE64.decode(part).unwrap_or_default();
@@ -54,8 +57,8 @@ async fn the_state_is_nobodys_to_read_or_to_change() {
     // A change of any byte is detected.
     let told = |auth_id: String| {
         let body = json!({"authId": auth_id, "callbacks": [{"type": "PasswordCallback", "input": [{"value": "x"}]}]});
-        let request = am.ask("");
-        async move { request.json(&body).await }
+        let request = server.authenticate("");
+        async move { request.json(&body).send().await }
     };
     let bytes = second.as_bytes();
     for at in (0..bytes.len()).step_by(97) {
@@ -83,97 +86,100 @@ async fn the_state_is_nobodys_to_read_or_to_change() {
         let message = format!("Failed to parse JWT, {why}");
         assert_eq!(told(text.to_owned()).await.error(), (400, message.as_str()));
     }
-    let number = am.ask("").json(&json!({"authId": 7})).await;
+    let number = server.authenticate("").json(&json!({"authId": 7})).send().await;
     assert_eq!(number.error().0, 400);
 }
 
 /// A step can be submitted once, whatever the result. So there is one guess per step.
 #[actix_web::test]
 async fn a_step_is_submitted_once() {
-    let am = Am::new().await;
-    let step = am.start("Example").await;
-    let step = am.answer(&step, &[json!("demo")]).await;
+    let server = TestServer::for_journeys().await;
+    let step = server.start_journey("Example").await;
+    let step = server.submit(&step, &[json!("demo")]).await;
     assert_eq!(types(&step), ["PasswordCallback"]);
     // Of many concurrent guesses for one step, including the correct one, only one is verified.
     let guesses = (0..16).map(|n| if n == 7 { json!(PASSWORD) } else { json!(format!("guess {n}")) });
-    let bodies: Vec<Value> = guesses.map(|guess| answered(&step, &[guess])).collect();
-    let replies = join_all(bodies.iter().map(|body| am.ask("").json(body))).await;
+    let bodies: Vec<Value> = guesses.map(|guess| filled_in(&step, &[guess])).collect();
+    let replies = join_all(bodies.iter().map(|body| server.authenticate("").json(body).send())).await;
     let looked_at = replies.iter().filter(|reply| reply.json["detail"]["errorCode"] != "110").count();
     assert_eq!(looked_at, 1);
     for reply in replies.iter().filter(|reply| reply.json["detail"]["errorCode"] == "110") {
         assert_eq!(reply.error(), (401, "Session has timed out"));
     }
-    let replay = am.answer(&step, &[json!(PASSWORD)]).await;
+    let replay = server.submit(&step, &[json!(PASSWORD)]).await;
     assert_eq!(replay.error(), (401, "Session has timed out"));
     // For chains, the status is different.
-    let step = am.ask("").go().await;
-    let body = answered(&step, &[json!("demo"), json!(PASSWORD)]);
-    assert!(!token(&am.ask("").json(&body).await).is_empty());
-    let replay = am.ask("").json(&body).await;
+    let step = server.authenticate("").send().await;
+    let body = filled_in(&step, &[json!("demo"), json!(PASSWORD)]);
+    assert!(!token(&server.authenticate("").json(&body).send().await).is_empty());
+    let replay = server.authenticate("").json(&body).send().await;
     assert_eq!((replay.error(), &replay.json["detail"]["errorCode"]), ((408, "Session has timed out"), &json!("110")));
 }
 
 /// A journey expires in log time, independent of a node's clock.
 #[actix_web::test]
 async fn a_journey_ends_with_its_time() {
-    let am = Am::new().await;
-    let step = am.start("Example").await;
-    am.rig.alone.later.store(301_000, Ordering::Relaxed);
-    let late = am.answer(&step, &[json!("demo")]).await;
+    let server = TestServer::for_journeys().await;
+    let step = server.start_journey("Example").await;
+    server.alone.later.store(301_000, Ordering::Relaxed);
+    let late = server.submit(&step, &[json!("demo")]).await;
     assert_eq!((late.error(), &late.json["detail"]["errorCode"]), ((401, "Session has timed out"), &json!("110")));
-    am.rig.alone.later.store(0, Ordering::Relaxed);
-    let late = am.answer(&step, &[json!("demo")]).await;
+    server.alone.later.store(0, Ordering::Relaxed);
+    let late = server.submit(&step, &[json!("demo")]).await;
     assert_eq!(late.error(), (401, "Session has timed out"), "log time has passed it");
 }
 
 /// A step is valid only for its realm and tree.
 #[actix_web::test]
 async fn a_step_goes_on_where_it_began() {
-    let am = Am::new().await;
-    am.rig.realm("alpha").await;
-    let step = am.start("Example").await;
-    let body = answered(&step, &[json!("demo")]);
-    let elsewhere = am.at("/realms/root/realms/alpha", "").json(&body).await;
+    let server = TestServer::for_journeys().await;
+    server.create_realm("alpha").await;
+    let step = server.start_journey("Example").await;
+    let body = filled_in(&step, &[json!("demo")]);
+    let elsewhere = server.authenticate_in("/realms/root/realms/alpha", "").json(&body).send().await;
     assert_eq!(elsewhere.error(), (400, "AuthId JWT Signature not valid"));
     // The rejected request has not used up the step.
-    let step = am.ask(&named("nosuch")).json(&body).await;
+    let step = server.authenticate(&named("nosuch")).json(&body).send().await;
     assert_eq!(types(&step), ["PasswordCallback"]);
     // The journey cannot continue after its tree has been disabled.
-    am.tree_with(&RealmPath::root(), "Example", &[("x", "DebugNode", json!({}), &[])], json!({"enabled": false})).await;
-    assert_eq!(am.answer(&step, &[json!(PASSWORD)]).await.error(), (401, "Login failure"));
+    server
+        .tree_with(&RealmPath::root(), "Example", &[("x", "DebugNode", json!({}), &[])], json!({"enabled": false}))
+        .await;
+    assert_eq!(server.submit(&step, &[json!(PASSWORD)]).await.error(), (401, "Login failure"));
 }
 
 #[actix_web::test]
 async fn a_state_that_grows_too_large_ends_the_journey() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let large = json!({"attributes": {"large": "x".repeat(MAX_STATE_BYTES)}});
-    am.tree(
-        "Large",
-        &[
-            ("set", "SetStateNode", large, &[("outcome", "name")]),
-            ("name", "UsernameCollectorNode", json!({}), &[("outcome", "SUCCESS")]),
-        ],
-    )
-    .await;
-    assert_eq!(am.start("Large").await.error(), (401, "Login failure"));
+    server
+        .tree(
+            "Large",
+            &[
+                ("set", "SetStateNode", large, &[("outcome", "name")]),
+                ("name", "UsernameCollectorNode", json!({}), &[("outcome", "SUCCESS")]),
+            ],
+        )
+        .await;
+    assert_eq!(server.start_journey("Large").await.error(), (401, "Login failure"));
     // The largest allowed state is accepted.
     let fits = json!({"attributes": {"large": "x".repeat(MAX_STATE_BYTES - 2048)}});
-    am.put(quorate_raft::Kind::Node, "SetStateNode/Large-set", &fits).await;
-    let step = am.start("Large").await;
-    assert!(!token(&am.answer(&step, &[json!("demo")]).await).is_empty());
+    server.put(quorate_raft::Kind::Node, "SetStateNode/Large-set", &fits).await;
+    let step = server.start_journey("Large").await;
+    assert!(!token(&server.submit(&step, &[json!("demo")]).await).is_empty());
 }
 
 /// Keys belong to the cluster, so steps of another cluster are rejected.
 #[actix_web::test]
 async fn a_step_of_another_cluster_is_refused() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let (stranger, _) = testing::app().await;
     let keys = stranger.keys().generate().expect("keys");
     let ring = DocumentKey::new(&RealmPath::root(), Kind::Keys, RING);
     stranger.write(vec![put(ring, Precondition::Present, &keys, Vec::new(), false)]).await.expect("is written");
-    let step = auth_id(&am.start("Example").await);
+    let step = auth_id(&server.start_journey("Example").await);
     let now = Stamp(0);
     let refused = open(&stranger, &RealmPath::root(), &step, now).err().expect("not ours");
     assert_eq!(refused.message, "AuthId JWT Signature not valid");
-    assert!(open(&am.rig.app, &RealmPath::root(), &step, now).is_ok());
+    assert!(open(&server.app, &RealmPath::root(), &step, now).is_ok());
 }

@@ -1,8 +1,8 @@
 //! Tests of transactional authorization over HTTP, in the order of its steps.
 
 use crate::support::{
-    journeys::{Am, PASSWORD, Plan, named, token, types},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{PASSWORD, Plan, named, token, types},
 };
 use futures_util::future::join_all;
 use quorate_raft::{
@@ -15,26 +15,26 @@ use std::{collections::BTreeMap, sync::atomic::Ordering};
 
 const UNREADABLE: (u16, &str) = (401, "Unable to read transaction.");
 
-impl Am {
+impl TestServer {
     /// Creates a deployment with policy set `w` and tree `Approve`, which asks for the password.
     async fn with_policies() -> Self {
-        let am = Self::new().await;
+        let server = Self::for_journeys().await;
         let w = json!({"uuid": "W", "name": "W", "patterns": ["api://w/*"], "actions": {"PAY": true}});
-        am.admin("/resourcetypes?_action=create", &w).await;
+        server.admin_create("/resourcetypes?_action=create", &w).await;
         let set = json!({"name": "w", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["W"]});
-        am.admin("/applications?_action=create", &set).await;
+        server.admin_create("/applications?_action=create", &set).await;
         let plan: &[Plan<'_>] = &[
             ("name", "UsernameCollectorNode", json!({}), &[("outcome", "password")]),
             ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
             ("decide", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
         ];
-        am.settings(json!({"trees": {"authenticationTreeCookieHttpOnly": false}})).await;
-        am.tree_with(&RealmPath::root(), "Approve", plan, json!({"transactionalOnly": true})).await;
-        am
+        server.authentication_settings(json!({"trees": {"authenticationTreeCookieHttpOnly": false}})).await;
+        server.tree_with(&RealmPath::root(), "Approve", plan, json!({"transactionalOnly": true})).await;
+        server
     }
 
-    async fn admin(&self, path: &str, body: &Value) -> Reply {
-        let reply = self.rig.send("POST", path, body.clone()).await;
+    async fn admin_create(&self, path: &str, body: &Value) -> Response {
+        let reply = self.admin_send("POST", path, body.clone()).await;
         assert!([200, 201].contains(&reply.status), "{path}: {}", reply.text);
         reply
     }
@@ -50,11 +50,11 @@ impl Am {
             "resources": [format!("api://w/{resource}")], "actionValues": {"PAY": true},
             "subject": {"type": "AuthenticatedUsers"}, "condition": condition,
         });
-        self.admin("/policies?_action=create", &body).await;
+        self.admin_create("/policies?_action=create", &body).await;
     }
 
     /// Returns the decisions for `owner`, who presents these transaction ids.
-    async fn asked(&self, action: &str, owner: &str, resources: &[&str], ids: &[&str]) -> Vec<Value> {
+    async fn evaluate(&self, action: &str, owner: &str, resources: &[&str], ids: &[&str]) -> Vec<Value> {
         let mut body = json!({"application": "w", "subject": {"ssoToken": owner}, "environment": {}});
         match action {
             "evaluateTree" => body["resource"] = json!(resources[0]),
@@ -63,13 +63,13 @@ impl Am {
         if !ids.is_empty() {
             body["environment"]["TxId"] = json!(ids);
         }
-        let reply = self.admin(&format!("/policies?_action={action}"), &body).await;
+        let reply = self.admin_create(&format!("/policies?_action={action}"), &body).await;
         reply.json.as_array().expect("rows").clone()
     }
 
     /// Returns the decision for `api://w/{name}`.
     async fn pay(&self, owner: &str, name: &str, ids: &[&str]) -> Value {
-        self.asked("evaluate", owner, &[&format!("api://w/{name}")], ids).await.remove(0)
+        self.evaluate("evaluate", owner, &[&format!("api://w/{name}")], ids).await.remove(0)
     }
 
     /// Returns the transaction id in a denial.
@@ -78,20 +78,20 @@ impl Am {
     }
 
     /// Starts to confirm the transaction `id`.
-    async fn confirming(&self, owner: &str, id: &str) -> Reply {
-        self.ask(&format!("?authIndexType=transaction&authIndexValue={id}")).session(owner).go().await
+    async fn confirming(&self, owner: &str, id: &str) -> Response {
+        self.authenticate(&format!("?authIndexType=transaction&authIndexValue={id}")).session(owner).send().await
     }
 
     /// Answers the tree `Approve` to confirm the transaction `id`, successfully or not.
-    async fn confirm(&self, owner: &str, id: &str, name: &str, password: &str) -> Reply {
+    async fn confirm(&self, owner: &str, id: &str, name: &str, password: &str) -> Response {
         let step = self.confirming(owner, id).await;
-        let step = self.owned(owner, &step, json!(name)).await;
-        self.owned(owner, &step, json!(password)).await
+        let step = self.submit_as(owner, &step, json!(name)).await;
+        self.submit_as(owner, &step, json!(password)).await
     }
 
-    async fn owned(&self, owner: &str, step: &Reply, value: Value) -> Reply {
-        let body = crate::support::journeys::answered(step, &[value]);
-        self.ask("").session(owner).json(&body).await
+    async fn submit_as(&self, owner: &str, step: &Response, value: Value) -> Response {
+        let body = crate::support::journeys::filled_in(step, &[value]);
+        self.authenticate("").session(owner).json(&body).send().await
     }
 }
 
@@ -117,7 +117,7 @@ fn is_paid(row: &Value) -> bool {
     paid
 }
 
-fn unreadable(reply: &Reply) {
+fn unreadable(reply: &Response) {
     assert_eq!(reply.error(), UNREADABLE);
     assert_eq!((&reply.json["reason"], &reply.json["detail"]["errorCode"]), (&json!("Unauthorized"), &json!("128")));
 }
@@ -125,54 +125,54 @@ fn unreadable(reply: &Reply) {
 /// The whole flow: denial, confirmation, and one permitted request.
 #[actix_web::test]
 async fn what_is_confirmed_is_allowed_once() {
-    let am = Am::with_policies().await;
-    am.policy("pay", approved()).await;
-    let owner = am.login().await;
-    let id = am.required(&owner, "pay").await;
+    let server = TestServer::with_policies().await;
+    server.policy("pay", approved()).await;
+    let owner = server.login().await;
+    let id = server.required(&owner, "pay").await;
     assert_eq!(uuid::Uuid::parse_str(&id).expect("a UUID").get_version_num(), 4);
-    assert_ne!(am.required(&owner, "pay").await, id, "each its own");
-    assert_ne!(wanted(&am.pay(&owner, "pay", &[&id]).await), id, "not confirmed yet");
+    assert_ne!(server.required(&owner, "pay").await, id, "each its own");
+    assert_ne!(wanted(&server.pay(&owner, "pay", &[&id]).await), id, "not confirmed yet");
 
-    let step = am.confirming(&owner, &id).await;
+    let step = server.confirming(&owner, &id).await;
     assert_eq!(types(&step), ["NameCallback"]);
-    assert_ne!(wanted(&am.pay(&owner, "pay", &[&id]).await), id, "in progress");
-    unreadable(&am.confirming(&owner, &id).await);
-    let step = am.owned(&owner, &step, json!("demo")).await;
-    let done = am.owned(&owner, &step, json!(PASSWORD)).await;
+    assert_ne!(wanted(&server.pay(&owner, "pay", &[&id]).await), id, "in progress");
+    unreadable(&server.confirming(&owner, &id).await);
+    let step = server.submit_as(&owner, &step, json!("demo")).await;
+    let done = server.submit_as(&owner, &step, json!(PASSWORD)).await;
     assert_eq!(token(&done), owner, "the session is what it was");
     assert_eq!((&done.json["successUrl"], &done.json["realm"]), (&json!("/am/console"), &json!("/")));
     assert!(done.header("Set-Cookie").is_none());
 
-    let row = am.pay(&owner, "pay", &[&id]).await;
+    let row = server.pay(&owner, "pay", &[&id]).await;
     assert!(is_paid(&row), "{row}");
-    assert_ne!(wanted(&am.pay(&owner, "pay", &[&id]).await), id, "used");
-    unreadable(&am.confirming(&owner, &id).await);
+    assert_ne!(wanted(&server.pay(&owner, "pay", &[&id]).await), id, "used");
+    unreadable(&server.confirming(&owner, &id).await);
 
     // If the realm hides tokens from scripts, this response does not contain the token either.
-    am.settings(json!({})).await;
-    let id = am.required(&owner, "pay").await;
+    server.authentication_settings(json!({})).await;
+    let id = server.required(&owner, "pay").await;
     for password in [PASSWORD, "wrong"] {
-        let done = am.confirm(&owner, &am.required(&owner, "pay").await, "demo", password).await;
+        let done = server.confirm(&owner, &server.required(&owner, "pay").await, "demo", password).await;
         assert_eq!((done.status, &done.json["tokenId"]), (200, &json!("")), "{}", done.text);
     }
-    unreadable(&am.confirming("", &id).await);
+    unreadable(&server.confirming("", &id).await);
 }
 
 /// AuthZEN requires confirmation as well: the response has the transaction in `context`, and a confirmation is valid
 /// once.
 #[actix_web::test]
 async fn a_question_of_authzen_asks_for_confirmation_too() {
-    let am = Am::with_policies().await;
-    am.policy("pay", approved()).await;
-    let owner = am.login().await;
+    let server = TestServer::with_policies().await;
+    server.policy("pay", approved()).await;
+    let owner = server.login().await;
     let ask = async |ids: &[&str]| {
         let body = json!({
             "subject": {"type": "session", "id": owner}, "action": {"name": "PAY"},
             "resource": {"type": "w", "id": "api://w/pay"}, "context": {"TxId": ids},
         });
-        let headers = [("iPlanetDirectoryPro", am.rig.admin.as_str()), ("Content-Type", "application/json")];
+        let headers = [("iPlanetDirectoryPro", server.admin.as_str()), ("Content-Type", "application/json")];
         let path = "/am/realms/root/access/v1/evaluation";
-        let answer = crate::authzen::call(&am.rig, "POST", path, &headers, &body.to_string()).await;
+        let answer = crate::authzen::call(&server, "POST", path, &headers, &body.to_string()).await;
         assert_eq!(answer.status, 200);
         answer.json
     };
@@ -182,7 +182,7 @@ async fn a_question_of_authzen_asks_for_confirmation_too() {
     };
     let first = id(ask(&[]).await);
     assert_ne!(id(ask(&[&first]).await), first, "not confirmed yet");
-    assert_eq!(am.confirm(&owner, &first, "demo", PASSWORD).await.status, 200);
+    assert_eq!(server.confirm(&owner, &first, "demo", PASSWORD).await.status, 200);
     assert_eq!(ask(&[&first]).await, json!({"decision": true, "context": {"ttl": 0}}));
     assert_ne!(id(ask(&[&first]).await), first, "used");
 }
@@ -190,77 +190,86 @@ async fn a_question_of_authzen_asks_for_confirmation_too() {
 /// All callers who cannot confirm a transaction get the same error.
 #[actix_web::test]
 async fn only_the_session_that_was_asked_confirms() {
-    let am = Am::with_policies().await;
-    am.policy("pay", approved()).await;
-    am.user("other", json!({})).await;
-    let (owner, again) = (am.login().await, am.login().await);
-    let other = token(&am.headers(&named("Example"), "other", PASSWORD).await);
-    let id = am.required(&owner, "pay").await;
+    let server = TestServer::with_policies().await;
+    server.policy("pay", approved()).await;
+    server.store_user("other", json!({})).await;
+    let (owner, again) = (server.login().await, server.login().await);
+    let other = token(&server.login_with_headers(&named("Example"), "other", PASSWORD).await);
+    let id = server.required(&owner, "pay").await;
     for (session, id) in [(&other, id.as_str()), (&again, &id), (&owner, "x"), (&owner, &id.to_uppercase())] {
-        unreadable(&am.confirming(session, id).await);
+        unreadable(&server.confirming(session, id).await);
     }
-    unreadable(&am.ask(&format!("?authIndexType=transaction&authIndexValue={id}")).go().await);
-    assert_eq!(am.ask("?authIndexType=transaction").session(&owner).go().await.status, 400);
+    unreadable(&server.authenticate(&format!("?authIndexType=transaction&authIndexValue={id}")).send().await);
+    assert_eq!(server.authenticate("?authIndexType=transaction").session(&owner).send().await.status, 400);
     // Authentication as another user confirms nothing.
-    let reply = am.confirm(&owner, &id, "other", PASSWORD).await;
+    let reply = server.confirm(&owner, &id, "other", PASSWORD).await;
     assert_eq!((reply.status, &reply.json["detail"]["errorCode"]), (401, &json!("124")));
-    assert!(!is_paid(&am.pay(&owner, "pay", &[&id]).await));
+    assert!(!is_paid(&server.pay(&owner, "pay", &[&id]).await));
     // A confirmation is valid only for its user, resource and strategy.
-    am.policy("sell", approved()).await;
-    am.policy("give", by("AuthenticateToTreeConditionAdvice", "Other")).await;
-    let id = am.required(&owner, "pay").await;
-    assert_eq!(am.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
+    server.policy("sell", approved()).await;
+    server.policy("give", by("AuthenticateToTreeConditionAdvice", "Other")).await;
+    let id = server.required(&owner, "pay").await;
+    assert_eq!(server.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
     for (session, name) in [(&other, "pay"), (&owner, "sell"), (&owner, "give")] {
-        assert!(!is_paid(&am.pay(session, name, &[&id]).await), "{name}");
+        assert!(!is_paid(&server.pay(session, name, &[&id]).await), "{name}");
     }
-    assert!(is_paid(&am.pay(&again, "pay", &[&id]).await), "another session of the same user");
+    assert!(is_paid(&server.pay(&again, "pay", &[&id]).await), "another session of the same user");
 }
 
 /// A failed journey returns 200, and the transaction cannot be used.
 #[actix_web::test]
 async fn a_failed_journey_confirms_nothing() {
-    let am = Am::with_policies().await;
-    am.policy("pay", approved()).await;
-    am.policy("broken", by("Authenticate to Tree", "Broken")).await;
-    am.tree("Broken", &[("x", "NoSuchNode", json!({}), &[("outcome", "SUCCESS")])]).await;
-    let owner = am.login().await;
-    let id = am.required(&owner, "pay").await;
-    let reply = am.confirm(&owner, &id, "demo", "wrong").await;
+    let server = TestServer::with_policies().await;
+    server.policy("pay", approved()).await;
+    server.policy("broken", by("Authenticate to Tree", "Broken")).await;
+    server.tree("Broken", &[("x", "NoSuchNode", json!({}), &[("outcome", "SUCCESS")])]).await;
+    let owner = server.login().await;
+    let id = server.required(&owner, "pay").await;
+    let reply = server.confirm(&owner, &id, "demo", "wrong").await;
     assert_eq!(token(&reply), owner);
-    assert!(!is_paid(&am.pay(&owner, "pay", &[&id]).await));
-    unreadable(&am.confirming(&owner, &id).await);
-    let id = am.required(&owner, "broken").await;
-    assert_eq!(token(&am.confirming(&owner, &id).await), owner);
-    assert!(!is_paid(&am.pay(&owner, "broken", &[&id]).await));
+    assert!(!is_paid(&server.pay(&owner, "pay", &[&id]).await));
+    unreadable(&server.confirming(&owner, &id).await);
+    let id = server.required(&owner, "broken").await;
+    assert_eq!(token(&server.confirming(&owner, &id).await), owner);
+    assert!(!is_paid(&server.pay(&owner, "broken", &[&id]).await));
     // If the session has ended in the meantime, nothing is confirmed.
-    let id = am.required(&owner, "pay").await;
-    let step = am.confirming(&owner, &id).await;
-    let step = am.owned(&owner, &step, json!("demo")).await;
-    let caller = quorate_app::identity::caller::session(&am.rig.app, &owner).expect("a session");
-    assert_eq!(quorate_app::identity::sessions::end(&am.rig.app, &caller).await, Ok(true));
-    assert_eq!(am.ask("").json(&crate::support::journeys::answered(&step, &[json!(PASSWORD)])).await.status, 401);
-    let again = am.login().await;
-    assert!(!is_paid(&am.pay(&again, "pay", &[&id]).await));
+    let id = server.required(&owner, "pay").await;
+    let step = server.confirming(&owner, &id).await;
+    let step = server.submit_as(&owner, &step, json!("demo")).await;
+    let caller = quorate_app::identity::caller::session(&server.app, &owner).expect("a session");
+    assert_eq!(quorate_app::identity::sessions::end(&server.app, &caller).await, Ok(true));
+    assert_eq!(
+        server
+            .authenticate("")
+            .json(&crate::support::journeys::filled_in(&step, &[json!(PASSWORD)]))
+            .send()
+            .await
+            .status,
+        401
+    );
+    let again = server.login().await;
+    assert!(!is_paid(&server.pay(&again, "pay", &[&id]).await));
     // Without quorum the response is 503; with quorum the request succeeds again (G7).
-    let id = am.required(&again, "pay").await;
-    am.rig.alone.cut_off.store(true, Ordering::Relaxed);
-    assert_eq!(am.confirming(&again, &id).await.status, 503);
-    am.rig.alone.cut_off.store(false, Ordering::Relaxed);
-    assert_eq!(am.confirm(&again, &id, "demo", PASSWORD).await.status, 200);
-    assert!(is_paid(&am.pay(&again, "pay", &[&id]).await));
+    let id = server.required(&again, "pay").await;
+    server.alone.cut_off.store(true, Ordering::Relaxed);
+    assert_eq!(server.confirming(&again, &id).await.status, 503);
+    server.alone.cut_off.store(false, Ordering::Relaxed);
+    assert_eq!(server.confirm(&again, &id, "demo", PASSWORD).await.status, 200);
+    assert!(is_paid(&server.pay(&again, "pay", &[&id]).await));
 }
 
 /// Tests strategies by their stored names and by the labels in the UI. In composite advice, other advice has precedence
 /// over a transaction.
 #[actix_web::test]
 async fn strategies_say_how() {
-    let am = Am::with_policies().await;
-    am.put(Kind::AuthenticationModule, "datastore/strong", &json!({"authenticationLevel": 7})).await;
-    am.settings(
-        json!({"trees": {"authenticationTreeCookieHttpOnly": false}, "security": {"moduleBasedAuthEnabled": true}}),
-    )
-    .await;
-    let owner = am.login().await;
+    let server = TestServer::with_policies().await;
+    server.put(Kind::AuthenticationModule, "datastore/strong", &json!({"authenticationLevel": 7})).await;
+    server
+        .authentication_settings(
+            json!({"trees": {"authenticationTreeCookieHttpOnly": false}, "security": {"moduleBasedAuthEnabled": true}}),
+        )
+        .await;
+    let owner = server.login().await;
     let name = ["NameCallback"].as_slice();
     let both = ["NameCallback", "PasswordCallback"].as_slice();
     let rows = [
@@ -279,28 +288,28 @@ async fn strategies_say_how() {
     ];
     for (n, (strategy, specifier, expected)) in rows.into_iter().enumerate() {
         let policy = format!("p{n}");
-        am.policy(&policy, by(strategy, specifier)).await;
-        let id = am.required(&owner, &policy).await;
-        let step = am.confirming(&owner, &id).await;
+        server.policy(&policy, by(strategy, specifier)).await;
+        let id = server.required(&owner, &policy).await;
+        let step = server.confirming(&owner, &id).await;
         match expected {
             Ok(callbacks) => assert_eq!(types(&step), callbacks, "{strategy} {specifier}: {}", step.text),
             Err(status) => {
                 assert_eq!(step.status, status, "{strategy} {specifier}: {}", step.text);
-                assert_eq!(am.confirming(&owner, &id).await.status, status, "it was not begun");
+                assert_eq!(server.confirming(&owner, &id).await.status, status, "it was not begun");
             }
         }
     }
     // A tree for transactions only cannot be used otherwise.
-    assert_eq!(am.start("Approve").await.error(), (400, "No Configuration found"));
+    assert_eq!(server.start_journey("Approve").await.error(), (400, "No Configuration found"));
     let pair = |name: &str, value: &str| {
         format!("<AttributeValuePair><Attribute name=\"{name}\"/><Value>{value}</Value></AttributeValuePair>")
     };
-    let id = am.required(&owner, "p0").await;
+    let id = server.required(&owner, "p0").await;
     let transaction = pair("TransactionConditionAdvice", &id);
     let other = pair("AuthenticateToServiceConditionAdvice", "Example");
     let ask = |advice: String| {
         let encoded: String = advice.bytes().map(|byte| format!("%{byte:02X}")).collect();
-        am.ask(&format!("?authIndexType=composite_advice&authIndexValue={encoded}")).session(&owner).go()
+        server.authenticate(&format!("?authIndexType=composite_advice&authIndexValue={encoded}")).session(&owner).send()
     };
     let kept = ask(format!("<Advices>{transaction}{other}</Advices>")).await;
     assert_eq!(token(&kept), owner, "the other advice comes first, and is satisfied");
@@ -312,13 +321,13 @@ async fn strategies_say_how() {
 /// several policies, resources and logical conditions.
 #[actix_web::test]
 async fn of_many_who_use_it_one_does() {
-    let am = Am::with_policies().await;
-    am.policy("pay", approved()).await;
-    let owner = am.login().await;
-    let id = am.required(&owner, "pay").await;
-    assert_eq!(am.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
+    let server = TestServer::with_policies().await;
+    server.policy("pay", approved()).await;
+    let owner = server.login().await;
+    let id = server.required(&owner, "pay").await;
+    assert_eq!(server.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
     let ids = [id.as_str()];
-    let rows = join_all((0..8).map(|_| am.pay(&owner, "pay", &ids))).await;
+    let rows = join_all((0..8).map(|_| server.pay(&owner, "pay", &ids))).await;
     assert_eq!(rows.iter().filter(|row| is_paid(row)).count(), 1);
     let others: Vec<String> = rows.iter().filter(|row| !is_paid(row)).map(wanted).collect();
     assert_eq!(
@@ -326,75 +335,75 @@ async fn of_many_who_use_it_one_does() {
         7,
         "each its own, which can be confirmed"
     );
-    assert_eq!(am.confirm(&owner, &others[0], "demo", PASSWORD).await.status, 200);
-    assert!(is_paid(&am.pay(&owner, "pay", &[&others[0]]).await));
+    assert_eq!(server.confirm(&owner, &others[0], "demo", PASSWORD).await.status, 200);
+    assert!(is_paid(&server.pay(&owner, "pay", &[&others[0]]).await));
 
     // Two policies require one transaction each, so the request needs both ids.
-    am.policy("two", approved()).await;
-    am.policy_on("more", "two", by("Authenticate to Tree", "Example")).await;
+    server.policy("two", approved()).await;
+    server.policy_on("more", "two", by("Authenticate to Tree", "Example")).await;
     let both = async || {
-        let row = am.pay(&owner, "two", &[]).await;
+        let row = server.pay(&owner, "two", &[]).await;
         let ids: Vec<String> =
             serde_json::from_value(row["advices"]["TransactionConditionAdvice"].clone()).expect("ids");
         assert_eq!(ids.len(), 2, "{row}");
         for id in &ids {
-            assert_eq!(am.confirm(&owner, id, "demo", PASSWORD).await.status, 200);
+            assert_eq!(server.confirm(&owner, id, "demo", PASSWORD).await.status, 200);
         }
         ids
     };
     let ids = both().await;
-    assert!(is_paid(&am.pay(&owner, "two", &[&ids[0], &ids[1]]).await));
+    assert!(is_paid(&server.pay(&owner, "two", &[&ids[0], &ids[1]]).await));
     let ids = both().await;
-    assert!(!is_paid(&am.pay(&owner, "two", &[&ids[0]]).await));
-    assert!(!is_paid(&am.pay(&owner, "two", &[&ids[0], &ids[1]]).await), "one of them was used");
+    assert!(!is_paid(&server.pay(&owner, "two", &[&ids[0]]).await));
+    assert!(!is_paid(&server.pay(&owner, "two", &[&ids[0], &ids[1]]).await), "one of them was used");
 
     // A condition that is not needed creates no transaction.
-    let before = am.rig.app.views().transactions.len();
+    let before = server.app.views().transactions.len();
     let or = json!({"type": "OR", "conditions": [approved(), {"type": "AuthLevel", "authLevel": 0}]});
-    am.policy("or", or).await;
-    assert_eq!(am.pay(&owner, "or", &[]).await["actions"], json!({"PAY": true}));
-    assert_eq!(am.rig.app.views().transactions.len(), before);
+    server.policy("or", or).await;
+    assert_eq!(server.pay(&owner, "or", &[]).await["actions"], json!({"PAY": true}));
+    assert_eq!(server.app.views().transactions.len(), before);
 }
 
 /// Test evaluations and token requests create no transactions. `evaluateTree` and AuthZEN behave like `evaluate`.
 #[actix_web::test]
 async fn whoever_asks_for_real_asks_for_it() {
-    let am = Am::with_policies().await;
-    am.policy("pay", approved()).await;
-    let owner = am.login().await;
-    let id = am.required(&owner, "pay").await;
-    assert_eq!(am.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
-    let open = || am.rig.app.views().transactions.len();
+    let server = TestServer::with_policies().await;
+    server.policy("pay", approved()).await;
+    let owner = server.login().await;
+    let id = server.required(&owner, "pay").await;
+    assert_eq!(server.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
+    let open = || server.app.views().transactions.len();
     let before = open();
     let nobody = "00000000-0000-0000-0000-000000000000";
     for action in ["explain", "whatif"] {
-        let keep = am.asked(action, &owner, &["api://w/pay"], &[]).await;
+        let keep = server.evaluate(action, &owner, &["api://w/pay"], &[]).await;
         if action == "explain" {
             assert_eq!(keep[0]["advices"]["TransactionConditionAdvice"], json!([nobody]), "{keep:?}");
-            let known = am.asked(action, &owner, &["api://w/pay"], &[&id]).await;
+            let known = server.evaluate(action, &owner, &["api://w/pay"], &[&id]).await;
             assert_eq!(known[0]["actions"], json!({"PAY": true}), "{known:?}");
         }
     }
-    unreadable(&am.confirming(&owner, nobody).await);
+    unreadable(&server.confirming(&owner, nobody).await);
     assert_eq!(open(), before);
-    assert!(is_paid(&am.pay(&owner, "pay", &[&id]).await), "explaining has not used it");
+    assert!(is_paid(&server.pay(&owner, "pay", &[&id]).await), "explaining has not used it");
 
-    let tree = am.asked("evaluateTree", &owner, &["api://w/pay"], &[]).await;
+    let tree = server.evaluate("evaluateTree", &owner, &["api://w/pay"], &[]).await;
     let id = wanted(&tree[0]);
-    assert_eq!(am.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
-    let tree = am.asked("evaluateTree", &owner, &["api://w/pay"], &[&id]).await;
+    assert_eq!(server.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
+    let tree = server.evaluate("evaluateTree", &owner, &["api://w/pay"], &[&id]).await;
     assert_eq!(tree[0]["actions"], json!({"PAY": true}), "{tree:?}");
-    wanted(&am.asked("evaluateTree", &owner, &["api://w/pay"], &[&id]).await[0]);
+    wanted(&server.evaluate("evaluateTree", &owner, &["api://w/pay"], &[&id]).await[0]);
 
     // Without a session, nobody could confirm the transaction.
     let claims = json!({"resources": ["api://w/pay"], "application": "w", "subject": {"claims": {"sub": "demo"}}});
-    assert_eq!(am.admin("/policies?_action=evaluate", &claims).await.json[0]["advices"], json!({}));
+    assert_eq!(server.admin_create("/policies?_action=evaluate", &claims).await.json[0]["advices"], json!({}));
 }
 
 /// `authIndexType=resource` uses the advice of the default policy set.
 #[actix_web::test]
 async fn a_resource_is_authenticated_for_as_its_policies_advise() {
-    let am = Am::with_policies().await;
+    let server = TestServer::with_policies().await;
     let url = "76656a38-5f8e-401b-83aa-4ccb74ce88d2";
     let stronger = json!({"type": "AuthenticateToService", "authenticateToService": "Stronger"});
     let conditions = [
@@ -410,71 +419,71 @@ async fn a_resource_is_authenticated_for_as_its_policies_advise() {
             "resources": [format!("https://shop.test:443/{name}")], "actionValues": {"GET": true},
             "subject": {"type": "AuthenticatedUsers"}, "condition": condition,
         });
-        am.admin("/policies?_action=create", &body).await;
+        server.admin_create("/policies?_action=create", &body).await;
     }
-    am.tree("Stronger", &[("name", "UsernameCollectorNode", json!({}), &[("outcome", "SUCCESS")])]).await;
-    let owner = am.login().await;
-    let before = am.rig.app.views().transactions.len();
+    server.tree("Stronger", &[("name", "UsernameCollectorNode", json!({}), &[("outcome", "SUCCESS")])]).await;
+    let owner = server.login().await;
+    let before = server.app.views().transactions.len();
     let ask = |name: &str| format!("?authIndexType=resource&authIndexValue=https%3A%2F%2Fshop.test%2F{name}");
     for name in ["docs", "both"] {
-        let step = am.ask(&ask(name)).session(&owner).go().await;
+        let step = server.authenticate(&ask(name)).session(&owner).send().await;
         assert_eq!(types(&step), ["NameCallback"], "{name}: {}", step.text);
     }
     let none = (400, "No Configuration found");
     for name in ["mine", "else", "pay", "nothing"] {
-        assert_eq!(am.ask(&ask(name)).session(&owner).go().await.error(), none, "{name}");
+        assert_eq!(server.authenticate(&ask(name)).session(&owner).send().await.error(), none, "{name}");
     }
     for query in [ask("docs"), "?authIndexType=resource&authIndexValue=%00".into(), "?authIndexType=resource".into()] {
-        assert_eq!(am.ask(&query).go().await.error(), none, "{query}");
+        assert_eq!(server.authenticate(&query).send().await.error(), none, "{query}");
     }
-    assert_eq!(am.rig.app.views().transactions.len(), before, "asking opens nothing");
+    assert_eq!(server.app.views().transactions.len(), before, "asking opens nothing");
 }
 
 /// Limits for transactions (G8): many resources, many requests, long advice, and expiry.
 #[actix_web::test]
 async fn confirmations_are_bounded_and_end() {
-    let am = Am::with_policies().await;
-    am.policy("*", approved()).await;
-    am.policy("long", by("Authenticate to Tree", &"x".repeat(MAX_STRATEGY_BYTES))).await;
-    let owner = am.login().await;
+    let server = TestServer::with_policies().await;
+    server.policy("*", approved()).await;
+    server.policy("long", by("Authenticate to Tree", &"x".repeat(MAX_STRATEGY_BYTES))).await;
+    let owner = server.login().await;
     let resources: Vec<String> = (0..MAX_TRANSACTIONS_OF + 9).map(|n| format!("api://w/{n}")).collect();
     let resources: Vec<&str> = resources.iter().map(String::as_str).collect();
     for _ in 0..2 {
-        let rows = am.asked("evaluate", &owner, &resources, &[]).await;
+        let rows = server.evaluate("evaluate", &owner, &resources, &[]).await;
         let advised = rows.iter().filter(|row| row["advices"] != json!({})).count();
         assert_eq!((rows.len(), advised), (resources.len(), MAX_TRANSACTIONS_OF), "no more than can be open");
         assert!(rows.iter().all(|row| !is_paid(row)));
-        assert_eq!(am.rig.app.views().transactions.len(), MAX_TRANSACTIONS_OF);
+        assert_eq!(server.app.views().transactions.len(), MAX_TRANSACTIONS_OF);
     }
     // This policy cannot create a transaction and grants nothing; the other one still can.
-    assert_eq!(am.pay(&owner, "long", &[]).await["actions"], json!({}));
+    assert_eq!(server.pay(&owner, "long", &[]).await["actions"], json!({}));
 
-    let id = am.required(&owner, "a").await;
-    assert_eq!(am.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
-    let late = am.required(&owner, "b").await;
-    am.rig.alone.later.fetch_add(180_000, Ordering::Relaxed);
-    assert!(!is_paid(&am.pay(&owner, "a", &[&id]).await), "log time has ended it");
-    unreadable(&am.confirming(&owner, &late).await);
+    let id = server.required(&owner, "a").await;
+    assert_eq!(server.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
+    let late = server.required(&owner, "b").await;
+    server.alone.later.fetch_add(180_000, Ordering::Relaxed);
+    assert!(!is_paid(&server.pay(&owner, "a", &[&id]).await), "log time has ended it");
+    unreadable(&server.confirming(&owner, &late).await);
 }
 
 /// The idle deadline of an application moves with each decision, and later decisions use it.
 #[actix_web::test]
 async fn idle_deadlines_move() {
-    let am = Am::with_policies().await;
+    let server = TestServer::with_policies().await;
     let scheme =
         json!({"type": "AuthScheme", "authScheme": ["LDAP"], "applicationName": "till", "applicationIdleTimeout": 10});
-    am.policy("till", scheme).await;
-    let owner = am.login().await;
-    let hash = quorate_app::identity::caller::session(&am.rig.app, &owner).expect("a session").hash;
+    server.policy("till", scheme).await;
+    let owner = server.login().await;
+    let hash = quorate_app::identity::caller::session(&server.app, &owner).expect("a session").hash;
     let name = "am.protected.policy.AppIdleTimesoutAt.till";
     let deadline = || {
-        let session = am.rig.app.views().session(&hash).expect("a session");
+        let session = server.app.views().session(&hash).expect("a session");
         session.data.properties.get(name).map(|text| text.parse::<i64>().expect("a number"))
     };
     let ask = async |action: &str| {
         let body = json!({"application": "w", "subject": {"ssoToken": owner}, "resources": ["api://w/till"],
             "environment": {"requestAuthSchemes": ["LDAP"]}});
-        am.admin(&format!("/policies?_action={action}"), &body).await.json[0].clone()
+        server.admin_create(&format!("/policies?_action={action}"), &body).await.json[0].clone()
     };
     let explained = ask("explain").await;
     assert_eq!(explained["actions"], json!({"PAY": true}), "{explained}");
@@ -487,7 +496,7 @@ async fn idle_deadlines_move() {
     // The deadline has passed, and the session is older: authentication is required again.
     let set = async |to: &str| {
         let changes = BTreeMap::from([(name.into(), Some(to.into()))]);
-        am.rig.app.propose(Command::UpdateSession(UpdateSession { hash, changes })).await.expect("decided");
+        server.app.propose(Command::UpdateSession(UpdateSession { hash, changes })).await.expect("decided");
     };
     set("1").await;
     let row = ask("evaluate").await;

@@ -1,6 +1,6 @@
 //! Looking users up, reading them, and what journeys can write.
 
-use crate::support::journeys::{Am, PASSWORD as CURRENT};
+use crate::support::{TestServer, journeys::PASSWORD as CURRENT};
 use actix_web::test::TestRequest;
 use quorate_authn::{
     journey::{
@@ -18,8 +18,8 @@ use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 
 /// Runs `test` as a node would, in the top-level realm.
-async fn on_scene<T>(am: &Am, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
-    let (app, realm) = (&am.rig.app, RealmPath::root());
+async fn on_scene<T>(server: &TestServer, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
+    let (app, realm) = (&server.app, RealmPath::root());
     let request = Incoming::of(app, &realm, &TestRequest::default().to_http_request(), Params::default());
     let settings = AuthenticationSettings::of(app, &realm);
     test(&JourneyContext { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
@@ -67,13 +67,13 @@ fn collected_values_are_one_object() {
 
 #[actix_web::test]
 async fn users_are_found_and_read() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let more = json!({"mail": ["Ann@example.com", "ann@work.example"], "sn": ["Smith"], "inetUserStatus": ["Inactive"],
         "_managedObject": {"preferences": {"updates": true}, "city": "Bergen"}, "_retryLimitNodeCount": {"x": 1},
         "kbaInfo": [{"questionId": "1", "answer": "$argon2id$"}]});
-    am.user("ann", more).await;
-    am.user("twin", json!({"sn": ["Smith"]})).await;
-    on_scene(&am, async |scene| {
+    server.store_user("ann", more).await;
+    server.store_user("twin", json!({"sn": ["Smith"]})).await;
+    on_scene(&server, async |scene| {
         let found = async |attribute: &str, value: &str| {
             let found = find(scene, attribute, value).await.expect("a search");
             found.map(|user| user.key.id.to_string())
@@ -116,10 +116,12 @@ async fn users_are_found_and_read() {
 /// Whatever a caller typed, it gives no rights.
 #[actix_web::test]
 async fn journeys_write_what_users_may_write_themselves() {
-    let am = Am::new().await;
-    am.user("ann", json!({"employeeType": ["staff"], "_managedObject": {"preferences": {"updates": true}}})).await;
-    let before = am.profile("ann");
-    on_scene(&am, async |scene| {
+    let server = TestServer::for_journeys().await;
+    server
+        .store_user("ann", json!({"employeeType": ["staff"], "_managedObject": {"preferences": {"updates": true}}}))
+        .await;
+    let before = server.profile("ann");
+    on_scene(&server, async |scene| {
         let user = async || find(scene, "userName", "ann").await.expect("a search").expect("a user");
         for (values, reason) in [
             (json!({"employeeType": "director"}), "employeeType cannot be changed here."),
@@ -146,7 +148,7 @@ async fn journeys_write_what_users_may_write_themselves() {
             values.values.insert("sn".into(), "Changed".into());
             let written = patch(scene, &user().await, &values).await.expect("a decision");
             assert_eq!(written, Written::Refused(reason.to_owned()));
-            assert_eq!(am.profile("ann"), before);
+            assert_eq!(server.profile("ann"), before);
         }
         let administrator = find(scene, "userName", "amAdmin").await.expect("a search").expect("a user");
         let written = patch(scene, &administrator, &draft(json!({"mail": "x@example.com"}))).await;
@@ -156,18 +158,18 @@ async fn journeys_write_what_users_may_write_themselves() {
             "employeeType": "staff", "aliasList": [], "password": CURRENT, "preferences": {"marketing": false}});
         let written = patch(scene, &user().await, &draft(values)).await.expect("a decision");
         assert_eq!(written, Written::Done { key: user().await.key, ends: false });
-        let profile = am.profile("ann");
+        let profile = server.profile("ann");
         assert_eq!(profile["mail"], json!(["ann@example.com"]));
         assert_eq!(profile["_managedObject"], json!({"preferences": {"marketing": false, "updates": true}}));
         assert_eq!(profile["userpassword"], before["userpassword"], "the same password keeps sessions alive");
 
         let written = patch(scene, &user().await, &draft(json!({"password": "a new password"}))).await;
         assert!(matches!(written, Ok(Written::Done { ends: true, .. })));
-        assert_ne!(am.profile("ann")["userpassword"], before["userpassword"]);
+        assert_ne!(server.profile("ann")["userpassword"], before["userpassword"]);
     })
     .await;
-    am.user("asleep", json!({"inetUserStatus": ["Inactive"]})).await;
-    on_scene(&am, async |scene| {
+    server.store_user("asleep", json!({"inetUserStatus": ["Inactive"]})).await;
+    on_scene(&server, async |scene| {
         let asleep = find(scene, "userName", "asleep").await.expect("a search").expect("a user");
         let written = patch(scene, &asleep, &draft(json!({"password": "a new password"}))).await;
         assert_eq!(written.expect("a decision"), Written::Refused("This account is not active.".to_owned()));
@@ -177,9 +179,9 @@ async fn journeys_write_what_users_may_write_themselves() {
 
 #[actix_web::test]
 async fn new_users_have_a_name_of_their_own() {
-    let am = Am::new().await;
-    am.put(Kind::OAuth2Client, "shop", &json!({})).await;
-    on_scene(&am, async |scene| {
+    let server = TestServer::for_journeys().await;
+    server.put(Kind::OAuth2Client, "shop", &json!({})).await;
+    on_scene(&server, async |scene| {
         let written = async |values: Value| create(scene, &draft(values)).await.expect("a decision");
         let refused = |reason: &str| Written::Refused(reason.to_owned());
         for (values, reason) in [
@@ -200,7 +202,7 @@ async fn new_users_have_a_name_of_their_own() {
         let key = DocumentKey::new(scene.realm, Kind::User, "new");
         assert_eq!(written(values.clone()).await, Written::Done { key, ends: false });
         assert_eq!(written(values).await, refused("This user name is taken."));
-        let profile = am.profile("new");
+        let profile = server.profile("new");
         assert_eq!((&profile["username"], &profile["givenName"]), (&json!("New"), &json!(["Nora"])));
         assert_eq!((&profile["inetUserStatus"], &profile["sn"]), (&json!(["Active"]), &json!(["New"])));
         assert!(profile["userpassword"].as_str().is_some_and(|hash| hash.starts_with("$argon2id$")));

@@ -1,6 +1,6 @@
 //! The mail servers are the tests' own, on loopback.
 
-use crate::support::journeys::Am;
+use crate::support::TestServer;
 use futures_util::future::join_all;
 use quorate_app::app::mail::mock_smtp::{Moods, Offers, PostOffice};
 use quorate_authn::mail::{
@@ -12,25 +12,25 @@ use quorate_raft::{RealmPath, Span};
 use std::time::Duration;
 
 /// Posts a mail, and waits for the end of the first attempt.
-async fn posted(moods: Moods, text: &str) -> (Am, PostOffice) {
-    let (am, office) = (Am::new().await, PostOffice::with(Offers::Nothing, moods).await);
-    am.mails_through(&office).await;
+async fn posted(moods: Moods, text: &str) -> (TestServer, PostOffice) {
+    let (server, office) = (TestServer::for_journeys().await, PostOffice::with(Offers::Nothing, moods).await);
+    server.use_smtp(&office).await;
     let text = Text { from: None, subject: "Hello".into(), text: text.into(), is_html: false };
-    post(&am.rig.app, &RealmPath::root(), "you@example.com".into(), text).await.expect("is stored");
-    am.rig.app.mailer().settle(Duration::from_secs(30)).await;
-    (am, office)
+    post(&server.app, &RealmPath::root(), "you@example.com".into(), text).await.expect("is stored");
+    server.app.mailer().settle(Duration::from_secs(30)).await;
+    (server, office)
 }
 
 /// Runs a round of the leader as if `seconds` had passed.
-async fn round(am: &Am, seconds: u64) {
-    retry(&am.rig.app, am.rig.app.views().now() + Span::from_secs(seconds)).await;
+async fn round(server: &TestServer, seconds: u64) {
+    retry(&server.app, server.app.views().now() + Span::from_secs(seconds)).await;
 }
 
 #[actix_web::test]
 async fn of_many_nodes_that_try_a_mail_one_sends_it() {
-    let (am, office) = posted(vec![("CONNECT", Some("421 later"))], "a link").await;
+    let (server, office) = posted(vec![("CONNECT", Some("421 later"))], "a link").await;
     assert_eq!(office.letters().len(), 0);
-    join_all((0..4).map(|_| round(&am, 60))).await;
+    join_all((0..4).map(|_| round(&server, 60))).await;
     assert_eq!((office.letters().len(), office.visits()), (1, 5));
     assert_eq!(office.letter(1).await.text, "a link");
 }
@@ -46,9 +46,9 @@ async fn mails_are_sent_again_only_if_the_server_is_busy() {
         // The server may have the mail.
         (vec![(".", Some("nonsense"))], (0, 1)),
     ] {
-        let (am, office) = posted(moods.clone(), "text").await;
+        let (server, office) = posted(moods.clone(), "text").await;
         for _ in 0..5 {
-            round(&am, 120).await;
+            round(&server, 120).await;
         }
         assert_eq!((office.letters().len(), office.visits()), letters_and_visits, "{moods:?}");
     }
@@ -57,16 +57,16 @@ async fn mails_are_sent_again_only_if_the_server_is_busy() {
 #[actix_web::test]
 async fn a_mail_is_tried_neither_too_soon_nor_for_ever() {
     let before = host::now();
-    let (am, office) = posted(vec![("CONNECT", Some("421 later"))], "text").await;
-    retry(&am.rig.app, before).await;
-    round(&am, GIVE_UP_AFTER.0 / 1000).await;
-    round(&am, 60).await;
+    let (server, office) = posted(vec![("CONNECT", Some("421 later"))], "text").await;
+    retry(&server.app, before).await;
+    round(&server, GIVE_UP_AFTER.0 / 1000).await;
+    round(&server, 60).await;
     assert_eq!((office.letters().len(), office.visits()), (0, 1));
 }
 
 #[actix_web::test]
 async fn a_mail_that_is_too_large_to_store_is_sent() {
     let text: String = (0..4000).map(|_| format!("{:032x}", host::random_id())).collect();
-    let (am, office) = posted(vec![], &text).await;
-    assert_eq!((office.letters().len(), am.rig.app.views().journeys.len()), (1, 0));
+    let (server, office) = posted(vec![], &text).await;
+    assert_eq!((office.letters().len(), server.app.views().journeys.len()), (1, 0));
 }

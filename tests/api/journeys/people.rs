@@ -2,8 +2,8 @@
 
 use super::{ENDS, next};
 use crate::support::{
-    journeys::{Am, PASSWORD, Plan, named, token, types},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{PASSWORD, Plan, named, token, types},
 };
 use quorate_app::identity::caller;
 use quorate_raft::Kind;
@@ -17,9 +17,9 @@ fn answers(name: &str, mail: &str, password: &str) -> Vec<Value> {
 
 #[actix_web::test]
 async fn people_register_themselves() {
-    let am = Am::new().await;
-    am.registration().await;
-    let step = am.start("Registration").await;
+    let server = TestServer::for_journeys().await;
+    server.registration().await;
+    let step = server.start_journey("Registration").await;
     let text = "StringAttributeInputCallback";
     let expected = [
         "ValidatedCreateUsernameCallback",
@@ -38,8 +38,8 @@ async fn people_register_themselves() {
         (&json!("mail"), &json!("Email Address"), &json!(true))
     );
 
-    let step = am.answer(&step, &answers("nora", "no address", "long enough")).await;
-    let output = |step: &Reply, n: usize, name: &str| {
+    let step = server.submit(&step, &answers("nora", "no address", "long enough")).await;
+    let output = |step: &Response, n: usize, name: &str| {
         let output = step.json["callbacks"][n]["output"].as_array().expect("output").clone();
         output.into_iter().find(|output| output["name"] == name).expect("an output")["value"].clone()
     };
@@ -48,19 +48,19 @@ async fn people_register_themselves() {
     let failed = output(&step, 3, "failedPolicies");
     assert!(failed[0].as_str().is_some_and(|text| text.contains("VALID_EMAIL_ADDRESS_FORMAT")), "{failed}");
 
-    let reply = am.answer(&step, &answers("nora", "nora@example.com", "long enough")).await;
-    assert_eq!(caller::session(&am.rig.app, &token(&reply)).expect("a session").name(), "nora");
-    let profile = am.profile("nora");
+    let reply = server.submit(&step, &answers("nora", "nora@example.com", "long enough")).await;
+    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "nora");
+    let profile = server.profile("nora");
     assert_eq!((&profile["givenName"], &profile["mail"]), (&json!(["Nora"]), &json!(["nora@example.com"])));
     assert_eq!(
         (&profile["_loginCount"], &profile["_managedObject"]),
         (&json!(1), &json!({"preferences": {"marketing": true}}))
     );
-    assert_eq!(am.headers(&named("Example"), "nora", "long enough").await.status, 200);
+    assert_eq!(server.login_with_headers(&named("Example"), "nora", "long enough").await.status, 200);
 
     // A short password is asked for again, with the reason.
-    let step = am.start("Registration").await;
-    let step = am.answer(&step, &answers("new", "x@example.com", "short")).await;
+    let step = server.start_journey("Registration").await;
+    let step = server.submit(&step, &answers("new", "x@example.com", "short")).await;
     let reason = json!({"policyRequirement": "MIN_LENGTH", "params": {"minLength": 8}}).to_string();
     assert_eq!((types(&step).len(), output(&step, 5, "failedPolicies")), (6, json!([reason])));
     assert_eq!(step.json["callbacks"][0]["input"][0]["value"], "new", "what was right stays");
@@ -69,18 +69,18 @@ async fn people_register_themselves() {
     for (name, password, message) in
         [("Nora", "another one", "This user name is taken."), ("amAdmin", "another one", "This user name is taken.")]
     {
-        let step = am.start("Registration").await;
-        let refused = am.answer(&step, &answers(name, "x@example.com", password)).await;
+        let step = server.start_journey("Registration").await;
+        let refused = server.submit(&step, &answers(name, "x@example.com", password)).await;
         assert_eq!(refused.error(), (401, message));
     }
-    assert_eq!(am.profile("nora"), profile);
+    assert_eq!(server.profile("nora"), profile);
 }
 
 /// The collector sends back what was typed, and never a profile whose owner has proved nothing.
 #[actix_web::test]
 async fn attributes_are_collected_by_type() {
-    let am = Am::new().await;
-    am.user("demo", json!({"mail": ["demo@example.com"], "sn": ["Secret"]})).await;
+    let server = TestServer::for_journeys().await;
+    server.store_user("demo", json!({"mail": ["demo@example.com"], "sn": ["Secret"]})).await;
     let config = |required: bool, validate: bool| {
         json!({"attributesToCollect": ["mail", "frIndexedInteger1", "preferences/updates"], "required": required,
             "validateInputs": validate, "identityAttribute": "userName"})
@@ -92,9 +92,9 @@ async fn attributes_are_collected_by_type() {
             ("attributes", "AttributeCollectorNode", config, &show),
             ("show", "MetadataNode", json!({"attributes": ["objectAttributes"]}), &success),
         ];
-        am.tree("Collect", &plan).await;
-        let step = am.start("Collect").await;
-        am.answer(&step, &[json!("demo")]).await
+        server.tree("Collect", &plan).await;
+        let step = server.start_journey("Collect").await;
+        server.submit(&step, &[json!("demo")]).await
     };
     let step = tree(config(false, false)).await;
     let kinds = ["StringAttributeInputCallback", "NumberAttributeInputCallback", "BooleanAttributeInputCallback"];
@@ -104,7 +104,7 @@ async fn attributes_are_collected_by_type() {
     let inputs = json!([{"name": "IDToken2", "value": null}, {"name": "IDToken2validateOnly", "value": false}]);
     assert_eq!(step.json["callbacks"][1]["input"], inputs);
     let given = [json!("new@example.com"), json!(false), json!(7), json!(false), json!(true), json!(false)];
-    let shown = am.answer(&step, &given).await;
+    let shown = server.submit(&step, &given).await;
     let collected = json!({"mail": "new@example.com", "frIndexedInteger1": 7, "preferences": {"updates": true}});
     assert_eq!(shown.json["callbacks"][0]["output"][0]["value"], json!({ "objectAttributes": collected }));
 
@@ -122,18 +122,18 @@ async fn attributes_are_collected_by_type() {
         (true, true, &given, true),
     ] {
         let step = tree(config(required, validate)).await;
-        let step = am.answer(&step, values).await;
+        let step = server.submit(&step, values).await;
         let expected: &[&str] = if moves_on { &["MetadataCallback"] } else { &kinds };
         assert_eq!(types(&step), expected, "{required} {validate} {}", values[0]);
     }
-    assert_eq!(am.start("Collect").await.status, 200);
-    am.put(Kind::Node, "AttributeCollectorNode/Collect-attributes", &json!({"attributesToCollect": []})).await;
-    let step = am.start("Collect").await;
-    assert_eq!(am.answer(&step, &[json!("demo")]).await.error(), (401, "Login failure"));
+    assert_eq!(server.start_journey("Collect").await.status, 200);
+    server.put(Kind::Node, "AttributeCollectorNode/Collect-attributes", &json!({"attributesToCollect": []})).await;
+    let step = server.start_journey("Collect").await;
+    assert_eq!(server.submit(&step, &[json!("demo")]).await.error(), (401, "Login failure"));
 }
 
 /// Runs one node for a user who was identified by mail address; returns whether it came to `good`.
-async fn comes_to(am: &Am, mail: &str, node_type: &str, config: &Value, good: &str, bad: &str) -> u16 {
+async fn comes_to(server: &TestServer, mail: &str, node_type: &str, config: &Value, good: &str, bad: &str) -> u16 {
     let (identify, node) = (next("identify"), [("true", "node"), ("false", "node")]);
     let ends = [(good, "SUCCESS"), (bad, "FAILURE")];
     let collector = json!({"attributesToCollect": ["mail"], "identityAttribute": "mail"});
@@ -142,18 +142,18 @@ async fn comes_to(am: &Am, mail: &str, node_type: &str, config: &Value, good: &s
         ("identify", "IdentifyExistingUserNode", json!({"identifier": "userName", "identityAttribute": "mail"}), &node),
         ("node", node_type, config.clone(), &ends),
     ];
-    am.tree("Decide", &plan).await;
-    let step = am.start("Decide").await;
-    am.answer(&step, &[json!(mail), json!(false)]).await.status
+    server.tree("Decide", &plan).await;
+    let step = server.start_journey("Decide").await;
+    server.submit(&step, &[json!(mail), json!(false)]).await.status
 }
 
 /// Each decision, for somebody who exists.
 #[actix_web::test]
 async fn profiles_decide() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let more = json!({"mail": ["ann@example.com"], "sn": ["Lie"], "_loginCount": 50, "description": ["a", "b"],
         "_managedObject": {"preferences": {"updates": true, "marketing": false}, "age": 42}});
-    am.user("ann", more).await;
+    server.store_user("ann", more).await;
     let (present, value, filter, count) = (
         "AttributePresentDecisionNode",
         "AttributeValueDecisionNode",
@@ -188,8 +188,8 @@ async fn profiles_decide() {
         ("RequiredAttributesDecisionNode", json!({"identityResource": "managed/user"}), true),
     ] {
         // Neither outcome can hide a node that has failed.
-        let straight = comes_to(&am, "ANN@example.com", node_type, &config, "true", "false").await;
-        let crossed = comes_to(&am, "ANN@example.com", node_type, &config, "false", "true").await;
+        let straight = comes_to(&server, "ANN@example.com", node_type, &config, "true", "false").await;
+        let crossed = comes_to(&server, "ANN@example.com", node_type, &config, "false", "true").await;
         assert_eq!((straight == 200, crossed == 200), (yes, !yes), "{node_type} {config}");
     }
     // Without such a user, one of them answers and the others fail.
@@ -200,7 +200,7 @@ async fn profiles_decide() {
         (count, json!({}), 401),
     ] {
         for (good, bad) in [("true", "false"), ("false", "true")] {
-            let reply = comes_to(&am, "nobody@example.com", node_type, &config, good, bad).await;
+            let reply = comes_to(&server, "nobody@example.com", node_type, &config, good, bad).await;
             assert_eq!(reply, status, "{node_type}");
         }
     }
@@ -210,22 +210,22 @@ async fn profiles_decide() {
 /// even a typed name is enough. But what was proved for one user never opens the account of another.
 #[actix_web::test]
 async fn identified_is_not_authenticated() {
-    let am = Am::new().await;
-    am.user("victim", json!({"mail": ["victim@example.com"]})).await;
-    am.user("twin", json!({"mail": ["shared@example.com"]})).await;
-    am.user("other", json!({"mail": ["shared@example.com"]})).await;
+    let server = TestServer::for_journeys().await;
+    server.store_user("victim", json!({"mail": ["victim@example.com"]})).await;
+    server.store_user("twin", json!({"mail": ["shared@example.com"]})).await;
+    server.store_user("other", json!({"mail": ["shared@example.com"]})).await;
     let (identify, success) = (next("identify"), next("SUCCESS"));
     let collector = json!({"attributesToCollect": ["mail"], "identityAttribute": "mail"});
     let careless: [Plan<'_>; 2] = [
         ("mail", "AttributeCollectorNode", collector.clone(), &identify),
         ("identify", "IdentifyExistingUserNode", json!({}), ENDS),
     ];
-    am.tree("Careless", &careless).await;
+    server.tree("Careless", &careless).await;
     for (mail, user) in [("victim@example.com", Some("victim")), ("shared@example.com", None), ("x@example.com", None)]
     {
-        let step = am.start("Careless").await;
-        let reply = am.answer(&step, &[json!(mail), json!(false)]).await;
-        let name = reply.json["tokenId"].as_str().and_then(|token| caller::session(&am.rig.app, token));
+        let step = server.start_journey("Careless").await;
+        let reply = server.submit(&step, &[json!(mail), json!(false)]).await;
+        let name = reply.json["tokenId"].as_str().and_then(|token| caller::session(&server.app, token));
         assert_eq!(name.map(|caller| caller.name().to_owned()).as_deref(), user, "{mail}");
     }
 
@@ -241,13 +241,13 @@ async fn identified_is_not_authenticated() {
         json!({"identityAttribute": "mail", "ignoredFields": ["userName"]}),
         &patched,
     ));
-    am.tree("Renew", &plan).await;
-    let before = am.profile("victim");
-    let step = super::sign_in(&am, "Renew", PASSWORD).await;
-    let reply = am.answer(&step, &[json!("victim@example.com"), json!(false)]).await;
-    assert_eq!(caller::session(&am.rig.app, &token(&reply)).expect("a session").name(), "demo");
-    assert_eq!(am.profile("victim"), before);
-    assert_eq!(am.profile("demo")["mail"], json!(["victim@example.com"]), "one's own address is free to choose");
+    server.tree("Renew", &plan).await;
+    let before = server.profile("victim");
+    let step = super::sign_in(&server, "Renew", PASSWORD).await;
+    let reply = server.submit(&step, &[json!("victim@example.com"), json!(false)]).await;
+    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
+    assert_eq!(server.profile("victim"), before);
+    assert_eq!(server.profile("demo")["mail"], json!(["victim@example.com"]), "one's own address is free to choose");
 
     // A name that is typed after somebody was identified does not replace who that is.
     let found = [("true", "name"), ("false", "FAILURE")];
@@ -256,19 +256,19 @@ async fn identified_is_not_authenticated() {
         ("identify", "IdentifyExistingUserNode", json!({}), &found),
         ("name", "UsernameCollectorNode", json!({}), &success),
     ];
-    am.tree("Rename", &plan).await;
-    am.user("ann", json!({"mail": ["ann@example.com"]})).await;
-    let step = am.start("Rename").await;
-    let step = am.answer(&step, &[json!("ann@example.com"), json!(false)]).await;
-    let reply = am.answer(&step, &[json!("victim")]).await;
-    assert_eq!(caller::session(&am.rig.app, &token(&reply)).expect("a session").name(), "ann");
+    server.tree("Rename", &plan).await;
+    server.store_user("ann", json!({"mail": ["ann@example.com"]})).await;
+    let step = server.start_journey("Rename").await;
+    let step = server.submit(&step, &[json!("ann@example.com"), json!(false)]).await;
+    let reply = server.submit(&step, &[json!("victim")]).await;
+    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "ann");
 }
 
 /// A new password ends all sessions, also the one with which the journey began. The user gets a new one.
 #[actix_web::test]
 async fn profiles_are_changed() {
-    let am = Am::new().await;
-    let session = am.login().await;
+    let server = TestServer::for_journeys().await;
+    let session = server.login().await;
     let (collect, patch) = (next("collect"), next("patch"));
     let patched = [("PATCHED", "SUCCESS"), ("FAILURE", "FAILURE")];
     let tree = async |config: Value| {
@@ -282,34 +282,34 @@ async fn profiles_are_changed() {
             ("collect", "ValidatedPasswordNode", json!({}), &patch),
             ("patch", "PatchObjectNode", config, &patched),
         ];
-        am.tree("Password", &plan).await;
+        server.tree("Password", &plan).await;
         let query = format!("{}&ForceAuth=true", named("Password"));
-        am.ask(&query).session(&session).go().await
+        server.authenticate(&query).session(&session).send().await
     };
     // What is ignored is not written.
     let step = tree(json!({"ignoredFields": ["password"]})).await;
-    assert_eq!(am.answer(&step, &[json!("a new password")]).await.status, 200);
-    assert_eq!(am.headers(&named("Example"), "demo", PASSWORD).await.status, 200);
-    let session = am.login().await;
-    let step = am.ask(&format!("{}&ForceAuth=true", named("Password"))).session(&session).go().await;
-    am.put(Kind::Node, "PatchObjectNode/Password-patch", &json!({"identityResource": "managed/role"})).await;
-    assert_eq!(am.answer(&step, &[json!("a new password")]).await.error(), (401, "Login failure"));
-    am.put(Kind::Node, "PatchObjectNode/Password-patch", &json!({})).await;
-    let step = am.ask(&format!("{}&ForceAuth=true", named("Password"))).session(&session).go().await;
-    assert_eq!(am.answer(&step, &[json!("short")]).await.error(), (401, "Minimum password length is 8."));
-    let step = am.ask(&format!("{}&ForceAuth=true", named("Password"))).session(&session).go().await;
-    let reply = am.answer(&step, &[json!("a new password")]).await;
-    assert_eq!(caller::session(&am.rig.app, &token(&reply)).expect("a session").name(), "demo");
-    assert!(caller::session(&am.rig.app, &session).is_none(), "whoever had the password is out");
-    assert_eq!(am.headers(&named("Example"), "demo", "a new password").await.status, 200);
+    assert_eq!(server.submit(&step, &[json!("a new password")]).await.status, 200);
+    assert_eq!(server.login_with_headers(&named("Example"), "demo", PASSWORD).await.status, 200);
+    let session = server.login().await;
+    let step = server.authenticate(&format!("{}&ForceAuth=true", named("Password"))).session(&session).send().await;
+    server.put(Kind::Node, "PatchObjectNode/Password-patch", &json!({"identityResource": "managed/role"})).await;
+    assert_eq!(server.submit(&step, &[json!("a new password")]).await.error(), (401, "Login failure"));
+    server.put(Kind::Node, "PatchObjectNode/Password-patch", &json!({})).await;
+    let step = server.authenticate(&format!("{}&ForceAuth=true", named("Password"))).session(&session).send().await;
+    assert_eq!(server.submit(&step, &[json!("short")]).await.error(), (401, "Minimum password length is 8."));
+    let step = server.authenticate(&format!("{}&ForceAuth=true", named("Password"))).session(&session).send().await;
+    let reply = server.submit(&step, &[json!("a new password")]).await;
+    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
+    assert!(caller::session(&server.app, &session).is_none(), "whoever had the password is out");
+    assert_eq!(server.login_with_headers(&named("Example"), "demo", "a new password").await.status, 200);
     // Without anybody to write to, the node says so.
-    let step = am.start("Password").await;
-    assert_eq!(am.answer(&step, &[json!("a new password")]).await.status, 401);
+    let step = server.start_journey("Password").await;
+    assert_eq!(server.submit(&step, &[json!("a new password")]).await.status, 401);
 }
 
 #[actix_web::test]
 async fn logins_are_counted_when_they_succeed() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let often = next("often");
     let asked = [("true", "ask"), ("false", "SUCCESS")];
     let success = next("SUCCESS");
@@ -317,25 +317,25 @@ async fn logins_are_counted_when_they_succeed() {
     plan.push(("count", "IncrementLoginCountNode", json!({}), &often));
     plan.push(("often", "LoginCountDecisionNode", json!({"interval": "AT", "amount": 2}), &asked));
     plan.push(("ask", "AttributeCollectorNode", json!({"attributesToCollect": ["sn"]}), &success));
-    am.tree("Count", &plan).await;
-    assert_eq!(super::sign_in(&am, "Count", "wrong").await.status, 401);
-    assert_eq!(am.profile("demo").get("_loginCount"), None);
-    assert!(!token(&super::sign_in(&am, "Count", PASSWORD).await).is_empty());
-    assert_eq!(am.profile("demo")["_loginCount"], 1);
+    server.tree("Count", &plan).await;
+    assert_eq!(super::sign_in(&server, "Count", "wrong").await.status, 401);
+    assert_eq!(server.profile("demo").get("_loginCount"), None);
+    assert!(!token(&super::sign_in(&server, "Count", PASSWORD).await).is_empty());
+    assert_eq!(server.profile("demo")["_loginCount"], 1);
     // The second login asks, until it is answered.
     for _ in 0..2 {
-        let step = super::sign_in(&am, "Count", PASSWORD).await;
+        let step = super::sign_in(&server, "Count", PASSWORD).await;
         assert_eq!(types(&step), ["StringAttributeInputCallback"]);
     }
-    let step = super::sign_in(&am, "Count", PASSWORD).await;
-    assert!(!token(&am.answer(&step, &[json!("Lie"), json!(false)]).await).is_empty());
-    assert!(!token(&super::sign_in(&am, "Count", PASSWORD).await).is_empty());
-    assert_eq!(am.profile("demo")["_loginCount"], 3);
+    let step = super::sign_in(&server, "Count", PASSWORD).await;
+    assert!(!token(&server.submit(&step, &[json!("Lie"), json!(false)]).await).is_empty());
+    assert!(!token(&super::sign_in(&server, "Count", PASSWORD).await).is_empty());
+    assert_eq!(server.profile("demo")["_loginCount"], 3);
 }
 
 #[actix_web::test]
 async fn small_nodes_do_as_they_are_told() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     for (node_type, config, good, bad, status) in [
         ("FlowControlNode", json!({"percentageA": 100}), "A", "B", 200),
         ("FlowControlNode", json!({"percentageA": 0}), "A", "B", 401),
@@ -351,18 +351,20 @@ async fn small_nodes_do_as_they_are_told() {
         ("RequiredAttributesDecisionNode", json!({}), "false", "true", 200),
         ("ProvisionDynamicAccountNode", json!({}), "outcome", "x", 401),
     ] {
-        let reply = super::outcome_of(&am, node_type, config.clone(), good, bad).await;
+        let reply = super::outcome_of(&server, node_type, config.clone(), good, bad).await;
         assert_eq!(reply.status, status, "{node_type} {config}: {}", reply.text);
     }
     let step =
-        super::outcome_of(&am, "DisplayUserNameNode", json!({"identityAttribute": "userName"}), "outcome", "x").await;
+        super::outcome_of(&server, "DisplayUserNameNode", json!({"identityAttribute": "userName"}), "outcome", "x")
+            .await;
     assert_eq!(types(&step), ["TextOutputCallback"]);
     let output = json!([{"name": "message", "value": "demo"}, {"name": "messageType", "value": "0"}]);
     assert_eq!(step.json["callbacks"][0]["output"], output);
-    assert!(!token(&am.answer(&step, &[]).await).is_empty());
+    assert!(!token(&server.submit(&step, &[]).await).is_empty());
 
     // New passwords are typed twice.
-    let mut step = super::outcome_of(&am, "CreatePasswordNode", json!({"minPasswordLength": 10}), "outcome", "x").await;
+    let mut step =
+        super::outcome_of(&server, "CreatePasswordNode", json!({"minPasswordLength": 10}), "outcome", "x").await;
     let two = ["PasswordCallback"; 2];
     let three = ["PasswordCallback", "PasswordCallback", "TextOutputCallback"];
     for (new, repeated, expected) in [
@@ -371,17 +373,17 @@ async fn small_nodes_do_as_they_are_told() {
         ("too short", "too short", &three),
         ("long enough", "long enoughh", &three),
     ] {
-        step = am.answer(&step, &[json!(new), json!(repeated)]).await;
+        step = server.submit(&step, &[json!(new), json!(repeated)]).await;
         assert_eq!(types(&step), expected, "{new} {repeated}");
     }
     assert_eq!(step.json["callbacks"][2]["output"][1]["value"], "2");
-    assert!(!token(&am.answer(&step, &[json!("long enough"), json!("long enough")]).await).is_empty());
+    assert!(!token(&server.submit(&step, &[json!("long enough"), json!("long enough")]).await).is_empty());
 }
 
 /// What another provider has said about a user becomes an account without its rights there.
 #[actix_web::test]
 async fn accounts_come_from_other_providers() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let provision = next("provision");
     let success = next("SUCCESS");
     let info = json!({"userInfo": {"userNames": {"username": ["kim"]}, "attributes": {"mail": ["kim@example.com"],
@@ -390,10 +392,10 @@ async fn accounts_come_from_other_providers() {
         ("set", "SetStateNode", json!({ "attributes": info }), &provision),
         ("provision", "ProvisionDynamicAccountNode", json!({}), &success),
     ];
-    am.tree("Provision", &plan).await;
-    let reply = am.start("Provision").await;
-    assert_eq!(caller::session(&am.rig.app, &token(&reply)).expect("a session").name(), "kim");
-    let profile = am.profile("kim");
+    server.tree("Provision", &plan).await;
+    let reply = server.start_journey("Provision").await;
+    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "kim");
+    let profile = server.profile("kim");
     assert_eq!(profile["mail"], json!(["kim@example.com"]));
     assert!(profile.get("employeeType").is_none() && profile.get("iplanet-am-user-alias-list").is_none());
 }

@@ -1,13 +1,13 @@
 use crate::support::{
-    journeys::Am,
-    provider::{FakeProvider, SECRET, am},
+    TestServer,
+    provider::{FakeProvider, SECRET, setup},
 };
 use quorate_authn::providers::{Answer, NoProfile, Provider, Request, settings::ProviderSettings};
 use reqwest::Url;
 use serde_json::{Value, json};
 
-async fn asked(am: &Am, provider: &Provider) -> (Request, String) {
-    provider.request(&am.rig.app, "there", "https://us.example/back".into()).await.expect("a request")
+async fn asked(server: &TestServer, provider: &Provider) -> (Request, String) {
+    provider.request(&server.app, "there", "https://us.example/back".into()).await.expect("a request")
 }
 
 fn answer(address: &str) -> Answer {
@@ -19,8 +19,8 @@ fn answer(address: &str) -> Answer {
 /// OpenID Connect Core §3.1.3.7 and §5.3.2: each row changes one claim.
 #[actix_web::test]
 async fn only_what_the_provider_says_about_this_request_counts() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
     let provider = |more: Value| {
         let mut said = json!({ "clientId": "us", "scopes": ["openid"],
             "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", there.url) });
@@ -57,9 +57,9 @@ async fn only_what_the_provider_says_about_this_request_counts() {
         ),
     ] {
         let provider = provider(more.clone());
-        let (request, address) = asked(&am, &provider).await;
+        let (request, address) = asked(&server, &provider).await;
         let back = there.sign_in_as(&address, &ann, &of_token);
-        let profile = provider.profile(&am.rig.app, &"/".into(), Some(SECRET), &request, &answer(&back)).await;
+        let profile = provider.profile(&server.app, &"/".into(), Some(SECRET), &request, &answer(&back)).await;
         let subject = profile.map(|profile| profile.subject);
         let expected = expected.map(str::to_owned).map_err(NoProfile::of);
         assert_eq!(subject, expected, "{more} {of_token}");
@@ -68,15 +68,15 @@ async fn only_what_the_provider_says_about_this_request_counts() {
 
 #[actix_web::test]
 async fn an_answer_counts_for_its_request() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
     let said = json!({ "clientId": "us", "scopes": ["openid"],
         "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", there.url) });
     let provider = Provider::new(ProviderSettings::read(&said));
     let ann = json!({ "sub": "7" });
-    let ((first, address), (second, _)) = (asked(&am, &provider).await, asked(&am, &provider).await);
+    let ((first, address), (second, _)) = (asked(&server, &provider).await, asked(&server, &provider).await);
     let good = answer(&there.sign_in(&address, &ann));
-    let app = &am.rig.app;
+    let app = &server.app;
     let ask = async |request: &Request, answer: &Answer| {
         provider
             .profile(app, &"/".into(), Some(SECRET), request, answer)
@@ -97,24 +97,26 @@ async fn an_answer_counts_for_its_request() {
     ] {
         assert_eq!(ask(&first, &wrong).await, told(says));
     }
-    let (third, address) = asked(&am, &provider).await;
+    let (third, address) = asked(&server, &provider).await;
     let good = answer(&there.sign_in(&address, &ann));
     assert_eq!(ask(&third, &good).await, Ok("7".to_owned()));
 }
 
 #[actix_web::test]
 async fn a_provider_that_is_away_or_not_secure_is_named() {
-    let am = am().await;
+    let server = setup().await;
     let closed = "http://127.0.0.1:1";
     let said = json!({ "clientId": "us", "authorizationEndpoint": closed, "tokenEndpoint": closed });
     let provider = Provider::new(ProviderSettings::read(&said));
-    let (request, _) = asked(&am, &provider).await;
+    let (request, _) = asked(&server, &provider).await;
     let answer = Answer { state: request.state.clone(), code: Some("x".into()), ..Answer::default() };
     let failed =
-        provider.profile(&am.rig.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("nobody is there");
+        provider.profile(&server.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("nobody is there");
     assert!(failed.to_string().starts_with("its token endpoint at 127.0.0.1 does not answer"), "{failed}");
-    let ordinary = Am::new().await;
-    let failed =
-        provider.profile(&ordinary.rig.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("no https");
+    let ordinary = TestServer::for_journeys().await;
+    let failed = provider
+        .profile(&ordinary.server.app, &"/".into(), Some(SECRET), &request, &answer)
+        .await
+        .expect_err("no https");
     assert!(failed.to_string().ends_with("only https is allowed"), "{failed}");
 }

@@ -2,8 +2,8 @@
 
 use super::ENDS;
 use crate::support::{
-    journeys::{Am, PASSWORD, Plan, token, types},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{PASSWORD, Plan, token, types},
 };
 use quorate_app::{
     app::mail::mock_smtp::PostOffice,
@@ -17,20 +17,20 @@ const SENDER: &str = "OneTimePasswordSmtpSenderNode";
 const COLLECTOR: &str = "OneTimePasswordCollectorDecisionNode";
 
 /// Returns a deployment with the users `mallory` and `erin`, its mail server, and the configuration of a sender.
-async fn deployment() -> (Am, PostOffice, Value) {
-    let (am, office) = (Am::new().await, PostOffice::open().await);
+async fn deployment() -> (TestServer, PostOffice, Value) {
+    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
     for name in ["mallory", "erin"] {
-        am.user(name, json!({"mail": [format!("{name}@example.com")]})).await;
+        server.store_user(name, json!({"mail": [format!("{name}@example.com")]})).await;
     }
     let sender = json!({"hostName": "127.0.0.1", "hostPort": office.port, "sslOption": "NON_SSL",
         "fromEmailAddress": "us@example.com"});
-    (am, office, sender)
+    (server, office, sender)
 }
 
 /// Answers one step after the other, each with one value.
-async fn answer(am: &Am, mut step: Reply, values: &[&str]) -> Reply {
+async fn answer(server: &TestServer, mut step: Response, values: &[&str]) -> Response {
     for value in values {
-        step = am.answer(&step, &[json!(value)]).await;
+        step = server.submit(&step, &[json!(value)]).await;
     }
     step
 }
@@ -42,27 +42,27 @@ async fn code(office: &PostOffice, n: usize, user: &str) -> String {
     message.text.trim().to_owned()
 }
 
-fn session(am: &Am, reply: &Reply) -> Caller {
-    caller::session(&am.rig.app, &token(reply)).expect("a session")
+fn session(server: &TestServer, reply: &Response) -> Caller {
+    caller::session(&server.app, &token(reply)).expect("a session")
 }
 
 /// Stores a script, and returns the configuration of a node that runs it.
-async fn scripted(am: &Am, name: &str, source: &str) -> Value {
-    am.script(name, "AUTHENTICATION_TREE_DECISION_NODE", "2.0", source).await;
+async fn scripted(server: &TestServer, name: &str, source: &str) -> Value {
+    server.script(name, "AUTHENTICATION_TREE_DECISION_NODE", "2.0", source).await;
     json!({"script": name, "outcomes": ["true"]})
 }
 
 #[actix_web::test]
 async fn a_code_goes_to_the_user_who_was_named_last() {
-    let (am, office, sender) = deployment().await;
+    let (server, office, sender) = deployment().await;
     let source = r#"
         if (callbacks.isEmpty()) callbacksBuilder.nameCallback("Name");
         else { nodeState.putShared("username", callbacks.getNameCallbacks().get(0)); action.goTo("true"); }"#;
-    am.tree("Inner", &[("name", NAME, json!({}), &[("outcome", "SUCCESS")])]).await;
+    server.tree("Inner", &[("name", NAME, json!({}), &[("outcome", "SUCCESS")])]).await;
     let collectors = [
         (NAME, json!({})),
-        ("PageNode", am.page(&[("on-page", "ValidatedUsernameNode", json!({}))]).await),
-        ("ScriptedDecisionNode", scripted(&am, "Asks", source).await),
+        ("PageNode", server.page(&[("on-page", "ValidatedUsernameNode", json!({}))]).await),
+        ("ScriptedDecisionNode", scripted(&server, "Asks", source).await),
         ("InnerTreeEvaluatorNode", json!({"tree": "Inner"})),
     ];
     for (n, (node_type, config)) in collectors.into_iter().enumerate() {
@@ -72,16 +72,16 @@ async fn a_code_goes_to_the_user_who_was_named_last() {
             ("send", SENDER, sender.clone(), &[("outcome", "ask")]),
             ("ask", COLLECTOR, json!({}), &[("true", "SUCCESS"), ("false", "name")]),
         ];
-        am.tree("Code", &plan).await;
-        let step = answer(&am, am.start("Code").await, &["mallory", "wrong", "erin"]).await;
-        let done = answer(&am, step, &[&code(&office, 2 * n + 2, "erin").await]).await;
-        assert_eq!(session(&am, &done).name(), "erin", "{node_type}");
+        server.tree("Code", &plan).await;
+        let step = answer(&server, server.start_journey("Code").await, &["mallory", "wrong", "erin"]).await;
+        let done = answer(&server, step, &[&code(&office, 2 * n + 2, "erin").await]).await;
+        assert_eq!(session(&server, &done).name(), "erin", "{node_type}");
     }
 }
 
 #[actix_web::test]
 async fn a_code_counts_only_for_the_user_who_received_it() {
-    let (am, office, sender) = deployment().await;
+    let (server, office, sender) = deployment().await;
     // The second name is typed before the code is checked, or after it was accepted.
     for (n, (after_sending, after_code, after_name)) in
         [("other", "SUCCESS", "ask"), ("ask", "other", "SUCCESS")].into_iter().enumerate()
@@ -93,19 +93,19 @@ async fn a_code_counts_only_for_the_user_who_received_it() {
             ("ask", COLLECTOR, json!({}), &[("true", after_code), ("false", "FAILURE")]),
             ("other", NAME, json!({}), &[("outcome", after_name)]),
         ];
-        am.tree("Code", &plan).await;
+        server.tree("Code", &plan).await;
         for (m, (second, status)) in [("erin", 401), ("Mallory", 200)].into_iter().enumerate() {
-            let step = answer(&am, am.start("Code").await, &["mallory"]).await;
+            let step = answer(&server, server.start_journey("Code").await, &["mallory"]).await;
             let code = code(&office, 2 * n + m + 1, "mallory").await;
             let values = if after_sending == "other" { [second, &code] } else { [&code, second] };
-            assert_eq!(answer(&am, step, &values).await.status, status, "{values:?}");
+            assert_eq!(answer(&server, step, &values).await.status, status, "{values:?}");
         }
     }
 }
 
 #[actix_web::test]
 async fn an_address_that_was_typed_for_one_user_is_not_used_for_the_next() {
-    let (am, office, sender) = deployment().await;
+    let (server, office, sender) = deployment().await;
     let plan: [Plan<'_>; 6] = [
         ("name", NAME, json!({}), &[("outcome", "mail")]),
         ("mail", "AttributeCollectorNode", json!({"attributesToCollect": ["mail"]}), &[("outcome", "other")]),
@@ -114,13 +114,13 @@ async fn an_address_that_was_typed_for_one_user_is_not_used_for_the_next() {
         ("send", SENDER, sender, &[("outcome", "ask")]),
         ("ask", COLLECTOR, json!({}), ENDS),
     ];
-    am.tree("Code", &plan).await;
+    server.tree("Code", &plan).await;
     for (n, (first, second, recipient)) in
         [("mallory", "erin", "erin"), ("nobody", "erin", "erin"), ("mallory", "mallory", "typed")]
             .into_iter()
             .enumerate()
     {
-        answer(&am, am.start("Code").await, &[first, "typed@example.com", second]).await;
+        answer(&server, server.start_journey("Code").await, &[first, "typed@example.com", second]).await;
         code(&office, n + 1, recipient).await;
     }
 }
@@ -131,7 +131,7 @@ fn mail_collector() -> Value {
 
 #[actix_web::test]
 async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
-    let (am, office, sender) = deployment().await;
+    let (server, office, sender) = deployment().await;
     let store = async |after_mail: &str, after_name: &str, after_sending: &str| {
         let plan: [Plan<'_>; 5] = [
             ("mail", "AttributeCollectorNode", mail_collector(), &[("outcome", after_mail)]),
@@ -140,24 +140,25 @@ async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
             ("send", SENDER, sender.clone(), &[("outcome", after_sending)]),
             ("ask", COLLECTOR, json!({}), ENDS),
         ];
-        am.tree("Code", &plan).await;
+        server.tree("Code", &plan).await;
     };
     store("name", "make", "ask").await;
     for (n, (name, recipient)) in [("erin", "erin"), ("newcomer", "typed")].into_iter().enumerate() {
-        answer(&am, am.start("Code").await, &["typed@example.com", name]).await;
+        answer(&server, server.start_journey("Code").await, &["typed@example.com", name]).await;
         code(&office, n + 1, recipient).await;
     }
     // The code is sent before the name is known.
     store("make", "ask", "name").await;
     for (n, (address, status)) in [("typed", 401), ("erin", 200)].into_iter().enumerate() {
-        let step = answer(&am, am.start("Code").await, &[&format!("{address}@example.com"), "erin"]).await;
-        assert_eq!(answer(&am, step, &[&code(&office, n + 3, address).await]).await.status, status, "{address}");
+        let step =
+            answer(&server, server.start_journey("Code").await, &[&format!("{address}@example.com"), "erin"]).await;
+        assert_eq!(answer(&server, step, &[&code(&office, n + 3, address).await]).await.status, status, "{address}");
     }
 }
 
 #[actix_web::test]
 async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() {
-    let (am, office, sender) = deployment().await;
+    let (server, office, sender) = deployment().await;
     let login = ("InnerTreeEvaluatorNode", json!({"tree": "Example"}));
     for (n, ((node_type, config), typed, recipient)) in [
         ((NAME, json!({})), &["newcomer"][..], "second"),
@@ -174,33 +175,35 @@ async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() 
             ("send", SENDER, sender.clone(), &[("outcome", "ask")]),
             ("ask", COLLECTOR, json!({}), &[("true", "SUCCESS"), ("false", "mail")]),
         ];
-        am.tree("Code", &plan).await;
-        let step = answer(&am, am.start("Code").await, typed).await;
-        answer(&am, step, &["first@example.com", "wrong", "second@example.com"]).await;
+        server.tree("Code", &plan).await;
+        let step = answer(&server, server.start_journey("Code").await, typed).await;
+        answer(&server, step, &["first@example.com", "wrong", "second@example.com"]).await;
         code(&office, 2 * n + 2, recipient).await;
     }
 }
 
 #[actix_web::test]
 async fn a_registration_keeps_its_attributes_while_names_are_taken() {
-    let (am, ..) = deployment().await;
+    let (server, ..) = deployment().await;
     let plan: [Plan<'_>; 4] = [
         ("name", "ValidatedUsernameNode", json!({}), &[("outcome", "mail")]),
         ("mail", "AttributeCollectorNode", json!({"attributesToCollect": ["mail"]}), &[("outcome", "create")]),
         ("create", "CreateObjectNode", json!({}), &[("CREATED", "SUCCESS"), ("FAILURE", "other")]),
         ("other", "ValidatedUsernameNode", json!({}), &[("outcome", "create")]),
     ];
-    am.tree("Join", &plan).await;
-    token(&answer(&am, am.start("Join").await, &["erin", "new@example.com", "mallory", "newcomer"]).await);
-    assert_eq!(am.profile("newcomer")["mail"], json!(["new@example.com"]));
+    server.tree("Join", &plan).await;
+    token(
+        &answer(&server, server.start_journey("Join").await, &["erin", "new@example.com", "mallory", "newcomer"]).await,
+    );
+    assert_eq!(server.profile("newcomer")["mail"], json!(["new@example.com"]));
 }
 
 #[actix_web::test]
 async fn a_verified_password_does_not_count_for_another_user() {
-    let (am, ..) = deployment().await;
-    let script = scripted(&am, "Switch", r#"action.goTo("true").withIdentifiedUser("erin");"#).await;
+    let (server, ..) = deployment().await;
+    let script = scripted(&server, "Switch", r#"action.goTo("true").withIdentifiedUser("erin");"#).await;
     let anything = [("true", "SUCCESS"), ("false", "SUCCESS"), ("error", "SUCCESS")];
-    am.tree("Switch", &[("x", "ScriptedDecisionNode", script.clone(), &anything)]).await;
+    server.tree("Switch", &[("x", "ScriptedDecisionNode", script.clone(), &anything)]).await;
     for (node_type, config, more) in [
         ("ScriptedDecisionNode", script, &[][..]),
         ("InnerTreeEvaluatorNode", json!({"tree": "Switch", "displayErrorOutcome": true}), &[]),
@@ -210,31 +213,34 @@ async fn a_verified_password_does_not_count_for_another_user() {
             ("login", "InnerTreeEvaluatorNode", json!({"tree": "Example"}), &[("true", "then"), ("false", "FAILURE")]),
             ("then", node_type, config.clone(), &anything),
         ];
-        am.tree("Twice", &plan).await;
-        let step = answer(&am, am.start("Twice").await, &["mallory", PASSWORD]).await;
-        assert_eq!(answer(&am, step, more).await.status, 401, "{config}");
+        server.tree("Twice", &plan).await;
+        let step = answer(&server, server.start_journey("Twice").await, &["mallory", PASSWORD]).await;
+        assert_eq!(answer(&server, step, more).await.status, 401, "{config}");
     }
 }
 
 #[actix_web::test]
 async fn a_script_after_a_login_does_not_get_a_name_that_was_only_typed() {
-    let (am, ..) = deployment().await;
+    let (server, ..) = deployment().await;
     let source = r#"action.goTo("true").putSessionProperty("seen", nodeState.get("username"));"#;
     let plan: [Plan<'_>; 3] = [
         ("login", "InnerTreeEvaluatorNode", json!({"tree": "Example"}), &[("true", "name"), ("false", "FAILURE")]),
         ("name", NAME, json!({}), &[("outcome", "note")]),
-        ("note", "ScriptedDecisionNode", scripted(&am, "Note", source).await, &[("true", "SUCCESS")]),
+        ("note", "ScriptedDecisionNode", scripted(&server, "Note", source).await, &[("true", "SUCCESS")]),
     ];
-    am.tree("Typed", &plan).await;
+    server.tree("Typed", &plan).await;
     for typed in ["erin", "uid=erin,ou=people,x"] {
-        let caller = session(&am, &answer(&am, am.start("Typed").await, &["mallory", PASSWORD, typed]).await);
+        let caller = session(
+            &server,
+            &answer(&server, server.start_journey("Typed").await, &["mallory", PASSWORD, typed]).await,
+        );
         assert_eq!((caller.name(), &*caller.session.data.properties["seen"]), ("mallory", "mallory"), "{typed}");
     }
 }
 
 #[actix_web::test]
 async fn the_result_of_a_second_factor_does_not_count_for_another_user() {
-    let (am, ..) = deployment().await;
+    let (server, ..) = deployment().await;
     let plan: [Plan<'_>; 3] = [
         ("name", NAME, json!({}), &[("outcome", "oath")]),
         (
@@ -245,14 +251,14 @@ async fn the_result_of_a_second_factor_does_not_count_for_another_user() {
         ),
         ("login", "InnerTreeEvaluatorNode", json!({"tree": "Example"}), ENDS),
     ];
-    am.tree("Factor", &plan).await;
-    assert_eq!(answer(&am, am.start("Factor").await, &["mallory", "erin"]).await.status, 401);
-    token(&answer(&am, am.start("Factor").await, &["erin", "erin", PASSWORD]).await);
+    server.tree("Factor", &plan).await;
+    assert_eq!(answer(&server, server.start_journey("Factor").await, &["mallory", "erin"]).await.status, 401);
+    token(&answer(&server, server.start_journey("Factor").await, &["erin", "erin", PASSWORD]).await);
 }
 
 #[actix_web::test]
 async fn a_journey_that_starts_over_leaves_level_and_properties_behind() {
-    let (am, ..) = deployment().await;
+    let (server, ..) = deployment().await;
     let source = r#"
         var name = nodeState.get("username");
         action.goTo("true").putSessionProperty("seen-" + name, "yes");"#;
@@ -261,15 +267,15 @@ async fn a_journey_that_starts_over_leaves_level_and_properties_behind() {
         ("before", "ModifyAuthLevelNode", json!({"authLevelIncrement": 1}), &[("outcome", "login")]),
         ("login", "InnerTreeEvaluatorNode", json!({"tree": "Example"}), &[("true", "level"), ("false", "login")]),
         ("level", "ModifyAuthLevelNode", json!({"authLevelIncrement": 10}), &[("outcome", "note")]),
-        ("note", "ScriptedDecisionNode", scripted(&am, "Note", source).await, &[("true", "next")]),
+        ("note", "ScriptedDecisionNode", scripted(&server, "Note", source).await, &[("true", "next")]),
         ("next", "ChoiceCollectorNode", choice, &[("again", "login"), ("done", "SUCCESS")]),
     ];
-    am.tree("Again", &plan).await;
-    let step = answer(&am, am.start("Again").await, &["mallory", PASSWORD]).await;
-    let step = am.answer(&step, &[json!(0)]).await;
-    let step = answer(&am, step, &["erin", "wrong", "erin", PASSWORD]).await;
+    server.tree("Again", &plan).await;
+    let step = answer(&server, server.start_journey("Again").await, &["mallory", PASSWORD]).await;
+    let step = server.submit(&step, &[json!(0)]).await;
+    let step = answer(&server, step, &["erin", "wrong", "erin", PASSWORD]).await;
     assert_eq!(types(&step), ["ChoiceCallback"], "{}", step.text);
-    let caller = session(&am, &am.answer(&step, &[json!(1)]).await);
+    let caller = session(&server, &server.submit(&step, &[json!(1)]).await);
     let data = &caller.session.data;
     assert_eq!((caller.name(), data.auth_level), ("erin", 11));
     assert!(data.properties.contains_key("seen-erin") && !data.properties.contains_key("seen-mallory"));
@@ -277,8 +283,8 @@ async fn a_journey_that_starts_over_leaves_level_and_properties_behind() {
 
 #[actix_web::test]
 async fn a_link_counts_only_for_the_user_who_received_it() {
-    let (am, office, _) = deployment().await;
-    am.mails_through(&office).await;
+    let (server, office, _) = deployment().await;
+    server.use_smtp(&office).await;
     let by_mail = json!({"identityAttribute": "mail"});
     let mail = json!({"attributesToCollect": ["mail"]});
     let plan: [Plan<'_>; 5] = [
@@ -288,12 +294,12 @@ async fn a_link_counts_only_for_the_user_who_received_it() {
         ("again", "AttributeCollectorNode", mail, &[("outcome", "other")]),
         ("other", "IdentifyExistingUserNode", by_mail, ENDS),
     ];
-    am.tree("Link", &plan).await;
+    server.tree("Link", &plan).await;
     for (n, (second, status)) in [("erin@example.com", 401), ("mallory@example.com", 200)].into_iter().enumerate() {
-        answer(&am, am.start("Link").await, &["mallory@example.com"]).await;
+        answer(&server, server.start_journey("Link").await, &["mallory@example.com"]).await;
         let text = office.letter(n + 1).await.text;
         let id: String = text.split_once("suspendedId=").expect("a link").1.chars().take(28).collect();
-        let step = am.ask(&format!("?suspendedId={id}")).go().await;
-        assert_eq!(answer(&am, step, &[second]).await.status, status, "{second}");
+        let step = server.authenticate(&format!("?suspendedId={id}")).send().await;
+        assert_eq!(answer(&server, step, &[second]).await.status, status, "{second}");
     }
 }

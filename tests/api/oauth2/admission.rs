@@ -5,6 +5,7 @@ use super::{
     user_policies::{PLATFORM, Realm, by_scope_policy, everyone, identity, scope_of},
     *,
 };
+use crate::support::{Request, TestServer};
 use quorate_oauth2::{microservices, settings::grant_type::GrantType};
 
 const SERVICE: &str = "/am/service/realms/root/realms/alpha";
@@ -26,26 +27,22 @@ async fn configure_client(realm: &Realm, over: &Value) {
     realm.client("app", &merged(scopes, over)).await;
 }
 
-fn token_request(scope: Option<&str>) -> TestRequest {
+fn token_request(server: &TestServer, scope: Option<&str>) -> Request {
     let mut pairs = vec![("grant_type", "client_credentials"), ("client_id", "app"), ("client_secret", SECRET)];
     pairs.extend(scope.map(|scope| ("scope", scope)));
-    post(&format!("{SERVICE}/access_token"), &pairs)
+    server.form_request(&format!("{SERVICE}/access_token"), &pairs)
 }
 
-fn exchange_request(subject: &str) -> TestRequest {
-    post(
+fn exchange_request(server: &TestServer, subject: &str) -> Request {
+    server.form_request(
         &format!("{SERVICE}/tokensts"),
         &[("grant_type", EXCHANGE), ("subject_token", subject), ("audience", "invoices")],
     )
 }
 
-async fn send(realm: &Realm, request: TestRequest) -> Value {
-    realm.0.send_with(microservices::configure, request).await.json()
-}
-
 /// Exchanges a session of `user` at `tokensts`, with the bearer token `own`.
 async fn exchange(realm: &Realm, own: &str, user: &str) -> Value {
-    send(realm, with_bearer(exchange_request(&realm.0.session(user).await), own)).await
+    exchange_request(&realm.0, &realm.0.alpha_session(user).await).bearer(own).send().await.json()
 }
 
 #[actix_web::test]
@@ -59,8 +56,8 @@ async fn scope_policies_apply_to_the_microservices() {
     assert_eq!(scope_of(&exchange(&realm, &own, "ada").await), "read");
     assert_eq!(scope_of(&exchange(&realm, &own, "bob").await), "read write");
     realm.policy("deny", ("write", false), everyone(), Value::Null).await;
-    assert_eq!(scope_of(&send(&realm, token_request(Some("read write"))).await), "read");
-    let tokens = send(&realm, token_request(None)).await;
+    assert_eq!(scope_of(&token_request(&realm.0, Some("read write")).send().await.json()), "read");
+    let tokens = token_request(&realm.0, None).send().await.json();
     let claims = realm.0.introspect("app", tokens["access_token"].as_str().expect("a token")).await;
     assert_eq!((scope_of(&tokens), &claims["scp"]), ("read exchange", &json!(["read", "exchange"])));
 }
@@ -69,8 +66,11 @@ async fn scope_policies_apply_to_the_microservices() {
 async fn audience_policies_apply_to_the_microservices() {
     let realm = realm(&by_policy()).await;
     realm.policy("p", ("api://stock/read", true), everyone(), Value::Null).await;
-    assert_eq!(scope_of(&send(&realm, token_request(Some("api://stock/read api://stock/write"))).await), "read");
-    assert_eq!(scope_of(&send(&realm, token_request(Some("api://stock/write"))).await), "");
+    assert_eq!(
+        scope_of(&token_request(&realm.0, Some("api://stock/read api://stock/write")).send().await.json()),
+        "read"
+    );
+    assert_eq!(scope_of(&token_request(&realm.0, Some("api://stock/write")).send().await.json()), "");
 }
 
 #[actix_web::test]
@@ -79,9 +79,9 @@ async fn the_scope_script_applies_to_the_microservices() {
         "validateScopePluginType": "SCRIPTED", "validateScopeScript": "s" } }))
     .await;
     let source = "function validateAccessTokenScope() { requestedScopes.remove('write'); return requestedScopes; }";
-    realm.0.script("s", "OAUTH2_VALIDATE_SCOPE", source).await;
-    assert_eq!(scope_of(&send(&realm, token_request(Some("read write"))).await), "read");
-    assert_eq!(scope_of(&send(&realm, token_request(None)).await), "read exchange");
+    realm.0.alpha_script("s", "OAUTH2_VALIDATE_SCOPE", source).await;
+    assert_eq!(scope_of(&token_request(&realm.0, Some("read write")).send().await.json()), "read");
+    assert_eq!(scope_of(&token_request(&realm.0, None).send().await.json()), "read exchange");
     assert_eq!(scope_of(&exchange(&realm, &realm.0.token("app", "exchange").await, "ada").await), "read");
 }
 
@@ -91,7 +91,7 @@ async fn the_providers_grant_types_apply_to_the_microservices() {
     let own = realm.0.token("app", "exchange").await;
     let provider = json!({ "advancedOAuth2Config": { "grantTypes": ["authorization_code"] } });
     realm.0.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
-    assert_eq!(send(&realm, token_request(None)).await["error"], "unsupported_grant_type");
+    assert_eq!(token_request(&realm.0, None).send().await.json()["error"], "unsupported_grant_type");
     assert_eq!(exchange(&realm, &own, "ada").await["error"], "unsupported_grant_type");
 }
 
@@ -104,21 +104,21 @@ async fn a_client_that_must_bind_its_tokens_gets_no_bearer_token() {
         (json!({ "advancedOAuth2ClientConfig": { "dpop_bound_access_tokens": "true" } }), "invalid_dpop_proof"),
     ] {
         configure_client(&realm, &binding).await;
-        assert_eq!(send(&realm, token_request(None)).await["error"], error);
+        assert_eq!(token_request(&realm.0, None).send().await.json()["error"], error);
         assert_eq!(exchange(&realm, &own, "ada").await["error"], error);
         assert_eq!(realm.tokens(GrantType::Implicit, "ada", "read").await["error"], "unauthorized_client");
     }
     let holder = Holder::new(1);
     let proof = |endpoint: &str, more: &Value| {
         let url = json!({ "htu": format!("https://am.example.com:8443{SERVICE}/{endpoint}") });
-        ("DPoP", holder.proof("POST", endpoint, &merged(url, more)))
+        holder.proof("POST", endpoint, &merged(url, more))
     };
-    let bound = send(&realm, token_request(None).insert_header(proof("access_token", &json!({})))).await;
+    let bound = token_request(&realm.0, None).header("DPoP", proof("access_token", &json!({}))).send().await.json();
     assert_eq!(bound["token_type"], "DPoP", "{bound}");
     let own = bound["access_token"].as_str().expect("a token");
     let request =
-        exchange_request(&realm.0.session("ada").await).insert_header(("Authorization", format!("DPoP {own}")));
-    let exchanged = send(&realm, request.insert_header(proof("tokensts", &ath(own)))).await;
+        exchange_request(&realm.0, &realm.0.alpha_session("ada").await).header("Authorization", format!("DPoP {own}"));
+    let exchanged = request.header("DPoP", proof("tokensts", &ath(own))).send().await.json();
     assert_eq!(exchanged["token_type"], "DPoP", "{exchanged}");
 }
 
@@ -135,6 +135,6 @@ async fn exchange_policies_of_the_microservices_see_the_user_of_a_token() {
     let of_user = realm.tokens(GrantType::AuthorizationCode, "ada", "read").await;
     let of_user = of_user["access_token"].as_str().expect("a token").to_owned();
     for (subject, error) in [(of_user, Value::Null), (realm.0.token("ada", "read").await, json!("invalid_target"))] {
-        assert_eq!(send(&realm, with_bearer(exchange_request(&subject), &own)).await["error"], error);
+        assert_eq!(exchange_request(&realm.0, &subject).bearer(&own).send().await.json()["error"], error);
     }
 }

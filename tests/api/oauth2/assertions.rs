@@ -13,16 +13,16 @@ use tokio::{
 pub(super) const TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
 /// Signs as a client does. In these tests, it has a key of the cluster.
-pub(super) fn signed(world: &World, algorithm: Algorithm, claims: &Value) -> String {
-    let ring = world.app.ring().expect("keys");
+pub(super) fn signed(server: &TestServer, algorithm: Algorithm, claims: &Value) -> String {
+    let ring = server.app.ring().expect("keys");
     ring.signer(Purpose::OpenId, algorithm)
         .expect("a key")
         .sign_with(&quorate_crypto::keys::issuer::AnyIssuer, algorithm, claims)
         .expect("signs")
 }
 
-pub(super) fn jwk(world: &World, algorithm: Algorithm) -> Value {
-    world.app.ring().expect("keys").signer(Purpose::OpenId, algorithm).expect("a key").jwk().expect("public")
+pub(super) fn jwk(server: &TestServer, algorithm: Algorithm) -> Value {
+    server.app.ring().expect("keys").signer(Purpose::OpenId, algorithm).expect("a key").jwk().expect("public")
 }
 
 pub(super) fn with_keys(keys: &[Value]) -> Value {
@@ -35,18 +35,18 @@ pub(super) fn claims(client: &str, jti: &str) -> Value {
     json!({ "iss": client, "sub": client, "aud": ISSUER, "jti": jti, "iat": now, "exp": now + 60 })
 }
 
-pub(super) async fn ask(world: &World, assertion: &str, more: &[(&str, &str)]) -> Reply {
+pub(super) async fn ask(server: &TestServer, assertion: &str, more: &[(&str, &str)]) -> Response {
     let mut pairs = vec![("grant_type", "client_credentials"), ("scope", "read")];
     pairs.extend([("client_assertion_type", TYPE), ("client_assertion", assertion)]);
     pairs.extend(more);
-    world.post("access_token", &pairs).await
+    server.post_endpoint("access_token", &pairs).await
 }
 
 /// G4: the log decides who uses an assertion first.
 #[actix_web::test]
 async fn an_assertion_authenticates_its_client_once() {
-    let world = World::new().await;
-    world.client("/alpha", "c", with_keys(&[jwk(&world, Algorithm::ES256), jwk(&world, Algorithm::RS256)])).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256), jwk(&server, Algorithm::RS256)])).await;
     for (algorithm, audience) in [
         (Algorithm::ES256, json!(ISSUER)),
         (Algorithm::PS256, json!(format!("{ISSUER}/access_token"))),
@@ -54,22 +54,22 @@ async fn an_assertion_authenticates_its_client_once() {
     ] {
         let mut said = claims("c", algorithm.name());
         said["aud"] = audience;
-        let assertion = signed(&world, algorithm, &said);
-        let reply = ask(&world, &assertion, &[("client_id", "c")]).await;
-        assert_eq!(reply.status, 200, "{} {}", algorithm.name(), reply.body);
-        let again = ask(&world, &assertion, &[]).await;
-        assert_eq!(again.error(), error(400, "invalid_client", "Client authentication failed"));
+        let assertion = signed(&server, algorithm, &said);
+        let reply = ask(&server, &assertion, &[("client_id", "c")]).await;
+        assert_eq!(reply.status, 200, "{} {}", algorithm.name(), reply.text);
+        let again = ask(&server, &assertion, &[]).await;
+        assert_eq!(again.oauth2_error(), error(400, "invalid_client", "Client authentication failed"));
     }
     let mut nameless = claims("c", "");
     nameless.as_object_mut().expect("an object").remove("jti");
-    let assertion = signed(&world, Algorithm::ES256, &nameless);
-    assert_eq!([ask(&world, &assertion, &[]).await.status, ask(&world, &assertion, &[]).await.status], [200, 400]);
+    let assertion = signed(&server, Algorithm::ES256, &nameless);
+    assert_eq!([ask(&server, &assertion, &[]).await.status, ask(&server, &assertion, &[]).await.status], [200, 400]);
 }
 
 #[actix_web::test]
 async fn what_is_wrong_with_an_assertion_is_told() {
-    let world = World::new().await;
-    world.client("/alpha", "c", with_keys(&[jwk(&world, Algorithm::ES256)])).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
     let now = host::now().unix_secs();
     for (member, value, says) in [
         ("exp", Value::Null, "JWT is not valid"),
@@ -88,20 +88,20 @@ async fn what_is_wrong_with_an_assertion_is_told() {
     ] {
         let mut said = claims("c", "x");
         said[member] = value.clone();
-        let reply = ask(&world, &signed(&world, Algorithm::ES256, &said), &[]).await;
-        assert_eq!(reply.error(), error(400, "invalid_client", says), "{member} {value}");
+        let reply = ask(&server, &signed(&server, Algorithm::ES256, &said), &[]).await;
+        assert_eq!(reply.oauth2_error(), error(400, "invalid_client", says), "{member} {value}");
     }
 }
 
 #[actix_web::test]
 async fn only_the_client_itself_can_sign_for_it() {
-    let world = World::new().await;
-    world.client("/alpha", "c", with_keys(&[jwk(&world, Algorithm::ES256)])).await;
-    world.client("/alpha", "other", with_keys(&[jwk(&world, Algorithm::RS256)])).await;
-    world.client("/alpha", "secret", json!({})).await;
-    let mut strict = with_keys(&[jwk(&world, Algorithm::RS256)]);
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
+    server.client("/alpha", "other", with_keys(&[jwk(&server, Algorithm::RS256)])).await;
+    server.client("/alpha", "secret", json!({})).await;
+    let mut strict = with_keys(&[jwk(&server, Algorithm::RS256)]);
     strict["signEncOAuth2ClientConfig"]["tokenEndpointAuthSigningAlgorithm"] = json!("PS256");
-    world.client("/alpha", "strict", strict).await;
+    server.client("/alpha", "strict", strict).await;
     let failed = error(400, "invalid_client", "Client authentication failed");
     for (client, algorithm) in [
         ("c", Algorithm::RS256),      // the key of another client
@@ -109,22 +109,22 @@ async fn only_the_client_itself_can_sign_for_it() {
         ("secret", Algorithm::ES256), // no keys at all
         ("nobody", Algorithm::ES256),
     ] {
-        let reply = ask(&world, &signed(&world, algorithm, &claims(client, "x")), &[]).await;
-        assert_eq!(reply.error(), failed, "{client}");
+        let reply = ask(&server, &signed(&server, algorithm, &claims(client, "x")), &[]).await;
+        assert_eq!(reply.oauth2_error(), failed, "{client}");
     }
-    assert_eq!(ask(&world, &signed(&world, Algorithm::PS256, &claims("strict", "y")), &[]).await.status, 200);
+    assert_eq!(ask(&server, &signed(&server, Algorithm::PS256, &claims("strict", "y")), &[]).await.status, 200);
     let mut about_another = claims("c", "x");
     about_another["iss"] = json!("other");
-    assert_eq!(ask(&world, &signed(&world, Algorithm::ES256, &about_another), &[]).await.error(), failed);
+    assert_eq!(ask(&server, &signed(&server, Algorithm::ES256, &about_another), &[]).await.oauth2_error(), failed);
     // With a secret as well, or for another client, it counts for nothing, and is not used up.
-    let assertion = signed(&world, Algorithm::ES256, &claims("c", "z"));
+    let assertion = signed(&server, Algorithm::ES256, &claims("c", "z"));
     for more in [[("client_secret", SECRET)], [("client_id", "other")]] {
-        assert_eq!(ask(&world, &assertion, &more).await.error().1, "invalid_request");
+        assert_eq!(ask(&server, &assertion, &more).await.oauth2_error().1, "invalid_request");
     }
-    assert_eq!(ask(&world, &assertion, &[]).await.status, 200);
+    assert_eq!(ask(&server, &assertion, &[]).await.status, 200);
     // A client with keys has no secret that would do.
     let asked = [("grant_type", "client_credentials"), ("client_id", "c"), ("client_secret", SECRET)];
-    assert_eq!(world.post("access_token", &asked).await.error(), failed);
+    assert_eq!(server.post_endpoint("access_token", &asked).await.oauth2_error(), failed);
 }
 
 /// Serves a key set on this machine, and counts the requests. An empty set stands for an error.
@@ -150,9 +150,13 @@ pub(super) async fn publish(sets: Vec<String>) -> (String, Arc<AtomicUsize>) {
 #[actix_web::test]
 async fn published_keys_are_fetched_when_a_key_is_unknown() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let world = World::with_front(SiteSettings { compat, ..testing::front() }).await;
+    let server = TestServer::for_oauth2_with(Options {
+        site: SiteSettings { compat, ..testing::front() },
+        ..Options::default()
+    })
+    .await;
     let set = |algorithms: &[Algorithm]| {
-        json!({ "keys": algorithms.iter().map(|it| jwk(&world, *it)).collect::<Vec<_>>() }).to_string()
+        json!({ "keys": algorithms.iter().map(|it| jwk(&server, *it)).collect::<Vec<_>>() }).to_string()
     };
     let old = set(&[Algorithm::ES256]);
     let (url, asked) = publish(vec![old, set(&[Algorithm::ES256, Algorithm::ES384]), String::new()]).await;
@@ -160,59 +164,59 @@ async fn published_keys_are_fetched_when_a_key_is_unknown() {
         json!({ "_verifier": null, "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": "private_key_jwt" },
             "signEncOAuth2ClientConfig": { "jwksUri": url } })
     };
-    world.client("/alpha", "c", at(&url)).await;
-    let sign = |algorithm: Algorithm, jti: &str| signed(&world, algorithm, &claims("c", jti));
+    server.client("/alpha", "c", at(&url)).await;
+    let sign = |algorithm: Algorithm, jti: &str| signed(&server, algorithm, &claims("c", jti));
     for jti in ["1", "2", "3"] {
-        assert_eq!(ask(&world, &sign(Algorithm::ES256, jti), &[]).await.status, 200);
+        assert_eq!(ask(&server, &sign(Algorithm::ES256, jti), &[]).await.status, 200);
     }
     assert_eq!(asked.load(Ordering::Relaxed), 1);
     // Too soon for another fetch, whoever asks.
-    assert_eq!(ask(&world, &sign(Algorithm::ES384, "4"), &[]).await.status, 400);
+    assert_eq!(ask(&server, &sign(Algorithm::ES384, "4"), &[]).await.status, 400);
     assert_eq!(asked.load(Ordering::Relaxed), 1);
     // A change of the client forgets its keys.
-    world.client("/alpha", "c", at(&url)).await;
-    assert_eq!(ask(&world, &sign(Algorithm::ES384, "5"), &[]).await.status, 200);
+    server.client("/alpha", "c", at(&url)).await;
+    assert_eq!(ask(&server, &sign(Algorithm::ES384, "5"), &[]).await.status, 200);
     assert_eq!(asked.load(Ordering::Relaxed), 2);
-    world.client("/alpha", "c", at(&url)).await;
-    assert_eq!(ask(&world, &sign(Algorithm::ES256, "6"), &[]).await.status, 400, "the server is down");
+    server.client("/alpha", "c", at(&url)).await;
+    assert_eq!(ask(&server, &sign(Algorithm::ES256, "6"), &[]).await.status, 400, "the server is down");
     assert_eq!(asked.load(Ordering::Relaxed), 3);
 }
 
 pub(super) const BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 pub(super) const IDP: &str = "https://idp.example.org";
 
-pub(super) async fn trust(world: &World, more: Value) {
-    let keys = json!({ "keys": [jwk(world, Algorithm::ES384)] }).to_string();
+pub(super) async fn trust(server: &TestServer, more: Value) {
+    let keys = json!({ "keys": [jwk(server, Algorithm::ES384)] }).to_string();
     let agent = merged(json!({ "_type": "TrustedJwtIssuer", "issuer": IDP, "jwkSet": keys }), &more);
-    world.write("/alpha", Kind::Agent, "idp", agent).await;
+    server.write("/alpha", Kind::Agent, "idp", agent).await;
     let reserved = format!("\u{1}TrustedJwtIssuer\u{1}{IDP}");
-    world.write("/alpha", Kind::Agent, &reserved, json!({ "agent": "idp" })).await;
+    server.write("/alpha", Kind::Agent, &reserved, json!({ "agent": "idp" })).await;
 }
 
 #[actix_web::test]
 async fn a_trusted_issuer_speaks_for_users() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
+    server.alpha_user("demo").await;
     let grant = async |said: &Value, algorithm: Algorithm| {
-        let assertion = signed(&world, algorithm, said);
+        let assertion = signed(&server, algorithm, said);
         let pairs = [("grant_type", BEARER), ("assertion", &assertion), ("scope", "read write")];
         let pairs = [&pairs[..], &[("client_id", "c"), ("client_secret", SECRET)]].concat();
-        [world.post("access_token", &pairs).await, world.post("access_token", &pairs).await]
+        [server.post_endpoint("access_token", &pairs).await, server.post_endpoint("access_token", &pairs).await]
     };
     let about = |jti: &str| merged(claims(IDP, jti), &json!({ "sub": "demo" }));
     let refused = async |said: Value, algorithm: Algorithm, says: &str| {
         let [reply, _] = grant(&said, algorithm).await;
-        assert_eq!(reply.error(), error(400, "invalid_grant", says), "{said}");
+        assert_eq!(reply.oauth2_error(), error(400, "invalid_grant", says), "{said}");
     };
     refused(about("1"), Algorithm::ES384, "Unknown JWT issuer").await;
-    trust(&world, json!({})).await;
+    trust(&server, json!({})).await;
     let [first, second] = grant(&about("1"), Algorithm::ES384).await;
-    assert_eq!(first.status, 200, "{}", first.body);
-    assert_eq!(second.error(), error(400, "invalid_grant", "JWT was used before"));
+    assert_eq!(first.status, 200, "{}", first.text);
+    assert_eq!(second.oauth2_error(), error(400, "invalid_grant", "JWT was used before"));
     let token = first.json();
     assert_eq!((&token["scope"], token.get("refresh_token")), (&json!("read write"), None));
-    let known = world.introspect("c", token["access_token"].as_str().expect("a token")).await;
+    let known = server.introspect("c", token["access_token"].as_str().expect("a token")).await;
     assert_eq!((&known["active"], &known["sub"]), (&json!(true), &json!("demo")));
 
     let [limited, _] = grant(&merged(about("2"), &json!({ "scope": ["read", "other"] })), Algorithm::ES384).await;
@@ -222,7 +226,7 @@ async fn a_trusted_issuer_speaks_for_users() {
         .await;
     refused(merged(about("5"), &json!({ "sub": "nobody" })), Algorithm::ES384, "Not able to read user information.")
         .await;
-    trust(&world, json!({ "allowedSubjects": ["babs"] })).await;
+    trust(&server, json!({ "allowedSubjects": ["babs"] })).await;
     let not_allowed = "Issuer is not authorized to grant consent for this subject";
     refused(about("6"), Algorithm::ES384, not_allowed).await;
 }
@@ -230,11 +234,15 @@ async fn a_trusted_issuer_speaks_for_users() {
 #[actix_web::test]
 async fn a_script_says_which_issuers_are_trusted() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let world = World::with_front(SiteSettings { compat, ..testing::front() }).await;
-    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
-    world.user("demo").await;
-    world.write("/alpha", Kind::Service, "oauth-oidc/scriptedJwtIssuers/one", json!({"script": "s"})).await;
-    let keys = json!({"keys": [jwk(&world, Algorithm::ES256)]}).to_string();
+    let server = TestServer::for_oauth2_with(Options {
+        site: SiteSettings { compat, ..testing::front() },
+        ..Options::default()
+    })
+    .await;
+    server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [BEARER] } })).await;
+    server.alpha_user("demo").await;
+    server.write("/alpha", Kind::Service, "oauth-oidc/scriptedJwtIssuers/one", json!({"script": "s"})).await;
+    let keys = json!({"keys": [jwk(&server, Algorithm::ES256)]}).to_string();
     let (url, fetches) = publish(vec![keys.clone(); 2]).await;
     let config = |subject: &str| {
         format!(
@@ -255,9 +263,9 @@ async fn a_script_says_which_issuers_are_trusted() {
         ("throw 1".into(), failed),
     ];
     for (jti, (source, says)) in cases.into_iter().enumerate() {
-        world.script("s", "OAUTH2_SCRIPTED_JWT_ISSUER", &source).await;
+        server.alpha_script("s", "OAUTH2_SCRIPTED_JWT_ISSUER", &source).await;
         let assertion =
-            signed(&world, Algorithm::ES256, &merged(claims(IDP, &jti.to_string()), &json!({"sub": "demo"})));
+            signed(&server, Algorithm::ES256, &merged(claims(IDP, &jti.to_string()), &json!({"sub": "demo"})));
         let pairs = [
             ("grant_type", BEARER),
             ("assertion", &assertion),
@@ -265,7 +273,7 @@ async fn a_script_says_which_issuers_are_trusted() {
             ("client_id", "c"),
             ("client_secret", SECRET),
         ];
-        let (status, _, said) = world.post("access_token", &pairs).await.error();
+        let (status, _, said) = server.post_endpoint("access_token", &pairs).await.oauth2_error();
         assert_eq!((status == 200, &*said), (says.is_empty(), says), "{source}");
     }
     assert_eq!(fetches.load(Ordering::Relaxed), 1);
@@ -273,18 +281,18 @@ async fn a_script_says_which_issuers_are_trusted() {
 
 #[actix_web::test]
 async fn the_long_path_of_the_top_level_realm_is_its_audience_only() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let audience = json!({"aud": "https://am.example.com:8443/am/oauth2/realms/root/access_token"});
     for (realm, base, is_accepted) in [("/", "/am/oauth2/realms/root", true), ("/alpha", ALPHA, false)] {
-        world.client(realm, "c", with_keys(&[jwk(&world, Algorithm::ES256)])).await;
-        let jwt = signed(&world, Algorithm::ES256, &merged(claims("c", "x"), &audience));
+        server.client(realm, "c", with_keys(&[jwk(&server, Algorithm::ES256)])).await;
+        let jwt = signed(&server, Algorithm::ES256, &merged(claims("c", "x"), &audience));
         let asked = [
             ("grant_type", "client_credentials"),
             ("scope", "read"),
             ("client_assertion_type", TYPE),
             ("client_assertion", &jwt),
         ];
-        let reply = world.send(post(&format!("{base}/access_token"), &asked)).await;
-        assert_eq!(reply.status == 200, is_accepted, "{}", reply.body);
+        let reply = server.form_request(&format!("{base}/access_token"), &asked).send().await;
+        assert_eq!(reply.status == 200, is_accepted, "{}", reply.text);
     }
 }

@@ -5,16 +5,16 @@ use super::*;
 /// Additional parameters, and the expected error code and text.
 type Case<'c> = (&'c [(&'c str, &'c str)], &'c str, &'c str);
 
-async fn world() -> (World, String) {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
-    world.user("demo").await;
-    let session = world.session("demo").await;
-    (world, session)
+async fn setup() -> (TestServer, String) {
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
+    server.alpha_user("demo").await;
+    let session = server.alpha_session("demo").await;
+    (server, session)
 }
 
 /// Sends a GET request with valid parameters. `more` adds or replaces parameters; an empty value removes one.
-async fn get(world: &World, session: &str, more: &[(&str, &str)]) -> Reply {
+async fn get(server: &TestServer, session: &str, more: &[(&str, &str)]) -> Response {
     let base = [
         ("response_type", "code"),
         ("client_id", "c"),
@@ -25,23 +25,23 @@ async fn get(world: &World, session: &str, more: &[(&str, &str)]) -> Reply {
     let mut pairs: Vec<(&str, &str)> =
         base.into_iter().filter(|(name, _)| !more.iter().any(|(other, _)| other == name)).collect();
     pairs.extend(more.iter().filter(|(_, value)| !value.is_empty()));
-    let request = TestRequest::get().uri(&format!("{ALPHA}/authorize?{}", form(&pairs)));
-    world.send(if session.is_empty() { request } else { with_session(request, session) }).await
+    let request = server.get(&format!("{ALPHA}/authorize?{}", form(&pairs)));
+    (if session.is_empty() { request } else { request.session_cookie(session) }).send().await
 }
 
 #[track_caller]
-fn assert_page(reply: &Reply, status: u16, code: &str, says: &str) {
-    assert_eq!((reply.status, reply.header("location")), (status, ""), "{}", reply.body);
-    assert!(reply.header("content-type").starts_with("text/html"));
-    let csp = reply.header("content-security-policy");
+fn assert_page(reply: &Response, status: u16, code: &str, says: &str) {
+    assert_eq!((reply.status, reply.header_text("location")), (status, ""), "{}", reply.text);
+    assert!(reply.header_text("content-type").starts_with("text/html"));
+    let csp = reply.header_text("content-security-policy");
     assert!(csp.contains("default-src 'none'") && csp.contains("frame-ancestors 'self'"), "{csp}");
-    assert_eq!(reply.header("referrer-policy"), "no-referrer");
-    assert!(reply.body.contains(&format!("message: \"{code}\"")), "{}", reply.body);
-    assert!(unescaped(&reply.body).contains(says), "{}", reply.body);
+    assert_eq!(reply.header_text("referrer-policy"), "no-referrer");
+    assert!(reply.text.contains(&format!("message: \"{code}\"")), "{}", reply.text);
+    assert!(unescaped(&reply.text).contains(says), "{}", reply.text);
 }
 
 #[track_caller]
-fn assert_sent(reply: &Reply, code: &str, says: &str) {
+fn assert_sent(reply: &Response, code: &str, says: &str) {
     let answer = reply.redirected(CALLBACK);
     let get = |name: &str| answer.get(name).map_or("", String::as_str);
     assert_eq!((get("error"), get("error_description")), (code, says));
@@ -51,10 +51,10 @@ fn assert_sent(reply: &Reply, code: &str, says: &str) {
 
 #[actix_web::test]
 async fn nothing_is_redirected_before_client_and_uri_are_known_good() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let two = json!({ "coreOAuth2ClientConfig": { "redirectionUris": [CALLBACK, "https://rp.example.com/2"] } });
-    world.client("/alpha", "two", two).await;
-    world.client("/alpha", "off", json!({ "coreOAuth2ClientConfig": { "status": "Inactive" } })).await;
+    server.client("/alpha", "two", two).await;
+    server.client("/alpha", "off", json!({ "coreOAuth2ClientConfig": { "status": "Inactive" } })).await;
     let failed = "Client authentication failed";
     let mismatch = "The redirection URI provided does not match a pre-registered value.";
     let evil = ("redirect_uri", "https://evil.example/cb");
@@ -71,24 +71,24 @@ async fn nothing_is_redirected_before_client_and_uri_are_known_good() {
         (&[evil, ("prompt", "none"), ("client_id", "nobody")], "invalid_client", failed),
     ];
     for (more, code, says) in cases {
-        assert_page(&get(&world, &session, more).await, 400, code, says);
+        assert_page(&get(&server, &session, more).await, 400, code, says);
     }
     let long = "s".repeat(4097);
-    assert_page(&get(&world, &session, &[("state", &long)]).await, 400, "invalid_request", "Invalid parameter: state");
+    assert_page(&get(&server, &session, &[("state", &long)]).await, 400, "invalid_request", "Invalid parameter: state");
     let twice = "/am/oauth2/alpha/authorize?client_id=c&scope=a&scope=b";
     let says = "Invalid Request, duplicate request parameter found : scope";
-    assert_page(&world.get(twice).await, 400, "invalid_request", says);
+    assert_page(&server.get(twice).send().await, 400, "invalid_request", says);
     // The same parameter in the query and in the body.
-    let both = post("/am/oauth2/alpha/authorize?scope=a", &[("scope", "a")]);
-    assert_page(&world.send(both).await, 400, "invalid_request", says);
+    let both = server.form_request("/am/oauth2/alpha/authorize?scope=a", &[("scope", "a")]);
+    assert_page(&both.send().await, 400, "invalid_request", says);
 }
 
 #[actix_web::test]
 async fn what_the_client_did_wrong_is_told_to_the_client() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let only_code = json!({ "advancedOAuth2ClientConfig": { "responseTypes": ["code"] } });
-    world.client("/alpha", "only", only_code).await;
-    world
+    server.client("/alpha", "only", only_code).await;
+    server
         .client("/alpha", "cc", json!({ "advancedOAuth2ClientConfig": { "grantTypes": ["client_credentials"] } }))
         .await;
     let unsupported = "Response type is not supported.";
@@ -118,28 +118,28 @@ async fn what_the_client_did_wrong_is_told_to_the_client() {
         (&[("nonce", &long)], "invalid_request", "Invalid parameter: nonce"),
     ];
     for (more, code, says) in cases {
-        assert_sent(&get(&world, &session, more).await, code, says);
+        assert_sent(&get(&server, &session, more).await, code, says);
     }
     let says = "Prompt parameter select_account is invalid or unsupported";
-    assert_page(&get(&world, &session, &[("prompt", "select_account")]).await, 400, "bad_request", says);
+    assert_page(&get(&server, &session, &[("prompt", "select_account")]).await, 400, "bad_request", says);
 }
 
 #[actix_web::test]
 async fn the_headless_form_gives_a_code() {
-    let (world, session) = world().await;
-    let reply = world.allow(&session, "c", "read", &[("state", "é &=\"<x>")]).await;
+    let (server, session) = setup().await;
+    let reply = server.allow(&session, "c", "read", &[("state", "é &=\"<x>")]).await;
     assert_eq!(reply.status, 302);
     let answer = reply.redirected(CALLBACK);
     let names: Vec<&str> = answer.keys().map(String::as_str).collect();
     assert_eq!(names, ["client_id", "code", "iss", "state"]);
     assert_eq!((answer["client_id"].as_str(), answer["iss"].as_str()), ("c", ISSUER));
     assert_eq!(answer["state"], "é &=\"<x>");
-    assert_eq!(reply.header("cache-control"), "no-store");
+    assert_eq!(reply.header_text("cache-control"), "no-store");
     let long = "é".repeat(2048);
-    let answer = world.allow(&session, "c", "read", &[("state", &long)]).await.redirected(CALLBACK);
+    let answer = server.allow(&session, "c", "read", &[("state", &long)]).await.redirected(CALLBACK);
     assert_eq!(answer["state"], long);
-    let fragment = world.allow(&session, "c", "read", &[("response_mode", "fragment")]).await;
-    assert!(fragment.header("location").starts_with("https://rp.example.com/cb#code="));
+    let fragment = server.allow(&session, "c", "read", &[("response_mode", "fragment")]).await;
+    assert!(fragment.header_text("location").starts_with("https://rp.example.com/cb#code="));
 
     // The SSO token can also be sent in the header named like the cookie.
     let pairs = [
@@ -149,16 +149,17 @@ async fn the_headless_form_gives_a_code() {
         ("decision", "Allow"),
         ("csrf", session.as_str()),
     ];
-    let request = post(&format!("{ALPHA}/authorize"), &pairs).insert_header(("iPlanetDirectoryPro", session.as_str()));
-    let answer = world.send(request).await.redirected(CALLBACK);
+    let request =
+        server.form_request(&format!("{ALPHA}/authorize"), &pairs).header("iPlanetDirectoryPro", session.as_str());
+    let answer = request.send().await.redirected(CALLBACK);
     assert!(answer.contains_key("code"));
 }
 
 #[actix_web::test]
 async fn a_decision_needs_proof_of_the_session() {
-    let (world, session) = world().await;
-    world.user("eve").await;
-    let eve = world.session("eve").await;
+    let (server, session) = setup().await;
+    server.alpha_user("eve").await;
+    let eve = server.alpha_session("eve").await;
     let decide = |cookie: String, csrf: String, decision: &'static str| {
         let pairs = [
             ("scope", "read"),
@@ -169,10 +170,10 @@ async fn a_decision_needs_proof_of_the_session() {
             ("decision", decision),
             ("csrf", csrf.as_str()),
         ];
-        let request = post(&format!("{ALPHA}/authorize"), &pairs);
-        let world = &world;
-        let request = if cookie.is_empty() { request } else { with_session(request, &cookie) };
-        async move { world.send(request).await }
+        let request = server.form_request(&format!("{ALPHA}/authorize"), &pairs);
+        let server = &server;
+        let request = if cookie.is_empty() { request } else { request.session_cookie(&cookie) };
+        async move { request.send().await }
     };
     let none = String::new;
     for (cookie, csrf) in [
@@ -188,24 +189,24 @@ async fn a_decision_needs_proof_of_the_session() {
     for decision in ["deny", "", "allowed"] {
         assert_sent(&decide(session.clone(), session.clone(), decision).await, "access_denied", denied);
     }
-    assert!(world.app.views().codes.pin().is_empty());
+    assert!(server.app.views().codes.pin().is_empty());
     assert!(decide(session.clone(), session, "allow").await.redirected(CALLBACK).contains_key("code"));
 }
 
 #[actix_web::test]
 async fn without_a_session_of_this_realm_people_log_in() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let login = "https://am.example.com:8443/am/UI/Login";
-    world.write("/alpha", Kind::IdentityGateway, "gateway", json!({ "status": "Active" })).await;
-    world.write("/beta", Kind::User, "demo", json!({ "username": "demo" })).await;
-    let gateway = world.session_of("/alpha", Kind::IdentityGateway, "gateway").await;
-    let elsewhere = world.session_of("/beta", Kind::User, "demo").await;
-    let top = world.session_of("/", Kind::User, "amAdmin").await;
+    server.write("/alpha", Kind::IdentityGateway, "gateway", json!({ "status": "Active" })).await;
+    server.write("/beta", Kind::User, "demo", json!({ "username": "demo" })).await;
+    let gateway = server.session_of("/alpha", Kind::IdentityGateway, "gateway").await;
+    let elsewhere = server.session_of("/beta", Kind::User, "demo").await;
+    let top = server.session_of("/", Kind::User, "amAdmin").await;
     for session in ["", "nonsense", &gateway, &elsewhere, &top] {
-        let reply = get(&world, session, &[("ui_locales", "de"), ("service", "Tree")]).await;
+        let reply = get(&server, session, &[("ui_locales", "de"), ("service", "Tree")]).await;
         assert_eq!(reply.status, 302);
         let names: Vec<&str> =
-            reply.header("location").split(['?', '&']).skip(1).filter_map(|p| p.split('=').next()).collect();
+            reply.header_text("location").split(['?', '&']).skip(1).filter_map(|p| p.split('=').next()).collect();
         assert_eq!(names, ["realm", "locale", "service", "goto"]);
         let answer = reply.redirected(login);
         assert_eq!((answer["realm"].as_str(), answer["locale"].as_str()), ("/alpha", "de"));
@@ -215,30 +216,30 @@ async fn without_a_session_of_this_realm_people_log_in() {
         assert_eq!((asked["state"].as_str(), asked["redirect_uri"].as_str()), ("s t&1", CALLBACK));
         // `prompt=none` without a valid session.
         assert_sent(
-            &get(&world, session, &[("prompt", "none")]).await,
+            &get(&server, session, &[("prompt", "none")]).await,
             "login_required",
             "The request requires login.",
         );
     }
     // The session has expired: the CSRF token is valid, but the user must log in again.
-    world.wait(7300).await;
-    let reply = world.allow(&session, "c", "read", &[]).await;
+    server.advance_clock(7300).await;
+    let reply = server.allow(&session, "c", "read", &[]).await;
     let goto = reply.redirected(login)["goto"].clone();
     assert!(!goto.contains("csrf") && !goto.contains(&session) && !goto.contains("decision"));
 }
 
 #[actix_web::test]
 async fn consent_is_asked_for_unless_client_and_provider_imply_it() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let implied = json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } });
-    world.client("/alpha", "c", implied).await;
-    assert_eq!(get(&world, &session, &[]).await.status, 200, "the provider does not allow it");
-    world.write("/alpha", Kind::Service, "oauth-oidc", json!({ "consent": { "clientsCanSkipConsent": true } })).await;
-    assert!(get(&world, &session, &[]).await.redirected(CALLBACK).contains_key("code"));
-    assert!(get(&world, &session, &[("prompt", "none")]).await.redirected(CALLBACK).contains_key("code"));
-    assert_eq!(get(&world, &session, &[("prompt", "consent")]).await.status, 200);
-    world.client("/alpha", "c", json!({})).await;
-    let reply = get(&world, &session, &[("prompt", "none")]).await;
+    server.client("/alpha", "c", implied).await;
+    assert_eq!(get(&server, &session, &[]).await.status, 200, "the provider does not allow it");
+    server.write("/alpha", Kind::Service, "oauth-oidc", json!({ "consent": { "clientsCanSkipConsent": true } })).await;
+    assert!(get(&server, &session, &[]).await.redirected(CALLBACK).contains_key("code"));
+    assert!(get(&server, &session, &[("prompt", "none")]).await.redirected(CALLBACK).contains_key("code"));
+    assert_eq!(get(&server, &session, &[("prompt", "consent")]).await.status, 200);
+    server.client("/alpha", "c", json!({})).await;
+    let reply = get(&server, &session, &[("prompt", "none")]).await;
     assert_sent(&reply, "consent_required", "The request requires consent.");
 }
 
@@ -260,30 +261,30 @@ pub(super) fn inputs(page: &str) -> Vec<(String, String)> {
 
 #[actix_web::test]
 async fn the_consent_page_is_safe_and_posts_back() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let named = json!({ "advancedOAuth2ClientConfig": { "name": ["en|<img src=x>"] } });
-    world.client("/alpha", "c", named).await;
+    server.client("/alpha", "c", named).await;
     let hostile = "\"><script>alert(1)</script>'&amp;";
-    let page = get(&world, &session, &[("state", hostile), ("realm", "/alpha")]).await;
+    let page = get(&server, &session, &[("state", hostile), ("realm", "/alpha")]).await;
     assert_eq!(page.status, 200);
-    assert!(!page.body.contains("<script>") && !page.body.contains("<img"), "{}", page.body);
-    assert!(page.body.contains("&#60;img src=x&#62;") && page.body.contains("<li>read</li>"));
-    let csp = page.header("content-security-policy");
+    assert!(!page.text.contains("<script>") && !page.text.contains("<img"), "{}", page.text);
+    assert!(page.text.contains("&#60;img src=x&#62;") && page.text.contains("<li>read</li>"));
+    let csp = page.header_text("content-security-policy");
     assert!(csp.contains("form-action 'self';") && csp.contains("frame-ancestors 'self'"), "{csp}");
-    assert!(!page.body.contains(&session));
+    assert!(!page.text.contains(&session));
 
-    assert!(page.body.contains("action=\"/am/oauth2/realms/root/realms/alpha/authorize\""));
-    let inputs = inputs(&page.body);
+    assert!(page.text.contains("action=\"/am/oauth2/realms/root/realms/alpha/authorize\""));
+    let inputs = inputs(&page.text);
     let send = |inputs: Vec<(String, String)>, session: String, decision: &'static str| {
         let mut pairs: Vec<(&str, &str)> = inputs.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         pairs.push(("decision", decision));
-        let request = with_session(post(&format!("{ALPHA}/authorize"), &pairs), &session);
-        let world = &world;
-        async move { world.send(request).await }
+        let request = server.form_request(&format!("{ALPHA}/authorize"), &pairs).session_cookie(&session);
+        let server = &server;
+        async move { request.send().await }
     };
     let allowed = send(inputs.clone(), session.clone(), "allow").await;
     // A redirect would be held against `form-action`, and so would all redirects after it.
-    assert_eq!((allowed.status, allowed.header("location")), (200, ""));
+    assert_eq!((allowed.status, allowed.header_text("location")), (200, ""));
     let answer = allowed.redirected(CALLBACK);
     assert!(answer.contains_key("code"));
     assert_eq!(answer["state"], hostile);
@@ -294,72 +295,72 @@ async fn the_consent_page_is_safe_and_posts_back() {
     let mut wider = inputs.clone();
     wider.iter_mut().filter(|(name, _)| name == "scope").for_each(|(_, value)| value.push_str(" write"));
     assert_page(&send(wider, session.clone(), "allow").await, 400, "bad_request", "");
-    let other = world.session("demo").await;
+    let other = server.alpha_session("demo").await;
     assert_page(&send(inputs.clone(), other, "allow").await, 400, "bad_request", "");
-    world.wait(601).await;
+    server.advance_clock(601).await;
     assert_page(&send(inputs, session, "allow").await, 400, "bad_request", "");
 }
 
 #[actix_web::test]
 async fn the_consent_page_says_what_scopes_mean() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let scopes = ["read|en|Read things", "read|de|Dinge lesen", "write|", "profile", "email|Mail address"];
     let named = json!({ "coreOAuth2ClientConfig": { "scopes": scopes }, "advancedOAuth2ClientConfig": { "name": ["en|Shop", "de|Laden"] } });
-    world.client("/alpha", "c", named).await;
+    server.client("/alpha", "c", named).await;
     let provider = json!({ "advancedOAuth2Config": { "supportedScopes": ["profile|en|Your profile", "email|Other"] } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     let all = ("scope", "read write profile email");
-    let page = get(&world, &session, &[all]).await.body;
+    let page = get(&server, &session, &[all]).await.text;
     let items: Vec<&str> = page.split("<li>").skip(1).filter_map(|rest| rest.split("</li>").next()).collect();
     assert_eq!(items, ["Read things", "Your profile", "Mail address"], "what has no text is not shown");
-    let page = get(&world, &session, &[all, ("ui_locales", "de-AT en")]).await.body;
+    let page = get(&server, &session, &[all, ("ui_locales", "de-AT en")]).await.text;
     assert!(page.contains("<li>Dinge lesen</li>") && page.contains("Darf \u{2068}Laden\u{2069} das sehen?"), "{page}");
 }
 
 #[actix_web::test]
 async fn a_post_that_decides_nothing_is_a_request() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let pairs = [("scope", "read"), ("response_type", "code"), ("client_id", "c"), ("redirect_uri", CALLBACK)];
-    let page = world.send(with_session(post(&format!("{ALPHA}/authorize"), &pairs), &session)).await;
+    let page = server.form_request(&format!("{ALPHA}/authorize"), &pairs).session_cookie(&session).send().await;
     assert_eq!(page.status, 200);
-    assert!(page.body.contains("<form"));
+    assert!(page.text.contains("<form"));
 }
 
 #[actix_web::test]
 async fn a_fresh_login_is_demanded_and_noticed() {
-    let (world, session) = world().await;
-    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } })).await;
-    world.write("/alpha", Kind::Service, "oauth-oidc", json!({ "consent": { "clientsCanSkipConsent": true } })).await;
-    world.wait(100).await;
+    let (server, session) = setup().await;
+    server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } })).await;
+    server.write("/alpha", Kind::Service, "oauth-oidc", json!({ "consent": { "clientsCanSkipConsent": true } })).await;
+    server.advance_clock(100).await;
     let login = "https://am.example.com:8443/am/UI/Login";
     for more in [("prompt", "login"), ("max_age", "0"), ("max_age", "60")] {
-        let reply = get(&world, &session, &[more]).await;
+        let reply = get(&server, &session, &[more]).await;
         let goto = reply.redirected(login)["goto"].clone();
         assert!(!goto.contains("prompt"));
         let back = goto.strip_prefix("https://am.example.com:8443").expect("ours").to_owned();
-        let return_with = |session: String| world.send(with_session(TestRequest::get().uri(&back), &session));
+        let return_with = |session: String| server.get(&back).session_cookie(&session).send();
         // With the old session, the user must log in again. A new session is accepted.
         assert!(return_with(session.clone()).await.redirected(login).contains_key("goto"), "{more:?}");
-        world.wait(1).await;
-        let fresh = world.session("demo").await;
+        server.advance_clock(1).await;
+        let fresh = server.alpha_session("demo").await;
         assert!(return_with(fresh).await.redirected(CALLBACK).contains_key("code"), "{more:?}");
         // A forged marker is ignored.
-        let forged = get(&world, &session, &[more, ("login_after", "e30.e30.x")]).await;
+        let forged = get(&server, &session, &[more, ("login_after", "e30.e30.x")]).await;
         assert!(forged.redirected(login).contains_key("goto"));
     }
-    assert!(get(&world, &session, &[("max_age", "3600")]).await.redirected(CALLBACK).contains_key("code"));
+    assert!(get(&server, &session, &[("max_age", "3600")]).await.redirected(CALLBACK).contains_key("code"));
     let default = json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true },
         "coreOpenIDClientConfig": { "defaultMaxAgeEnabled": true, "defaultMaxAge": 50 } });
-    world.client("/alpha", "c", default).await;
-    assert!(get(&world, &session, &[]).await.redirected(login).contains_key("goto"));
+    server.client("/alpha", "c", default).await;
+    assert!(get(&server, &session, &[]).await.redirected(login).contains_key("goto"));
 }
 
 #[actix_web::test]
 async fn the_only_registered_uri_need_not_be_named() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let pairs =
         [("scope", "read"), ("response_type", "code"), ("client_id", "c"), ("decision", "allow"), ("csrf", &session)];
-    let reply = world.send(with_session(post(&format!("{ALPHA}/authorize"), &pairs), &session)).await;
+    let reply = server.form_request(&format!("{ALPHA}/authorize"), &pairs).session_cookie(&session).send().await;
     let code = reply.redirected(CALLBACK).remove("code").expect("a code");
-    assert_eq!(world.redeem("c", &code, &[]).await.status, 200);
+    assert_eq!(server.redeem("c", &code, &[]).await.status, 200);
 }

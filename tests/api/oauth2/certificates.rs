@@ -70,7 +70,7 @@ impl Authority {
     }
 }
 
-pub(super) async fn world() -> (World, Authority) {
+pub(super) async fn setup() -> (TestServer, Authority) {
     let authority = Authority::new();
     let mut roots = RootCertStore::empty();
     roots.add(authority.1.der().clone()).expect("a CA");
@@ -84,24 +84,24 @@ pub(super) async fn world() -> (World, Authority) {
         },
         ..Guard::default()
     };
-    let world = World::with(guard, testing::front()).await;
+    let server = TestServer::for_oauth2_with(Options { login_limits: guard, ..Options::default() }).await;
     let settings = json!({"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": "X-Client-Cert"}});
-    world.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
-    world.user("demo").await;
-    (world, authority)
+    server.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
+    server.alpha_user("demo").await;
+    (server, authority)
 }
 
-pub(super) fn with_certificate(request: TestRequest, peer: &str, certificate: Option<&Certificate>) -> TestRequest {
+pub(super) fn with_certificate(request: Request, peer: &str, certificate: Option<&Certificate>) -> Request {
     let request = request.peer_addr(peer.parse().expect("an address"));
     match certificate {
-        Some(certificate) => request.insert_header(("X-Client-Cert", percent::encode(&certificate.pem()))),
+        Some(certificate) => request.header("X-Client-Cert", percent::encode(&certificate.pem())),
         None => request,
     }
 }
 
-impl World {
-    async fn ask_with(&self, certificate: Option<&Certificate>, pairs: &[(&str, &str)]) -> Reply {
-        self.send(with_certificate(post(&format!("{ALPHA}/access_token"), pairs), PROXY, certificate)).await
+impl TestServer {
+    async fn post_with_certificate(&self, certificate: Option<&Certificate>, pairs: &[(&str, &str)]) -> Response {
+        with_certificate(self.form_request(&format!("{ALPHA}/access_token"), pairs), PROXY, certificate).send().await
     }
 }
 
@@ -111,7 +111,7 @@ fn text(value: &Value) -> &str {
 
 #[actix_web::test]
 async fn a_stolen_token_is_useless_without_the_certificate() {
-    let (world, _) = world().await;
+    let (server, _) = setup().await;
     let (own, other) = (self_signed("a"), self_signed("a"));
     let settings = json!({
         "coreOAuth2ClientConfig": {"scopes": ["openid", "read"]},
@@ -120,11 +120,11 @@ async fn a_stolen_token_is_useless_without_the_certificate() {
     });
     let jwt = merged(settings.clone(), &stateless());
     for (id, over) in [("web", settings.clone()), ("jwt", jwt), ("app", merged(settings, &public()))] {
-        world.client("/alpha", id, over).await;
+        server.client("/alpha", id, over).await;
         let secret: &[_] = if id == "app" { &[] } else { &[("client_secret", SECRET)] };
-        let code = world
+        let code = server
             .code(
-                &world.session("demo").await,
+                &server.alpha_session("demo").await,
                 id,
                 "openid read",
                 &[("code_challenge", CHALLENGE), ("code_challenge_method", "S256")],
@@ -137,31 +137,35 @@ async fn a_stolen_token_is_useless_without_the_certificate() {
             ("code_verifier", VERIFIER),
         ];
         let redeem = [&[("client_id", id)], secret, &redeem].concat();
-        assert_eq!(world.ask_with(None, &redeem).await.error().1, "invalid_request", "{id}: no certificate");
-        let reply = world.ask_with(Some(&own), &redeem).await.json();
+        assert_eq!(
+            server.post_with_certificate(None, &redeem).await.oauth2_error().1,
+            "invalid_request",
+            "{id}: no certificate"
+        );
+        let reply = server.post_with_certificate(Some(&own), &redeem).await.json();
         let token = text(&reply["access_token"]);
 
         for (peer, certificate, status) in
             [(PROXY, Some(&own), 200), (PROXY, Some(&other), 401), (PROXY, None, 401), (OTHER, Some(&own), 401)]
         {
-            let request = with_bearer(TestRequest::get().uri(&format!("{ALPHA}/userinfo")), token);
-            assert_eq!(world.send(with_certificate(request, peer, certificate)).await.status, status, "{id} {peer}");
+            let request = server.get(&format!("{ALPHA}/userinfo")).bearer(token);
+            assert_eq!(with_certificate(request, peer, certificate).send().await.status, status, "{id} {peer}");
         }
-        world
+        server
             .client("/alpha", "api", json!({"coreOAuth2ClientConfig": {"scopes": ["am-introspect-all-tokens"]}}))
             .await;
         let thumbprint = String::from(quorate_crypto::thumbprint::Thumbprint::of(own.der()));
-        assert_eq!(world.introspect("api", token).await["cnf"], json!({"x5t#S256": thumbprint}), "{id}");
+        assert_eq!(server.introspect("api", token).await["cnf"], json!({"x5t#S256": thumbprint}), "{id}");
 
         // A client that proves who it is may have a new certificate; a public one proves it by its certificate only.
         let refresh = [("grant_type", "refresh_token"), ("refresh_token", text(&reply["refresh_token"]))];
         let refresh = [&[("client_id", id)], secret, &refresh].concat();
-        let renewed = world.ask_with(Some(&other), &refresh).await;
-        assert_eq!(renewed.status, if id == "app" { 400 } else { 200 }, "{id} {}", renewed.body);
+        let renewed = server.post_with_certificate(Some(&other), &refresh).await;
+        assert_eq!(renewed.status, if id == "app" { 400 } else { 200 }, "{id} {}", renewed.text);
         if id == "app" {
-            let refreshed = world.ask_with(Some(&own), &refresh).await.json();
+            let refreshed = server.post_with_certificate(Some(&own), &refresh).await.json();
             assert_eq!(
-                world.introspect("api", text(&refreshed["access_token"])).await["cnf"],
+                server.introspect("api", text(&refreshed["access_token"])).await["cnf"],
                 json!({"x5t#S256": thumbprint})
             );
         }
@@ -170,7 +174,7 @@ async fn a_stolen_token_is_useless_without_the_certificate() {
 
 #[actix_web::test]
 async fn a_certificate_tells_who_a_client_is() {
-    let (world, authority) = world().await;
+    let (server, authority) = setup().await;
     let registered = |method: &str, signing: Value| {
         json!({"_verifier": null, "advancedOAuth2ClientConfig": {"tokenEndpointAuthMethod": method},
             "signEncOAuth2ClientConfig": signing})
@@ -195,9 +199,9 @@ async fn a_certificate_tells_who_a_client_is() {
         ("former-own", by_own, json!({"mTLSTrustedCert": former_own.pem()})),
         ("none", by_own, json!({})),
     ] {
-        world.client("/alpha", id, registered(method, signing)).await;
+        server.client("/alpha", id, registered(method, signing)).await;
     }
-    world.client("/alpha", "secret", json!({})).await;
+    server.client("/alpha", "secret", json!({})).await;
 
     let app = authority.issue(&named(&[(DnType::CommonName, "app")]));
     let bank = authority.issue(&named(&[(DnType::OrganizationName, "Bank"), (DnType::CommonName, "api")]));
@@ -229,41 +233,45 @@ async fn a_certificate_tells_who_a_client_is() {
         ("nobody", Some(&app), 400),
     ] {
         let asked = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", id)];
-        let reply = world.ask_with(certificate, &asked).await;
-        assert_eq!(reply.status, status, "{id} {}", reply.body);
+        let reply = server.post_with_certificate(certificate, &asked).await;
+        assert_eq!(reply.status, status, "{id} {}", reply.text);
         if status == 400 {
-            assert_eq!(reply.error(), error(400, "invalid_client", "Client authentication failed"), "{id}");
+            assert_eq!(reply.oauth2_error(), error(400, "invalid_client", "Client authentication failed"), "{id}");
         }
-        let request = with_certificate(post(&format!("{ALPHA}/access_token"), &asked), OTHER, certificate);
-        assert_eq!(world.send(request).await.status, 400, "{id}: the header of anybody else does not count");
+        let request =
+            with_certificate(server.form_request(&format!("{ALPHA}/access_token"), &asked), OTHER, certificate);
+        assert_eq!(request.send().await.status, 400, "{id}: the header of anybody else does not count");
     }
-    let metadata = world.get(&format!("{ALPHA}/.well-known/openid-configuration")).await.json();
+    let metadata = server.get(&format!("{ALPHA}/.well-known/openid-configuration")).send().await.json();
     let methods = metadata["token_endpoint_auth_methods_supported"].as_array().expect("a list");
     assert!(methods.contains(&json!(by_ca)) && methods.contains(&json!(by_own)), "{methods:?}");
     let alias = ISSUER.replace("am.example.com", "mtls.example.com") + "/access_token";
     assert_eq!(metadata["mtls_endpoint_aliases"]["token_endpoint"], alias);
 
     let both = [("grant_type", "client_credentials"), ("client_id", "app"), ("client_secret", SECRET)];
-    assert_eq!(world.ask_with(Some(&app), &both).await.error().1, "invalid_client");
+    assert_eq!(server.post_with_certificate(Some(&app), &both).await.oauth2_error().1, "invalid_client");
 }
 
 #[actix_web::test]
 async fn a_realm_can_insist_that_certificates_are_known_not_to_be_revoked() {
-    let (world, authority) = world().await;
+    let (server, authority) = setup().await;
     let method = json!({"tokenEndpointAuthMethod": "tls_client_auth"});
-    world.client("/alpha", "app", json!({"_verifier": null, "advancedOAuth2ClientConfig": method})).await;
+    server.client("/alpha", "app", json!({"_verifier": null, "advancedOAuth2ClientConfig": method})).await;
     let [good, lost] = [1, 2].map(|serial| authority.issue_to("app", serial));
     let parse = |pem: &str| RevocationLists::parse(pem.as_bytes(), std::slice::from_ref(authority.1.der()));
     let with = async |pem: Option<&str>| {
-        world.app.guard().certificates.revoked.store(pem.map(|pem| Arc::new(parse(pem).expect("lists"))));
+        server.app.guard().certificates.revoked.store(pem.map(|pem| Arc::new(parse(pem).expect("lists"))));
         let asked = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "app")];
-        [world.ask_with(Some(&good), &asked).await.status, world.ask_with(Some(&lost), &asked).await.status]
+        [
+            server.post_with_certificate(Some(&good), &asked).await.status,
+            server.post_with_certificate(Some(&lost), &asked).await.status,
+        ]
     };
     let current = authority.revoke(2, [2021, 2999]);
     assert_eq!(with(Some(&current)).await, [200, 200], "the realm does not ask");
     let settings = json!({"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": "X-Client-Cert",
         "tlsCertificateRevocationCheckingEnabled": true}});
-    world.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
     for (case, lists, expected) in [
         ("a current list", Some(current.clone()), [200, 400]),
         ("after an older one", Some(authority.revoke(3, [2020, 2999]) + &current), [200, 400]),

@@ -4,40 +4,41 @@ use super::{
     assertions::{TYPE, claims},
     *,
 };
+use crate::support::{Response, TestServer};
 use quorate_base::host;
 use quorate_crypto::jose::{Mac, jwe::Encryption, jws::sign_with_secret};
 
 const LONG: &str = "a long secret, which is at least as long as the longest hash: 64.";
 
 /// Creates a client that uses [`LONG`] as a key.
-async fn client(world: &World, id: &str, over: Value) {
-    let verifier = world.app.passwords().hash(LONG).await.expect("hashes");
-    let sealed = quorate_app::identity::agent_secret::seal(world.app.keys(), &verifier, LONG).expect("seals");
+async fn client(server: &TestServer, id: &str, over: Value) {
+    let verifier = server.app.passwords().hash(LONG).await.expect("hashes");
+    let sealed = quorate_app::identity::agent_secret::seal(server.app.keys(), &verifier, LONG).expect("seals");
     let secret = json!({ "_verifier": verifier, "_sealed": sealed,
         "coreOAuth2ClientConfig": { "scopes": ["openid", "read"] },
         "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": "client_secret_jwt" },
         "signEncOAuth2ClientConfig": { "tokenEndpointAuthSigningAlgorithm": "RS256" } });
-    world.client("/alpha", id, merged(secret, &over)).await;
+    server.client("/alpha", id, merged(secret, &over)).await;
 }
 
 fn by_secret(mac: Mac, secret: &str, claims: &Value) -> String {
     sign_with_secret(mac, secret.as_bytes(), "JWT", claims).expect("signs")
 }
 
-async fn ask(world: &World, assertion: &str) -> Reply {
+async fn ask(server: &TestServer, assertion: &str) -> Response {
     let pairs = [("grant_type", "client_credentials"), ("scope", "read"), ("client_assertion_type", TYPE)];
-    world.post("access_token", &[&pairs[..], &[("client_assertion", assertion)]].concat()).await
+    server.post_endpoint("access_token", &[&pairs[..], &[("client_assertion", assertion)]].concat()).await
 }
 
 #[actix_web::test]
 async fn a_client_signs_with_its_secret() {
-    let world = World::new().await;
-    client(&world, "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    client(&server, "c", json!({})).await;
     let strict = json!({ "signEncOAuth2ClientConfig": { "tokenEndpointAuthSigningAlgorithm": "HS512" } });
-    client(&world, "strict", strict).await;
+    client(&server, "strict", strict).await;
     let by_key = json!({ "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": "private_key_jwt" } });
-    client(&world, "by-key", by_key).await;
-    world
+    client(&server, "by-key", by_key).await;
+    server
         .client(
             "/alpha",
             "hashed",
@@ -47,12 +48,12 @@ async fn a_client_signs_with_its_secret() {
     let mut assertion = None;
     for mac in Mac::ALL {
         let signed = by_secret(mac, LONG, &claims("c", mac.name()));
-        let reply = ask(&world, &signed).await;
-        assert_eq!(reply.status, 200, "{} {}", mac.name(), reply.body);
+        let reply = ask(&server, &signed).await;
+        assert_eq!(reply.status, 200, "{} {}", mac.name(), reply.text);
         assertion = Some(signed);
     }
     let failed = error(400, "invalid_client", "Client authentication failed");
-    assert_eq!(ask(&world, &assertion.expect("one")).await.error(), failed, "G4: an assertion counts once");
+    assert_eq!(ask(&server, &assertion.expect("one")).await.oauth2_error(), failed, "G4: an assertion counts once");
     for (client, mac, secret) in [
         ("c", Mac::HS256, "another secret, which is at least as long as the longest hash: 64"),
         ("strict", Mac::HS256, LONG),
@@ -61,23 +62,24 @@ async fn a_client_signs_with_its_secret() {
         ("nobody", Mac::HS256, LONG),
     ] {
         let signed = by_secret(mac, secret, &claims(client, client));
-        assert_eq!(ask(&world, &signed).await.error(), failed, "{client}");
+        assert_eq!(ask(&server, &signed).await.oauth2_error(), failed, "{client}");
     }
-    assert_eq!(ask(&world, &by_secret(Mac::HS512, LONG, &claims("strict", "x"))).await.status, 200);
+    assert_eq!(ask(&server, &by_secret(Mac::HS512, LONG, &claims("strict", "x"))).await.status, 200);
 }
 
 /// Secrets that sign can be guessed, so wrong ones count as with a password.
 #[actix_web::test]
 async fn guesses_of_a_secret_that_signs_are_stopped() {
-    let world = World::new().await;
-    client(&world, "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    client(&server, "c", json!({})).await;
     let guess = "a guess that is at least as long as the hash";
     let mut last = 0;
     for attempt in 0..20 {
         let signed = by_secret(Mac::HS256, guess, &claims("c", &attempt.to_string()));
         let pairs = [("grant_type", "client_credentials"), ("client_assertion_type", TYPE)];
-        let request = post(&format!("{ALPHA}/access_token"), &[&pairs[..], &[("client_assertion", &signed)]].concat());
-        last = world.send(request.peer_addr("192.0.2.7:1234".parse().expect("an address"))).await.status;
+        let request = server
+            .form_request(&format!("{ALPHA}/access_token"), &[&pairs[..], &[("client_assertion", &signed)]].concat());
+        last = request.peer_addr("192.0.2.7:1234".parse().expect("an address")).send().await.status;
     }
     assert_eq!(last, 429);
 }
@@ -85,20 +87,20 @@ async fn guesses_of_a_secret_that_signs_are_stopped() {
 /// The client knows the key, so only the mark of the cluster shows what the cluster has signed.
 #[actix_web::test]
 async fn id_tokens_signed_with_a_secret_come_back_only_from_here() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let over = json!({ "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": "client_secret_post" },
         "signEncOAuth2ClientConfig": { "idTokenSignedResponseAlg": "HS256" } });
-    client(&world, "c", over).await;
-    world.user("demo").await;
-    let session = world.session("demo").await;
-    let code = world.code(&session, "c", "openid", &[]).await;
-    let tokens = world.redeem("c", &code, &[("client_secret", LONG)]).await.json();
+    client(&server, "c", over).await;
+    server.alpha_user("demo").await;
+    let session = server.alpha_session("demo").await;
+    let code = server.code(&session, "c", "openid", &[]).await;
+    let tokens = server.redeem("c", &code, &[("client_secret", LONG)]).await.json();
     let hint = tokens["id_token"].as_str().expect("an ID token");
     let signed = quorate_crypto::jose::UnverifiedJwt::parse(hint).expect("a JWT");
     let said = Value::Object(signed.verify_with_secret(LONG.as_bytes()).expect("the client can verify it").clone());
     let ask = async |hint: &str| {
         let more = [("id_token_hint", hint), ("prompt", "none")];
-        world.allow(&session, "c", "openid", &more).await.redirected(CALLBACK).get("error").cloned()
+        server.allow(&session, "c", "openid", &more).await.redirected(CALLBACK).get("error").cloned()
     };
     assert_eq!(ask(hint).await, None);
     let mut forged = said.clone();
@@ -113,43 +115,43 @@ async fn id_tokens_signed_with_a_secret_come_back_only_from_here() {
 
 #[actix_web::test]
 async fn a_client_signs_its_requests_with_its_secret() {
-    let world = World::new().await;
-    client(&world, "c", json!({})).await;
-    world.user("demo").await;
-    let session = world.session("demo").await;
+    let server = TestServer::for_oauth2().await;
+    client(&server, "c", json!({})).await;
+    server.alpha_user("demo").await;
+    let session = server.alpha_session("demo").await;
     let now = host::now().unix_secs();
     let said = json!({ "iss": "c", "aud": ISSUER, "exp": now + 60, "scope": "read", "state": "inside" });
     for (secret, expected) in
         [(LONG, None), ("another secret that is long enough for HS256", Some("invalid_request_object"))]
     {
         let object = by_secret(Mac::HS256, secret, &said);
-        let answer = world.allow(&session, "c", "read", &[("request", &object)]).await.redirected(CALLBACK);
+        let answer = server.allow(&session, "c", "read", &[("request", &object)]).await.redirected(CALLBACK);
         assert_eq!(answer.get("error").map(String::as_str), expected, "{answer:?}");
     }
 }
 
 #[actix_web::test]
 async fn a_former_secret_counts_until_its_time() {
-    let world = World::new().await;
-    let former = world.app.passwords().hash("former").await.expect("hashes");
-    let until = world.app.views().now() + Span::from_secs(600);
-    world.client("/alpha", "c", json!({ "_former": { "verifier": former, "until": until } })).await;
+    let server = TestServer::for_oauth2().await;
+    let former = server.app.passwords().hash("former").await.expect("hashes");
+    let until = server.app.views().now() + Span::from_secs(600);
+    server.client("/alpha", "c", json!({ "_former": { "verifier": former, "until": until } })).await;
     let ask = async |secret: &str| {
         let pairs = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "c")];
-        world.post("access_token", &[&pairs[..], &[("client_secret", secret)]].concat()).await.status
+        server.post_endpoint("access_token", &[&pairs[..], &[("client_secret", secret)]].concat()).await.status
     };
     // Twice: the second time, the answer comes from the cache.
     for _ in 0..2 {
         assert_eq!([ask(SECRET).await, ask("former").await, ask("other").await], [200, 200, 400]);
     }
-    world.wait(601).await;
+    server.advance_clock(601).await;
     assert_eq!([ask(SECRET).await, ask("former").await], [200, 400]);
 }
 
 #[actix_web::test]
 async fn a_client_encrypts_its_requests_with_its_secret() {
-    let world = World::new().await;
-    client(&world, "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    client(&server, "c", json!({})).await;
     let said = json!({ "iss": "c", "aud": ISSUER, "client_id": "c", "response_type": "code", "scope": "read" });
     let object = by_secret(Mac::HS256, LONG, &said);
     for (wrapping, secret, status) in [("dir", LONG, 201), ("A256KW", LONG, 201), ("A128KW", &LONG[1..], 400)] {
@@ -157,7 +159,7 @@ async fn a_client_encrypts_its_requests_with_its_secret() {
         let jwe = how.recipient_with_secret(secret.as_bytes()).expect("a key").encrypt(&object, Some("JWT"));
         let (jwe, assertion) = (jwe.expect("encrypts"), by_secret(Mac::HS256, LONG, &claims("c", wrapping)));
         let pairs = [("request", &*jwe), ("client_assertion_type", TYPE), ("client_assertion", &assertion)];
-        let reply = world.post("par", &pairs).await;
-        assert_eq!(reply.status, status, "{wrapping} {}", reply.body);
+        let reply = server.post_endpoint("par", &pairs).await;
+        assert_eq!(reply.status, status, "{wrapping} {}", reply.text);
     }
 }

@@ -41,22 +41,22 @@ pub(super) fn ath(token: &str) -> Value {
     json!({ "ath": URL_SAFE_NO_PAD.encode(quorate_crypto::secrets::sha256(token.as_bytes())) })
 }
 
-async fn ask(world: &World, client: &str, proof: &str) -> Reply {
+async fn ask(server: &TestServer, client: &str, proof: &str) -> Response {
     let pairs = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", client)];
     let pairs = [&pairs[..], &[("client_secret", SECRET)]].concat();
-    world.send(post(&format!("{ALPHA}/access_token"), &pairs).insert_header(("DPoP", proof))).await
+    server.form_request(&format!("{ALPHA}/access_token"), &pairs).header("DPoP", proof).send().await
 }
 
 /// G4: a proof counts once.
 #[actix_web::test]
 async fn each_proof_is_checked_and_counts_once() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
     let holder = Holder::new(1);
     let proof = |more: &Value| holder.proof("POST", "access_token", more);
     let first = proof(&json!({}));
-    let reply = ask(&world, "c", &first).await;
-    assert_eq!((reply.status, &reply.json()["token_type"]), (200, &json!("DPoP")), "{}", reply.body);
+    let reply = ask(&server, "c", &first).await;
+    assert_eq!((reply.status, &reply.json()["token_type"]), (200, &json!("DPoP")), "{}", reply.text);
     let now = host::now().unix_secs();
     let mut other_key = holder.header();
     other_key["jwk"] = Holder::new(2).jwk();
@@ -76,39 +76,39 @@ async fn each_proof_is_checked_and_counts_once() {
         (holder.sign(&secret, &claims), "The header of the proof must contain a public key (`jwk`)."),
         (holder.sign(&json!({ "typ": "JWT", "alg": "EdDSA" }), &claims), "The type of the proof must be dpop+jwt."),
     ] {
-        assert_eq!(ask(&world, "c", &proof).await.error(), error(400, "invalid_dpop_proof", says));
+        assert_eq!(ask(&server, "c", &proof).await.oauth2_error(), error(400, "invalid_dpop_proof", says));
     }
     let pairs = [("grant_type", "client_credentials"), ("client_id", "c"), ("client_secret", SECRET)];
-    let twice = post(&format!("{ALPHA}/access_token"), &pairs);
-    let twice = twice.append_header(("DPoP", proof(&json!({})))).append_header(("DPoP", proof(&json!({}))));
-    assert_eq!(world.send(twice).await.error().1, "invalid_dpop_proof");
+    let twice = server.form_request(&format!("{ALPHA}/access_token"), &pairs);
+    let twice = twice.append_header("DPoP", proof(&json!({}))).append_header("DPoP", proof(&json!({})));
+    assert_eq!(twice.send().await.oauth2_error().1, "invalid_dpop_proof");
 }
 
 #[actix_web::test]
 async fn a_bound_token_needs_its_key() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let settings = json!({ "coreOAuth2ClientConfig": { "scopes": ["openid"] },
         "advancedOAuth2ClientConfig": { "grantTypes": ["authorization_code", "refresh_token"] } });
-    world.client("/alpha", "c", settings.clone()).await;
-    world.client("/alpha", "app", merged(settings, &public())).await;
+    server.client("/alpha", "c", settings.clone()).await;
+    server.client("/alpha", "app", merged(settings, &public())).await;
     let (holder, thief) = (Holder::new(1), Holder::new(2));
     let token_request = async |by: &Holder, pairs: &[(&str, &str)]| {
-        let request = post(&format!("{ALPHA}/access_token"), pairs);
-        world.send(request.insert_header(("DPoP", by.proof("POST", "access_token", &json!({}))))).await
+        let request = server.form_request(&format!("{ALPHA}/access_token"), pairs);
+        request.header("DPoP", by.proof("POST", "access_token", &json!({}))).send().await
     };
-    let code = world.code(&world.session("demo").await, "c", "openid", &[]).await;
+    let code = server.code(&server.alpha_session("demo").await, "c", "openid", &[]).await;
     let pairs = [("grant_type", "authorization_code"), ("code", &*code), ("redirect_uri", CALLBACK)];
     let secret = [("client_id", "c"), ("client_secret", SECRET)];
     let reply = token_request(&holder, &[&pairs[..], &secret].concat()).await.json();
     let token = reply["access_token"].as_str().expect("a token");
-    let known = world.introspect("c", token).await;
+    let known = server.introspect("c", token).await;
     assert_eq!((&known["token_type"], known["cnf"]["jkt"].is_string()), (&json!("DPoP"), true));
 
     let userinfo = async |scheme: &str, proof: Option<String>| {
-        let request = TestRequest::get().uri(&format!("{ALPHA}/userinfo"));
-        let request = request.insert_header((header::AUTHORIZATION, format!("{scheme} {token}")));
-        world.send(proof.into_iter().fold(request, |request, proof| request.insert_header(("DPoP", proof)))).await
+        let request = server.get(&format!("{ALPHA}/userinfo"));
+        let request = request.header(header::AUTHORIZATION, format!("{scheme} {token}"));
+        proof.into_iter().fold(request, |request, proof| request.header("DPoP", proof)).send().await
     };
     let proof = |by: &Holder, more: &Value| Some(by.proof("GET", "userinfo", more));
     assert_eq!(userinfo("DPoP", proof(&holder, &ath(token))).await.json()["sub"], "demo");
@@ -121,41 +121,41 @@ async fn a_bound_token_needs_its_key() {
         ("DPoP", proof(&holder, &ath("another")), "invalid_dpop_proof"),
     ] {
         let reply = userinfo(scheme, proof).await;
-        assert_eq!((reply.status, &*reply.error().1), (401, code), "{scheme}");
-        assert!(reply.header("www-authenticate").contains(code));
+        assert_eq!((reply.status, &*reply.oauth2_error().1), (401, code), "{scheme}");
+        assert!(reply.header_text("www-authenticate").contains(code));
     }
     // A code may be bound before there is a token.
     let key = known["cnf"]["jkt"].as_str().expect("a thumbprint");
-    let code = world.code(&world.session("demo").await, "c", "openid", &[("dpop_jkt", key)]).await;
+    let code = server.code(&server.alpha_session("demo").await, "c", "openid", &[("dpop_jkt", key)]).await;
     let pairs = [("grant_type", "authorization_code"), ("code", &*code), ("redirect_uri", CALLBACK)];
     let pairs = [&pairs[..], &secret].concat();
-    assert_eq!(token_request(&thief, &pairs).await.error().1, "invalid_grant");
+    assert_eq!(token_request(&thief, &pairs).await.oauth2_error().1, "invalid_grant");
     assert_eq!(token_request(&holder, &pairs).await.json()["token_type"], "DPoP");
 
     // The refresh token of an app that has no secret is bound as well.
     let pkce = [("code_challenge", CHALLENGE), ("code_challenge_method", "S256")];
-    let code = world.code(&world.session("demo").await, "app", "openid", &pkce).await;
+    let code = server.code(&server.alpha_session("demo").await, "app", "openid", &pkce).await;
     let pairs = [("grant_type", "authorization_code"), ("code", &*code), ("redirect_uri", CALLBACK)];
     let pairs = [&pairs[..], &[("client_id", "app"), ("code_verifier", VERIFIER)]].concat();
     let reply = token_request(&holder, &pairs).await.json();
     let refresh = reply["refresh_token"].as_str().expect("a refresh token");
     let pairs = [("grant_type", "refresh_token"), ("refresh_token", refresh), ("client_id", "app")];
-    assert_eq!(token_request(&thief, &pairs).await.error().1, "invalid_grant");
+    assert_eq!(token_request(&thief, &pairs).await.oauth2_error().1, "invalid_grant");
     assert_eq!(token_request(&holder, &pairs).await.json()["token_type"], "DPoP");
 }
 
 #[actix_web::test]
 async fn a_client_may_have_to_prove_its_key_with_a_nonce() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let strict = json!({ "dpop_bound_access_tokens": "true", "dpop_nonce_required": "true" });
-    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": strict })).await;
+    server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": strict })).await;
     let pairs = [("grant_type", "client_credentials"), ("client_id", "c"), ("client_secret", SECRET)];
-    assert_eq!(world.post("access_token", &pairs).await.error().1, "invalid_dpop_proof");
+    assert_eq!(server.post_endpoint("access_token", &pairs).await.oauth2_error().1, "invalid_dpop_proof");
     let holder = Holder::new(1);
     let with = |nonce: &str| holder.proof("POST", "access_token", &json!({ "nonce": nonce }));
-    let reply = ask(&world, "c", &holder.proof("POST", "access_token", &json!({}))).await;
-    assert_eq!(reply.error().1, "use_dpop_nonce");
-    let nonce = reply.header("dpop-nonce").to_owned();
-    assert_eq!(ask(&world, "c", &with("made up")).await.error().1, "use_dpop_nonce");
-    assert_eq!(ask(&world, "c", &with(&nonce)).await.status, 200);
+    let reply = ask(&server, "c", &holder.proof("POST", "access_token", &json!({}))).await;
+    assert_eq!(reply.oauth2_error().1, "use_dpop_nonce");
+    let nonce = reply.header_text("dpop-nonce").to_owned();
+    assert_eq!(ask(&server, "c", &with("made up")).await.oauth2_error().1, "use_dpop_nonce");
+    assert_eq!(ask(&server, "c", &with(&nonce)).await.status, 200);
 }

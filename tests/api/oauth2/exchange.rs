@@ -9,10 +9,10 @@ const ACCESS: &str = TokenType::Access.name();
 const ID: &str = TokenType::Id.name();
 
 /// Users of an application may be served by `orders`, which may call `stock` for them.
-async fn services(tokens: Value) -> World {
-    let world = World::new().await;
+async fn services(tokens: Value) -> TestServer {
+    let server = TestServer::for_oauth2().await;
     for name in ["alice", "bob", "carol"] {
-        world.user(name).await;
+        server.alpha_user(name).await;
     }
     let exchanging = |next: &str| {
         json!({
@@ -24,22 +24,22 @@ async fn services(tokens: Value) -> World {
         })
     };
     for (client, next) in [("portal", "orders"), ("orders", "stock"), ("stock", "orders")] {
-        world.client("/alpha", client, merged(exchanging(next), &tokens)).await;
+        server.client("/alpha", client, merged(exchanging(next), &tokens)).await;
     }
-    world
+    server
 }
 
-impl World {
+impl TestServer {
     /// Signs a user in at the portal. Returns the access token and the ID token.
     async fn signed_in(&self, name: &str, client: &str, scope: &str) -> (String, String) {
-        let code = self.code(&self.session(name).await, client, scope, &[]).await;
+        let code = self.code(&self.alpha_session(name).await, client, scope, &[]).await;
         let reply = self.redeem(client, &code, &[]).await;
-        assert_eq!(reply.status, 200, "{}", reply.body);
+        assert_eq!(reply.status, 200, "{}", reply.text);
         let text = |name: &str| reply.json()[name].as_str().unwrap_or_default().to_owned();
         (text("access_token"), text("id_token"))
     }
 
-    async fn exchange(&self, client: &str, more: &[(&str, &str)]) -> Reply {
+    async fn exchange(&self, client: &str, more: &[(&str, &str)]) -> Response {
         let mut pairs = vec![("grant_type", GrantType::TokenExchange.name()), ("client_id", client)];
         pairs.push(("client_secret", SECRET));
         for (token, kind) in [("subject_token", "subject_token_type"), ("actor_token", "actor_token_type")] {
@@ -49,13 +49,13 @@ impl World {
             }
         }
         pairs.extend(more);
-        self.post("access_token", &pairs).await
+        self.post_endpoint("access_token", &pairs).await
     }
 
     /// Exchanges an access token.
     async fn exchanged(&self, client: &str, token: &str, more: &[(&str, &str)]) -> String {
         let reply = self.exchange(client, &[&[("subject_token", token)], more].concat()).await;
-        assert_eq!(reply.status, 200, "{}", reply.body);
+        assert_eq!(reply.status, 200, "{}", reply.text);
         reply.json()["access_token"].as_str().expect("a token").to_owned()
     }
 }
@@ -67,16 +67,16 @@ fn refused() -> (u16, String, String) {
 #[actix_web::test]
 async fn a_service_gets_a_token_for_whom_it_serves() {
     for form in [json!({}), stateless()] {
-        let world = services(form).await;
-        let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
-        let reply = world.exchange("orders", &[("subject_token", &alice), ("scope", "read")]).await;
+        let server = services(form).await;
+        let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
+        let reply = server.exchange("orders", &[("subject_token", &alice), ("scope", "read")]).await;
         let answer = reply.json();
         assert_eq!(
             (reply.status, &answer["issued_token_type"], &answer["token_type"]),
             (200, &json!(ACCESS), &json!("Bearer"))
         );
         assert!(answer["refresh_token"].is_null() && answer["expires_in"].as_u64() <= Some(3600), "{answer}");
-        let token = world.introspect("orders", answer["access_token"].as_str().expect("a token")).await;
+        let token = server.introspect("orders", answer["access_token"].as_str().expect("a token")).await;
         assert_eq!(
             (&token["sub"], &token["client_id"], &token["scope"]),
             (&json!("alice"), &json!("orders"), &json!("read"))
@@ -84,17 +84,17 @@ async fn a_service_gets_a_token_for_whom_it_serves() {
         assert!(token["act"].is_null() && token.get("origins").is_none(), "{token}");
         assert_eq!(token["may_act"], json!({"client_id": ["stock"]}));
         // Without a request, it gets what both may have: never more than the subject's token has.
-        let token = world.exchanged("orders", &alice, &[]).await;
-        assert_eq!(world.introspect("orders", &token).await["scope"], "openid read");
+        let token = server.exchanged("orders", &alice, &[]).await;
+        assert_eq!(server.introspect("orders", &token).await["scope"], "openid read");
     }
 }
 
 #[actix_web::test]
 async fn what_nobody_allowed_is_refused() {
-    let world = services(json!({})).await;
-    let (alice, id) = world.signed_in("alice", "portal", "openid read").await;
-    let (bob, _) = world.signed_in("bob", "portal", "openid read").await;
-    let own = world.token("orders", "read").await;
+    let server = services(json!({})).await;
+    let (alice, id) = server.signed_in("alice", "portal", "openid read").await;
+    let (bob, _) = server.signed_in("bob", "portal", "openid read").await;
+    let own = server.token("orders", "read").await;
     let subject = ("subject_token", &*alice);
     for (client, asked) in [
         ("stock", vec![subject]),
@@ -108,74 +108,78 @@ async fn what_nobody_allowed_is_refused() {
         ("orders", vec![subject, ("subject_token_type", "urn:ietf:params:oauth:token-type:refresh_token")]),
         ("orders", vec![subject, ("requested_token_type", "urn:ietf:params:oauth:token-type:saml2")]),
     ] {
-        assert_eq!(world.exchange(client, &asked).await.error(), refused(), "{client} {:?}", &asked[1..]);
+        assert_eq!(server.exchange(client, &asked).await.oauth2_error(), refused(), "{client} {:?}", &asked[1..]);
     }
-    let missing = world.exchange("orders", &[]).await.error();
+    let missing = server.exchange("orders", &[]).await.oauth2_error();
     assert_eq!(missing, error(400, "invalid_request", "Missing parameter, 'subject_token'"));
     let public =
         merged(public(), &json!({"advancedOAuth2ClientConfig": {"grantTypes": [GrantType::TokenExchange.name()]}}));
-    world.client("/alpha", "page", public).await;
+    server.client("/alpha", "page", public).await;
     let of_page = [("grant_type", GrantType::TokenExchange.name()), ("client_id", "page"), subject];
-    assert_eq!(world.post("access_token", &of_page).await.error().1, "unauthorized_client");
+    assert_eq!(server.post_endpoint("access_token", &of_page).await.oauth2_error().1, "unauthorized_client");
 }
 
 #[actix_web::test]
 async fn an_actor_is_named_after_those_who_acted_before() {
-    let world = services(json!({})).await;
+    let server = services(json!({})).await;
     let helpers = json!({"advancedOAuth2ClientConfig": {"mayActSubjects": ["bob", "(age!orders)", "(age!stock)"]}});
     for (client, next) in [("portal", "orders"), ("orders", "stock"), ("stock", "orders")] {
         let own = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"]}, "advancedOAuth2ClientConfig": {
             "grantTypes": ["authorization_code", "client_credentials", GrantType::TokenExchange.name()],
             "mayActClients": [next, client]}});
-        world.client("/alpha", client, merged(own, &helpers)).await;
+        server.client("/alpha", client, merged(own, &helpers)).await;
     }
-    let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
-    let (bob, _) = world.signed_in("bob", "portal", "openid read").await;
-    let (carol, _) = world.signed_in("carol", "portal", "openid read").await;
+    let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
+    let (bob, _) = server.signed_in("bob", "portal", "openid read").await;
+    let (carol, _) = server.signed_in("carol", "portal", "openid read").await;
     assert_eq!(
-        world.exchange("orders", &[("subject_token", &alice), ("actor_token", &carol)]).await.error(),
+        server.exchange("orders", &[("subject_token", &alice), ("actor_token", &carol)]).await.oauth2_error(),
         refused()
     );
-    assert_eq!(world.exchange("orders", &[("subject_token", &alice)]).await.error(), refused(), "an actor is wanted");
+    assert_eq!(
+        server.exchange("orders", &[("subject_token", &alice)]).await.oauth2_error(),
+        refused(),
+        "an actor is wanted"
+    );
 
-    let mut token = world.exchanged("orders", &alice, &[("actor_token", &bob)]).await;
+    let mut token = server.exchanged("orders", &alice, &[("actor_token", &bob)]).await;
     let mut act = json!({"sub": "bob"});
-    assert_eq!(world.introspect("orders", &token).await["act"], act);
+    assert_eq!(server.introspect("orders", &token).await["act"], act);
     for client in ["stock", "orders", "stock", "orders"] {
-        let own = world.token(client, "read").await;
-        token = world.exchanged(client, &token, &[("actor_token", &own)]).await;
+        let own = server.token(client, "read").await;
+        token = server.exchanged(client, &token, &[("actor_token", &own)]).await;
         act = json!({"sub": client, "act": act});
-        assert_eq!(world.introspect(client, &token).await["act"], act);
+        assert_eq!(server.introspect(client, &token).await["act"], act);
     }
-    let own = world.token("stock", "read").await;
-    let sixth = world.exchange("stock", &[("subject_token", &token), ("actor_token", &own)]).await;
-    assert_eq!(sixth.error(), refused(), "the sixth link");
+    let own = server.token("stock", "read").await;
+    let sixth = server.exchange("stock", &[("subject_token", &token), ("actor_token", &own)]).await;
+    assert_eq!(sixth.oauth2_error(), refused(), "the sixth link");
 }
 
 /// G3: the end of a token ends what came of it.
 #[actix_web::test]
 async fn what_came_of_a_token_ends_with_it() {
     for form in [json!({}), stateless()] {
-        let world = services(form).await;
+        let server = services(form).await;
         for by in ["revocation", "password", "client", "time"] {
-            let (alice, id) = world.signed_in("alice", "portal", "openid read").await;
-            let first = world.exchanged("orders", &alice, &[]).await;
-            let last = world.exchanged("stock", &first, &[]).await;
-            let of_id = world.exchanged("orders", &id, &[("subject_token_type", ID)]).await;
-            assert!(world.is_active("orders", &first).await && world.is_active("stock", &last).await, "{by}");
-            assert!(world.is_active("orders", &of_id).await, "{by}");
+            let (alice, id) = server.signed_in("alice", "portal", "openid read").await;
+            let first = server.exchanged("orders", &alice, &[]).await;
+            let last = server.exchanged("stock", &first, &[]).await;
+            let of_id = server.exchanged("orders", &id, &[("subject_token_type", ID)]).await;
+            assert!(server.is_active("orders", &first).await && server.is_active("stock", &last).await, "{by}");
+            assert!(server.is_active("orders", &of_id).await, "{by}");
             match by {
                 "revocation" => {
                     let revoke = [("token", &*alice), ("client_id", "portal"), ("client_secret", SECRET)];
-                    assert_eq!(world.post("token/revoke", &revoke).await.status, 200);
+                    assert_eq!(server.post_endpoint("token/revoke", &revoke).await.status, 200);
                 }
                 "password" => {
                     let key = DocumentKey::new(&"/alpha".into(), Kind::User, "alice");
-                    let alice = world.app.views().entry(&key).expect("exists").json().clone();
-                    world.app.write(vec![put(key, Precondition::Any, &alice, vec![], true)]).await.expect("writes");
+                    let alice = server.app.views().entry(&key).expect("exists").json().clone();
+                    server.app.write(vec![put(key, Precondition::Any, &alice, vec![], true)]).await.expect("writes");
                 }
                 "client" => {
-                    world
+                    server
                         .write(
                             "/alpha",
                             Kind::OAuth2Client,
@@ -184,15 +188,15 @@ async fn what_came_of_a_token_ends_with_it() {
                         )
                         .await
                 }
-                _ => world.wait(3601).await,
+                _ => server.advance_clock(3601).await,
             }
-            assert!(!world.is_active("orders", &first).await && !world.is_active("stock", &last).await, "{by}");
-            assert_eq!(world.exchange("orders", &[("subject_token", &alice)]).await.error(), refused(), "{by}");
+            assert!(!server.is_active("orders", &first).await && !server.is_active("stock", &last).await, "{by}");
+            assert_eq!(server.exchange("orders", &[("subject_token", &alice)]).await.oauth2_error(), refused(), "{by}");
             if by != "revocation" {
-                assert!(!world.is_active("orders", &of_id).await, "{by}");
+                assert!(!server.is_active("orders", &of_id).await, "{by}");
             }
             if by == "client" {
-                world
+                server
                     .client(
                         "/alpha",
                         "portal",
@@ -209,32 +213,34 @@ async fn what_came_of_a_token_ends_with_it() {
 
 #[actix_web::test]
 async fn id_tokens_are_exchanged_both_ways() {
-    let world = services(json!({})).await;
-    let (alice, id) = world.signed_in("alice", "portal", "openid read").await;
+    let server = services(json!({})).await;
+    let (alice, id) = server.signed_in("alice", "portal", "openid read").await;
     let wanted = [("subject_token", &*alice), ("requested_token_type", ID)];
-    let answer = world.exchange("orders", &wanted).await.json();
+    let answer = server.exchange("orders", &wanted).await.json();
     assert_eq!((&answer["token_type"], &answer["issued_token_type"]), (&json!("N_A"), &json!(ID)), "{answer}");
     let token = answer["access_token"].as_str().expect("a token");
-    let claims = id_token::verified(&world.app, &"/alpha".into(), token).expect("an ID token");
+    let claims = id_token::verified(&server.app, &"/alpha".into(), token).expect("an ID token");
     assert_eq!((&claims["sub"], &claims["aud"]), (&json!("alice"), &json!("orders")));
     // An ID token has no scope of its own: that of its authorization counts.
     let own = [("subject_token", &*id), ("subject_token_type", ID)];
-    let answer = world.exchange("orders", &own).await.json();
+    let answer = server.exchange("orders", &own).await.json();
     assert_eq!(answer["scope"], "openid read", "{answer}");
     assert!(answer["id_token"].is_string(), "the scope `openid` brings one: {answer}");
-    assert_eq!(world.exchange("orders", &[&own[..], &[("scope", "write")]].concat()).await.error(), refused());
+    assert_eq!(server.exchange("orders", &[&own[..], &[("scope", "write")]].concat()).await.oauth2_error(), refused());
     // Withdrawn access ends the ID token for this purpose, too.
-    let again = world.exchange("stock", &[("subject_token", token), ("subject_token_type", ID)]).await;
-    assert_eq!(again.status, 200, "{}", again.body);
-    world.post("token/revoke", &[("token", &*alice), ("client_id", "portal"), ("client_secret", SECRET)]).await;
-    let ended = world.exchange("stock", &[("subject_token", token), ("subject_token_type", ID)]).await;
-    assert_eq!(ended.error(), refused());
+    let again = server.exchange("stock", &[("subject_token", token), ("subject_token_type", ID)]).await;
+    assert_eq!(again.status, 200, "{}", again.text);
+    server
+        .post_endpoint("token/revoke", &[("token", &*alice), ("client_id", "portal"), ("client_secret", SECRET)])
+        .await;
+    let ended = server.exchange("stock", &[("subject_token", token), ("subject_token_type", ID)]).await;
+    assert_eq!(ended.oauth2_error(), refused());
 }
 
 #[actix_web::test]
 async fn a_client_names_only_the_audiences_that_it_may() {
-    let world = services(json!({})).await;
-    let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
+    let server = services(json!({})).await;
+    let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
     let settings = |accepts: Value| {
         json!({
             "coreOAuth2ClientConfig": {"scopes": ["read"]},
@@ -244,62 +250,66 @@ async fn a_client_names_only_the_audiences_that_it_may() {
                 "acceptAudienceParametersInTokenExchangeRequests": accepts},
         })
     };
-    world.client("/alpha", "orders", settings(json!(true))).await;
+    server.client("/alpha", "orders", settings(json!(true))).await;
     let named = [("audience", "stock"), ("resource", "https://stock.example.com/")];
-    let token = world.exchanged("orders", &alice, &named).await;
+    let token = server.exchanged("orders", &alice, &named).await;
     assert_eq!(
-        world.introspect("orders", &token).await["aud"],
+        server.introspect("orders", &token).await["aud"],
         json!(["orders", "stock", "https://stock.example.com/"])
     );
-    assert!(world.is_active("stock", &token).await, "the audience may look at it");
+    assert!(server.is_active("stock", &token).await, "the audience may look at it");
     let asked = |name| [("subject_token", &*alice), (name, "other")];
-    let refusal = world.exchange("orders", &asked("audience")).await.error();
+    let refusal = server.exchange("orders", &asked("audience")).await.oauth2_error();
     assert_eq!(refusal, error(400, "invalid_request", "Invalid audience requested."));
-    assert_eq!(world.exchange("orders", &asked("resource")).await.error().1, "invalid_target");
-    world.client("/alpha", "orders", settings(json!(false))).await;
-    let token = world.exchanged("orders", &alice, &[("audience", "other")]).await;
-    assert!(world.introspect("orders", &token).await["aud"].is_null(), "ignored, as configured");
+    assert_eq!(server.exchange("orders", &asked("resource")).await.oauth2_error().1, "invalid_target");
+    server.client("/alpha", "orders", settings(json!(false))).await;
+    let token = server.exchanged("orders", &alice, &[("audience", "other")]).await;
+    assert!(server.introspect("orders", &token).await["aud"].is_null(), "ignored, as configured");
 }
 
 /// A policy decides at the moment of the exchange who may act.
 #[actix_web::test]
 async fn policies_say_who_may_act() {
-    let world = services(json!({"advancedOAuth2ClientConfig": {"mayActClients": []}})).await;
-    let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
-    let (bob, _) = world.signed_in("bob", "orders", "openid read").await;
-    assert_eq!(world.exchange("orders", &[("subject_token", &alice)]).await.error(), refused(), "no policies");
+    let server = services(json!({"advancedOAuth2ClientConfig": {"mayActClients": []}})).await;
+    let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
+    let (bob, _) = server.signed_in("bob", "orders", "openid read").await;
+    assert_eq!(server.exchange("orders", &[("subject_token", &alice)]).await.oauth2_error(), refused(), "no policies");
     let by_policy = json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "usePolicyEngineForScope": true},
         "coreOAuth2ClientConfig": {"scopes": ["openid", "read", "write"]},
         "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code", GrantType::TokenExchange.name()]}});
-    world.client("/alpha", "orders", by_policy).await;
+    server.client("/alpha", "orders", by_policy).await;
     let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
     let set =
         json!({"name": "oauth2Scopes", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": [scopes]});
-    world.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
+    server.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
     let says = async |actors: Value| {
         let policy = json!({"name": "read", "applicationName": "oauth2Scopes", "resources": ["read"],
             "resourceTypeUuid": scopes, "actionValues": {"GRANT": true},
             "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"},
             "resourceAttributes": [{"type": "Static", "propertyName": "allowedActors", "propertyValues": actors}]});
-        world.write("/alpha", Kind::Policy, "read", policy).await;
+        server.write("/alpha", Kind::Policy, "read", policy).await;
     };
     says(json!(["bob"])).await;
     let asked = [("subject_token", &*alice), ("actor_token", &*bob)];
-    let answer = world.exchange("orders", &asked).await.json();
+    let answer = server.exchange("orders", &asked).await.json();
     assert_eq!(answer["scope"], "read", "{answer}");
-    assert_eq!(world.exchange("orders", &asked[..1]).await.error(), refused(), "the client itself is not named");
+    assert_eq!(
+        server.exchange("orders", &asked[..1]).await.oauth2_error(),
+        refused(),
+        "the client itself is not named"
+    );
     says(json!(["orders"])).await;
-    assert_eq!(world.exchange("orders", &asked).await.error(), refused(), "changed a moment ago");
-    assert_eq!(world.exchange("orders", &asked[..1]).await.status, 200);
+    assert_eq!(server.exchange("orders", &asked).await.oauth2_error(), refused(), "changed a moment ago");
+    assert_eq!(server.exchange("orders", &asked[..1]).await.status, 200);
 }
 
 /// Switches allow what AM always allows.
 #[actix_web::test]
 async fn switches_allow_more() {
-    let world = services(json!({})).await;
-    let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
-    world.wait(3000).await;
-    let answer = world.exchange("orders", &[("subject_token", &alice)]).await.json();
+    let server = services(json!({})).await;
+    let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
+    server.advance_clock(3000).await;
+    let answer = server.exchange("orders", &[("subject_token", &alice)]).await.json();
     assert!(answer["expires_in"].as_u64() <= Some(600), "{answer}");
     let more = json!({
         "coreOAuth2ClientConfig": {"scopes": ["read", "write"]},
@@ -308,22 +318,22 @@ async fn switches_allow_more() {
             "tokenExchangeWidensScope": "true", "tokenExchangeOutlivesSubject": "true",
         },
     });
-    world.client("/alpha", "orders", more).await;
-    let answer = world.exchange("orders", &[("subject_token", &alice), ("scope", "write")]).await.json();
+    server.client("/alpha", "orders", more).await;
+    let answer = server.exchange("orders", &[("subject_token", &alice), ("scope", "write")]).await.json();
     assert_eq!((&answer["scope"], &answer["expires_in"]), (&json!("write"), &json!(3600)), "{answer}");
     assert!(answer["refresh_token"].is_string(), "{answer}");
-    world.wait(700).await;
-    assert!(world.is_active("orders", answer["access_token"].as_str().expect("a token")).await);
+    server.advance_clock(700).await;
+    assert!(server.is_active("orders", answer["access_token"].as_str().expect("a token")).await);
 }
 
 #[actix_web::test]
 async fn an_exchange_is_at_most_one_log_entry() {
     let outliving = json!({"advancedOAuth2ClientConfig": {"tokenExchangeOutlivesSubject": "true"}});
     for (form, entries) in [(json!({}), 1), (outliving, 1), (stateless(), 0)] {
-        let world = services(form).await;
-        let (alice, _) = world.signed_in("alice", "portal", "openid read").await;
+        let server = services(form).await;
+        let (alice, _) = server.signed_in("alice", "portal", "openid read").await;
         // The low bits count the commands of an entry.
-        let index = || world.app.views().applied().0 >> 16;
+        let index = || server.app.views().applied().0 >> 16;
         for (asked, expected) in [
             (("scope", "read"), (200, entries)),
             (("scope", "openid read"), (200, entries)),
@@ -331,7 +341,7 @@ async fn an_exchange_is_at_most_one_log_entry() {
             (("scope", "write"), (400, 0)),
         ] {
             let before = index();
-            let reply = world.exchange("orders", &[("subject_token", &alice), asked]).await;
+            let reply = server.exchange("orders", &[("subject_token", &alice), asked]).await;
             assert_eq!((reply.status, index() - before), expected, "{asked:?}");
         }
     }
@@ -339,11 +349,11 @@ async fn an_exchange_is_at_most_one_log_entry() {
 
 #[actix_web::test]
 async fn response_attributes_become_the_claim_may_act() {
-    let world = services(json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "oauth2Scopes"}})).await;
+    let server = services(json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "oauth2Scopes"}})).await;
     let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
     let set =
         json!({"name": "oauth2Scopes", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": [scopes]});
-    world.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
+    server.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
     let says = async |grant: bool| {
         let attribute =
             |name: &str, value: &str| json!({"type": "Static", "propertyName": name, "propertyValues": [value]});
@@ -351,21 +361,21 @@ async fn response_attributes_become_the_claim_may_act() {
             "resourceTypeUuid": scopes, "actionValues": {"GRANT": grant},
             "subject": {"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"},
             "resourceAttributes": [attribute("mayActClients", "stock"), attribute("mayActSubjects", "bob")]});
-        world.write("/alpha", Kind::Policy, "deputy", policy).await;
+        server.write("/alpha", Kind::Policy, "deputy", policy).await;
     };
     let named = json!({"client_id": ["stock"], "sub": ["bob"]});
     for (grant, name, claim) in [(true, "alice", Some(&named)), (true, "carol", None), (false, "alice", None)] {
         says(grant).await;
-        let (access, id) = world.signed_in(name, "portal", "openid read").await;
-        assert_eq!(world.introspect("portal", &access).await.get("may_act"), claim, "{name}");
-        assert_eq!(id_token::verified(&world.app, &"/alpha".into(), &id).expect("valid").get("may_act"), claim);
-        let (bob, _) = world.signed_in("bob", "stock", "read").await;
-        let reply = world.exchange("stock", &[("subject_token", &access), ("actor_token", &bob)]).await;
-        assert_eq!(reply.status == 200, claim.is_some(), "{}", reply.body);
+        let (access, id) = server.signed_in(name, "portal", "openid read").await;
+        assert_eq!(server.introspect("portal", &access).await.get("may_act"), claim, "{name}");
+        assert_eq!(id_token::verified(&server.app, &"/alpha".into(), &id).expect("valid").get("may_act"), claim);
+        let (bob, _) = server.signed_in("bob", "stock", "read").await;
+        let reply = server.exchange("stock", &[("subject_token", &access), ("actor_token", &bob)]).await;
+        assert_eq!(reply.status == 200, claim.is_some(), "{}", reply.text);
     }
-    world.client("/alpha", "c", json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "missing"}})).await;
-    let code = world.code(&world.session("alice").await, "c", "read", &[]).await;
-    assert_eq!(world.redeem("c", &code, &[]).await.status, 500);
+    server.client("/alpha", "c", json!({"advancedOAuth2ClientConfig": {"mayActPolicySet": "missing"}})).await;
+    let code = server.code(&server.alpha_session("alice").await, "c", "read", &[]).await;
+    assert_eq!(server.redeem("c", &code, &[]).await.status, 500);
 }
 
 /// G3: ID tokens live longer than access tokens here, and than the log's own memory of a replay.
@@ -387,38 +397,41 @@ async fn id_tokens_end_with_their_grant(level: Option<Write>, entries_of_a_repla
             "coreOpenIDClientConfig": {"jwtTokenLifetime": id_token_secs},
             "advancedOAuth2ClientConfig": {"grantTypes": ["authorization_code", "refresh_token"], "mayActClients": ["orders"]}})
     };
-    let world = services(json!({"coreOAuth2ClientConfig": {"accessTokenLifetime": 7200}})).await;
-    world.app.write(level.into_iter().collect()).await.expect("written");
-    let entries = || world.app.views().applied().0 >> 16;
+    let server = services(json!({"coreOAuth2ClientConfig": {"accessTokenLifetime": 7200}})).await;
+    server.app.write(level.into_iter().collect()).await.expect("written");
+    let entries = || server.app.views().applied().0 >> 16;
     for by in ["code", "refresh token", "revocation after the lifetime was lowered"] {
-        world.client("/alpha", "portal", portal(7200)).await;
-        let code = world.code(&world.session("alice").await, "portal", "openid read", &[]).await;
-        let tokens = world.redeem("portal", &code, &[]).await;
-        let (id, refresh) = (tokens.member("id_token"), tokens.member("refresh_token"));
-        let exchanged = world.exchanged("orders", &id, &[("subject_token_type", ID), ("scope", "read")]).await;
+        server.client("/alpha", "portal", portal(7200)).await;
+        let code = server.code(&server.alpha_session("alice").await, "portal", "openid read", &[]).await;
+        let tokens = server.redeem("portal", &code, &[]).await;
+        let (id, refresh) = (tokens.field("id_token"), tokens.field("refresh_token"));
+        let exchanged = server.exchanged("orders", &id, &[("subject_token_type", ID), ("scope", "read")]).await;
         let own = [("client_id", "portal"), ("client_secret", SECRET)];
         let before = entries();
         match by {
             "code" => {
-                assert_eq!(world.redeem("portal", &code, &[]).await.status, 400);
+                assert_eq!(server.redeem("portal", &code, &[]).await.status, 400);
                 assert_eq!(entries() - before, entries_of_a_replay);
             }
             "refresh token" => {
                 let again = [own[0], own[1], ("grant_type", "refresh_token"), ("refresh_token", &refresh)];
                 for status in [200, 400] {
-                    assert_eq!(world.post("access_token", &again).await.status, status);
+                    assert_eq!(server.post_endpoint("access_token", &again).await.status, status);
                 }
                 assert_eq!(entries() - before, 1 + entries_of_a_replay);
             }
             _ => {
-                world.client("/alpha", "portal", portal(60)).await;
-                assert_eq!(world.post("token/revoke", &[own[0], own[1], ("token", &refresh)]).await.status, 200);
+                server.client("/alpha", "portal", portal(60)).await;
+                assert_eq!(
+                    server.post_endpoint("token/revoke", &[own[0], own[1], ("token", &refresh)]).await.status,
+                    200
+                );
             }
         }
         for seconds in [0, 900, 3000] {
-            world.wait(seconds).await;
-            assert!(!world.is_active("orders", &exchanged).await, "{by}, {seconds}");
-            let again = world.exchange("orders", &[("subject_token", &id), ("subject_token_type", ID)]).await;
+            server.advance_clock(seconds).await;
+            assert!(!server.is_active("orders", &exchanged).await, "{by}, {seconds}");
+            let again = server.exchange("orders", &[("subject_token", &id), ("subject_token_type", ID)]).await;
             assert_eq!(again.status, 400, "{by}, {seconds}");
         }
     }
@@ -427,16 +440,16 @@ async fn id_tokens_end_with_their_grant(level: Option<Write>, entries_of_a_repla
 /// Names of users ignore letter case, and those of clients do not.
 #[actix_web::test]
 async fn a_user_does_not_pass_for_a_client_of_the_same_name() {
-    let world = services(json!({})).await;
-    world.client("/alpha", "myApp", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["orders"]}})).await;
-    world.user("myapp").await;
-    let (user, client) = (world.signed_in("myapp", "orders", "read").await.0, world.token("myApp", "read").await);
+    let server = services(json!({})).await;
+    server.client("/alpha", "myApp", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["orders"]}})).await;
+    server.alpha_user("myapp").await;
+    let (user, client) = (server.signed_in("myapp", "orders", "read").await.0, server.token("myApp", "read").await);
     for (named, expected) in [("myApp", [400, 200]), ("(age!myApp)", [400, 200]), ("(usr!myApp)", [200, 400])] {
         let settings = json!({"advancedOAuth2ClientConfig": {"mayActClients": ["orders"], "mayActSubjects": [named]}});
-        world.client("/alpha", "portal", settings).await;
-        let (alice, _) = world.signed_in("alice", "portal", "read").await;
+        server.client("/alpha", "portal", settings).await;
+        let (alice, _) = server.signed_in("alice", "portal", "read").await;
         for (actor, status) in [&user, &client].into_iter().zip(expected) {
-            let reply = world.exchange("orders", &[("subject_token", &alice), ("actor_token", actor)]).await;
+            let reply = server.exchange("orders", &[("subject_token", &alice), ("actor_token", actor)]).await;
             assert_eq!(reply.status, status, "{named}");
         }
     }
@@ -445,22 +458,22 @@ async fn a_user_does_not_pass_for_a_client_of_the_same_name() {
 /// Alice's token lets `orders` act, but a policy may still forbid it.
 #[actix_web::test]
 async fn neither_a_pairwise_subject_nor_a_broken_script_gets_past_a_policy() {
-    let world = services(json!({})).await;
+    let server = services(json!({})).await;
     let provider =
         json!({"advancedOAuth2Config": {"supportedSubjectTypes": ["public", "pairwise"], "hashSalt": "our own salt"}});
-    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     let portal = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"]},
         "advancedOAuth2ClientConfig": {"subjectType": "Pairwise", "mayActClients": ["orders"]}});
     let orders = json!({"overrideOAuth2ClientConfig": {"providerOverridesEnabled": true, "usePolicyEngineForScope": true},
         "advancedOAuth2ClientConfig": {"grantTypes": [GrantType::TokenExchange.name()]}});
-    world.client("/alpha", "portal", portal).await;
-    world.client("/alpha", "orders", orders).await;
-    let (_, id) = world.signed_in("alice", "portal", "openid read").await;
-    assert_ne!(id_token::verified(&world.app, &"/alpha".into(), &id).expect("valid")["sub"], "alice");
+    server.client("/alpha", "portal", portal).await;
+    server.client("/alpha", "orders", orders).await;
+    let (_, id) = server.signed_in("alice", "portal", "openid read").await;
+    assert_ne!(id_token::verified(&server.app, &"/alpha".into(), &id).expect("valid")["sub"], "alice");
     let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
     let set =
         json!({"name": "oauth2Scopes", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": [scopes]});
-    world.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
+    server.write("/alpha", Kind::PolicySet, &set_id("oauth2Scopes"), set).await;
     let everybody = json!({"type": "NOT", "subject": {"type": "NONE"}});
     let alice = json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "alice"});
     for (name, subject, condition, status) in [
@@ -470,8 +483,8 @@ async fn neither_a_pairwise_subject_nor_a_broken_script_gets_past_a_policy() {
     ] {
         let policy = json!({"name": name, "applicationName": "oauth2Scopes", "resources": ["read"], "subject": subject,
             "resourceTypeUuid": scopes, "actionValues": {"GRANT": name == "allow"}, "condition": condition});
-        world.write("/alpha", Kind::Policy, name, policy).await;
-        let reply = world.exchange("orders", &[("subject_token", &id), ("subject_token_type", ID)]).await;
-        assert_eq!(reply.status, status, "{}", reply.body);
+        server.write("/alpha", Kind::Policy, name, policy).await;
+        let reply = server.exchange("orders", &[("subject_token", &id), ("subject_token_type", ID)]).await;
+        assert_eq!(reply.status, status, "{}", reply.text);
     }
 }

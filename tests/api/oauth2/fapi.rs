@@ -8,6 +8,7 @@ use super::{
     dpop::Holder,
     *,
 };
+use crate::support::{Response, TestServer};
 use quorate_base::host;
 use quorate_crypto::keys::Algorithm;
 
@@ -46,7 +47,7 @@ variant!(mtls_and_mtls, Certificate, Certificate);
 
 /// A client that has to sign its messages, and its user.
 struct Bank {
-    world: World,
+    server: TestServer,
     session: String,
     holder: Holder,
     certificates: BTreeMap<&'static str, rcgen::Certificate>,
@@ -66,13 +67,13 @@ fn now() -> u64 {
 
 impl Bank {
     async fn new(authenticates: By, binds: By) -> Self {
-        let (world, authority) = certificates::world().await;
+        let (server, authority) = certificates::setup().await;
         let method = if authenticates == By::Key { "private_key_jwt" } else { "tls_client_auth" };
         let claims = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true },
             "advancedOAuth2Config": { "tlsClientCertificateTrustedHeader": "X-Client-Cert" } });
-        world.write("/alpha", Kind::Service, provider::PROVIDER, claims).await;
+        server.write("/alpha", Kind::Service, provider::PROVIDER, claims).await;
         for client in ["bank", "other"] {
-            let keys = with_keys(&[jwk(&world, Algorithm::ES256), jwk(&world, Algorithm::RS256)]);
+            let keys = with_keys(&[jwk(&server, Algorithm::ES256), jwk(&server, Algorithm::RS256)]);
             // A client that signs no assertions keeps the usual algorithm for them.
             let unused = (authenticates == By::Certificate).then_some("RS256");
             let strict = json!({
@@ -82,11 +83,11 @@ impl Bank {
                 "signEncOAuth2ClientConfig": { "idTokenSignedResponseAlg": "PS256", "tokenEndpointAuthSigningAlgorithm": unused,
                     "mTLSCertificateBoundAccessTokens": binds == By::Certificate,
                     "authorizationResponseSigningAlgorithm": "PS256" } });
-            world.client("/alpha", client, merged(keys, &strict)).await;
+            server.client("/alpha", client, merged(keys, &strict)).await;
         }
-        let session = world.session("demo").await;
+        let session = server.alpha_session("demo").await;
         let certificates = [("bank", 1), ("other", 2)].map(|(id, serial)| (id, authority.issue_to(id, serial))).into();
-        Self { world, session, holder: Holder::new(1), certificates, authenticates, binds }
+        Self { server, session, holder: Holder::new(1), certificates, authenticates, binds }
     }
 
     /// Returns a request object; `over` changes its claims, and `null` removes one.
@@ -100,53 +101,60 @@ impl Bank {
                 value => said[name] = value.clone(),
             }
         }
-        signed(&self.world, SIGNING, &said)
+        signed(&self.server, SIGNING, &said)
     }
 
     /// Sends a request as `client`, with an assertion that `over` changes. Without `proof`, it proves nothing to which
     /// tokens are bound.
-    async fn send_as(&self, client: &str, over: &Value, endpoint: &str, pairs: &[(&str, &str)], proof: &str) -> Reply {
+    async fn send_as(
+        &self,
+        client: &str,
+        over: &Value,
+        endpoint: &str,
+        pairs: &[(&str, &str)],
+        proof: &str,
+    ) -> Response {
         let mut said = merged(claims(client, &id()), over);
         said.as_object_mut().expect("an object").retain(|_, value| !value.is_null());
-        let assertion = signed(&self.world, SIGNING, &said);
+        let assertion = signed(&self.server, SIGNING, &said);
         let mut pairs = pairs.to_vec();
         match self.authenticates {
             By::Key => pairs.extend([("client_assertion_type", TYPE), ("client_assertion", &assertion)]),
             By::Certificate if pairs.iter().any(|(name, _)| *name == "client_id") => {}
             By::Certificate => pairs.push(("client_id", client)),
         }
-        let request = post(&format!("{ALPHA}/{endpoint}"), &pairs);
+        let request = self.server.form_request(&format!("{ALPHA}/{endpoint}"), &pairs);
         let (request, has_certificate) = match self.binds {
             By::Certificate => (request, !proof.is_empty()),
             By::Key if proof.is_empty() => (request, self.authenticates == By::Certificate),
-            By::Key => (request.insert_header(("DPoP", proof)), self.authenticates == By::Certificate),
+            By::Key => (request.header("DPoP", proof), self.authenticates == By::Certificate),
         };
-        self.world.send(with_certificate(request, PROXY, has_certificate.then(|| &self.certificates[client]))).await
+        with_certificate(request, PROXY, has_certificate.then(|| &self.certificates[client])).send().await
     }
 
-    async fn send(&self, endpoint: &str, pairs: &[(&str, &str)]) -> Reply {
+    async fn send(&self, endpoint: &str, pairs: &[(&str, &str)]) -> Response {
         let proof = self.holder.proof("POST", endpoint, &json!({}));
         self.send_as("bank", &json!({}), endpoint, pairs, &proof).await
     }
 
     async fn pushed(&self, over: &Value) -> String {
         let reply = self.send("par", &[("request", &self.object(over))]).await;
-        assert_eq!(reply.status, 201, "{over} {}", reply.body);
+        assert_eq!(reply.status, 201, "{over} {}", reply.text);
         reply.json()["request_uri"].as_str().expect("a reference").to_owned()
     }
 
     /// Sends the user to the authorization endpoint, who allows everything.
-    async fn authorize(&self, client: &str, uri: &str, more: &[(&str, &str)]) -> Reply {
+    async fn authorize(&self, client: &str, uri: &str, more: &[(&str, &str)]) -> Response {
         let pairs = [("client_id", client), ("request_uri", uri), ("decision", "allow"), ("csrf", &self.session)];
-        let request = post(&format!("{ALPHA}/authorize"), &[&pairs[..], more].concat());
-        self.world.send(with_session(request, &self.session)).await
+        let request = self.server.form_request(&format!("{ALPHA}/authorize"), &[&pairs[..], more].concat());
+        request.session_cookie(&self.session).send().await
     }
 
     /// Returns the parameters of a signed response.
-    fn opened(&self, reply: &Reply) -> Value {
+    fn opened(&self, reply: &Response) -> Value {
         let answer = reply.redirected(CALLBACK);
         assert_eq!(answer.keys().collect::<Vec<_>>(), ["response"], "nothing beside the JWT");
-        quorate_crypto::keys::verify(&self.world.app.ring().expect("keys"), &answer["response"]).expect("verifies")
+        quorate_crypto::keys::verify(&self.server.app.ring().expect("keys"), &answer["response"]).expect("verifies")
     }
 
     async fn code(&self, over: &Value) -> String {
@@ -162,7 +170,7 @@ fn redeeming(code: &str) -> [(&str, &str); 4] {
 
 /// happy-flow, discovery-end-point-verification, par-without-duplicate-parameters, ensure-client-id-in-token-endpoint
 async fn a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key(bank: Bank) {
-    let metadata = bank.world.get(&format!("{ALPHA}/.well-known/openid-configuration")).await.json();
+    let metadata = bank.server.get(&format!("{ALPHA}/.well-known/openid-configuration")).send().await.json();
     for (name, value) in [
         ("token_endpoint_auth_methods_supported", "private_key_jwt"),
         ("token_endpoint_auth_methods_supported", "tls_client_auth"),
@@ -184,7 +192,7 @@ async fn a_client_gets_signed_answers_and_tokens_that_are_bound_to_its_key(bank:
     let tokens = bank.send("access_token", &redeeming(code)).await.json();
     assert_eq!(tokens["token_type"], if bank.binds == By::Key { "DPoP" } else { "Bearer" }, "{tokens}");
     let id_token = tokens["id_token"].as_str().expect("an ID token");
-    let said = quorate_crypto::keys::verify(&bank.world.app.ring().expect("keys"), id_token).expect("verifies");
+    let said = quorate_crypto::keys::verify(&bank.server.app.ring().expect("keys"), id_token).expect("verifies");
     assert_eq!(said["nonce"], "nonce", "ensure-different-nonce-inside-and-outside-request-object");
 }
 
@@ -203,7 +211,7 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
     ] {
         let code = bank.code(&over).await;
         let tokens = bank.send("access_token", &redeeming(&code)).await;
-        assert_eq!(tokens.status, 200, "{test} {}", tokens.body);
+        assert_eq!(tokens.status, 200, "{test} {}", tokens.text);
     }
     for (test, over) in [
         ("ensure-request-object-without-exp-fails", json!({ "exp": null })),
@@ -223,7 +231,7 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
         ("a response without a signature", json!({ "response_mode": "query" })),
     ] {
         let reply = bank.send("par", &[("request", &bank.object(&over))]).await;
-        assert_eq!(reply.status, 400, "{test} {}", reply.body);
+        assert_eq!(reply.status, 400, "{test} {}", reply.text);
     }
     if bank.binds == By::Key {
         let object = bank.object(&json!({ "dpop_jkt": "NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs" }));
@@ -232,15 +240,15 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
     let good = bank.object(&json!({}));
     let (message, _) = good.rsplit_once('.').expect("a JWS");
     let claims = message.split('.').nth(1).expect("claims");
-    let said = quorate_crypto::keys::verify(&bank.world.app.ring().expect("keys"), &good).expect("verifies");
+    let said = quorate_crypto::keys::verify(&bank.server.app.ring().expect("keys"), &good).expect("verifies");
     for (test, object) in [
-        ("ensure-signed-request-object-with-RS256-fails", signed(&bank.world, Algorithm::RS256, &said)),
-        ("ensure-matching-key-in-authorization-request", signed(&bank.world, Algorithm::EdDSA, &said)),
+        ("ensure-signed-request-object-with-RS256-fails", signed(&bank.server, Algorithm::RS256, &said)),
+        ("ensure-matching-key-in-authorization-request", signed(&bank.server, Algorithm::EdDSA, &said)),
         ("ensure-request-object-signature-algorithm-is-not-none", format!("eyJhbGciOiJub25lIn0.{claims}.")),
         ("ensure-request-object-with-invalid-signature-fails", format!("{message}.AAAA")),
     ] {
         let reply = bank.send("par", &[("request", &object)]).await;
-        assert_eq!(reply.status, 400, "{test} {}", reply.body);
+        assert_eq!(reply.status, 400, "{test} {}", reply.text);
     }
     let unsigned: Vec<(&str, &str)> = said
         .as_object()
@@ -248,17 +256,17 @@ async fn request_objects_are_accepted_and_refused_as_published(bank: Bank) {
         .iter()
         .filter_map(|(name, value)| Some((&**name, value.as_str()?)))
         .collect();
-    let (_, _, says) = bank.send("par", &unsigned).await.error();
+    let (_, _, says) = bank.send("par", &unsigned).await.oauth2_error();
     assert!(
         says.ends_with("requests are signed (Message Signing 5.3.1)"),
         "ensure-unsigned-request-at-par-endpoint-fails"
     );
     let reply = bank.send("par", &[("request", &good), ("request_uri", "urn:x")]).await;
     assert_eq!(reply.status, 400, "par-authorization-request-containing-request_uri-form-param");
-    let direct = bank.world.get(&format!("{ALPHA}/authorize?{}", form(&unsigned))).await;
+    let direct = bank.server.get(&format!("{ALPHA}/authorize?{}", form(&unsigned))).send().await;
     let refusal = "ensure-unsigned-authorization-request-without-using-par-fails";
     assert_eq!(bank.opened(&direct)["error"], "invalid_request", "{refusal}");
-    assert_eq!(bank.world.get(&format!("{ALPHA}/par")).await.status, 405, "par-attempt-invalid-http-method");
+    assert_eq!(bank.server.get(&format!("{ALPHA}/par")).send().await.status, 405, "par-attempt-invalid-http-method");
 }
 
 #[actix_web::test]
@@ -284,11 +292,11 @@ async fn assertions_are_accepted_and_refused_as_published() {
         ("ensure-client-assertion-with-no-sub-fails", json!({ "sub": null }), 400),
     ] {
         let reply = bank.send_as("bank", &over, "par", &[("request", &object)], "").await;
-        assert_eq!(reply.status, expected, "{test} {}", reply.body);
+        assert_eq!(reply.status, expected, "{test} {}", reply.text);
     }
-    let weak = signed(&bank.world, Algorithm::RS256, &claims("bank", &id()));
+    let weak = signed(&bank.server, Algorithm::RS256, &claims("bank", &id()));
     let pairs = [("request", &*object), ("client_assertion_type", TYPE), ("client_assertion", &weak)];
-    let refused = bank.world.post("par", &pairs).await.error().1;
+    let refused = bank.server.post_endpoint("par", &pairs).await.oauth2_error().1;
     assert_eq!(refused, "invalid_client", "ensure-signed-client-assertion-with-RS256-fails");
 }
 
@@ -296,23 +304,24 @@ async fn a_reference_is_for_one_client_and_one_answer(bank: Bank) {
     let uri = bank.pushed(&json!({})).await;
     let other = bank.authorize("other", &uri, &[]).await;
     assert_eq!(
-        (other.status, other.header("location")),
+        (other.status, other.header_text("location")),
         (400, ""),
         "par-attempt-to-use-request_uri-for-different-client"
     );
     for _ in 0..2 {
         let visit = format!("{ALPHA}/authorize?client_id=bank&request_uri={uri}");
-        let login = bank.world.get(&visit).await;
+        let login = bank.server.get(&visit).send().await;
         assert_eq!(login.status, 302, "par-ensure-reused-request-uri-prior-to-auth-completion-succeeds");
     }
     assert!(bank.opened(&bank.authorize("bank", &uri, &[]).await)["code"].is_string());
     assert_eq!(bank.authorize("bank", &uri, &[]).await.status, 400, "par-attempt-reuse-request_uri");
     let uri = bank.pushed(&json!({})).await;
     let pairs = [("client_id", "bank"), ("request_uri", &*uri), ("decision", "deny"), ("csrf", &*bank.session)];
-    let denied = bank.world.send(with_session(post(&format!("{ALPHA}/authorize"), &pairs), &bank.session)).await;
+    let denied =
+        bank.server.form_request(&format!("{ALPHA}/authorize"), &pairs).session_cookie(&bank.session).send().await;
     assert_eq!(bank.opened(&denied)["error"], "access_denied", "user-rejects-authentication");
     let uri = bank.pushed(&json!({})).await;
-    bank.world.wait(100).await;
+    bank.server.advance_clock(100).await;
     assert_eq!(bank.authorize("bank", &uri, &[]).await.status, 400, "par-attempt-to-use-expired-request_uri");
 }
 
@@ -321,21 +330,26 @@ async fn codes_are_redeemed_once_by_their_client_with_its_key(bank: Bank) {
     let asked = redeeming(&code);
     let proof = || bank.holder.proof("POST", "access_token", &json!({}));
     let stolen = bank.send_as("other", &json!({}), "access_token", &asked, &proof()).await;
-    assert_eq!(stolen.error().1, "invalid_grant", "ensure-authorization-code-is-bound-to-client");
+    assert_eq!(stolen.oauth2_error().1, "invalid_grant", "ensure-authorization-code-is-bound-to-client");
     let unproved = bank.send_as("bank", &json!({}), "access_token", &asked, "").await;
     assert_eq!(unproved.status, 400, "ensure-holder-of-key-required");
-    let nobody = post(&format!("{ALPHA}/access_token"), &[&asked[..], &[("client_id", "bank")]].concat());
-    let nobody = bank.world.send(nobody.insert_header(("DPoP", proof()))).await;
-    assert_eq!(nobody.error().1, "invalid_client", "ensure-client-assertion-in-token-endpoint");
+    let nobody =
+        bank.server.form_request(&format!("{ALPHA}/access_token"), &[&asked[..], &[("client_id", "bank")]].concat());
+    let nobody = nobody.header("DPoP", proof()).send().await;
+    assert_eq!(nobody.oauth2_error().1, "invalid_client", "ensure-client-assertion-in-token-endpoint");
     if bank.binds == By::Key {
         let other_key = Holder::new(2).proof("POST", "access_token", &json!({}));
         let other_key = bank.send_as("bank", &json!({}), "access_token", &asked, &other_key).await;
-        assert_eq!(other_key.error().1, "invalid_grant", "ensure-token-endpoint-fails-with-mismatched-dpop-proof-jkt");
+        assert_eq!(
+            other_key.oauth2_error().1,
+            "invalid_grant",
+            "ensure-token-endpoint-fails-with-mismatched-dpop-proof-jkt"
+        );
     }
     let tokens = bank.send("access_token", &asked).await;
-    assert_eq!(tokens.status, 200, "ensure-dpopproof-at-par-endpoint-binding-success {}", tokens.body);
+    assert_eq!(tokens.status, 200, "ensure-dpopproof-at-par-endpoint-binding-success {}", tokens.text);
     let again = bank.send("access_token", &asked).await;
-    assert_eq!(again.error().1, "invalid_grant", "attempt-reuse-authorization-code-after-one-second");
+    assert_eq!(again.oauth2_error().1, "invalid_grant", "attempt-reuse-authorization-code-after-one-second");
     for (test, verifier) in
         [("ensure-pkce-code-verifier-required", ""), ("incorrect-pkce-code-verifier-rejected", CHALLENGE)]
     {
@@ -343,12 +357,12 @@ async fn codes_are_redeemed_once_by_their_client_with_its_key(bank: Bank) {
         let mut asked = redeeming(&code).to_vec();
         asked.retain(|(name, _)| *name != "code_verifier");
         asked.extend((!verifier.is_empty()).then_some(("code_verifier", verifier)));
-        assert_eq!(bank.send("access_token", &asked).await.error().1, "invalid_grant", "{test}");
+        assert_eq!(bank.send("access_token", &asked).await.oauth2_error().1, "invalid_grant", "{test}");
     }
     let code = bank.code(&json!({})).await;
-    bank.world.wait(61).await;
+    bank.server.advance_clock(61).await;
     let late = bank.send("access_token", &redeeming(&code)).await;
-    assert_eq!(late.error().1, "invalid_grant", "ensure-token-endpoint-fails-with-expired-auth-code");
+    assert_eq!(late.oauth2_error().1, "invalid_grant", "ensure-token-endpoint-fails-with-expired-auth-code");
 }
 
 async fn refresh_tokens_and_access_tokens_need_their_client_and_its_key(bank: Bank) {
@@ -358,7 +372,7 @@ async fn refresh_tokens_and_access_tokens_need_their_client_and_its_key(bank: Ba
     let pairs = [("grant_type", "refresh_token"), ("refresh_token", refresh)];
     let proof = || bank.holder.proof("POST", "access_token", &json!({}));
     let other = bank.send_as("other", &json!({}), "access_token", &pairs, &proof()).await;
-    assert_eq!((other.status, &*other.error().1), (400, "invalid_grant"), "refresh-token");
+    assert_eq!((other.status, &*other.oauth2_error().1), (400, "invalid_grant"), "refresh-token");
     assert_eq!(bank.send_as("bank", &json!({}), "access_token", &pairs, "").await.status, 400, "refresh-token");
     let token = bank.send("access_token", &pairs).await.json()["access_token"].as_str().expect("a token").to_owned();
     match bank.binds {
@@ -373,18 +387,18 @@ async fn needs_its_certificate(bank: &Bank, token: &str) {
         ("happy-flow: the certificate of the second client", "Bearer", "other", 401),
         ("no certificate", "Bearer", "", 401),
     ] {
-        let request = TestRequest::get().uri(&format!("{ALPHA}/userinfo"));
-        let request = request.insert_header((header::AUTHORIZATION, format!("{scheme} {token}")));
-        let reply = bank.world.send(with_certificate(request, PROXY, bank.certificates.get(client))).await;
-        assert_eq!(reply.status, status, "{test} {}", reply.body);
+        let request = bank.server.get(&format!("{ALPHA}/userinfo"));
+        let request = request.header(header::AUTHORIZATION, format!("{scheme} {token}"));
+        let reply = with_certificate(request, PROXY, bank.certificates.get(client)).send().await;
+        assert_eq!(reply.status, status, "{test} {}", reply.text);
     }
 }
 
 async fn needs_its_proof(bank: &Bank, token: &str) {
     let userinfo = async |scheme: &str, proof: Option<String>| {
-        let request = TestRequest::get().uri(&format!("{ALPHA}/userinfo"));
-        let request = request.insert_header((header::AUTHORIZATION, format!("{scheme} {token}")));
-        bank.world.send(proof.into_iter().fold(request, |request, proof| request.insert_header(("DPoP", proof)))).await
+        let request = bank.server.get(&format!("{ALPHA}/userinfo"));
+        let request = request.header(header::AUTHORIZATION, format!("{scheme} {token}"));
+        proof.into_iter().fold(request, |request, proof| request.header("DPoP", proof)).send().await
     };
     let ath = super::dpop::ath(token);
     let with = |more: Value| Some(bank.holder.proof("GET", "userinfo", &merged(ath.clone(), &more)));
@@ -395,7 +409,7 @@ async fn needs_its_proof(bank: &Bank, token: &str) {
         ("check-dpop-proof-nbf-exp", "DPoP", json!({ "nbf": now(), "exp": now() + 60 })),
     ] {
         let reply = userinfo(scheme, with(more)).await;
-        assert_eq!(reply.status, 200, "{test} {}", reply.body);
+        assert_eq!(reply.status, 200, "{test} {}", reply.text);
     }
     for (case, scheme, proof) in [
         ("no proof", "DPoP", None),

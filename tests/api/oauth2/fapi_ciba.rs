@@ -7,6 +7,7 @@ use super::{
     certificates::{PROXY, self_signed, with_certificate},
     *,
 };
+use crate::support::{Options, Response, TestServer};
 use quorate_base::host;
 use quorate_crypto::keys::Algorithm;
 use rcgen::Certificate;
@@ -25,7 +26,7 @@ struct Party {
 
 /// Two clients under the profile, and their user.
 struct Bank {
-    world: World,
+    server: TestServer,
     session: String,
     first: Party,
     second: Party,
@@ -37,10 +38,12 @@ const BY_CERTIFICATE: &str = "self_signed_tls_client_auth";
 impl Bank {
     async fn new(method: &str, advanced: Value) -> Self {
         let guard = Guard { trusted_proxies: vec!["10.0.0.0/8".parse().expect("a network")], ..Guard::default() };
-        let world = World::with(guard, trial_front()).await;
+        let server =
+            TestServer::for_oauth2_with(Options { login_limits: guard, site: trial_front(), ..Options::default() })
+                .await;
         let settings = json!({ "cibaConfig": { "supportedCibaSigningAlgorithms": ["PS256", "ES256", "RS256"] },
             "advancedOAuth2Config": { "tlsClientCertificateTrustedHeader": "X-Client-Cert", "securityProfile": "fapi-ciba" } });
-        world.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
+        server.write("/alpha", Kind::Service, provider::PROVIDER, settings).await;
         let party = async |id: &'static str, algorithm: Algorithm| {
             let certificate = self_signed(id);
             let own = json!({ "grantTypes": [GRANT, "refresh_token"], "tokenEndpointAuthMethod": method,
@@ -50,18 +53,18 @@ impl Bank {
                 "advancedOAuth2ClientConfig": merged(own, &advanced),
                 "signEncOAuth2ClientConfig": { "idTokenSignedResponseAlg": "PS256",
                     "mTLSCertificateBoundAccessTokens": true, "mTLSTrustedCert": certificate.pem() } });
-            world.client("/alpha", id, merged(with_keys(&[jwk(&world, algorithm)]), &settings)).await;
+            server.client("/alpha", id, merged(with_keys(&[jwk(&server, algorithm)]), &settings)).await;
             let assertion = (method == BY_KEY).then_some(algorithm);
             Party { id, algorithm, certificate: Some(certificate), assertion, audience: None }
         };
         let (first, second) = (party("first", Algorithm::PS256).await, party("second", Algorithm::ES256).await);
-        world.user("demo").await;
-        let session = world.session("demo").await;
-        Self { world, session, first, second }
+        server.alpha_user("demo").await;
+        let session = server.alpha_session("demo").await;
+        Self { server, session, first, second }
     }
 
     fn now(&self) -> u64 {
-        self.world.app.views().now().unix_secs()
+        self.server.app.views().now().unix_secs()
     }
 
     fn claims(&self, party: &Party) -> Value {
@@ -72,45 +75,45 @@ impl Bank {
     /// Returns a signed request; `over` changes its claims, and `null` removes one.
     fn object(&self, party: &Party, over: &Value) -> String {
         let asked = json!({ "scope": "openid read", "login_hint": "demo", "client_notification_token": BEARER });
-        signed(&self.world, party.algorithm, &changed(merged(self.claims(party), &asked), over))
+        signed(&self.server, party.algorithm, &changed(merged(self.claims(party), &asked), over))
     }
 
-    async fn send(&self, party: &Party, endpoint: &str, pairs: &[(&str, &str)]) -> Reply {
+    async fn send(&self, party: &Party, endpoint: &str, pairs: &[(&str, &str)]) -> Response {
         let audience = party.audience.map_or_else(|| format!("{ISSUER}/{endpoint}"), str::to_owned);
         let said = merged(self.claims(party), &json!({ "sub": party.id, "aud": audience }));
-        let assertion = party.assertion.map(|algorithm| signed(&self.world, algorithm, &said));
+        let assertion = party.assertion.map(|algorithm| signed(&self.server, algorithm, &said));
         let pairs = match &assertion {
             Some(assertion) => [pairs, &[("client_assertion_type", TYPE), ("client_assertion", assertion)]].concat(),
             None => [pairs, &[("client_id", party.id)]].concat(),
         };
-        let request = post(&format!("{ALPHA}/{endpoint}"), &pairs);
-        self.world.send(with_certificate(request, PROXY, party.certificate.as_ref())).await
+        let request = self.server.form_request(&format!("{ALPHA}/{endpoint}"), &pairs);
+        with_certificate(request, PROXY, party.certificate.as_ref()).send().await
     }
 
-    async fn ask(&self, party: &Party, over: &Value) -> Reply {
+    async fn ask(&self, party: &Party, over: &Value) -> Response {
         self.send(party, "bc-authorize", &[("request", &self.object(party, over))]).await
     }
 
     /// Returns the id of a request of the first client that the user has answered.
-    async fn answered(&self, over: &Value, decision: &str) -> String {
-        let id = self.ask(&self.first, over).await.member("auth_req_id");
-        self.world.answer_request(&self.session, decision).await;
+    async fn filled_in(&self, over: &Value, decision: &str) -> String {
+        let id = self.ask(&self.first, over).await.field("auth_req_id");
+        self.server.answer_request(&self.session, decision).await;
         id
     }
 
-    async fn poll(&self, party: &Party, id: &str) -> Reply {
+    async fn poll(&self, party: &Party, id: &str) -> Response {
         self.send(party, "access_token", &[("grant_type", GRANT), ("auth_req_id", id)]).await
     }
 
-    async fn userinfo(&self, party: &Party, tokens: &Reply) -> u16 {
-        let request = with_bearer(TestRequest::get().uri(&format!("{ALPHA}/userinfo")), &tokens.member("access_token"));
-        self.world.send(with_certificate(request, PROXY, party.certificate.as_ref())).await.status
+    async fn userinfo(&self, party: &Party, tokens: &Response) -> u16 {
+        let request = self.server.get(&format!("{ALPHA}/userinfo")).bearer(&tokens.field("access_token"));
+        with_certificate(request, PROXY, party.certificate.as_ref()).send().await.status
     }
 }
 
 #[track_caller]
-fn refused(test: &str, reply: &Reply, status: u16, code: &str) {
-    let (found, name, says) = reply.error();
+fn refused(test: &str, reply: &Response, status: u16, code: &str) {
+    let (found, name, says) = reply.oauth2_error();
     assert_eq!((found, &*name), (status, code), "{test}: {says}");
     assert!(says.bytes().all(|byte| matches!(byte, b' '..=b'~') && !b"\"\\".contains(&byte)), "RFC 6749 §5.2: {says}");
 }
@@ -118,8 +121,8 @@ fn refused(test: &str, reply: &Reply, status: u16, code: &str) {
 /// discovery-end-point-verification
 #[actix_web::test]
 async fn metadata_names_endpoint_modes_and_algorithms() {
-    let (world, _) = certificates::world().await;
-    let metadata = world.get(&format!("{ALPHA}/.well-known/openid-configuration")).await.json();
+    let (server, _) = certificates::setup().await;
+    let metadata = server.get(&format!("{ALPHA}/.well-known/openid-configuration")).send().await.json();
     for (name, value) in [
         ("backchannel_authentication_endpoint", json!(format!("{ISSUER}/bc-authorize"))),
         ("backchannel_token_delivery_modes_supported", json!(["poll", "ping", "push"])),
@@ -139,22 +142,22 @@ async fn two_clients_get_tokens_that_are_bound_to_their_certificates() {
     for method in [BY_KEY, BY_CERTIFICATE] {
         let bank = Bank::new(method, json!({})).await;
         for (own, other) in [(&bank.first, &bank.second), (&bank.second, &bank.first)] {
-            let id = bank.ask(own, &json!({ "requested_expiry": 300 })).await.member("auth_req_id");
+            let id = bank.ask(own, &json!({ "requested_expiry": 300 })).await.field("auth_req_id");
             refused("before the answer", &bank.poll(own, &id).await, 400, "authorization_pending");
             refused("multiple-call-to-token-endpoint", &bank.poll(own, &id).await, 400, "slow_down");
-            bank.world.answer_request(&bank.session, "allow").await;
+            bank.server.answer_request(&bank.session, "allow").await;
             let stolen = bank.poll(other, &id).await;
             refused("ensure-wrong-auth-req-id-in-token-endpoint-request", &stolen, 400, "invalid_grant");
             let bare = bank.poll(&Party { certificate: None, ..own.clone() }, &id).await;
             let code = if method == BY_KEY { "invalid_request" } else { "invalid_client" };
             refused("ensure-mtls-holder-of-key-required", &bare, 400, code);
             let tokens = bank.poll(own, &id).await;
-            let said = bank.world.id_token_of(&tokens.json());
+            let said = bank.server.id_token_of(&tokens.json());
             assert_eq!([&said["iss"], &said["aud"], &said["sub"]], [ISSUER, own.id, "demo"]);
             assert_eq!((bank.userinfo(own, &tokens).await, bank.userinfo(other, &tokens).await), (200, 401));
             refused("a second time", &bank.poll(own, &id).await, 400, "invalid_grant");
 
-            let refresh = [("grant_type", "refresh_token"), ("refresh_token", &tokens.member("refresh_token"))];
+            let refresh = [("grant_type", "refresh_token"), ("refresh_token", &tokens.field("refresh_token"))];
             let next = bank.send(own, "access_token", &refresh).await;
             assert_eq!((bank.userinfo(own, &next).await, bank.userinfo(other, &next).await), (200, 401));
             refused("refresh-token", &bank.send(other, "access_token", &refresh).await, 400, "invalid_grant");
@@ -174,8 +177,8 @@ async fn requests_end_as_published() {
     }
     let id = bank.answered(&json!({}), "deny").await;
     refused("user-rejects-authentication", &bank.poll(&bank.first, &id).await, 400, "access_denied");
-    let id = bank.ask(&bank.first, &json!({ "requested_expiry": 10 })).await.member("auth_req_id");
-    bank.world.wait(11).await;
+    let id = bank.ask(&bank.first, &json!({ "requested_expiry": 10 })).await.field("auth_req_id");
+    bank.server.advance_clock(11).await;
     refused("auth-req-id-expired", &bank.poll(&bank.first, &id).await, 400, "expired_token");
     let long = bank.ask(&bank.first, &json!({ "binding_message": "1234 👍 品川 ".repeat(30) })).await;
     refused("ensure-authorization-request-with-potentially-bad-binding-message", &long, 400, "invalid_binding_message");
@@ -258,7 +261,7 @@ async fn clients_authenticate_as_published() {
 async fn a_ping_is_sent_once_whatever_the_client_answers() {
     let inbox = Inbox::new().await;
     let bank = Bank::new(BY_CERTIFICATE, inbox.settings("ping")).await;
-    bank.world.lead();
+    bank.server.start_backchannel_worker();
     for (test, status) in [
         ("ping-backchannel-notification-endpoint-response-has-body", 200),
         ("ping-backchannel-notification-endpoint-return-redirect-request", 301),

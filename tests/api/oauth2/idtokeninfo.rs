@@ -1,22 +1,21 @@
 //! Tests of `idtokeninfo` and WebFinger.
 
 use super::*;
-use quorate_oauth2::routes::configure_webfinger;
 
 #[actix_web::test]
 async fn a_client_can_ask_what_its_id_token_says() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     for client in ["c", "other"] {
-        world.client("/alpha", client, json!({ "coreOAuth2ClientConfig": { "scopes": ["openid"] } })).await;
+        server.client("/alpha", client, json!({ "coreOAuth2ClientConfig": { "scopes": ["openid"] } })).await;
     }
-    world.user("demo").await;
-    let session = world.session("demo").await;
-    let code = world.code(&session, "c", "openid", &[]).await;
-    let tokens = world.redeem("c", &code, &[]).await.json();
+    server.alpha_user("demo").await;
+    let session = server.alpha_session("demo").await;
+    let code = server.code(&session, "c", "openid", &[]).await;
+    let tokens = server.redeem("c", &code, &[]).await.json();
     let id_token = tokens["id_token"].as_str().expect("one");
     let ask = async |client: &str, more: &[(&str, &str)]| {
         let pairs = [&[("client_id", client), ("client_secret", SECRET)], more].concat();
-        world.post("idtokeninfo", &pairs).await
+        server.post_endpoint("idtokeninfo", &pairs).await
     };
     let all = ask("c", &[("id_token", id_token)]).await.json();
     assert_eq!((&all["sub"], &all["aud"], &all["tokenName"]), (&json!("demo"), &json!("c"), &json!("id_token")));
@@ -24,39 +23,33 @@ async fn a_client_can_ask_what_its_id_token_says() {
     assert_eq!(some, json!({ "sub": "demo", "aud": "c" }));
 
     let bad = |says: &str| error(400, "bad_request", says);
-    assert_eq!(ask("c", &[]).await.error(), bad("no id_token in request"));
+    assert_eq!(ask("c", &[]).await.oauth2_error(), bad("no id_token in request"));
     for wrong in ["x", tokens["access_token"].as_str().expect("one"), &id_token[..id_token.len() - 2]] {
-        assert_eq!(ask("c", &[("id_token", wrong)]).await.error(), bad("invalid id_token"));
+        assert_eq!(ask("c", &[("id_token", wrong)]).await.oauth2_error(), bad("invalid id_token"));
     }
     let foreign = "no registered client matches audience of id_token";
-    assert_eq!(ask("other", &[("id_token", id_token)]).await.error(), error(400, "invalid_client", foreign));
-    assert_eq!(world.post("idtokeninfo", &[("id_token", id_token)]).await.json()["error"], "invalid_client");
-    world.wait(3601).await;
-    assert_eq!(ask("c", &[("id_token", id_token)]).await.error(), bad("id_token has expired"));
+    assert_eq!(ask("other", &[("id_token", id_token)]).await.oauth2_error(), error(400, "invalid_client", foreign));
+    assert_eq!(server.post_endpoint("idtokeninfo", &[("id_token", id_token)]).await.json()["error"], "invalid_client");
+    server.advance_clock(3601).await;
+    assert_eq!(ask("c", &[("id_token", id_token)]).await.oauth2_error(), bad("id_token has expired"));
 
     let open = json!({ "advancedOIDCConfig": { "idTokenInfoClientAuthenticationEnabled": false } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, open).await;
-    let reply = world.post("idtokeninfo", &[("id_token", id_token)]).await;
-    assert_eq!(reply.error(), bad("id_token has expired"));
+    server.write("/alpha", Kind::Service, provider::PROVIDER, open).await;
+    let reply = server.post_endpoint("idtokeninfo", &[("id_token", id_token)]).await;
+    assert_eq!(reply.oauth2_error(), bad("id_token has expired"));
 }
 
 #[actix_web::test]
 async fn webfinger_leads_to_the_issuer_when_it_is_on() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let ask = async |query: &str| {
-        let app = web::Data::new(world.app.clone());
-        let service = web::scope("/am").configure(configure_webfinger);
-        let service = init_service(App::new().app_data(app).service(service)).await;
-        let request = TestRequest::get().uri(&format!("/am/.well-known/webfinger?realm=/alpha{query}")).to_request();
-        let response = call_service(&service, request).await;
-        let status = response.status().as_u16();
-        let body: Value = serde_json::from_slice(&read_body(response).await).expect("JSON");
-        (status, body)
+        let response = server.get(&format!("/am/.well-known/webfinger?realm=/alpha{query}")).send().await;
+        (response.status, response.json())
     };
     let account = "&resource=acct:bjensen@example.com&rel=http://openid.net/specs/connect/1.0/issuer";
     assert_eq!(ask(account).await.0, 404);
     let on = json!({ "coreOIDCConfig": { "oidcDiscoveryEndpointEnabled": true } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, on).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, on).await;
     let (status, found) = ask(account).await;
     assert_eq!((status, &found["subject"]), (200, &json!("acct:bjensen@example.com")));
     assert_eq!(found["links"][0]["href"], ISSUER);

@@ -2,14 +2,14 @@
 
 use super::*;
 
-async fn world() -> (World, String) {
-    let world = World::new().await;
+async fn setup() -> (TestServer, String) {
+    let server = TestServer::for_oauth2().await;
     let provider = json!({ "advancedOAuth2Config": { "grantTypes": ["authorization_code", "implicit"] } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
-    world.client("/alpha", "c", signed_with("ES256", "")).await;
-    world.user("demo").await;
-    let session = world.session("demo").await;
-    (world, session)
+    server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    server.client("/alpha", "c", signed_with("ES256", "")).await;
+    server.alpha_user("demo").await;
+    let session = server.alpha_session("demo").await;
+    (server, session)
 }
 
 fn signed_with(algorithm: &str, encryption: &str) -> Value {
@@ -19,10 +19,10 @@ fn signed_with(algorithm: &str, encryption: &str) -> Value {
 }
 
 /// Returns the algorithm and the claims of the only parameter of a response.
-fn opened(world: &World, answer: &BTreeMap<String, String>) -> (String, Value) {
+fn opened(server: &TestServer, answer: &BTreeMap<String, String>) -> (String, Value) {
     assert_eq!(answer.keys().collect::<Vec<_>>(), ["response"], "nothing beside the JWT");
     let jwt = &answer["response"];
-    let claims = quorate_crypto::keys::verify(&world.app.ring().expect("keys"), jwt).expect("verifies");
+    let claims = quorate_crypto::keys::verify(&server.app.ring().expect("keys"), jwt).expect("verifies");
     let header = jwt.split('.').next().expect("a header");
     let header = base64::Engine::decode(&base64::engine::general_purpose::URL_SAFE_NO_PAD, header).expect("base64");
     let header: Value = serde_json::from_slice(&header).expect("JSON");
@@ -31,48 +31,48 @@ fn opened(world: &World, answer: &BTreeMap<String, String>) -> (String, Value) {
 
 #[actix_web::test]
 async fn the_client_gets_its_response_as_a_jwt() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     for mode in ["jwt", "query.jwt"] {
-        let reply = world.allow(&session, "c", "read", &[("response_mode", mode), ("state", "s t&1")]).await;
-        assert!(reply.header("location").starts_with("https://rp.example.com/cb?response="), "{mode}");
-        let (algorithm, claims) = opened(&world, &reply.redirected(CALLBACK));
+        let reply = server.allow(&session, "c", "read", &[("response_mode", mode), ("state", "s t&1")]).await;
+        assert!(reply.header_text("location").starts_with("https://rp.example.com/cb?response="), "{mode}");
+        let (algorithm, claims) = opened(&server, &reply.redirected(CALLBACK));
         assert_eq!(algorithm, "ES256");
         assert_eq!((&claims["iss"], &claims["aud"], &claims["state"]), (&json!(ISSUER), &json!("c"), &json!("s t&1")));
-        let left = claims["exp"].as_u64().expect("exp") - quorate_oauth2::tokens::issue::now(&world.app).unix_secs();
+        let left = claims["exp"].as_u64().expect("exp") - quorate_oauth2::tokens::issue::now(&server.app).unix_secs();
         assert!((1..=600).contains(&left));
         let code = claims["code"].as_str().expect("a code");
-        assert_eq!(world.redeem("c", code, &[]).await.status, 200);
+        assert_eq!(server.redeem("c", code, &[]).await.status, 200);
     }
-    let page = world.allow(&session, "c", "read", &[("response_mode", "form_post.jwt")]).await;
-    let inputs = super::authorize::inputs(&page.body).into_iter().collect();
-    assert!(opened(&world, &inputs).1["code"].is_string());
+    let page = server.allow(&session, "c", "read", &[("response_mode", "form_post.jwt")]).await;
+    let inputs = super::authorize::inputs(&page.text).into_iter().collect();
+    assert!(opened(&server, &inputs).1["code"].is_string());
 }
 
 #[actix_web::test]
 async fn tokens_and_errors_are_signed_too() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let token = [("response_type", "token"), ("response_mode", "jwt")];
-    let reply = world.allow(&session, "c", "read", &token).await;
-    assert!(reply.header("location").starts_with("https://rp.example.com/cb#response="));
-    let (_, claims) = opened(&world, &reply.redirected(CALLBACK));
-    assert!(world.is_active("c", claims["access_token"].as_str().expect("a token")).await);
+    let reply = server.allow(&session, "c", "read", &token).await;
+    assert!(reply.header_text("location").starts_with("https://rp.example.com/cb#response="));
+    let (_, claims) = opened(&server, &reply.redirected(CALLBACK));
+    assert!(server.is_active("c", claims["access_token"].as_str().expect("a token")).await);
 
     let in_query = [("response_type", "token"), ("response_mode", "query.jwt")];
-    let reply = world.allow(&session, "c", "read", &in_query).await;
-    assert!(reply.header("location").starts_with("https://rp.example.com/cb#response="), "no token in a query");
-    assert_eq!(opened(&world, &reply.redirected(CALLBACK)).1["error"], "invalid_request");
-    let reply = world.allow(&session, "c", "nope", &[("response_mode", "jwt")]).await;
-    let (_, claims) = opened(&world, &reply.redirected(CALLBACK));
+    let reply = server.allow(&session, "c", "read", &in_query).await;
+    assert!(reply.header_text("location").starts_with("https://rp.example.com/cb#response="), "no token in a query");
+    assert_eq!(opened(&server, &reply.redirected(CALLBACK)).1["error"], "invalid_request");
+    let reply = server.allow(&session, "c", "nope", &[("response_mode", "jwt")]).await;
+    let (_, claims) = opened(&server, &reply.redirected(CALLBACK));
     assert_eq!((&claims["error"], &claims["aud"]), (&json!("invalid_scope"), &json!("c")));
 }
 
 #[actix_web::test]
 async fn what_cannot_be_signed_as_configured_is_not_sent() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     for settings in [signed_with("HS256", ""), signed_with("RS256", "RSA-OAEP-256")] {
-        world.client("/alpha", "c", settings).await;
-        let reply = world.allow(&session, "c", "read", &[("response_mode", "jwt")]).await;
-        assert_eq!((reply.status, reply.header("location")), (500, ""));
-        assert!(world.allow(&session, "c", "read", &[]).await.redirected(CALLBACK).contains_key("code"));
+        server.client("/alpha", "c", settings).await;
+        let reply = server.allow(&session, "c", "read", &[("response_mode", "jwt")]).await;
+        assert_eq!((reply.status, reply.header_text("location")), (500, ""));
+        assert!(server.allow(&session, "c", "read", &[]).await.redirected(CALLBACK).contains_key("code"));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::*;
 
-impl World {
+impl TestServer {
     /// Creates a client that may use all scopes and flows of these tests; `overrides` replace settings of the provider.
     async fn scripted(&self, overrides: Value) {
         let overrides = merged(json!({ "providerOverridesEnabled": true }), &overrides);
@@ -15,24 +15,24 @@ impl World {
     }
 
     /// Returns the reply to a code for `scope`.
-    async fn tokens(&self, scope: &str, more: &[(&str, &str)]) -> Reply {
-        let session = self.session("demo").await;
+    async fn tokens(&self, scope: &str, more: &[(&str, &str)]) -> Response {
+        let session = self.alpha_session("demo").await;
         let code = self.code(&session, "c", scope, more).await;
         self.redeem("c", &code, &[]).await
     }
 
-    async fn told(&self, endpoint: &str, reply: &Reply) -> Reply {
+    async fn token_details(&self, endpoint: &str, reply: &Response) -> Response {
         let json = reply.json();
-        let token = json["access_token"].as_str().unwrap_or_else(|| panic!("{}", reply.body));
-        self.send(with_bearer(TestRequest::get().uri(&format!("{ALPHA}/{endpoint}")), token)).await
+        let token = json["access_token"].as_str().unwrap_or_else(|| panic!("{}", reply.text));
+        self.get(&format!("{ALPHA}/{endpoint}")).bearer(token).send().await
     }
 }
 
 /// Returns the claims of the ID token in a token response.
-fn id_token(world: &World, reply: &Reply) -> Value {
+fn id_token(server: &TestServer, reply: &Response) -> Value {
     let json = reply.json();
-    let token = json["id_token"].as_str().unwrap_or_else(|| panic!("{}", reply.body));
-    quorate_crypto::keys::verify(&world.app.ring().expect("keys"), token).expect("verifies")
+    let token = json["id_token"].as_str().unwrap_or_else(|| panic!("{}", reply.text));
+    quorate_crypto::keys::verify(&server.app.ring().expect("keys"), token).expect("verifies")
 }
 
 fn claims_by(script: &str) -> Value {
@@ -41,10 +41,10 @@ fn claims_by(script: &str) -> Value {
 
 #[actix_web::test]
 async fn a_script_computes_claims_but_not_who_they_are_about() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let provider = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     let source = "(function () {
         var asked = requestedTypedClaims.toArray().map(function (claim) {
             return claim.getName() + (claim.isEssential() ? '!' : '');
@@ -56,29 +56,29 @@ async fn a_script_computes_claims_but_not_who_they_are_about() {
         claims.put('nothing', null);
         return claims;
     }())";
-    world.script("tiers", "OIDC_CLAIMS", source).await;
-    world.scripted(claims_by("tiers")).await;
+    server.alpha_script("tiers", "OIDC_CLAIMS", source).await;
+    server.scripted(claims_by("tiers")).await;
     let asked = json!({ "userinfo": { "tier": { "essential": true } }, "id_token": { "tier": null } }).to_string();
-    let reply = world.tokens("openid", &[("claims", &asked)]).await;
+    let reply = server.tokens("openid", &[("claims", &asked)]).await;
     let expected = json!({ "sub": "demo", "subname": "demo", "tier": ["User"], "asked": "tier!" });
-    assert_eq!(world.told("userinfo", &reply).await.json(), expected);
-    let id_token = id_token(&world, &reply);
+    assert_eq!(server.token_details("userinfo", &reply).await.json(), expected);
+    let id_token = id_token(&server, &reply);
     assert_eq!((&id_token["sub"], &id_token["iss"]), (&json!("demo"), &json!(ISSUER)));
     assert_eq!((&id_token["tier"], id_token.get("asked")), (&json!(["User"]), None), "only what is asked for");
 }
 
 #[actix_web::test]
 async fn the_shipped_script_does_what_the_server_does() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let provider = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true }, "advancedOAuth2Config": {
         "modifiedTimestampAttribute": "modifyTimestamp", "createdTimestampAttribute": "createTimestamp" } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     let shipped =
         quorate_app::scripts::built_in::find("36863ffb-40ec-48b9-94b1-9a99f71cc3b5").expect("shipped").script();
-    world.script("copy", "OIDC_CLAIMS", &shipped.source).await;
+    server.alpha_script("copy", "OIDC_CLAIMS", &shipped.source).await;
     let user = json!({ "username": "demo", "cn": ["Ann", "Anna"], "sn": ["Lee"], "givenName": [], "mail": ["a@example.com"],
         "telephoneNumber": ["1", "2"], "postalAddress": ["Main Street 1"], "createTimestamp": ["20201231235959Z"] });
-    world.write("/alpha", Kind::User, "demo", user).await;
+    server.write("/alpha", Kind::User, "demo", user).await;
     for (scope, claims) in [
         ("openid profile email phone address", json!({})),
         ("openid", json!({ "name": null, "family_name": { "value": "Lee" }, "email": { "value": "x" } })),
@@ -87,9 +87,9 @@ async fn the_shipped_script_does_what_the_server_does() {
         let asked = json!({ "userinfo": claims }).to_string();
         let mut told = Vec::new();
         for overrides in [json!({}), claims_by("copy")] {
-            world.scripted(overrides).await;
-            let reply = world.tokens(scope, &[("claims", &asked)]).await;
-            told.push(world.told("userinfo", &reply).await.json());
+            server.scripted(overrides).await;
+            let reply = server.tokens(scope, &[("claims", &asked)]).await;
+            told.push(server.token_details("userinfo", &reply).await.json());
         }
         assert_eq!(told[0], told[1], "{scope} {claims}");
         assert!(told[0].as_object().is_some_and(|claims| claims.len() > 3), "{}", told[0]);
@@ -98,14 +98,14 @@ async fn the_shipped_script_does_what_the_server_does() {
 
 #[actix_web::test]
 async fn a_claims_script_that_refuses_or_fails_ends_the_request() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let provider = json!({ "advancedOAuth2Config": { "grantTypes": ["authorization_code", "implicit"] } });
-    world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     let refusal = "throw new org.forgerock.oauth2.core.exceptions.InvalidRequestException('no address')";
-    world.script("refuses", "OIDC_CLAIMS", refusal).await;
-    world.script("fails", "OIDC_CLAIMS", "secret.x").await;
-    world.script("other", "OAUTH2_MAY_ACT", "1").await;
+    server.alpha_script("refuses", "OIDC_CLAIMS", refusal).await;
+    server.alpha_script("fails", "OIDC_CLAIMS", "secret.x").await;
+    server.alpha_script("other", "OAUTH2_MAY_ACT", "1").await;
     let failed = error(500, "server_error", "Error running OIDC claims plugin");
     for (script, expected) in [
         ("refuses", error(400, "invalid_request", "no address")),
@@ -113,26 +113,26 @@ async fn a_claims_script_that_refuses_or_fails_ends_the_request() {
         ("other", failed.clone()),
         ("absent", failed),
     ] {
-        world.scripted(claims_by(script)).await;
-        let reply = world.tokens("openid", &[]).await;
-        assert_eq!(world.told("userinfo", &reply).await.error(), expected, "{script}");
-        let session = world.session("demo").await;
+        server.scripted(claims_by(script)).await;
+        let reply = server.tokens("openid", &[]).await;
+        assert_eq!(server.token_details("userinfo", &reply).await.oauth2_error(), expected, "{script}");
+        let session = server.alpha_session("demo").await;
         let more = [("response_type", "id_token"), ("nonce", "n")];
-        let answer = world.allow(&session, "c", "openid", &more).await.redirected(CALLBACK);
+        let answer = server.allow(&session, "c", "openid", &more).await.redirected(CALLBACK);
         assert_eq!((&answer["error"], &answer["error_description"]), (&expected.1, &expected.2), "{script}");
     }
 }
 
 #[actix_web::test]
 async fn a_script_tells_more_about_a_token_and_replaces_nothing() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let source = "({ uid: identity.getName(), client_id: 'x', scopes: accessToken.getScope(), access_token: 1 })";
-    world.script("tells", "OAUTH2_EVALUATE_SCOPE", source).await;
+    server.alpha_script("tells", "OAUTH2_EVALUATE_SCOPE", source).await;
     let tells = json!({ "evaluateScopePluginType": "SCRIPTED", "evaluateScopeScript": "tells" });
-    world.scripted(tells).await;
-    let reply = world.tokens("mail", &[]).await;
-    let told = world.told("tokeninfo", &reply).await.json();
+    server.scripted(tells).await;
+    let reply = server.tokens("mail", &[]).await;
+    let told = server.token_details("tokeninfo", &reply).await.json();
     for (name, value) in [
         ("uid", json!("demo")),
         ("client_id", json!("c")),
@@ -142,14 +142,14 @@ async fn a_script_tells_more_about_a_token_and_replaces_nothing() {
         assert_eq!(told[name], value, "{name}");
     }
     assert_eq!(told.get("mail"), None, "the script decides on it");
-    world.script("tells", "OAUTH2_EVALUATE_SCOPE", "throw 1").await;
-    assert_eq!(world.told("tokeninfo", &reply).await.status, 500);
+    server.alpha_script("tells", "OAUTH2_EVALUATE_SCOPE", "throw 1").await;
+    assert_eq!(server.token_details("tokeninfo", &reply).await.status, 500);
 }
 
 #[actix_web::test]
 async fn a_script_adds_parameters_to_a_response_and_knows_the_session() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let source = "var map = new java.util.HashMap();
         map.put('host', session.getProperty('Host'));
         map.put('level', session.getAuthLevel());
@@ -158,13 +158,13 @@ async fn a_script_adds_parameters_to_a_response_and_knows_the_session() {
         ['code', 'state', 'iss', 'error', 'session_state', 'id_token'].forEach(function (name) { map.put(name, 'x&y=z'); });
         map.put('more', 'x&y=z');
         map;";
-    world.script("adds", "OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER", source).await;
+    server.alpha_script("adds", "OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER", source).await;
     let adds =
         json!({ "authorizeEndpointDataProviderPluginType": "SCRIPTED", "authorizeEndpointDataProviderScript": "adds" });
-    world.scripted(adds).await;
+    server.scripted(adds).await;
     let session =
-        world.session_with("/alpha", Kind::User, "demo", &[("Host", "192.0.2.1"), ("AMCtxId", "ctx-7")]).await;
-    let answer = world.allow(&session, "c", "openid", &[("state", "s")]).await.redirected(CALLBACK);
+        server.session_with("/alpha", Kind::User, "demo", &[("Host", "192.0.2.1"), ("AMCtxId", "ctx-7")]).await;
+    let answer = server.allow(&session, "c", "openid", &[("state", "s")]).await.redirected(CALLBACK);
     let text = |name: &str| answer.get(name).map(String::as_str);
     assert_eq!((text("host"), text("level"), text("left")), (Some("192.0.2.1"), Some("5"), Some("true")));
     assert_eq!((text("more"), text("state"), text("iss")), (Some("x&y=z"), Some("s"), Some(ISSUER)));
@@ -173,38 +173,38 @@ async fn a_script_adds_parameters_to_a_response_and_knows_the_session() {
     assert_eq!(text("id"), Some("ctx-7"), "the name of the session in the audit, which opens nothing");
 
     for source in ["throw 1", "({ a: new Array(3000).join('x') })", "'text'"] {
-        world.script("adds", "OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER", source).await;
-        let answer = world.allow(&session, "c", "openid", &[]).await.redirected(CALLBACK);
+        server.alpha_script("adds", "OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER", source).await;
+        let answer = server.allow(&session, "c", "openid", &[]).await.redirected(CALLBACK);
         assert_eq!((answer["error"].as_str(), answer.get("code")), ("server_error", None), "{source}");
     }
 }
 
 #[actix_web::test]
 async fn a_script_says_who_may_act() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let source = "token.setMayAct({ client_id: [clientProperties.clientId, token.getField('sub')] });";
-    world.script("acts", "OAUTH2_MAY_ACT", source).await;
+    server.alpha_script("acts", "OAUTH2_MAY_ACT", source).await;
     let expected = json!({ "client_id": ["c", "demo"] });
     for format in [json!({}), json!({ "statelessTokensEnabled": true })] {
         let acts = json!({ "accessTokenMayActScript": "acts", "oidcMayActScript": "acts" });
-        world.scripted(merged(acts, &format)).await;
-        let reply = world.tokens("openid", &[]).await;
+        server.scripted(merged(acts, &format)).await;
+        let reply = server.tokens("openid", &[]).await;
         let token = reply.json()["access_token"].as_str().expect("one").to_owned();
-        assert_eq!(world.introspect("c", &token).await["may_act"], expected);
-        assert_eq!(id_token(&world, &reply)["may_act"], expected);
-        let own = world.token("c", "mail").await;
-        assert_eq!(world.introspect("c", &own).await["may_act"], json!({ "client_id": ["c", "c"] }));
+        assert_eq!(server.introspect("c", &token).await["may_act"], expected);
+        assert_eq!(id_token(&server, &reply)["may_act"], expected);
+        let own = server.token("c", "mail").await;
+        assert_eq!(server.introspect("c", &own).await["may_act"], json!({ "client_id": ["c", "c"] }));
     }
     // What names no client must not let anybody act.
-    world.script("acts", "OAUTH2_MAY_ACT", "token.setMayAct({ sub: 'bob' })").await;
-    let token = world.token("c", "mail").await;
-    assert_eq!(world.introspect("c", &token).await.get("may_act"), None);
-    world.script("acts", "OAUTH2_MAY_ACT", "token.setMayAct(").await;
-    let session = world.session("demo").await;
-    let code = world.code(&session, "c", "openid", &[]).await;
+    server.alpha_script("acts", "OAUTH2_MAY_ACT", "token.setMayAct({ sub: 'bob' })").await;
+    let token = server.token("c", "mail").await;
+    assert_eq!(server.introspect("c", &token).await.get("may_act"), None);
+    server.alpha_script("acts", "OAUTH2_MAY_ACT", "token.setMayAct(").await;
+    let session = server.alpha_session("demo").await;
+    let code = server.code(&session, "c", "openid", &[]).await;
     let failed = error(500, "server_error", "Error running may_act script");
-    assert_eq!(world.redeem("c", &code, &[]).await.error(), failed);
-    world.script("acts", "OAUTH2_MAY_ACT", "").await;
-    assert_eq!(world.redeem("c", &code, &[]).await.status, 200, "the failure has not used up the code");
+    assert_eq!(server.redeem("c", &code, &[]).await.oauth2_error(), failed);
+    server.alpha_script("acts", "OAUTH2_MAY_ACT", "").await;
+    assert_eq!(server.redeem("c", &code, &[]).await.status, 200, "the failure has not used up the code");
 }

@@ -4,7 +4,7 @@ use super::*;
 use base64::{Engine, engine::general_purpose::STANDARD};
 
 /// Client that may do everything with tokens; `over` changes its settings.
-async fn client(world: &World, id: &str, over: &Value) {
+async fn client(server: &TestServer, id: &str, over: &Value) {
     let base = json!({
         "coreOAuth2ClientConfig": { "scopes": ["read", "openid"] },
         "advancedOAuth2ClientConfig": {
@@ -12,7 +12,7 @@ async fn client(world: &World, id: &str, over: &Value) {
             "mayActClients": [id],
         },
     });
-    world.client("/alpha", id, merged(base, over)).await;
+    server.client("/alpha", id, merged(base, over)).await;
 }
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
@@ -28,8 +28,8 @@ fn text(value: &Value) -> &str {
 
 #[actix_web::test]
 async fn a_token_keeps_the_key_that_its_client_names() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     // RFC 7517 appendix A.1, RFC 7515 appendix A.3
     let [first, second] = [
         ("MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4", "4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM"),
@@ -38,37 +38,37 @@ async fn a_token_keeps_the_key_that_its_client_names() {
     .map(key);
     let [named, renamed] = [&first, &second].map(|key| STANDARD.encode(key.to_string()));
     for (id, over) in [("opaque", json!({})), ("jwt", stateless())] {
-        client(&world, id, &over).await;
-        let code = world.code(&world.session("demo").await, id, "openid read", &[]).await;
-        let refused = world.redeem(id, &code, &[("cnf_key", "e30")]).await;
-        assert_eq!(refused.error(), error(400, "invalid_request", "Invalid cnf_key parameter"));
-        let reply = world.redeem(id, &code, &[("cnf_key", &named)]).await.json();
+        client(&server, id, &over).await;
+        let code = server.code(&server.alpha_session("demo").await, id, "openid read", &[]).await;
+        let refused = server.redeem(id, &code, &[("cnf_key", "e30")]).await;
+        assert_eq!(refused.oauth2_error(), error(400, "invalid_request", "Invalid cnf_key parameter"));
+        let reply = server.redeem(id, &code, &[("cnf_key", &named)]).await.json();
         assert_eq!(reply["token_type"], "Bearer");
         let token = text(&reply["access_token"]);
-        assert_eq!(world.introspect(id, token).await["cnf"], first, "{id}");
+        assert_eq!(server.introspect(id, token).await["cnf"], first, "{id}");
 
         // Nobody proves to have the key.
         for endpoint in ["userinfo", "tokeninfo"] {
-            let request = with_bearer(TestRequest::get().uri(&format!("{ALPHA}/{endpoint}")), token);
-            assert_eq!(world.send(request).await.error(), error(401, "invalid_token", INVALID_TOKEN), "{endpoint}");
+            let request = server.get(&format!("{ALPHA}/{endpoint}")).bearer(token);
+            assert_eq!(request.send().await.oauth2_error(), error(401, "invalid_token", INVALID_TOKEN), "{endpoint}");
         }
         let secret = [("client_id", id), ("client_secret", SECRET)];
         let exchange = [("grant_type", EXCHANGE), ("subject_token", token), ("subject_token_type", ACCESS)];
-        let refused = world.post("access_token", &[&secret[..], &exchange].concat()).await;
-        assert_eq!(refused.error(), error(400, "invalid_request", "Invalid token exchange."));
+        let refused = server.post_endpoint("access_token", &[&secret[..], &exchange].concat()).await;
+        assert_eq!(refused.oauth2_error(), error(400, "invalid_request", "Invalid token exchange."));
 
         let mut refresh_token = text(&reply["refresh_token"]).to_owned();
         for (more, expected) in [(None, &first), (Some(("cnf_key", &*renamed)), &second), (None, &first)] {
             let refresh = [("grant_type", "refresh_token"), ("refresh_token", &*refresh_token)];
             let pairs: Vec<_> = secret.into_iter().chain(refresh).chain(more).collect();
-            let reply = world.post("access_token", &pairs).await.json();
-            assert_eq!(world.introspect(id, text(&reply["access_token"])).await["cnf"], *expected, "{id}");
+            let reply = server.post_endpoint("access_token", &pairs).await.json();
+            assert_eq!(server.introspect(id, text(&reply["access_token"])).await["cnf"], *expected, "{id}");
             refresh_token = text(&reply["refresh_token"]).to_owned();
         }
 
         let own = [("grant_type", "client_credentials"), ("scope", "read"), ("cnf_key", &*named)];
-        let reply = world.post("access_token", &[&secret[..], &own].concat()).await.json();
-        assert_eq!(world.introspect(id, text(&reply["access_token"])).await["cnf"], first, "{id}");
-        assert_eq!(world.introspect(id, &world.token(id, "read").await).await.get("cnf"), None);
+        let reply = server.post_endpoint("access_token", &[&secret[..], &own].concat()).await.json();
+        assert_eq!(server.introspect(id, text(&reply["access_token"])).await["cnf"], first, "{id}");
+        assert_eq!(server.introspect(id, &server.token(id, "read").await).await.get("cnf"), None);
     }
 }

@@ -66,7 +66,7 @@ async fn scope_from_a_script_stays_until_a_policy_denies_it() {
         json!({ "overrideOAuth2ClientConfig": { "validateScopePluginType": "SCRIPTED", "validateScopeScript": "s" } });
     let scripted = merged(by_scope_policy(), &scripted);
     let realm = Realm::new(&scripted).await;
-    realm.0.script("s", "OAUTH2_VALIDATE_SCOPE", source).await;
+    realm.0.alpha_script("s", "OAUTH2_VALIDATE_SCOPE", source).await;
     let first = realm.tokens(AuthorizationCode, "ada", "read write extra").await;
     realm.client("app", &merged(scripted, &with_scopes(&["read"]))).await;
     let second = realm.refresh(&first, &[]).await;
@@ -106,7 +106,7 @@ async fn conditions_that_held_at_the_login_do_not_cost_the_scope() {
     let properties = [("Host", "198.51.100.7"), ("tier", "gold")];
     let session = realm.0.session_with("/alpha", Kind::User, "ada", &properties).await;
     let source = "authorized = String(username).startsWith('id=ada,')";
-    realm.0.script("s", "POLICY_CONDITION", source).await;
+    realm.0.alpha_script("s", "POLICY_CONDITION", source).await;
     for condition in [
         json!({ "type": "IPv4", "startIp": "198.51.100.0", "endIp": "198.51.100.255" }),
         json!({ "type": "SessionProperty", "properties": { "tier": ["gold"] } }),
@@ -143,17 +143,17 @@ async fn a_denial_that_needs_the_session_holds_unless_it_was_evaluated_at_consen
 #[actix_web::test]
 async fn id_tokens_and_userinfo_lose_the_claims_of_a_denied_scope() {
     let realm = Realm::new(&by_scope_policy()).await;
-    let (world, by_name) =
+    let (server, by_name) =
         (&realm.0, json!({ "id_token": { "email": null }, "userinfo": { "email": null } }).to_string());
-    let session = world.session("ada").await;
+    let session = server.alpha_session("ada").await;
     let emails = async |tokens: &Value| {
-        let request = TestRequest::get().uri(&format!("{ALPHA}/userinfo"));
-        let userinfo = world.send(with_bearer(request, tokens["access_token"].as_str().expect("a token"))).await;
-        [world.id_token_of(tokens), userinfo.json()].map(|claims| claims.get("email").is_some())
+        let request = server.get(&format!("{ALPHA}/userinfo"));
+        let userinfo = request.bearer(tokens["access_token"].as_str().expect("a token")).send().await;
+        [server.id_token_of(tokens), userinfo.json()].map(|claims| claims.get("email").is_some())
     };
     for (scope, more) in [("openid email", &[][..]), ("openid", &[("claims", &*by_name)])] {
         deny(&realm, "write").await;
-        let first = world.redeem("app", &world.code(&session, "app", scope, more).await, &[]).await.json();
+        let first = server.redeem("app", &server.code(&session, "app", scope, more).await, &[]).await.json();
         assert_eq!(emails(&first).await, [true; 2], "{scope}");
         deny(&realm, "email").await;
         assert_eq!(emails(&realm.refresh(&first, &[]).await).await, [false; 2], "{scope}");
@@ -164,9 +164,9 @@ async fn id_tokens_and_userinfo_lose_the_claims_of_a_denied_scope() {
 async fn a_refresh_drops_authorization_details_that_are_no_longer_allowed() {
     const NAME: &str = "authorization_details";
     let realm = Realm::new(&by_scope_policy()).await;
-    let (world, both) = (&realm.0, json!([{ "type": "payment" }, { "type": "account" }]));
-    let code = world.code(&world.session("ada").await, "app", "read", &[(NAME, &both.to_string())]).await;
-    let first = world.redeem("app", &code, &[]).await.json();
+    let (server, both) = (&realm.0, json!([{ "type": "payment" }, { "type": "account" }]));
+    let code = server.code(&server.alpha_session("ada").await, "app", "read", &[(NAME, &both.to_string())]).await;
+    let first = server.redeem("app", &code, &[]).await.json();
     assert_eq!(first[NAME], both);
     deny(&realm, "payment").await;
     let second = realm.refresh(&first, &[]).await;

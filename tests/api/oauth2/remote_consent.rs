@@ -5,6 +5,7 @@ use super::{
     backchannel::changed,
     *,
 };
+use crate::support::{Response, TestServer};
 use quorate_crypto::{
     jose::{
         KeySet,
@@ -17,25 +18,25 @@ const SERVICE: &str = "https://consent.example.com/ask";
 
 /// A realm with a consent service, and a user.
 struct Company {
-    world: World,
+    server: TestServer,
     session: String,
     key: DecryptionKey,
 }
 
 impl Company {
     async fn new() -> Self {
-        let (world, key) = (World::new().await, DecryptionKey::new(&[5; 32]).expect("a key"));
+        let (server, key) = (TestServer::for_oauth2().await, DecryptionKey::new(&[5; 32]).expect("a key"));
         let client = json!({
             "coreOAuth2ClientConfig": { "scopes": ["read|Read things", "write", "openid", "email"], "clientName": ["Shop"] },
             "advancedOAuth2ClientConfig": { "descriptions": ["Sells things"], "authorization_details_types": ["pay"] } });
-        world.client("/alpha", "c", client).await;
-        let keys = json!({ "keys": [key.jwk(), jwk(&world, Algorithm::RS256)] }).to_string();
+        server.client("/alpha", "c", client).await;
+        let keys = json!({ "keys": [key.jwk(), jwk(&server, Algorithm::RS256)] }).to_string();
         let agent = json!({ quorate_app::identity::agents::TYPE: "RemoteConsentAgent", "remoteConsentRedirectUrl": SERVICE,
             "remoteConsentRequestEncryptionAlgorithm": "ECDH-ES", "remoteConsentResponseEncryptionAlgorithm": "ECDH-ES",
             "publicKeyLocation": "jwks", "jwkSet": keys });
-        world.write("/alpha", Kind::Agent, "rcs", agent).await;
-        world.user("demo").await;
-        let company = Self { session: world.session("demo").await, world, key };
+        server.write("/alpha", Kind::Agent, "rcs", agent).await;
+        server.alpha_user("demo").await;
+        let company = Self { session: server.alpha_session("demo").await, server, key };
         company.configure(&json!({})).await;
         company
     }
@@ -44,47 +45,49 @@ impl Company {
         let consent = json!({ "enableRemoteConsent": true, "remoteConsentServiceId": "rcs", "savedConsentAttribute": "description" });
         let provider = json!({ "consent": merged(consent, over), "advancedOIDCConfig": { "claimsParameterSupported": true },
             "advancedOAuth2Config": { "authorization_details_types": ["pay"] } });
-        self.world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+        self.server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     }
 
-    async fn authorize(&self, scope: &str, more: &[(&str, &str)]) -> Reply {
+    async fn authorize(&self, scope: &str, more: &[(&str, &str)]) -> Response {
         let pairs = [("client_id", "c"), ("response_type", "code"), ("redirect_uri", CALLBACK), ("scope", scope)];
         let uri = format!("{ALPHA}/authorize?{}", form(&[&pairs, more].concat()));
-        self.world.send(with_session(TestRequest::get().uri(&uri), &self.session)).await
+        self.server.get(&uri).session_cookie(&self.session).send().await
     }
 
     /// Returns the claims of the consent request that an authorization request leads to.
     async fn asked(&self, scope: &str, more: &[(&str, &str)]) -> Value {
         let sent = self.authorize(scope, more).await.redirected(SERVICE);
         let inner = self.key.decrypt(&sent["consent_request"]).expect("decrypts");
-        keys::verify(&self.world.app.ring().expect("keys"), &inner).expect("verifies")
+        keys::verify(&self.server.app.ring().expect("keys"), &inner).expect("verifies")
     }
 
     fn sign(&self, asked: &Value, over: &Value, algorithm: Algorithm) -> String {
         let own = json!({ "iss": "rcs", "aud": ISSUER, "decision": true, "scopes": ["read"] });
-        signed(&self.world, algorithm, &changed(merged(asked.clone(), &own), over))
+        signed(&self.server, algorithm, &changed(merged(asked.clone(), &own), over))
     }
 
     async fn encrypt(&self, text: &str, method: &str) -> String {
-        let keys = self.world.get(&format!("{ALPHA}/consent_agents/jwk_uri")).await;
-        let keys = KeySet::parse(keys.body.as_bytes()).expect("keys");
+        let keys = self.server.get(&format!("{ALPHA}/consent_agents/jwk_uri")).send().await;
+        let keys = KeySet::parse(keys.text.as_bytes()).expect("keys");
         let how = Encryption::parse(Some("ECDH-ES"), Some(method)).expect("served");
         how.recipient(&keys).expect("a key").encrypt(text, Some("JWT")).expect("encrypts")
     }
 
-    async fn post(&self, session: &str, asked: &Value, response: &str) -> Reply {
+    async fn post(&self, session: &str, asked: &Value, response: &str) -> Response {
         let uri = asked["consentApprovalRedirectUri"].as_str().and_then(|uri| uri.strip_prefix(ISSUER));
-        let request = post(&format!("{ALPHA}{}", uri.expect("this realm")), &[("consent_response", response)]);
-        self.world.send(with_session(request, session)).await
+        let request = self
+            .server
+            .form_request(&format!("{ALPHA}{}", uri.expect("this realm")), &[("consent_response", response)]);
+        request.session_cookie(session).send().await
     }
 
-    async fn answer(&self, asked: &Value, over: Value) -> Reply {
+    async fn answer(&self, asked: &Value, over: Value) -> Response {
         self.post(&self.session, asked, &self.encrypt(&self.sign(asked, &over, Algorithm::RS256), "A128GCM").await)
             .await
     }
 
     async fn tokens(&self, asked: &Value, over: Value) -> Value {
-        self.world.redeem("c", &self.answer(asked, over).await.redirected(CALLBACK)["code"], &[]).await.json()
+        self.server.redeem("c", &self.answer(asked, over).await.redirected(CALLBACK)["code"], &[]).await.json()
     }
 }
 
@@ -111,7 +114,7 @@ async fn the_service_is_asked_and_its_response_counts_once() {
         ("redirect_uri", CALLBACK),
         ("scope", "read"),
     ];
-    let pushed = company.world.post("par", &pushed).await.json();
+    let pushed = company.server.post_endpoint("par", &pushed).await.json();
     let asked = company.asked("ignored", &[("request_uri", pushed["request_uri"].as_str().expect("a URI"))]).await;
     assert_eq!(company.tokens(&asked, json!({})).await["scope"], "read");
 }
@@ -126,7 +129,7 @@ async fn only_what_the_user_has_chosen_is_granted_and_saved() {
     let chosen = json!({ "scopes": "openid read", "authorization_details": [payments[1]], "save_consent": true });
     let tokens = company.tokens(&asked, chosen).await;
     assert_eq!((&tokens["scope"], &tokens["authorization_details"]), (&json!("openid read"), &json!([payments[1]])));
-    assert_eq!(company.world.id_token_of(&tokens).get("email"), None);
+    assert_eq!(company.server.id_token_of(&tokens).get("email"), None);
     assert!(company.authorize("read", &[]).await.redirected(CALLBACK).contains_key("code"));
     for more in [json!({ "scopes": ["read", "email"] }), json!({ "authorization_details": payments })] {
         assert_eq!(company.answer(&company.asked("read write", &[]).await, more).await.status, 400);
@@ -162,8 +165,8 @@ async fn a_response_is_the_services_own_for_this_session_and_request() {
     let good = company.encrypt(&plain, "A128GCM").await;
     let other = company.asked("read", &[("code_challenge", CHALLENGE), ("code_challenge_method", "S256")]).await;
     assert_eq!(company.post(session, &other, &good).await.status, 400);
-    assert_eq!(company.post(&company.world.session("demo").await, &asked, &good).await.status, 400);
-    assert_eq!(company.world.allow(session, "c", "read", &[]).await.status, 400, "nobody goes around the service");
+    assert_eq!(company.post(&company.server.alpha_session("demo").await, &asked, &good).await.status, 400);
+    assert_eq!(company.server.allow(session, "c", "read", &[]).await.status, 400, "nobody goes around the service");
     assert!(company.post(session, &asked, &good).await.redirected(CALLBACK).contains_key("code"));
 }
 
@@ -176,12 +179,12 @@ async fn provider_and_client_choose_the_service_and_no_page_stands_in_for_it() {
         company.configure(&over).await;
         assert_eq!(company.authorize("read", &[]).await.status, 500, "{over}");
     }
-    let metadata = company.world.get(&format!("{ALPHA}/.well-known/openid-configuration")).await.json();
+    let metadata = company.server.get(&format!("{ALPHA}/.well-known/openid-configuration")).send().await.json();
     assert_eq!(metadata["rcs_request_signing_alg_values_supported"], json!(["ES256"]));
     for (is_remote, status) in [(true, 302), (false, 200)] {
         company.configure(&json!({ "enableRemoteConsent": !is_remote })).await;
         let own = json!({ "providerOverridesEnabled": true, "enableRemoteConsent": is_remote, "remoteConsentServiceId": "rcs" });
-        company.world.client("/alpha", "c", json!({ "overrideOAuth2ClientConfig": own })).await;
+        company.server.client("/alpha", "c", json!({ "overrideOAuth2ClientConfig": own })).await;
         assert_eq!(company.authorize("read", &[]).await.status, status);
     }
 }

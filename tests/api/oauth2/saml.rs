@@ -1,6 +1,7 @@
 //! Tests of the SAML 2.0 bearer grant, with assertions that xmlsec1 has signed (`saml/sign.sh`).
 
 use super::{assertions::trust, *};
+use crate::support::{Response, TestServer};
 use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
@@ -16,31 +17,31 @@ const BY_ECDSA: &str = include_str!("saml/ecdsa.xml");
 const BEGIN: u64 = 4_102_444_800;
 const NOT_VALID: &str = "Assertion signature is not valid";
 
-async fn world() -> World {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [GRANT] } })).await;
-    world.user("demo").await;
-    world.user("babs").await;
-    trust(&world, json!({ "samlCertificates": CERTIFICATES })).await;
-    world.wait(BEGIN - quorate_base::host::now().unix_secs()).await;
-    world
+async fn setup() -> TestServer {
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": [GRANT] } })).await;
+    server.alpha_user("demo").await;
+    server.alpha_user("babs").await;
+    trust(&server, json!({ "samlCertificates": CERTIFICATES })).await;
+    server.advance_clock(BEGIN - quorate_base::host::now().unix_secs()).await;
+    server
 }
 
-async fn ask(world: &World, encoded: &str) -> Reply {
+async fn ask(server: &TestServer, encoded: &str) -> Response {
     let pairs = [("grant_type", GRANT), ("assertion", encoded), ("scope", "read write")];
-    world.post("access_token", &[&pairs[..], &[("client_id", "c"), ("client_secret", SECRET)]].concat()).await
+    server.post_endpoint("access_token", &[&pairs[..], &[("client_id", "c"), ("client_secret", SECRET)]].concat()).await
 }
 
 /// Returns user and scope of the token.
-async fn granted(world: &World, encoded: &str) -> [Value; 2] {
-    let tokens = ask(world, encoded).await.json();
+async fn granted(server: &TestServer, encoded: &str) -> [Value; 2] {
+    let tokens = ask(server, encoded).await.json();
     assert_eq!(tokens.get("refresh_token"), None);
-    let known = world.introspect("c", tokens["access_token"].as_str().unwrap_or_else(|| panic!("{tokens}"))).await;
+    let known = server.introspect("c", tokens["access_token"].as_str().unwrap_or_else(|| panic!("{tokens}"))).await;
     ["sub", "scope"].map(|name| known[name].clone())
 }
 
-async fn refusal(world: &World, xml: &str) -> String {
-    let (status, code, says) = ask(world, &URL_SAFE_NO_PAD.encode(xml)).await.error();
+async fn refusal(server: &TestServer, xml: &str) -> String {
+    let (status, code, says) = ask(server, &URL_SAFE_NO_PAD.encode(xml)).await.oauth2_error();
     assert_eq!((status, &*code), (400, "invalid_grant"), "{xml}");
     says
 }
@@ -48,33 +49,33 @@ async fn refusal(world: &World, xml: &str) -> String {
 /// G4: however it is spelled the next time.
 #[actix_web::test]
 async fn a_saml_assertion_gives_one_token() {
-    let world = world().await;
-    assert_eq!(granted(&world, &URL_SAFE_NO_PAD.encode(BY_RSA)).await, ["demo", "read write"]);
-    assert_eq!(refusal(&world, BY_RSA).await, "Assertion was used before");
-    world.wait(310).await;
-    assert_eq!(refusal(&world, &BY_RSA.replace("<Subject>", "<Subject >")).await, "Assertion was used before");
-    world.wait(60).await;
-    assert_eq!(refusal(&world, BY_RSA).await, "Assertion expired");
+    let server = setup().await;
+    assert_eq!(granted(&server, &URL_SAFE_NO_PAD.encode(BY_RSA)).await, ["demo", "read write"]);
+    assert_eq!(refusal(&server, BY_RSA).await, "Assertion was used before");
+    server.advance_clock(310).await;
+    assert_eq!(refusal(&server, &BY_RSA.replace("<Subject>", "<Subject >")).await, "Assertion was used before");
+    server.advance_clock(60).await;
+    assert_eq!(refusal(&server, BY_RSA).await, "Assertion expired");
 }
 
 #[actix_web::test]
 async fn the_issuers_settings_name_keys_user_and_consent() {
-    let world = world().await;
+    let server = setup().await;
     for certificates in [&CERTIFICATES[1..], &[]] {
-        trust(&world, json!({ "samlCertificates": certificates })).await;
-        assert_eq!(refusal(&world, BY_RSA).await, NOT_VALID, "the certificate inside counts for nothing");
+        trust(&server, json!({ "samlCertificates": certificates })).await;
+        assert_eq!(refusal(&server, BY_RSA).await, NOT_VALID, "the certificate inside counts for nothing");
     }
-    trust(&world, json!({ "samlCertificates": CERTIFICATES, "allowedSubjects": ["babs"] })).await;
-    assert_eq!(refusal(&world, BY_RSA).await, "Issuer is not authorized to grant consent for this subject");
+    trust(&server, json!({ "samlCertificates": CERTIFICATES, "allowedSubjects": ["babs"] })).await;
+    assert_eq!(refusal(&server, BY_RSA).await, "Issuer is not authorized to grant consent for this subject");
     let by_attributes = json!({ "samlCertificates": CERTIFICATES, "resourceOwnerIdentityClaim": "uid",
         "consentedScopesClaim": "consent" });
-    trust(&world, by_attributes).await;
-    assert_eq!(granted(&world, &STANDARD.encode(BY_ECDSA)).await, ["babs", "read"]);
+    trust(&server, by_attributes).await;
+    assert_eq!(granted(&server, &STANDARD.encode(BY_ECDSA)).await, ["babs", "read"]);
 }
 
 #[actix_web::test]
 async fn only_what_the_issuer_has_signed_is_read() {
-    let world = world().await;
+    let server = setup().await;
     let element = |name: &str| {
         let end = format!("</{name}>");
         &BY_RSA[BY_RSA.find(&format!("<{name}")).expect("begins")..BY_RSA.find(&end).expect("ends") + end.len()]
@@ -85,7 +86,7 @@ async fn only_what_the_issuer_has_signed_is_read() {
     let (forged, unsigned) = (whole.replace(">demo<", ">babs<"), whole.replace(signature, ""));
     let renamed = |attributes: &str| inside(&forged.replace(r#"ID="_rsa""#, attributes), &unsigned);
     for xml in [&forged, &inside(&forged, &unsigned), &renamed(r#"xs:ID="x" ID="_rsa""#)] {
-        assert_eq!(refusal(&world, xml).await, NOT_VALID);
+        assert_eq!(refusal(&server, xml).await, NOT_VALID);
     }
     // The library never sees a signature of another form.
     let other_form = "Sign the whole assertion once";
@@ -107,9 +108,9 @@ async fn only_what_the_issuer_has_signed_is_read() {
         (BY_ECDSA.replace("demo.other", "demo<!---->.other"), "or comments"),
         (BY_ECDSA.replace("demo.other", "demo<![CDATA[.other]]>"), "Not able to read user information."),
     ] {
-        let told = refusal(&world, &xml).await;
+        let told = refusal(&server, &xml).await;
         assert!(told.contains(says), "{told}: {xml}");
     }
     let smuggled = inside(whole, &element("Subject").replace(">demo<", ">babs<"));
-    assert_eq!(granted(&world, &URL_SAFE_NO_PAD.encode(smuggled)).await, ["demo", "read write"]);
+    assert_eq!(granted(&server, &URL_SAFE_NO_PAD.encode(smuggled)).await, ["demo", "read write"]);
 }

@@ -5,13 +5,13 @@ use quorate_app::state::actors::policy_sets::set_id;
 
 /// Sets up policies for scope in `/alpha`: `read` is granted to users with a session and to client `c`, `write` is
 /// denied to all, and no policy covers `mail`.
-async fn world() -> (World, String) {
-    let world = World::new().await;
+async fn setup() -> (TestServer, String) {
+    let server = TestServer::for_oauth2().await;
     let provider = json!({ "coreOAuth2Config": { "usePolicyEngineForScope": true, "scopesPolicySet": "Scopes" },
         "consent": { "clientsCanSkipConsent": true } });
-    world.write("/alpha", Kind::Service, "oauth-oidc", provider).await;
+    server.write("/alpha", Kind::Service, "oauth-oidc", provider).await;
     let set = json!({ "name": "Scopes", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["S"] });
-    world.write("/alpha", Kind::PolicySet, &set_id("Scopes"), set).await;
+    server.write("/alpha", Kind::PolicySet, &set_id("Scopes"), set).await;
     let policy = |name: &str, resource: &str, grant: bool, subject: Value| {
         json!({ "name": name, "applicationName": "Scopes", "resourceTypeUuid": "S", "resources": [resource],
             "actionValues": { "GRANT": grant }, "subject": subject })
@@ -23,30 +23,30 @@ async fn world() -> (World, String) {
         ("a", policy("a", "read", true, json!({ "type": "OR", "subjects": [signed_in, is_c] }))),
         ("b", policy("b", "write", false, everybody)),
     ] {
-        world.write("/alpha", Kind::Policy, name, body).await;
+        server.write("/alpha", Kind::Policy, name, body).await;
     }
     let scopes = json!({ "coreOAuth2ClientConfig": { "scopes": ["read", "write", "mail"] } });
-    world.client("/alpha", "c", scopes.clone()).await;
+    server.client("/alpha", "c", scopes.clone()).await;
     let implied = json!({ "advancedOAuth2ClientConfig": { "isConsentImplied": true } });
-    world.client("/alpha", "implied", merged(scopes.clone(), &implied)).await;
+    server.client("/alpha", "implied", merged(scopes.clone(), &implied)).await;
     let off = json!({ "overrideOAuth2ClientConfig": { "providerOverridesEnabled": true } });
-    world.client("/alpha", "off", merged(scopes, &off)).await;
-    world.user("demo").await;
-    let session = world.session("demo").await;
-    (world, session)
+    server.client("/alpha", "off", merged(scopes, &off)).await;
+    server.alpha_user("demo").await;
+    let session = server.alpha_session("demo").await;
+    (server, session)
 }
 
-async fn granted(world: &World, client: &str, scope: &str) -> Option<String> {
+async fn granted(server: &TestServer, client: &str, scope: &str) -> Option<String> {
     let asked =
         [("grant_type", "client_credentials"), ("scope", scope), ("client_id", client), ("client_secret", SECRET)];
-    let reply = world.post("access_token", &asked).await;
-    assert_eq!(reply.status, 200, "{}", reply.body);
+    let reply = server.post_endpoint("access_token", &asked).await;
+    assert_eq!(reply.status, 200, "{}", reply.text);
     reply.json()["scope"].as_str().map(str::to_owned)
 }
 
 #[actix_web::test]
 async fn clients_get_what_policy_grants() {
-    let (world, _) = world().await;
+    let (server, _) = setup().await;
     for (client, scope, expected) in [
         ("c", "read write mail", Some("read")),
         ("c", "write", None),
@@ -56,71 +56,71 @@ async fn clients_get_what_policy_grants() {
         // The client's override disables policies for this client.
         ("off", "read write mail", Some("read write mail")),
     ] {
-        assert_eq!(granted(&world, client, scope).await.as_deref(), expected, "{client}: {scope}");
+        assert_eq!(granted(&server, client, scope).await.as_deref(), expected, "{client}: {scope}");
     }
     // Policies can restrict the scopes in the client's profile, but not extend them.
     let asked =
         [("grant_type", "client_credentials"), ("scope", "read other"), ("client_id", "c"), ("client_secret", SECRET)];
     assert_eq!(
-        world.post("access_token", &asked).await.error(),
+        server.post_endpoint("access_token", &asked).await.oauth2_error(),
         error(400, "invalid_scope", "Unknown/invalid scope(s): [other]")
     );
     // If the policy set is missing, nothing is granted.
     let key = DocumentKey::new(&"/alpha".into(), Kind::PolicySet, &set_id("Scopes"));
-    world.app.write(vec![quorate_app::app::delete(key, Precondition::Any)]).await.expect("deletes");
+    server.app.write(vec![quorate_app::app::delete(key, Precondition::Any)]).await.expect("deletes");
     let asked =
         [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "implied"), ("client_secret", SECRET)];
-    assert_eq!(world.post("access_token", &asked).await.error().1, "server_error");
+    assert_eq!(server.post_endpoint("access_token", &asked).await.oauth2_error().1, "server_error");
 }
 
 #[actix_web::test]
 async fn owners_are_asked_about_what_policy_leaves_open() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let get = |scope: &str| {
         let query =
             form(&[("response_type", "code"), ("client_id", "c"), ("redirect_uri", CALLBACK), ("scope", scope)]);
-        with_session(TestRequest::get().uri(&format!("{ALPHA}/authorize?{query}")), &session)
+        server.get(&format!("{ALPHA}/authorize?{query}")).session_cookie(&session)
     };
     // Granted scope needs no consent. Denied scope is dropped silently.
     for scope in ["read", "read write"] {
-        let reply = world.send(get(scope)).await;
+        let reply = get(scope).send().await;
         let code = reply.redirected(CALLBACK).remove("code").expect("a code");
-        assert_eq!(world.redeem("c", &code, &[]).await.json()["scope"], "read", "{scope}");
+        assert_eq!(server.redeem("c", &code, &[]).await.json()["scope"], "read", "{scope}");
     }
     // The owner is asked about undecided scope only.
-    let page = world.send(get("read write mail")).await;
-    assert_eq!(page.status, 200, "{}", page.body);
+    let page = get("read write mail").send().await;
+    assert_eq!(page.status, 200, "{}", page.text);
     assert!(
-        page.body.contains("<li>mail</li>")
-            && !page.body.contains("<li>read</li>")
-            && !page.body.contains("<li>write</li>")
+        page.text.contains("<li>mail</li>")
+            && !page.text.contains("<li>read</li>")
+            && !page.text.contains("<li>write</li>")
     );
-    let code = world.code(&session, "c", "read write mail", &[]).await;
-    assert_eq!(world.redeem("c", &code, &[]).await.json()["scope"], "read mail");
+    let code = server.code(&session, "c", "read write mail", &[]).await;
+    assert_eq!(server.redeem("c", &code, &[]).await.json()["scope"], "read mail");
     // If all scope is denied, the code has no scope.
-    let code = world.code(&session, "c", "write", &[]).await;
-    assert_eq!(world.redeem("c", &code, &[]).await.json().get("scope"), None);
+    let code = server.code(&session, "c", "write", &[]).await;
+    assert_eq!(server.redeem("c", &code, &[]).await.json().get("scope"), None);
 }
 
 /// A claim that is requested by name gets the same decision as its scope.
 #[actix_web::test]
 async fn policies_also_decide_on_single_claims() {
-    let (world, session) = world().await;
+    let (server, session) = setup().await;
     let provider = json!({ "coreOAuth2Config": { "usePolicyEngineForScope": true, "scopesPolicySet": "Scopes" },
         "advancedOIDCConfig": { "claimsParameterSupported": true } });
-    world.write("/alpha", Kind::Service, "oauth-oidc", provider).await;
+    server.write("/alpha", Kind::Service, "oauth-oidc", provider).await;
     for (scope, grant) in [("openid", true), ("profile", true), ("email", false)] {
         let policy = json!({ "name": scope, "applicationName": "Scopes", "resourceTypeUuid": "S", "resources": [scope],
             "actionValues": { "GRANT": grant }, "subject": { "type": "AuthenticatedUsers" } });
-        world.write("/alpha", Kind::Policy, scope, policy).await;
+        server.write("/alpha", Kind::Policy, scope, policy).await;
     }
     let scopes = json!({ "coreOAuth2ClientConfig": { "scopes": ["openid", "profile", "email"] } });
-    world.client("/alpha", "c", scopes).await;
+    server.client("/alpha", "c", scopes).await;
     let claims = json!({ "id_token": { "name": null, "email": null } }).to_string();
-    let code = world.code(&session, "c", "openid", &[("claims", &claims)]).await;
-    let tokens = world.redeem("c", &code, &[]).await.json();
+    let code = server.code(&session, "c", "openid", &[("claims", &claims)]).await;
+    let tokens = server.redeem("c", &code, &[]).await.json();
     let id_token = tokens["id_token"].as_str().expect("one");
-    let claims = quorate_crypto::keys::verify(&world.app.ring().expect("keys"), id_token).expect("verifies");
+    let claims = quorate_crypto::keys::verify(&server.app.ring().expect("keys"), id_token).expect("verifies");
     assert_eq!((&claims["name"], claims.get("email")), (&json!("Demo User"), None));
     assert_eq!(tokens["scope"], "openid", "the claim is granted, not its scope");
 }

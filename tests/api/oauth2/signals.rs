@@ -1,6 +1,7 @@
 //! Shared Signals: `api` may see everything in `/alpha`, `shop` only its own tokens.
 
 use super::*;
+use actix_web::{App, web};
 use actix_web::{HttpRequest, HttpResponse, HttpServer};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::identity::{caller, sessions};
@@ -20,48 +21,48 @@ fn with_scopes(scopes: &[&str]) -> Value {
     json!({ "coreOAuth2ClientConfig": { "scopes": scopes, "accessTokenLifetime": 1_000_000 } })
 }
 
-async fn world_with(front: SiteSettings) -> World {
-    let world = World::with_front(front).await;
+async fn world_with(front: SiteSettings) -> TestServer {
+    let server = TestServer::for_oauth2_with(Options { site: front, ..Options::default() }).await;
     let all = ["ssf.manage", "ssf.read", "am-introspect-all-tokens", "am-evaluate-policies"];
-    world.client("/alpha", "api", with_scopes(&all)).await;
-    world.client("/alpha", "shop", with_scopes(&["read", "ssf.manage"])).await;
-    world.client("/alpha", "web", json!({})).await;
-    world.user("Demo").await;
-    world
+    server.client("/alpha", "api", with_scopes(&all)).await;
+    server.client("/alpha", "shop", with_scopes(&["read", "ssf.manage"])).await;
+    server.client("/alpha", "web", json!({})).await;
+    server.alpha_user("Demo").await;
+    server
 }
 
-async fn world() -> World {
+async fn setup() -> TestServer {
     world_with(testing::front()).await
 }
 
 /// A receiver with one stream.
 struct Listener<'w> {
-    world: &'w World,
+    server: &'w TestServer,
     credentials: (&'static str, String),
     id: String,
 }
 
 impl<'w> Listener<'w> {
-    async fn with(world: &'w World, credentials: (&'static str, String), settings: Value) -> Self {
-        let listener = Self { world, credentials, id: String::new() };
+    async fn with(server: &'w TestServer, credentials: (&'static str, String), settings: Value) -> Self {
+        let listener = Self { server, credentials, id: String::new() };
         let created = listener.ask("POST", "stream", settings).await;
-        assert_eq!(created.status, 201, "{}", created.body);
-        Self { id: created.member("stream_id"), ..listener }
+        assert_eq!(created.status, 201, "{}", created.text);
+        Self { id: created.field("stream_id"), ..listener }
     }
 
-    async fn of(world: &'w World, client: &str, settings: Value) -> Self {
-        let token = world.token(client, "ssf.manage").await;
-        Self::with(world, ("authorization", format!("Bearer {token}")), settings).await
+    async fn of(server: &'w TestServer, client: &str, settings: Value) -> Self {
+        let token = server.token(client, "ssf.manage").await;
+        Self::with(server, ("authorization", format!("Bearer {token}")), settings).await
     }
 
     /// Sends a request. `ID` in the path stands for the id of the stream.
-    async fn ask(&self, method: &str, path: &str, body: Value) -> Reply {
+    async fn ask(&self, method: &str, path: &str, body: Value) -> Response {
         let uri = format!("{SSF}/{}", path.replace("ID", &self.id));
-        let request = TestRequest::default().method(method.parse().expect("a method")).uri(&uri);
-        self.world.send_with(signals::configure, request.insert_header(self.credentials.clone()).set_json(body)).await
+        let request = self.server.request(method, &uri);
+        request.header(self.credentials.0, &self.credentials.1).json(body).send().await
     }
 
-    async fn list(&self, more: &str) -> Reply {
+    async fn list(&self, more: &str) -> Response {
         self.ask("GET", &format!("events?stream_id=ID{more}"), json!({})).await
     }
 
@@ -69,11 +70,11 @@ impl<'w> Listener<'w> {
     async fn poll(&self, mut body: Value) -> Vec<Value> {
         body["returnImmediately"] = true.into();
         let reply = self.ask("POST", "poll?stream_id=ID", body).await;
-        assert_eq!(reply.status, 200, "{}", reply.body);
+        assert_eq!(reply.status, 200, "{}", reply.text);
         let mut sets: Vec<_> = reply.json()["sets"].as_object().expect("sets").clone().into_iter().collect();
-        sets.sort_by_key(|(jti, _)| reply.body.find(jti.as_str()));
+        sets.sort_by_key(|(jti, _)| reply.text.find(jti.as_str()));
         let claims = |(jti, token): (String, Value)| {
-            let claims = verified(self.world, token.as_str().expect("a token"));
+            let claims = verified(self.server, token.as_str().expect("a token"));
             assert_eq!(claims["jti"], jti);
             claims
         };
@@ -93,8 +94,8 @@ impl<'w> Listener<'w> {
     }
 }
 
-fn verified(world: &World, token: &str) -> Value {
-    world.app.ring().expect("keys").verify(Purpose::OpenId, token).expect("signed by the realm")
+fn verified(server: &TestServer, token: &str) -> Value {
+    server.app.ring().expect("keys").verify(Purpose::OpenId, token).expect("signed by the realm")
 }
 
 fn parts(claims: &Value) -> (String, Value, Value) {
@@ -102,15 +103,17 @@ fn parts(claims: &Value) -> (String, Value, Value) {
     (uri.rsplit(['/', ':']).next().expect("a word").to_owned(), claims["sub_id"].clone(), members.clone())
 }
 
-async fn revoke(world: &World, client: &str, token: &str) {
-    let reply = world.post("token/revoke", &[("token", token), ("client_id", client), ("client_secret", SECRET)]).await;
-    assert_eq!(reply.status, 200, "{}", reply.body);
+async fn revoke(server: &TestServer, client: &str, token: &str) {
+    let reply = server
+        .post_endpoint("token/revoke", &[("token", token), ("client_id", client), ("client_secret", SECRET)])
+        .await;
+    assert_eq!(reply.status, 200, "{}", reply.text);
 }
 
 /// Issues and revokes a token. Returns its name in events.
-async fn revoke_one(world: &World, client: &str) -> Value {
-    let token = world.token(client, "read").await;
-    revoke(world, client, &token).await;
+async fn revoke_one(server: &TestServer, client: &str) -> Value {
+    let token = server.token(client, "read").await;
+    revoke(server, client, &token).await;
     json!(URL_SAFE_NO_PAD.encode(secrets::sha256(format!("\u{1}{token}").as_bytes())))
 }
 
@@ -120,28 +123,26 @@ fn demo() -> Value {
 
 #[actix_web::test]
 async fn metadata_is_where_the_issuer_says() {
-    let world = world().await;
-    let service = App::new().app_data(web::Data::new(world.app.clone())).configure(signals::configure_root);
-    let request = TestRequest::get().uri(&format!("/.well-known/ssf-configuration{ALPHA}")).to_request();
-    let inserted: Value = actix_web::test::call_and_read_body_json(&init_service(service).await, request).await;
+    let server = setup().await;
+    let inserted = server.get(&format!("/.well-known/ssf-configuration{ALPHA}")).send().await.json();
     assert_eq!((&inserted["issuer"], &inserted["spec_version"]), (&json!(ISSUER), &json!("1_0")));
     assert_eq!(inserted["configuration_endpoint"], format!("https://am.example.com:8443{SSF}/stream"));
     assert_eq!(inserted["jwks_uri"], format!("{ISSUER}/connect/jwk_uri"));
-    let appended = TestRequest::get().uri(&format!("{ALPHA}/.well-known/ssf-configuration"));
-    assert_eq!(world.send_with(signals::configure, appended).await.json(), inserted);
+    let appended = server.get(&format!("{ALPHA}/.well-known/ssf-configuration"));
+    assert_eq!(appended.send().await.json(), inserted);
 }
 
 #[actix_web::test]
 async fn a_receiver_manages_its_own_streams_only() {
-    let world = world().await;
+    let server = setup().await;
     let delivery = json!({ "method": PUSH, "endpoint_url": "https://api.example.com/events" });
     let sent = merged(delivery.clone(), &json!({ "authorization_header": "Bearer planted secret" }));
     let requested = [POLICY_CHANGED, "urn:example:unknown"];
-    let api = Listener::of(&world, "api", json!({ "delivery": sent, "events_requested": requested })).await;
+    let api = Listener::of(&server, "api", json!({ "delivery": sent, "events_requested": requested })).await;
     let shown = api.ask("GET", "stream?stream_id=ID", json!({})).await.json();
     assert_eq!((&shown["iss"], &shown["aud"], &shown["delivery"]), (&json!(ISSUER), &json!("api"), &delivery));
     assert_eq!(shown["events_delivered"], json!([POLICY_CHANGED]));
-    let feed = world.app.views().feed(&"/alpha".into()).expect("a feed");
+    let feed = server.app.views().feed(&"/alpha".into()).expect("a feed");
     assert!(feed.streams().values().all(|stream| !stream.settings.contains("planted secret")), "G5");
     assert_eq!(api.ask("POST", "poll?stream_id=ID", json!({})).await.status, 400);
 
@@ -153,7 +154,7 @@ async fn a_receiver_manages_its_own_streams_only() {
     assert_eq!((&replaced["delivery"]["method"], replaced.get("description")), (&json!("urn:ietf:rfc:8936"), None));
     assert_eq!(api.ask("GET", "stream", json!({})).await.json(), json!([replaced]));
 
-    let shop = Listener { id: api.id.clone(), ..Listener::of(&world, "shop", json!({})).await };
+    let shop = Listener { id: api.id.clone(), ..Listener::of(&server, "shop", json!({})).await };
     let named = json!({ "stream_id": api.id, "status": "paused" });
     for (method, endpoint) in [
         ("GET", "stream"),
@@ -174,8 +175,8 @@ async fn a_receiver_manages_its_own_streams_only() {
 
 #[actix_web::test]
 async fn strangers_and_bad_settings_are_refused() {
-    let world = world().await;
-    let api = Listener::of(&world, "api", json!({})).await;
+    let server = setup().await;
+    let api = Listener::of(&server, "api", json!({})).await;
     let push = |url: &str| json!({ "delivery": { "method": PUSH, "endpoint_url": url } });
     for settings in [
         push("http://api.example.com/"),
@@ -189,36 +190,36 @@ async fn strangers_and_bad_settings_are_refused() {
     ] {
         assert_eq!(api.ask("POST", "stream", settings.clone()).await.status, 400, "{settings}");
     }
-    let session = world.session("Demo").await;
-    let code = world.code(&session, "shop", "ssf.manage", &[]).await;
-    let of_user = world.redeem("shop", &code, &[]).await.member("access_token");
-    world.write("/beta", Kind::IdentityGateway, "gate", json!({})).await;
+    let session = server.alpha_session("Demo").await;
+    let code = server.code(&session, "shop", "ssf.manage", &[]).await;
+    let of_user = server.redeem("shop", &code, &[]).await.field("access_token");
+    server.write("/beta", Kind::IdentityGateway, "gate", json!({})).await;
     let bearer = |token: String| ("authorization", format!("Bearer {token}"));
-    let reader = bearer(world.token("api", "ssf.read").await);
+    let reader = bearer(server.token("api", "ssf.read").await);
     for (credentials, status) in [
         (("accept", "*/*".into()), 401),
         (bearer("unknown".into()), 401),
-        (bearer(world.token("web", "read").await), 403),
+        (bearer(server.token("web", "read").await), 403),
         (bearer(of_user), 403),
         (reader.clone(), 403),
         (("iplanetdirectorypro", session), 403),
-        (("iplanetdirectorypro", world.session_of("/beta", Kind::IdentityGateway, "gate").await), 403),
+        (("iplanetdirectorypro", server.session_of("/beta", Kind::IdentityGateway, "gate").await), 403),
     ] {
-        let stranger = Listener { world: &world, credentials, id: String::new() };
+        let stranger = Listener { server: &server, credentials, id: String::new() };
         assert_eq!(stranger.ask("POST", "stream", json!({})).await.status, status, "{}", stranger.credentials.0);
     }
-    assert_eq!(Listener { world: &world, credentials: reader, id: api.id.clone() }.list("").await.status, 200);
-    world.cut_off(true);
+    assert_eq!(Listener { server: &server, credentials: reader, id: api.id.clone() }.list("").await.status, 200);
+    server.cut_off(true);
     assert_eq!(api.list("").await.status, 503, "G7");
 }
 
 #[actix_web::test]
 async fn every_way_to_revoke_a_token_is_told_to_those_who_may_know() {
-    let world = world().await;
-    world.client("/alpha", "jwt", stateless()).await;
-    let (api, shop) = (Listener::of(&world, "api", json!({})).await, Listener::of(&world, "shop", json!({})).await);
+    let server = setup().await;
+    server.client("/alpha", "jwt", stateless()).await;
+    let (api, shop) = (Listener::of(&server, "api", json!({})).await, Listener::of(&server, "shop", json!({})).await);
 
-    let name = revoke_one(&world, "shop").await;
+    let name = revoke_one(&server, "shop").await;
     let sets = api.poll(json!({})).await;
     let [claims] = &sets[..] else { panic!("{sets:?}") };
     assert_eq!((&claims["iss"], &claims["aud"]), (&json!(ISSUER), &json!("api")));
@@ -228,20 +229,20 @@ async fn every_way_to_revoke_a_token_is_told_to_those_who_may_know() {
     assert_eq!(api.kinds().await, ["token-revoked"]);
     assert_eq!(shop.kinds().await, ["token-revoked"]);
 
-    let jwt = world.token("jwt", "read").await;
-    revoke(&world, "jwt", &jwt).await;
+    let jwt = server.token("jwt", "read").await;
+    revoke(&server, "jwt", &jwt).await;
     let claims = jwt.split('.').nth(1).and_then(|claims| URL_SAFE_NO_PAD.decode(claims).ok()).expect("a JWT");
     let claims: Value = serde_json::from_slice(&claims).expect("JSON");
     assert_eq!(api.take().await[0].1["token"], json!({ "format": "jwt_id", "iss": ISSUER, "jti": claims["jti"] }));
 
-    let session = world.session("Demo").await;
+    let session = server.alpha_session("Demo").await;
     for (client, replays) in [("jwt", false), ("web", true)] {
-        let code = world.code(&session, client, "read", &[]).await;
-        let token = world.redeem(client, &code, &[]).await.member("access_token");
-        let grant = world.introspect("api", &token).await["authGrantId"].clone();
+        let code = server.code(&session, client, "read", &[]).await;
+        let token = server.redeem(client, &code, &[]).await.field("access_token");
+        let grant = server.introspect("api", &token).await["authGrantId"].clone();
         match replays {
-            true => assert_eq!(world.redeem(client, &code, &[]).await.status, 400),
-            false => revoke(&world, client, &token).await,
+            true => assert_eq!(server.redeem(client, &code, &[]).await.status, 400),
+            false => revoke(&server, client, &token).await,
         }
         let events = api.take().await;
         let [(_, subject, _)] = &events[..] else { panic!("{events:?}") };
@@ -249,45 +250,46 @@ async fn every_way_to_revoke_a_token_is_told_to_those_who_may_know() {
     }
 
     let web = DocumentKey::new(&"/alpha".into(), Kind::OAuth2Client, "web");
-    world.app.write(vec![quorate_app::app::delete(web, Precondition::Any)]).await.expect("deletes");
+    server.app.write(vec![quorate_app::app::delete(web, Precondition::Any)]).await.expect("deletes");
     assert_eq!(api.kinds().await, ["tokens-revoked"]);
     assert_eq!(shop.kinds().await, [""; 0], "none of these was its own");
-    world.app.write(vec![provider::deletion(&"/beta".into())]).await.expect("writes");
+    server.app.write(vec![provider::deletion(&"/beta".into())]).await.expect("writes");
     assert_eq!(api.kinds().await, [""; 0], "another realm");
 }
 
 #[actix_web::test]
 async fn agents_learn_of_sessions_passwords_and_policies() {
-    let world = world().await;
-    world.write("/alpha", Kind::IdentityGateway, "gate", json!({})).await;
-    let of_gate = ("iplanetdirectorypro", world.session_of("/alpha", Kind::IdentityGateway, "gate").await);
+    let server = setup().await;
+    server.write("/alpha", Kind::IdentityGateway, "gate", json!({})).await;
+    let of_gate = ("iplanetdirectorypro", server.session_of("/alpha", Kind::IdentityGateway, "gate").await);
     let (gate, shop) =
-        (Listener::with(&world, of_gate, json!({})).await, Listener::of(&world, "shop", json!({})).await);
+        (Listener::with(&server, of_gate, json!({})).await, Listener::of(&server, "shop", json!({})).await);
 
-    let session = world.session("Demo").await;
-    sessions::end(&world.app, &caller::session(&world.app, &session).expect("live")).await.expect("ends");
+    let session = server.alpha_session("Demo").await;
+    sessions::end(&server.app, &caller::session(&server.app, &session).expect("live")).await.expect("ends");
     let sid = quorate_oauth2::oidc::session_reference::sid(&secrets::hash(HandleKind::Session, &session), "gate");
     let (kind, subject, members) = gate.take().await.remove(0);
     assert_eq!((&*kind, &subject["session"]["id"], &subject["user"]), ("session-revoked", &json!(sid), &demo()));
     assert!(members["cause"] == "ended" && members["reason_admin"]["en"].is_string(), "{members}");
 
     let by_client = json!({ "general": { "statelessSessionsEnabled": true } });
-    world.write("/alpha", Kind::Service, "authentication", by_client).await;
-    let (_, owner) = client_based_sessions::sign_in(&world, None).await;
+    server.write("/alpha", Kind::Service, "authentication", by_client).await;
+    let (_, owner) = client_based_sessions::sign_in(&server, None).await;
     assert_eq!(owner.kept, caller::SessionStorage::ByClient);
-    sessions::end(&world.app, &owner).await.expect("ends");
-    sessions::end_all(&world.app, &owner.session.data.subject).await.expect("ends");
+    sessions::end(&server.app, &owner).await.expect("ends");
+    sessions::end_all(&server.app, &owner.session.data.subject).await.expect("ends");
     let events = gate.take().await;
     assert_eq!((events.len(), &events[0].1["user"], &events[1].1), (2, &demo(), &demo()), "{events:?}");
 
     let body = json!({ "username": "Demo", "userpassword": "another" });
     let password = put(owner.session.data.subject.clone(), Precondition::Any, &body, vec![], true);
-    world.app.write(vec![password]).await.expect("writes");
-    revoke_one(&world, "web").await;
+    server.app.write(vec![password]).await.expect("writes");
+    revoke_one(&server, "web").await;
     assert_eq!(gate.kinds().await, ["credential-change", "session-revoked"], "it may not introspect");
 
     let set = DocumentKey::new(&"/alpha".into(), Kind::PolicySet, "stock");
-    let revision = world.app.write(vec![put(set, Precondition::Any, &json!({}), vec![], false)]).await.expect("writes");
+    let revision =
+        server.app.write(vec![put(set, Precondition::Any, &json!({}), vec![], false)]).await.expect("writes");
     let (kind, subject, members) = gate.take().await.remove(0);
     assert_eq!((&*kind, &subject["id"]), ("policy-changed", &json!("stock")));
     assert_eq!(members["revision"], revision[0].0.to_string());
@@ -296,13 +298,13 @@ async fn agents_learn_of_sessions_passwords_and_policies() {
 
 #[actix_web::test]
 async fn polls_acknowledge_in_any_order_and_status_and_verification_work() {
-    let world = world().await;
-    let api = Listener::of(&world, "api", json!({})).await;
+    let server = setup().await;
+    let api = Listener::of(&server, "api", json!({})).await;
     let status = |status: &str| json!({ "stream_id": api.id, "status": status, "reason": "maintenance" });
     assert_eq!(api.ask("POST", "status", status("paused")).await.json(), status("paused"));
     assert_eq!(api.ask("GET", "status?stream_id=ID", json!({})).await.json(), status("paused"));
     for _ in 0..3 {
-        revoke_one(&world, "web").await;
+        revoke_one(&server, "web").await;
     }
     assert_eq!(api.kinds().await, [""; 0]);
     api.ask("POST", "status", status("enabled")).await;
@@ -311,9 +313,9 @@ async fn polls_acknowledge_in_any_order_and_status_and_verification_work() {
     let invalid = json!({ all[0]["jti"].as_str().expect("an id"): { "err": "invalid_request" } });
     assert_eq!(api.poll(json!({ "setErrs": invalid, "maxEvents": 1 })).await, [all[2].clone()]);
     assert_eq!(api.kinds().await.len(), 1);
-    assert_eq!(world.app.views().feed(&"/alpha".into()).expect("a feed").held(), 0, "G8");
+    assert_eq!(server.app.views().feed(&"/alpha".into()).expect("a feed").held(), 0, "G8");
 
-    let other = Listener::of(&world, "api", json!({})).await;
+    let other = Listener::of(&server, "api", json!({})).await;
     let verify = || api.ask("POST", "verify", json!({ "stream_id": api.id, "state": "mine" }));
     let (waited, verified) = tokio::join!(api.ask("POST", "poll?stream_id=ID", json!({})), verify());
     assert_eq!((verified.status, waited.json()["sets"].as_object().map(|sets| sets.len())), (204, Some(1)));
@@ -325,12 +327,12 @@ async fn polls_acknowledge_in_any_order_and_status_and_verification_work() {
 
 #[actix_web::test]
 async fn a_cursor_can_be_read_again_and_who_fell_behind_is_told() {
-    let world = world().await;
-    let api = Listener::of(&world, "api", json!({})).await;
-    let names = [revoke_one(&world, "web").await, revoke_one(&world, "web").await];
+    let server = setup().await;
+    let api = Listener::of(&server, "api", json!({})).await;
+    let names = [revoke_one(&server, "web").await, revoke_one(&server, "web").await];
     let first = api.list("&limit=1").await;
     assert_eq!((&first.json()["events"][0]["sub_id"]["token"]["id"], &first.json()["more"]), (&names[0], &json!(true)));
-    let after = format!("&cursor={}", first.member("cursor"));
+    let after = format!("&cursor={}", first.field("cursor"));
     let second = api.list(&after).await.json();
     assert_eq!((&second["events"][0]["sub_id"]["token"]["id"], &second["more"]), (&names[1], &json!(false)));
     assert_eq!(api.list(&after).await.json(), second);
@@ -340,11 +342,11 @@ async fn a_cursor_can_be_read_again_and_who_fell_behind_is_told() {
     );
     assert_eq!((api.list("&cursor=x").await.status, api.list("&cursor=99").await.status), (400, 410));
 
-    world.wait(24 * 3600).await;
+    server.advance_clock(24 * 3600).await;
     let gone = api.list(&after).await;
-    assert_eq!((gone.status, &*gone.member("error")), (410, "events_lost"));
-    revoke_one(&world, "web").await;
-    let next = api.list(&format!("&cursor={}", gone.member("cursor"))).await.json();
+    assert_eq!((gone.status, &*gone.field("error")), (410, "events_lost"));
+    revoke_one(&server, "web").await;
+    let next = api.list(&format!("&cursor={}", gone.field("cursor"))).await.json();
     assert_eq!(next["events"].as_array().map(Vec::len), Some(1));
     let events = api.take().await;
     assert_eq!((&*events[0].0, &events[0].2["events_lost"], events.len()), ("stream-updated", &json!(true), 2));
@@ -354,10 +356,10 @@ async fn a_cursor_can_be_read_again_and_who_fell_behind_is_told() {
 async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
     let mut front = testing::front();
     front.compat.backchannel_to_loopback = true;
-    let world = world_with(front).await;
+    let server = world_with(front).await;
     // The test answers each request.
     let (sender, mut requests) = mpsc::unbounded_channel();
-    let server = HttpServer::new(move || {
+    let receiver = HttpServer::new(move || {
         let sender = sender.clone();
         App::new().default_service(web::to(move |http: HttpRequest, token: String| {
             let (answer, answered) = tokio::sync::oneshot::channel::<(u16, &str)>();
@@ -369,15 +371,15 @@ async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
             }
         }))
     });
-    let server = server.workers(1).disable_signals().bind("127.0.0.1:0").expect("a port");
-    let url = format!("http://{}/events", server.addrs()[0]);
-    actix_web::rt::spawn(server.run());
+    let receiver = receiver.workers(1).disable_signals().bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}/events", receiver.addrs()[0]);
+    actix_web::rt::spawn(receiver.run());
     let delivery = json!({ "method": PUSH, "endpoint_url": url, "authorization_header": "Bearer ours" });
-    Listener::of(&world, "api", json!({ "delivery": delivery })).await;
-    let (first, second) = (revoke_one(&world, "web").await, revoke_one(&world, "web").await);
-    let other = revoke_one(&world, "shop").await;
-    world.wait(24 * 3600 - 600).await;
-    actix_web::rt::spawn(signals::push::run(world.app.clone(), || true));
+    Listener::of(&server, "api", json!({ "delivery": delivery })).await;
+    let (first, second) = (revoke_one(&server, "web").await, revoke_one(&server, "web").await);
+    let other = revoke_one(&server, "shop").await;
+    server.advance_clock(24 * 3600 - 600).await;
+    actix_web::rt::spawn(signals::push::run(server.app.clone(), || true));
 
     let mut next = async || {
         let (headers, token, answer) =
@@ -385,7 +387,7 @@ async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
         assert_eq!(headers, ["Bearer ours", "application/secevent+jwt"].map(|value| value.parse().ok()));
         let head = token.split('.').next().and_then(|head| URL_SAFE_NO_PAD.decode(head).ok()).expect("a JWT");
         assert_eq!(serde_json::from_slice::<Value>(&head).expect("JSON")["typ"], "secevent+jwt");
-        let claims = verified(&world, &token);
+        let claims = verified(&server, &token);
         (claims["sub_id"]["token"]["id"].clone(), claims, answer)
     };
     let mut both = [next().await, next().await];
@@ -401,7 +403,7 @@ async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
     }
     let (name, _, answer) = next().await;
     assert_eq!(name, second);
-    world.wait(600).await;
+    server.advance_clock(600).await;
     answer.send((503, "")).expect("waits");
     assert_eq!(parts(&next().await.1).2["events_lost"], true);
 }

@@ -4,7 +4,7 @@ use super::*;
 
 #[actix_web::test]
 async fn grant_types_are_checked_before_clients() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     for (grant, expected) in [
         ("", error(400, "invalid_request", "Grant type is not set")),
         ("implicit", error(400, "unsupported_grant_type", "Grant type is not supported")),
@@ -12,17 +12,21 @@ async fn grant_types_are_checked_before_clients() {
         ("Client_Credentials", error(400, "unsupported_grant_type", "Grant type is not supported")),
         ("client_credentials", error(400, "invalid_client", "Client authentication failed")),
     ] {
-        assert_eq!(world.post("access_token", &[("grant_type", grant)]).await.error(), expected, "{grant}");
+        assert_eq!(
+            server.post_endpoint("access_token", &[("grant_type", grant)]).await.oauth2_error(),
+            expected,
+            "{grant}"
+        );
     }
 }
 
 #[actix_web::test]
 async fn one_answer_for_every_failed_authentication() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
-    world.client("/alpha", "off", json!({ "coreOAuth2ClientConfig": { "status": "Inactive" } })).await;
-    world.client("/alpha", "bare", json!({ "_verifier": null })).await;
-    world.client("/alpha", "pub", public()).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
+    server.client("/alpha", "off", json!({ "coreOAuth2ClientConfig": { "status": "Inactive" } })).await;
+    server.client("/alpha", "bare", json!({ "_verifier": null })).await;
+    server.client("/alpha", "pub", public()).await;
     let nul = format!("{SECRET}\0");
     let space = format!("{SECRET} ");
     for (id, secret) in [
@@ -38,48 +42,52 @@ async fn one_answer_for_every_failed_authentication() {
         ("pub", "any secret"),
     ] {
         let asked = [("grant_type", "client_credentials"), ("client_id", id), ("client_secret", secret)];
-        let reply = world.post("access_token", &asked).await;
-        assert_eq!(reply.error(), error(400, "invalid_client", "Client authentication failed"), "{id} {secret}");
-        let request = post(&format!("{ALPHA}/access_token"), &[("grant_type", "client_credentials")]);
-        let reply = world.send(with_basic(request, id, secret)).await;
+        let reply = server.post_endpoint("access_token", &asked).await;
+        assert_eq!(reply.oauth2_error(), error(400, "invalid_client", "Client authentication failed"), "{id} {secret}");
+        let request = server.form_request(&format!("{ALPHA}/access_token"), &[("grant_type", "client_credentials")]);
+        let reply = request.basic(id, secret).send().await;
         if (id, secret) != ("pub", "") {
-            assert_eq!(reply.error(), error(401, "invalid_client", "Client authentication failed"), "{id} {secret}");
-            assert_eq!(reply.header("www-authenticate"), "Basic realm=\"/alpha\"");
+            assert_eq!(
+                reply.oauth2_error(),
+                error(401, "invalid_client", "Client authentication failed"),
+                "{id} {secret}"
+            );
+            assert_eq!(reply.header_text("www-authenticate"), "Basic realm=\"/alpha\"");
         }
     }
 }
 
 #[actix_web::test]
 async fn two_methods_at_once_are_refused() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
     let ask = |more: &[(&str, &str)]| {
         let mut pairs = vec![("grant_type", "client_credentials"), ("scope", "read")];
         pairs.extend(more);
-        world.send(with_basic(post(&format!("{ALPHA}/access_token"), &pairs), "c", SECRET))
+        server.form_request(&format!("{ALPHA}/access_token"), &pairs).basic("c", SECRET).send()
     };
     assert_eq!(ask(&[]).await.status, 200);
     assert_eq!(ask(&[("client_id", "c")]).await.status, 200);
     let refused = error(400, "invalid_request", "Client authentication failed");
-    assert_eq!(ask(&[("client_id", "d")]).await.error(), refused);
-    assert_eq!(ask(&[("client_id", "c"), ("client_secret", SECRET)]).await.error(), refused);
-    assert_eq!(ask(&[("client_secret", SECRET)]).await.error(), refused);
+    assert_eq!(ask(&[("client_id", "d")]).await.oauth2_error(), refused);
+    assert_eq!(ask(&[("client_id", "c"), ("client_secret", SECRET)]).await.oauth2_error(), refused);
+    assert_eq!(ask(&[("client_secret", SECRET)]).await.oauth2_error(), refused);
     let assertion = [("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer")];
-    assert_eq!(ask(&assertion).await.error(), error(401, "invalid_client", "Client authentication failed"));
+    assert_eq!(ask(&assertion).await.oauth2_error(), error(401, "invalid_client", "Client authentication failed"));
 }
 
 #[actix_web::test]
 async fn the_registered_method_counts() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let with = |method: &str, scopes: Value| {
         json!({ "coreOAuth2ClientConfig": { "scopes": scopes },
             "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": method } })
     };
-    world.client("/alpha", "oidc-basic", with("client_secret_basic", json!(["read", "openid"]))).await;
-    world.client("/alpha", "oidc-post", with("client_secret_post", json!(["read", "openid"]))).await;
-    world.client("/alpha", "plain", with("client_secret_basic", json!(["read"]))).await;
-    world.client("/alpha", "keyed", with("private_key_jwt", json!(["read"]))).await;
-    world.client("/alpha", "none", with("none", json!(["read"]))).await;
+    server.client("/alpha", "oidc-basic", with("client_secret_basic", json!(["read", "openid"]))).await;
+    server.client("/alpha", "oidc-post", with("client_secret_post", json!(["read", "openid"]))).await;
+    server.client("/alpha", "plain", with("client_secret_basic", json!(["read"]))).await;
+    server.client("/alpha", "keyed", with("private_key_jwt", json!(["read"]))).await;
+    server.client("/alpha", "none", with("none", json!(["read"]))).await;
     let other = "Invalid authentication method for accessing this endpoint.";
     for (id, by_basic, by_post) in [
         ("oidc-basic", true, false),
@@ -89,14 +97,14 @@ async fn the_registered_method_counts() {
         ("none", false, false),
     ] {
         let asked = [("grant_type", "client_credentials"), ("scope", "read")];
-        let basic = world.send(with_basic(post(&format!("{ALPHA}/access_token"), &asked), id, SECRET)).await;
+        let basic = server.form_request(&format!("{ALPHA}/access_token"), &asked).basic(id, SECRET).send().await;
         let asked = [&asked[..], &[("client_id", id), ("client_secret", SECRET)]].concat();
-        let posted = world.post("access_token", &asked).await;
+        let posted = server.post_endpoint("access_token", &asked).await;
         for (reply, fits, status) in [(basic, by_basic, 401), (posted, by_post, 400)] {
             if fits {
-                assert_eq!(reply.status, 200, "{id}: {}", reply.body);
+                assert_eq!(reply.status, 200, "{id}: {}", reply.text);
             } else {
-                assert_eq!(reply.error(), error(status, "invalid_client", other), "{id}");
+                assert_eq!(reply.oauth2_error(), error(status, "invalid_client", other), "{id}");
             }
         }
     }
@@ -104,36 +112,39 @@ async fn the_registered_method_counts() {
 
 #[actix_web::test]
 async fn what_provider_or_client_lack_is_refused() {
-    let world = World::new().await;
-    world
+    let server = TestServer::for_oauth2().await;
+    server
         .client("/alpha", "c", json!({ "advancedOAuth2ClientConfig": { "grantTypes": ["authorization_code"] } }))
         .await;
-    world.client("/alpha", "pub", merged(public(), &json!({}))).await;
+    server.client("/alpha", "pub", merged(public(), &json!({}))).await;
     let ask = |id: &'static str, secret: &'static str| async {
         let asked =
             [("grant_type", "client_credentials"), ("client_id", id), ("client_secret", secret), ("state", "s 1")];
-        world.post("access_token", &asked).await
+        server.post_endpoint("access_token", &asked).await
     };
     let reply = ask("c", SECRET).await;
     let text = "Client is not authorized to use the grant type";
-    assert_eq!(reply.error(), error(400, "unauthorized_client", text));
+    assert_eq!(reply.oauth2_error(), error(400, "unauthorized_client", text));
     assert_eq!(reply.json()["state"], "s 1");
     // Public clients cannot use the grant.
     let text = "Public clients can't use client credentials grant.";
-    assert_eq!(ask("pub", "").await.error(), error(400, "unauthorized_client", text));
+    assert_eq!(ask("pub", "").await.oauth2_error(), error(400, "unauthorized_client", text));
     let provider = json!({ "advancedOAuth2Config": { "grantTypes": ["authorization_code"] } });
-    world.write("/alpha", Kind::Service, "oauth-oidc", provider).await;
-    assert_eq!(ask("c", SECRET).await.error(), error(400, "unsupported_grant_type", "Grant type is not supported"));
+    server.write("/alpha", Kind::Service, "oauth-oidc", provider).await;
+    assert_eq!(
+        ask("c", SECRET).await.oauth2_error(),
+        error(400, "unsupported_grant_type", "Grant type is not supported")
+    );
 }
 
 #[actix_web::test]
 async fn client_credentials_give_a_token_for_what_the_profile_allows() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
     let ask = |scope: &'static str| async {
         let asked =
             [("grant_type", "client_credentials"), ("scope", scope), ("client_id", "c"), ("client_secret", SECRET)];
-        world.post("access_token", &asked).await
+        server.post_endpoint("access_token", &asked).await
     };
     let reply = ask("write read").await;
     let body = reply.json();
@@ -151,34 +162,34 @@ async fn client_credentials_give_a_token_for_what_the_profile_allows() {
         ("rea\"d", "Unknown/invalid scope(s)"),
         ("api://svc/read", "Unknown/invalid scope(s): [api://svc/read]"),
     ] {
-        assert_eq!(ask(scope).await.error(), error(400, "invalid_scope", says));
+        assert_eq!(ask(scope).await.oauth2_error(), error(400, "invalid_scope", says));
     }
 }
 
 /// Published example: a client gets a token and introspects it.
 #[actix_web::test]
 async fn the_first_walk_through_gives_its_answer() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let bare = merged(
         by_policy(),
         &json!({ "coreOAuth2ClientConfig": { "scopes": [] },
         "advancedOAuth2ClientConfig": { "tokenEndpointAuthMethod": "client_secret_basic" } }),
     );
-    world.client("/alpha", "scopeDrivenAPI1Client", bare).await;
+    server.client("/alpha", "scopeDrivenAPI1Client", bare).await;
     let (provider, resource) = ("scopeDrivenAPI2Client", "api://scopeDrivenAPI2Client/read");
-    world.grant_by_policy(provider, resource, "subject", "scopeDrivenAPI1Client").await;
+    server.grant_by_policy(provider, resource, "subject", "scopeDrivenAPI1Client").await;
     let asked = [
         ("scope", resource),
         ("grant_type", "client_credentials"),
         ("client_id", "scopeDrivenAPI1Client"),
         ("client_secret", SECRET),
     ];
-    let reply = world.post("access_token", &asked).await;
+    let reply = server.post_endpoint("access_token", &asked).await;
     assert_eq!((reply.status, &reply.json()["scope"]), (200, &json!("read")));
     let token = reply.json()["access_token"].as_str().expect("a token").to_owned();
 
     let asked = [("token", token.as_str()), ("client_id", "scopeDrivenAPI1Client"), ("client_secret", SECRET)];
-    let reply = world.post("introspect", &asked).await;
+    let reply = server.post_endpoint("introspect", &asked).await;
     let body = reply.json();
     let grant = body["authGrantId"].as_str().expect("a grant id");
     let audit = body["auditTrackingId"].as_str().expect("an audit id");
@@ -193,25 +204,25 @@ async fn the_first_walk_through_gives_its_answer() {
          \"exp\":{exp},\"sub\":\"scopeDrivenAPI1Client\",\"iss\":\"{ISSUER}\",\"subname\":\"scopeDrivenAPI1Client\",\
          \"authGrantId\":\"{grant}\",\"auditTrackingId\":\"{audit}\",\"aud\":\"scopeDrivenAPI2Client\",\"policyResult\":true}}"
     );
-    assert_eq!(reply.body, expected);
+    assert_eq!(reply.text, expected);
 }
 
 #[actix_web::test]
 async fn a_denial_by_policy_is_a_token_without_scope() {
-    let world = World::new().await;
-    world.client("/alpha", "c", by_policy()).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", by_policy()).await;
     for stateless in [false, true] {
         let more = json!({ "overrideOAuth2ClientConfig": { "statelessTokensEnabled": stateless } });
-        world.client("/alpha", "c", merged(by_policy(), &more)).await;
+        server.client("/alpha", "c", merged(by_policy(), &more)).await;
         let asked = [
             ("grant_type", "client_credentials"),
             ("scope", "api://svc/read read"),
             ("client_id", "c"),
             ("client_secret", SECRET),
         ];
-        let reply = world.post("access_token", &asked).await;
+        let reply = server.post_endpoint("access_token", &asked).await;
         assert_eq!((reply.status, reply.json().get("scope")), (200, None));
-        let body = world.introspect("c", reply.json()["access_token"].as_str().expect("a token")).await;
+        let body = server.introspect("c", reply.json()["access_token"].as_str().expect("a token")).await;
         assert_eq!((&body["active"], &body["policyResult"]), (&json!(true), &json!(false)));
         assert_eq!((body.get("scope"), body.get("aud")), (None, None));
     }
@@ -219,7 +230,7 @@ async fn a_denial_by_policy_is_a_token_without_scope() {
 
 #[actix_web::test]
 async fn what_is_configured_but_not_served_fails_and_issues_nothing() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     for (over, says) in [
         (
             json!({ "accessTokenModificationPluginType": "SCRIPTED", "accessTokenModificationScript": "some-id" }),
@@ -231,66 +242,66 @@ async fn what_is_configured_but_not_served_fails_and_issues_nothing() {
         ),
     ] {
         let over = merged(json!({ "providerOverridesEnabled": true }), &over);
-        world.client("/alpha", "c", json!({ "overrideOAuth2ClientConfig": over })).await;
+        server.client("/alpha", "c", json!({ "overrideOAuth2ClientConfig": over })).await;
         let asked =
             [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "c"), ("client_secret", SECRET)];
-        assert_eq!(world.post("access_token", &asked).await.error(), error(500, "server_error", says));
+        assert_eq!(server.post_endpoint("access_token", &asked).await.oauth2_error(), error(500, "server_error", says));
     }
-    assert!(world.app.views().access.is_empty());
+    assert!(server.app.views().access.is_empty());
 }
 
 #[actix_web::test]
 async fn an_encrypted_token_works_as_every_other() {
-    let world = World::new().await;
+    let server = TestServer::for_oauth2().await;
     let encrypted = json!({ "overrideOAuth2ClientConfig": { "tokenEncryptionEnabled": true } });
-    world.client("/alpha", "c", merged(stateless(), &encrypted)).await;
-    let token = world.token("c", "read").await;
+    server.client("/alpha", "c", merged(stateless(), &encrypted)).await;
+    let token = server.token("c", "read").await;
     assert_eq!(token.split('.').count(), 5, "a JWE");
-    let seen = world.introspect("c", &token).await;
+    let seen = server.introspect("c", &token).await;
     assert_eq!((&seen["active"], &seen["scope"], &seen["sub"]), (&json!(true), &json!("read"), &json!("c")));
     let (before, after) = token.split_at(token.len() - 40);
     let other = if after.starts_with('A') { "B" } else { "A" };
     let forged = format!("{before}{other}{}", &after[1..]);
-    assert!(!world.is_active("c", &forged).await);
+    assert!(!server.is_active("c", &forged).await);
     let asked = [("token", token.as_str()), ("client_id", "c"), ("client_secret", SECRET)];
-    assert_eq!(world.post("token/revoke", &asked).await.status, 200);
-    assert!(!world.is_active("c", &token).await);
+    assert_eq!(server.post_endpoint("token/revoke", &asked).await.status, 200);
+    assert!(!server.is_active("c", &token).await);
 }
 
 #[actix_web::test]
 async fn compressed_tokens_are_shorter_and_work_as_all_others() {
-    let world = World::new().await;
-    world.user("demo").await;
+    let server = TestServer::for_oauth2().await;
+    server.alpha_user("demo").await;
     let grants = json!({ "grantTypes": ["authorization_code", "refresh_token", "client_credentials"] });
-    world.client("/alpha", "c", merged(stateless(), &json!({ "advancedOAuth2ClientConfig": grants }))).await;
+    server.client("/alpha", "c", merged(stateless(), &json!({ "advancedOAuth2ClientConfig": grants }))).await;
     let configure = |advanced: Value| {
-        world.write("/alpha", Kind::Service, provider::PROVIDER, json!({ "advancedOAuth2Config": advanced }))
+        server.write("/alpha", Kind::Service, provider::PROVIDER, json!({ "advancedOAuth2Config": advanced }))
     };
-    let plain = world.token("c", "read").await;
+    let plain = server.token("c", "read").await;
     configure(json!({ "tokenCompressionEnabled": true })).await;
-    let token = world.token("c", "read").await;
+    let token = server.token("c", "read").await;
     assert_eq!((&jose_header(&plain)["zip"], &jose_header(&token)["zip"]), (&Value::Null, &json!("DEF")));
     assert!(token.len() < plain.len());
-    let code = world.code(&world.session("demo").await, "c", "read", &[]).await;
-    let tokens = world.redeem("c", &code, &[]).await.json();
+    let code = server.code(&server.alpha_session("demo").await, "c", "read", &[]).await;
+    let tokens = server.redeem("c", &code, &[]).await.json();
     let refresh = tokens["refresh_token"].as_str().expect("a refresh token");
     assert_eq!(jose_header(refresh)["zip"], "DEF");
 
     let encrypted = json!({ "overrideOAuth2ClientConfig": { "tokenEncryptionEnabled": true } });
-    world.client("/alpha", "e", merged(stateless(), &encrypted)).await;
-    let (ring, jwe) = (world.app.ring().expect("keys"), world.token("e", "read").await);
+    server.client("/alpha", "e", merged(stateless(), &encrypted)).await;
+    let (ring, jwe) = (server.app.ring().expect("keys"), server.token("e", "read").await);
     let inside = quorate_crypto::keys::encrypted_jwt::decrypt(&ring, "client-based tokens", &jwe).expect("opens");
     assert_eq!(jose_header(&inside)["zip"], Value::Null, "the length would tell of the content");
     configure(json!({ "tokenCompressionEnabled": true, "accessTokenProfile": "rfc9068" })).await;
-    assert_eq!(jose_header(&world.token("c", "read").await)["zip"], Value::Null, "libraries have to read it");
+    assert_eq!(jose_header(&server.token("c", "read").await)["zip"], Value::Null, "libraries have to read it");
 
     configure(json!({})).await;
     let asked =
         [("grant_type", "refresh_token"), ("refresh_token", refresh), ("client_id", "c"), ("client_secret", SECRET)];
-    assert_eq!(world.post("access_token", &asked).await.status, 200);
-    assert_eq!(world.introspect("c", &token).await["scope"], "read");
-    world.post("token/revoke", &[("token", &token), ("client_id", "c"), ("client_secret", SECRET)]).await;
-    assert!(!world.is_active("c", &token).await);
+    assert_eq!(server.post_endpoint("access_token", &asked).await.status, 200);
+    assert_eq!(server.introspect("c", &token).await["scope"], "read");
+    server.post_endpoint("token/revoke", &[("token", &token), ("client_id", "c"), ("client_secret", SECRET)]).await;
+    assert!(!server.is_active("c", &token).await);
 }
 
 fn jose_header(jwt: &str) -> Value {
@@ -301,15 +312,15 @@ fn jose_header(jwt: &str) -> Value {
 
 #[actix_web::test]
 async fn every_configured_signature_is_one_that_we_can_make() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
     for configured in
         ["HS", "RS", "PS", "ES"].iter().flat_map(|family| [256, 384, 512].map(|bits| format!("{family}{bits}")))
     {
         let provider = json!({ "coreOAuth2Config": { "statelessTokensEnabled": true },
             "advancedOAuth2Config": { "tokenSigningAlgorithm": configured } });
-        world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
-        let token = world.token("c", "read").await;
+        server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+        let token = server.token("c", "read").await;
         use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
         let parts: Vec<Vec<u8>> = token.split('.').map(|part| URL_SAFE_NO_PAD.decode(part).expect("base64")).collect();
         assert_eq!(jose_header(&token)["alg"], configured);
@@ -318,18 +329,18 @@ async fn every_configured_signature_is_one_that_we_can_make() {
         }
         let (message, _) = token.rsplit_once('.').expect("a signature");
         let forged = format!("{message}.{}", URL_SAFE_NO_PAD.encode(vec![1; parts[2].len()]));
-        assert!(!world.is_active("c", &forged).await, "{configured}");
-        assert!(world.is_active("c", &token).await, "{configured}");
+        assert!(!server.is_active("c", &forged).await, "{configured}");
+        assert!(server.is_active("c", &token).await, "{configured}");
     }
 }
 
 #[actix_web::test]
 async fn a_client_based_token_is_not_stored_and_says_what_am_says() {
-    let world = World::new().await;
-    world.client("/alpha", "c", stateless()).await;
-    let token = world.token("c", "read write").await;
-    assert!(world.app.views().access.is_empty());
-    let claims = quorate_crypto::keys::verify(&world.app.ring().expect("keys"), &token).expect("verifies");
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", stateless()).await;
+    let token = server.token("c", "read write").await;
+    assert!(server.app.views().access.is_empty());
+    let claims = quorate_crypto::keys::verify(&server.app.ring().expect("keys"), &token).expect("verifies");
     let expected = json!({ "sub": "c", "cts": "OAUTH2_STATELESS_GRANT", "subname": "c", "iss": ISSUER,
         "tokenName": "access_token", "token_type": "Bearer", "aud": "c", "grant_type": "client_credentials",
         "scope": ["read", "write"], "realm": "/alpha", "expires_in": 3600 });
@@ -346,27 +357,27 @@ async fn a_client_based_token_is_not_stored_and_says_what_am_says() {
 /// exist. The client can still authenticate from other addresses.
 #[actix_web::test]
 async fn wrong_secrets_from_one_place_bring_a_pause_there() {
-    let world = World::new().await;
-    world.client("/alpha", "c", json!({})).await;
+    let server = TestServer::for_oauth2().await;
+    server.client("/alpha", "c", json!({})).await;
     let ask = async |from: &str, id: &str, secret: &str| {
         let asked =
             [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", id), ("client_secret", secret)];
-        let request = post(&format!("{ALPHA}/access_token"), &asked);
+        let request = server.form_request(&format!("{ALPHA}/access_token"), &asked);
         let from = std::net::SocketAddr::new(from.parse().expect("an address"), 50_000);
-        world.send(request.peer_addr(from)).await
+        request.peer_addr(from).send().await
     };
     for id in ["c", "nobody"] {
         for n in 0..5 {
-            assert_eq!(ask("192.0.2.1", id, "wrong").await.error().0, 400, "{id}, {n}");
+            assert_eq!(ask("192.0.2.1", id, "wrong").await.oauth2_error().0, 400, "{id}, {n}");
         }
         let paused = ask("192.0.2.1", id, SECRET).await;
         let says = "Too many failed attempts, try again later.";
-        assert_eq!(paused.error(), error(429, "temporarily_unavailable", says), "{id}");
-        let wait: u64 = paused.header("retry-after").parse().expect("seconds");
+        assert_eq!(paused.oauth2_error(), error(429, "temporarily_unavailable", says), "{id}");
+        let wait: u64 = paused.header_text("retry-after").parse().expect("seconds");
         assert!((1..=301).contains(&wait), "{wait}");
     }
     assert_eq!(ask("192.0.2.2", "c", SECRET).await.status, 200, "nobody else is kept out");
-    world.token("c", "read").await;
-    world.wait(301).await;
+    server.token("c", "read").await;
+    server.advance_clock(301).await;
     assert_eq!(ask("192.0.2.1", "c", SECRET).await.status, 200, "and the pause is over");
 }

@@ -5,30 +5,30 @@ use super::*;
 const TOKENS: &str = "/am/frrest/oauth2/token";
 
 /// Returns a realm with a client, and sessions of `demo` and of the administrator.
-async fn world() -> (World, String, String) {
-    let world = World::new().await;
+async fn setup() -> (TestServer, String, String) {
+    let server = TestServer::for_oauth2().await;
     let grants = ["authorization_code", "refresh_token", "client_credentials"];
-    world.client("/alpha", "c", json!({"advancedOAuth2ClientConfig": {"grantTypes": grants}})).await;
-    world.user("demo").await;
-    let (demo, admin) = (world.session("demo").await, world.session_of("/", Kind::User, "amadmin").await);
-    (world, demo, admin)
+    server.client("/alpha", "c", json!({"advancedOAuth2ClientConfig": {"grantTypes": grants}})).await;
+    server.alpha_user("demo").await;
+    let (demo, admin) = (server.alpha_session("demo").await, server.session_of("/", Kind::User, "amadmin").await);
+    (server, demo, admin)
 }
 
 /// Returns the access token and the refresh token of a new grant.
-async fn grant(world: &World, session: &str) -> [String; 2] {
-    let tokens = world.redeem("c", &world.code(session, "c", "read", &[]).await, &[]).await.json();
+async fn grant(server: &TestServer, session: &str) -> [String; 2] {
+    let tokens = server.redeem("c", &server.code(session, "c", "read", &[]).await, &[]).await.json();
     ["access_token", "refresh_token"].map(|name| tokens[name].as_str().expect(name).to_owned())
 }
 
-async fn ask(world: &World, request: TestRequest, session: &str, rest: &str) -> Reply {
-    world.send(request.uri(&format!("{TOKENS}/{rest}")).insert_header(("iplanetDirectoryPro", session))).await
+fn token_request(server: &TestServer, method: &str, session: &str, rest: &str) -> Request {
+    server.request(method, &format!("{TOKENS}/{rest}")).header("iplanetDirectoryPro", session)
 }
 
 #[actix_web::test]
 async fn tokens_are_read_and_listed_without_being_revealed() {
-    let (world, demo, admin) = world().await;
-    let [access, refresh] = grant(&world, &demo).await;
-    let get = async |session: &str, rest: &str| ask(&world, TestRequest::get(), session, rest).await;
+    let (server, demo, admin) = setup().await;
+    let [access, refresh] = grant(&server, &demo).await;
+    let get = async |session: &str, rest: &str| token_request(&server, "GET", session, rest).send().await;
     let read = get(&demo, &access).await.json();
     for (name, value) in [("id", access.as_str()), ("userName", "demo"), ("realm", "/alpha"), ("scope", "read")] {
         assert_eq!(read[name], json!([value]), "{read}");
@@ -40,62 +40,69 @@ async fn tokens_are_read_and_listed_without_being_revealed() {
     for (more, count) in [("", 2), (",tokenName=access_token", 1), (",realm=/beta", 0), (",clientID=other", 0)] {
         let listed = get(&admin, &format!("?_queryId=userName=Demo{more}")).await;
         assert_eq!(listed.json()["resultCount"], count, "{more}");
-        assert!(!listed.body.contains(&access) && !listed.body.contains(&refresh));
+        assert!(!listed.text.contains(&access) && !listed.text.contains(&refresh));
     }
     for (session, query) in [(&admin, "access_token"), (&demo, "userName=demo"), (&admin, "userName=demo,x=y")] {
         assert_eq!(get(session, &format!("?_queryId={query}")).await.status, 400, "{query}");
     }
     let listed = get(&admin, "?_queryId=userName=demo").await.json();
     let reference = listed["result"][0]["_id"].as_str().expect("a reference");
-    assert!(!world.is_active("c", reference).await);
-    assert_eq!(ask(&world, TestRequest::delete(), &admin, reference).await.json()["success"], "true");
-    assert!(!world.is_active("c", &access).await);
+    assert!(!server.is_active("c", reference).await);
+    assert_eq!(token_request(&server, "DELETE", &admin, reference).send().await.json()["success"], "true");
+    assert!(!server.is_active("c", &access).await);
     assert_eq!(get(&admin, &access).await.json()["message"], "Token Not Found");
 }
 
 #[actix_web::test]
 async fn each_revocation_ends_what_it_should() {
-    let (world, demo, admin) = world().await;
-    let of = |client: &str| TestRequest::post().set_json(json!({"client_id": client}));
-    for (request, which, action, status, left) in [
-        (TestRequest::delete(), 0, "", 200, [false, true]),
-        (TestRequest::delete(), 1, "", 200, [false, false]),
-        (TestRequest::post(), 0, "?_action=revoke", 200, [false, false]),
-        (of("c"), 0, "?_action=revokeTokens", 200, [false, false]),
-        (of("other"), 0, "?_action=revokeTokens", 403, [true, true]),
+    let (server, demo, admin) = setup().await;
+    for (method, client, which, action, status, left) in [
+        ("DELETE", None, 0, "", 200, [false, true]),
+        ("DELETE", None, 1, "", 200, [false, false]),
+        ("POST", None, 0, "?_action=revoke", 200, [false, false]),
+        ("POST", Some("c"), 0, "?_action=revokeTokens", 200, [false, false]),
+        ("POST", Some("other"), 0, "?_action=revokeTokens", 403, [true, true]),
     ] {
-        let tokens = grant(&world, &demo).await;
-        assert_eq!(ask(&world, request, &demo, &format!("{}{action}", tokens[which])).await.status, status);
-        assert_eq!([world.is_active("c", &tokens[0]).await, world.is_active("c", &tokens[1]).await], left, "{action}");
+        let tokens = grant(&server, &demo).await;
+        let mut request = token_request(&server, method, &demo, &format!("{}{action}", tokens[which]));
+        if let Some(client) = client {
+            request = request.json(json!({"client_id": client}));
+        }
+        assert_eq!(request.send().await.status, status);
+        assert_eq!(
+            [server.is_active("c", &tokens[0]).await, server.is_active("c", &tokens[1]).await],
+            left,
+            "{action}"
+        );
     }
-    let own = world.token("c", "read").await;
-    assert_eq!(ask(&world, TestRequest::delete(), &admin, &own).await.status, 200);
-    assert!(!world.is_active("c", &own).await);
-    world.cut_off(true);
-    assert_eq!(ask(&world, TestRequest::get(), &admin, &own).await.status, 503);
+    let own = server.token("c", "read").await;
+    assert_eq!(token_request(&server, "DELETE", &admin, &own).send().await.status, 200);
+    assert!(!server.is_active("c", &own).await);
+    server.cut_off(true);
+    assert_eq!(token_request(&server, "GET", &admin, &own).send().await.status, 503);
 }
 
 #[actix_web::test]
 async fn tokens_are_closed_to_everybody_else() {
-    let (world, demo, _) = world().await;
-    let [access, _] = grant(&world, &demo).await;
-    world.user("eve").await;
+    let (server, demo, _) = setup().await;
+    let [access, _] = grant(&server, &demo).await;
+    server.alpha_user("eve").await;
     for name in ["demo", "boss"] {
-        world.write("/beta", Kind::User, name, json!({"username": name})).await;
+        server.write("/beta", Kind::User, name, json!({"username": name})).await;
     }
-    world.write("/beta", Kind::Group, "admins", json!({"uniqueMember": ["boss"], "privileges": ["RealmAdmin"]})).await;
+    server.write("/beta", Kind::Group, "admins", json!({"uniqueMember": ["boss"], "privileges": ["RealmAdmin"]})).await;
     for (realm, name, query) in
         [("/alpha", "eve", "access_token"), ("/beta", "demo", "access_token"), ("/beta", "boss", "userName=demo")]
     {
-        let session = world.session_of(realm, Kind::User, name).await;
-        for request in [TestRequest::get(), TestRequest::delete()] {
-            assert_eq!(ask(&world, request, &session, &access).await.status, 401, "{name}");
+        let session = server.session_of(realm, Kind::User, name).await;
+        for method in ["GET", "DELETE"] {
+            assert_eq!(token_request(&server, method, &session, &access).send().await.status, 401, "{name}");
         }
-        let listed = ask(&world, TestRequest::get(), &session, &format!("?_queryId={query}")).await;
+        let listed = token_request(&server, "GET", &session, &format!("?_queryId={query}")).send().await;
         assert_eq!(listed.json()["resultCount"], 0, "{name}");
     }
-    assert_eq!(world.get(&format!("{TOKENS}/{access}")).await.status, 401);
-    let forged = with_session(TestRequest::post().uri(&format!("{TOKENS}/{access}?_action=revoke")), &demo);
-    assert_eq!(world.send(forged).await.status, 403);
-    assert!(world.is_active("c", &access).await);
+    assert_eq!(server.get(&format!("{TOKENS}/{access}")).send().await.status, 401);
+    let forged = server.post(&format!("{TOKENS}/{access}?_action=revoke")).session_cookie(&demo);
+    assert_eq!(forged.send().await.status, 403);
+    assert!(server.is_active("c", &access).await);
 }

@@ -4,6 +4,7 @@ use super::{
     assertions::{IDP, claims, signed, trust},
     *,
 };
+use crate::support::{Response, TestServer};
 use quorate_app::state::actors::policy_sets::set_id;
 use quorate_base::host;
 use quorate_crypto::keys::Algorithm;
@@ -16,7 +17,7 @@ const PASSWORD: &str = "Ch4ng31t!";
 const ACCESS: &str = "urn:ietf:params:oauth:token-type:access_token";
 
 /// Realm with the users `ada`, a member of `platform`, and `bob`, and the policy sets `Scopes` and `stock`.
-pub(super) struct Realm(pub World);
+pub(super) struct Realm(pub TestServer);
 
 /// Returns the settings of a client whose scope the policy set `Scopes` decides.
 pub(super) fn by_scope_policy() -> Value {
@@ -46,25 +47,25 @@ pub(super) fn scope_of(tokens: &Value) -> &str {
 impl Realm {
     /// Creates the realm; `over` changes the settings of its client `app`.
     pub async fn new(over: &Value) -> Self {
-        let world = World::new().await;
+        let server = TestServer::for_oauth2().await;
         let provider = json!({ "advancedOIDCConfig": { "claimsParameterSupported": true, "alwaysAddClaimsToToken": true },
             "advancedOAuth2Config": { "grantTypes": GrantType::ALL.map(GrantType::name),
                 "authorization_details_types": ["payment", "account"] } });
-        world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
-        world.app.write(built_in::writes(&"/alpha".into())).await.expect("writes the default chain");
-        let password = world.app.passwords().hash(PASSWORD).await.expect("hashes");
+        server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+        server.app.write(built_in::writes(&"/alpha".into())).await.expect("writes the default chain");
+        let password = server.app.passwords().hash(PASSWORD).await.expect("hashes");
         for name in ["ada", "bob"] {
             let user = json!({ "username": name, "uid": [name], "cn": [name], "mail": [format!("{name}@example.com")],
                 "inetUserStatus": ["Active"], "userpassword": password });
-            world.write("/alpha", Kind::User, name, user).await;
+            server.write("/alpha", Kind::User, name, user).await;
         }
         for name in ["Scopes", "stock"] {
             let set =
                 json!({ "name": name, "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": ["S"] });
-            world.write("/alpha", Kind::PolicySet, &set_id(name), set).await;
+            server.write("/alpha", Kind::PolicySet, &set_id(name), set).await;
         }
-        trust(&world, json!({})).await;
-        let realm = Self(world);
+        trust(&server, json!({})).await;
+        let realm = Self(server);
         realm.members(&["ada"]).await;
         realm.client("app", over).await;
         realm
@@ -95,27 +96,27 @@ impl Realm {
         assert!(self.0.app.policy_set(&"/alpha".into(), set).is_some_and(|set| set.get(name).is_some()), "compiles");
     }
 
-    pub async fn send(&self, endpoint: &str, pairs: &[(&str, &str)]) -> Reply {
-        self.0.post(endpoint, &[pairs, &[("client_id", "app"), ("client_secret", SECRET)]].concat()).await
+    pub async fn send(&self, endpoint: &str, pairs: &[(&str, &str)]) -> Response {
+        self.0.post_endpoint(endpoint, &[pairs, &[("client_id", "app"), ("client_secret", SECRET)]].concat()).await
     }
 
     /// Lets `user` approve `scope` for `app`. Returns the parameters of the token request that follows.
     pub async fn approve(&self, grant: GrantType, user: &str, scope: &str) -> Vec<(&'static str, String)> {
-        let (world, session) = (&self.0, self.0.session(user).await);
+        let (server, session) = (&self.0, self.0.alpha_session(user).await);
         let mut pairs = match grant {
             GrantType::AuthorizationCode => {
-                vec![("code", world.code(&session, "app", scope, &[]).await), ("redirect_uri", CALLBACK.into())]
+                vec![("code", server.code(&session, "app", scope, &[]).await), ("redirect_uri", CALLBACK.into())]
             }
             GrantType::Device => {
                 let device = self.send("device/code", &[("scope", scope)]).await;
-                let decision = [("user_code", &*device.member("user_code")), ("csrf", &session), ("decision", "allow")];
-                world.send(with_session(post(&format!("{ALPHA}/device/user"), &decision), &session)).await;
-                vec![("device_code", device.member("device_code"))]
+                let decision = [("user_code", &*device.field("user_code")), ("csrf", &session), ("decision", "allow")];
+                server.form_request(&format!("{ALPHA}/device/user"), &decision).session_cookie(&session).send().await;
+                vec![("device_code", device.field("device_code"))]
             }
             GrantType::Backchannel => {
                 let asked = [("scope", &*format!("openid {scope}")), ("login_hint", user)];
-                let id = self.send("bc-authorize", &asked).await.member("auth_req_id");
-                world.answer_request(&session, "allow").await;
+                let id = self.send("bc-authorize", &asked).await.field("auth_req_id");
+                server.answer_request(&session, "allow").await;
                 vec![("auth_req_id", id)]
             }
             GrantType::Password => {
@@ -123,11 +124,11 @@ impl Realm {
             }
             GrantType::JwtBearer => {
                 let said = merged(claims(IDP, &host::random_id().to_string()), &json!({ "sub": user }));
-                vec![("assertion", signed(world, Algorithm::ES384, &said)), ("scope", scope.into())]
+                vec![("assertion", signed(server, Algorithm::ES384, &said)), ("scope", scope.into())]
             }
             GrantType::TokenExchange => {
-                let code = world.code(&session, "portal", scope, &[]).await;
-                let token = world.redeem("portal", &code, &[]).await.member("access_token");
+                let code = server.code(&session, "portal", scope, &[]).await;
+                let token = server.redeem("portal", &code, &[]).await.field("access_token");
                 vec![("subject_token", token), ("subject_token_type", ACCESS.into()), ("scope", scope.into())]
             }
             other => panic!("{other:?} has no approval"),
@@ -144,7 +145,8 @@ impl Realm {
     /// Returns the token response of a grant.
     pub async fn tokens(&self, grant: GrantType, user: &str, scope: &str) -> Value {
         if grant == GrantType::Implicit {
-            let reply = self.0.allow(&self.0.session(user).await, "app", scope, &[("response_type", "token")]).await;
+            let reply =
+                self.0.allow(&self.0.alpha_session(user).await, "app", scope, &[("response_type", "token")]).await;
             return json!(reply.redirected(CALLBACK));
         }
         self.redeem(&self.approve(grant, user, scope).await).await
@@ -235,7 +237,7 @@ async fn conditions_see_the_login_behind_the_grant() {
     let realm = Realm::new(&by_policy()).await;
     let session = realm.0.session_with("/alpha", Kind::User, "ada", &[("Service", "Strong"), ("tier", "gold")]).await;
     let source = "authorized = username == 'ada' && identity.getAttribute('mail').contains('ada@example.com')";
-    realm.0.script("s", "POLICY_CONDITION", source).await;
+    realm.0.alpha_script("s", "POLICY_CONDITION", source).await;
     let not = |condition: Value| json!({ "type": "NOT", "condition": condition });
     let service = |name: &str| json!({ "type": "AuthenticateToService", "authenticateToService": name });
     for (condition, expected) in [

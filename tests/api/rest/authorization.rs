@@ -5,9 +5,8 @@ mod decisions;
 mod rows;
 mod scripts;
 
-use crate::support::rest::{Reply, Rig};
+use crate::support::{Options, Response, TestServer};
 use quorate_app::audit::Audit;
-use quorate_base::telemetry::log::LogFormat;
 use quorate_raft::{Kind, RealmPath};
 use quorate_rest::authorization::routes;
 use serde_json::{Value, json};
@@ -17,15 +16,15 @@ const ADMIN: &str = "id=amadmin,ou=user,ou=am-config";
 const URL: &str = "76656a38-5f8e-401b-83aa-4ccb74ce88d2";
 
 /// Single-node cluster with the realm `alpha`.
-pub(super) struct Service {
-    pub rig: Rig,
+pub(super) struct PolicyRealm {
+    pub server: TestServer,
 }
 
-impl Service {
+impl PolicyRealm {
     pub async fn new() -> Self {
-        let rig = Rig::new().await;
-        rig.realm("alpha").await;
-        Self { rig }
+        let server = TestServer::new().await;
+        server.create_realm("alpha").await;
+        Self { server }
     }
 
     /// Like [`new`](Self::new), with the resource type W and the policy set `w`.
@@ -35,17 +34,16 @@ impl Service {
 
     /// Like [`with_w`](Self::with_w), with another audit log.
     pub async fn recorded(audit: Audit) -> Self {
-        let rig = Rig::under(audit, &Default::default()).await;
-        rig.realm("alpha").await;
-        Self { rig }.and_w().await
+        let server = TestServer::with_audit(audit).await;
+        server.create_realm("alpha").await;
+        Self { server }.and_w().await
     }
 
     /// Like [`with_w`](Self::with_w), with other settings for decisions.
-    pub async fn ruled(decisions: &quorate_app::app::rules::RuleSettings) -> Self {
-        let audit = Audit::start(Default::default(), LogFormat::Text).expect("a thread");
-        let rig = Rig::under(audit, decisions).await;
-        rig.realm("alpha").await;
-        Self { rig }.and_w().await
+    pub async fn ruled(rules: quorate_app::app::rules::RuleSettings) -> Self {
+        let server = TestServer::with(Options { rules, ..Options::default() }).await;
+        server.create_realm("alpha").await;
+        Self { server }.and_w().await
     }
 
     async fn and_w(self) -> Self {
@@ -57,27 +55,26 @@ impl Service {
     }
 
     /// Sends a request as the administrator, in `alpha`, with these API versions.
-    pub async fn versioned(&self, versions: &str, method: &str, path: &str, body: &Value) -> Reply {
-        let ask = self.rig.admin(method, &format!("{ALPHA}/{path}")).header("Accept-API-Version", versions);
-        let ask = ask.at(routes(quorate_rest::routes()));
-        if body.is_null() { ask.go().await } else { ask.json(body).await }
+    pub async fn versioned(&self, versions: &str, method: &str, path: &str, body: &Value) -> Response {
+        let request = self.server.admin(method, &format!("{ALPHA}/{path}")).header("Accept-API-Version", versions);
+        if body.is_null() { request.send().await } else { request.json(body).send().await }
     }
 
     /// Sends a request with the newest versions.
-    pub async fn send(&self, method: &str, path: &str, body: &Value) -> Reply {
+    pub async fn send(&self, method: &str, path: &str, body: &Value) -> Response {
         self.versioned("protocol=2.1", method, path, body).await
     }
 
-    pub async fn get(&self, path: &str) -> Reply {
+    pub async fn get(&self, path: &str) -> Response {
         self.send("GET", path, &Value::Null).await
     }
 
     /// Sends a request with a session, or without one.
-    pub async fn session_as(&self, session: Option<&str>, method: &str, path: &str, body: &Value) -> Reply {
-        let ask = self.rig.ask(method, &format!("{ALPHA}/{path}")).at(routes(quorate_rest::routes()));
+    pub async fn session_as(&self, session: Option<&str>, method: &str, path: &str, body: &Value) -> Response {
+        let request = self.server.rest(method, &format!("{ALPHA}/{path}"));
         match session {
-            Some(session) => ask.session(session).json(body).await,
-            None => ask.json(body).await,
+            Some(session) => request.session(session).json(body).send().await,
+            None => request.json(body).send().await,
         }
     }
 
@@ -91,7 +88,7 @@ impl Service {
     pub async fn user(&self, name: &str) -> String {
         let body = json!({"username": name, "userpassword": "correct horse", "mail": [format!("{name}@example.com")]});
         assert_eq!(self.send("POST", "users?_action=create", &body).await.status, 201);
-        self.rig.session(&RealmPath::from("/alpha"), Kind::User, name).await
+        self.server.session(&RealmPath::from("/alpha"), Kind::User, name).await
     }
 
     /// Creates an agent of `alpha` and returns a session.
@@ -99,7 +96,7 @@ impl Service {
         let body = json!({"userpassword": "agent password"});
         let reply = self.send("PUT", &format!("realm-config/agents/IdentityGateway/{name}"), &body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
-        self.rig.session(&RealmPath::from("/alpha"), Kind::IdentityGateway, name).await
+        self.server.session(&RealmPath::from("/alpha"), Kind::IdentityGateway, name).await
     }
 
     /// Returns the names in a listing, in order.
@@ -159,11 +156,11 @@ fn every_route_has_a_test() {
 /// Every realm, including the top-level one, has its own copies of the built-in objects.
 #[actix_web::test]
 async fn built_in_objects_as_in_am() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     for realm in ["/realms/root", ALPHA] {
         let get = |path: &str| {
-            let ask = service.rig.admin("GET", &format!("{realm}/{path}")).at(routes(quorate_rest::routes()));
-            async move { ask.go().await }
+            let request = service.server.admin("GET", &format!("{realm}/{path}"));
+            async move { request.send().await }
         };
         for (uuid, name, patterns, actions) in [
             (URL, "URL", json!(["*://*:*/*", "*://*:*/*?*"]), "GET POST PUT DELETE HEAD OPTIONS PATCH"),
@@ -194,23 +191,22 @@ async fn built_in_objects_as_in_am() {
     // The same uuid in two realms means two resource types.
     let url = json!({"uuid": URL, "name": "URL", "patterns": ["x"], "actions": {"GET": true}});
     assert_eq!(service.send("PUT", &format!("resourcetypes/{URL}"), &url).await.status, 200);
-    let root = service.rig.admin("GET", &format!("/realms/root/resourcetypes/{URL}"));
-    assert_eq!(root.at(routes(quorate_rest::routes())).go().await.json["patterns"][0], "*://*:*/*");
+    let root = service.server.admin("GET", &format!("/realms/root/resourcetypes/{URL}"));
+    assert_eq!(root.send().await.json["patterns"][0], "*://*:*/*");
 }
 
 /// Forms of paths, versions, protocol, revisions.
 #[actix_web::test]
 async fn rules_shared_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     // All forms of a path; a trailing slash; percent-encoded ids.
-    let table = || routes(quorate_rest::routes());
     for path in [
         "/realms/root/realms/alpha/applications/w",
         "/alpha/applications/w",
         "/applications/w?realm=/alpha",
         "/realms/root/realms/alpha/applications/%77",
     ] {
-        assert_eq!(service.rig.admin("GET", path).at(table()).go().await.json["name"], "w", "{path}");
+        assert_eq!(service.server.admin("GET", path).send().await.json["name"], "w", "{path}");
     }
     let spaced = with(policy("r"), "name", json!("my policy"));
     let created = service.send("POST", "policies/?_action=create", &spaced).await;
@@ -262,8 +258,8 @@ async fn rules_shared_as_in_am() {
         let updated = service.send("PUT", path, &body).await;
         assert_eq!((updated.status, updated.header("Location")), (200, None), "{path}");
         assert_eq!(service.versioned("protocol=1.0", "PUT", path, &body).await.status, 200, "{path}");
-        let again = service.rig.admin("PUT", &format!("{ALPHA}/{path}")).at(table());
-        assert_eq!(again.header("If-None-Match", "*").json(&body).await.status, 412, "{path}");
+        let again = service.server.admin("PUT", &format!("{ALPHA}/{path}"));
+        assert_eq!(again.header("If-None-Match", "*").json(&body).send().await.status, 412, "{path}");
         let deleted = service.send("DELETE", path, &Value::Null).await;
         let id = format!("{{\"_id\":\"{}\",\"_rev\":\"0\"}}", "new");
         assert_eq!((deleted.status, deleted.text.as_str()), (200, id.as_str()), "{path}");
@@ -286,17 +282,18 @@ async fn rules_shared_as_in_am() {
     assert_eq!(service.get("conditiontypes?_queryFilter=true").await.json["result"][0].get("_rev"), None);
     assert!(service.get("conditiontypes/AND").await.json["_rev"].is_string());
     // A request with an outdated revision fails.
-    let stale = service.rig.admin("PUT", &format!("{ALPHA}/applications/w")).at(table());
-    assert_eq!(stale.header("If-Match", "\"1\"").json(&set("w", &["W"])).await.status, 412);
-    let fresh = service.rig.admin("PUT", &format!("{ALPHA}/applications/w")).at(table());
-    assert_eq!(fresh.header("If-Match", &date).json(&set("w", &["W"])).await.status, 200);
+    let stale = service.server.admin("PUT", &format!("{ALPHA}/applications/w"));
+    assert_eq!(stale.header("If-Match", "\"1\"").json(&set("w", &["W"])).send().await.status, 412);
+    let fresh = service.server.admin("PUT", &format!("{ALPHA}/applications/w"));
+    assert_eq!(fresh.header("If-Match", &date).json(&set("w", &["W"])).send().await.status, 200);
 }
 
 /// Extension: the response to a write contains its position in the log; that to a read does not.
 #[actix_web::test]
 async fn writes_tell_their_revision() {
-    let service = Service::with_w().await;
-    let told = |reply: &Reply| reply.header(quorate_crest::REVISION_HEADER).and_then(|text| text.parse::<u64>().ok());
+    let service = PolicyRealm::with_w().await;
+    let told =
+        |reply: &Response| reply.header(quorate_crest::REVISION_HEADER).and_then(|text| text.parse::<u64>().ok());
     let created = told(&service.send("PUT", "policies/r", &policy("r")).await);
     let updated = told(&service.send("PUT", "policies/r", &policy("r")).await);
     let copied = service.send("POST", "policies/r?_action=copy", &json!({"to": {"name": "s"}})).await;
@@ -309,7 +306,7 @@ async fn writes_tell_their_revision() {
 /// Format, paging, sorting and `_fields` of queries.
 #[actix_web::test]
 async fn queries_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     for name in ["p1", "p2", "p3"] {
         service.policy(&policy(name)).await;
     }
@@ -340,7 +337,7 @@ async fn queries_as_in_am() {
 /// Operations and errors of resource types.
 #[actix_web::test]
 async fn resource_types_as_in_am() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let body = json!({
         "uuid": "6f1d2c8e-0b5a-4a86-9d3b-2f7c1e90a4d7", "name": "Warehouse API",
         "description": "Scopes of the warehouse API", "patterns": ["api://warehouse/*"],
@@ -436,8 +433,8 @@ async fn resource_types_as_in_am() {
         let reply = service.versioned(versions, method, path, sent).await;
         assert_eq!(reply.error(), (status, message), "{method} {path} {sent}");
     }
-    let broken = service.rig.admin("POST", &format!("{ALPHA}/{create}")).at(routes(quorate_rest::routes()));
-    assert_eq!(broken.raw("application/json", "{\"name\":").await.status, 400);
+    let broken = service.server.admin("POST", &format!("{ALPHA}/{create}"));
+    assert_eq!(broken.content("application/json", "{\"name\":").send().await.status, 400);
     // None of the failed requests has changed anything.
     assert_eq!(service.listed("resourcetypes?_queryFilter=name+co+%22x%22").await, Vec::<String>::new());
     // A type that is not in use can be deleted.
@@ -448,7 +445,7 @@ async fn resource_types_as_in_am() {
 /// Operations, version 1.0 and errors of policy sets.
 #[actix_web::test]
 async fn policy_sets_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let create = "applications/?_action=create";
     let v2 = "protocol=1.0,resource=2.1";
     let none = Value::Null;
@@ -547,7 +544,7 @@ async fn policy_sets_as_in_am() {
 
 #[actix_web::test]
 async fn policy_sets_of_version_1_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let v1 = "resource=1.0";
     let body = json!({
         "name": "old", "realm": "/alpha", "applicationType": "iPlanetAMWebAgentService",
@@ -598,7 +595,7 @@ async fn policy_sets_of_version_1_as_in_am() {
 /// Format, dates, rename, query and deletion of policies.
 #[actix_web::test]
 async fn policies_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let create = "policies?_action=create";
     let mut body = with(policy("r"), "description", json!("storefront may read"));
     body["condition"] = json!({"type": "AND", "conditions": [{"type": "AND", "conditions": [
@@ -684,7 +681,7 @@ async fn policies_as_in_am() {
 /// Errors of policies.
 #[actix_web::test]
 async fn policy_errors_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let bare = json!({"name": "bare", "applicationType": "iPlanetAMWebAgentService", "resourceTypeUuids": []});
     assert_eq!(service.send("POST", "applications?_action=create", &bare).await.status, 201);
@@ -796,14 +793,14 @@ async fn policy_errors_as_in_am() {
     assert_eq!(service.listed("policies?_queryFilter=true").await, ["r"], "nothing was stored");
     // A missing body, and a body that is not a JSON object.
     for body in ["", " ", "{", "[]", "null"] {
-        let ask = service.rig.admin("POST", &format!("{ALPHA}/{create}")).at(routes(quorate_rest::routes()));
-        assert_eq!(ask.raw("application/json", body).await.status, 400, "{body:?}");
+        let request = service.server.admin("POST", &format!("{ALPHA}/{create}"));
+        assert_eq!(request.content("application/json", body).send().await.status, 400, "{body:?}");
     }
 }
 
 #[actix_web::test]
 async fn policies_of_version_1_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let v1 = "resource=1.0";
     let body = with(policy("r"), "resourceTypeUuid", json!("whatever"));
     let reply = service.versioned(v1, "POST", "policies?_action=create", &body).await;
@@ -832,8 +829,8 @@ async fn policies_of_version_1_as_in_am() {
 
 #[actix_web::test]
 async fn copy_and_move_as_in_am() {
-    let service = Service::with_w().await;
-    service.rig.realm("emea").await;
+    let service = PolicyRealm::with_w().await;
+    service.server.create_realm("emea").await;
     for name in ["a", "b"] {
         service.policy(&policy(name)).await;
     }
@@ -843,8 +840,8 @@ async fn copy_and_move_as_in_am() {
         for (rest, body) in
             [("resourcetypes?_action=create", &other), ("applications?_action=create", &set("eu", &["E"]))]
         {
-            let ask = service.rig.admin("POST", &path(rest)).at(routes(quorate_rest::routes()));
-            assert_eq!(ask.json(body).await.status, 201);
+            let request = service.server.admin("POST", &path(rest));
+            assert_eq!(request.json(body).send().await.status, 201);
         }
     }
     // Copies of a single policy: with defaults, then with all members.
@@ -854,8 +851,8 @@ async fn copy_and_move_as_in_am() {
     let reply = service.send("POST", "policies/a?_action=copy", &to).await;
     assert_eq!((reply.status, &reply.json["resourceTypeUuid"]), (200, &json!("E")), "{}", reply.text);
     let in_emea = |name: &'static str| {
-        let ask = service.rig.admin("GET", &format!("/realms/root/realms/emea/policies/{name}"));
-        async move { ask.at(routes(quorate_rest::routes())).go().await.status }
+        let request = service.server.admin("GET", &format!("/realms/root/realms/emea/policies/{name}"));
+        async move { request.send().await.status }
     };
     assert_eq!((in_emea("a3").await, service.get("policies/a").await.status), (200, 200));
     // A move deletes the original.
@@ -907,7 +904,7 @@ async fn copy_and_move_as_in_am() {
 
 #[actix_web::test]
 async fn catalogues_as_in_am() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let titles = |path: &'static str, member: &'static str| {
         let service = &service;
         async move {
@@ -995,7 +992,7 @@ async fn catalogues_as_in_am() {
 
 #[actix_web::test]
 async fn subject_attributes_as_in_am() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let reply = service.get("subjectattributes?_queryFilter=true").await;
     let names = reply.json["result"].as_array().expect("an array");
     for name in ["uid", "cn", "sn", "givenName", "mail", "telephoneNumber"] {
@@ -1023,14 +1020,14 @@ async fn subject_attributes_as_in_am() {
         service.versioned("resource=2.0", "GET", "subjectattributes?_queryFilter=true", &Value::Null).await.status,
         404
     );
-    let bare = service.rig.bare("POST", &format!("{ALPHA}/subjectattributes")).at(routes(quorate_rest::routes()));
-    assert_eq!(bare.go().await.status, 403);
+    let bare = service.server.rest_unversioned("POST", &format!("{ALPHA}/subjectattributes"));
+    assert_eq!(bare.send().await.status, 403);
 }
 
 /// Every permission must be listed here; all other requests are refused.
 #[actix_web::test]
 async fn privileges_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let user = service.user("demo").await;
     let agent = service.agent("gateway").await;

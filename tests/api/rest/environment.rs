@@ -1,19 +1,9 @@
 //! Variables and secrets over HTTP: below a realm, and in the forms of the hosted service.
 
-use crate::support::rest::{Reply, Rig, observed};
-use actix_web::{
-    App,
-    body::to_bytes,
-    dev::Service as _,
-    http::{Method, StatusCode},
-    middleware::from_fn,
-    test::{TestRequest, init_service},
-    web,
-};
+use crate::support::{Response, TestServer};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_app::scripts::variables::property;
 use quorate_raft::RealmPath;
-use quorate_rest::environment::hosted;
 use serde_json::{Value, json};
 
 const ALPHA: &str = "/realms/root/realms/alpha/realm-config/environment";
@@ -23,21 +13,12 @@ fn encoded(value: &str) -> Value {
 }
 
 /// Sends a request to `/environment` as the hosted service's tools do.
-async fn hosted(rig: &Rig, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
-    let service =
-        App::new().app_data(web::Data::new(rig.app.clone())).wrap(from_fn(observed)).configure(hosted::configure);
-    let service = init_service(service).await;
-    let request = TestRequest::default()
-        .method(Method::from_bytes(method.as_bytes()).expect("a method"))
-        .uri(&format!("/environment/{path}"))
-        .insert_header(("iPlanetDirectoryPro", token))
-        .insert_header(("Accept-API-Version", "protocol=1.0,resource=1.0"));
-    let request = if body.is_null() { request } else { request.set_json(body) };
-    let response = service.call(request.to_request()).await.expect("an answer");
-    let status = response.status();
-    let body = to_bytes(response.into_body()).await.ok().expect("a whole body");
-    assert!(status != StatusCode::OK || body.is_empty() || body.starts_with(b"{") || body.starts_with(b"["));
-    (status.as_u16(), serde_json::from_slice(&body).unwrap_or_default())
+async fn hosted(server: &TestServer, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+    let request = server.request(method, &format!("/environment/{path}")).session(token);
+    let request = request.header("Accept-API-Version", "protocol=1.0,resource=1.0");
+    let response = if body.is_null() { request } else { request.json(body) }.send().await;
+    assert!(response.status != 200 || response.text.is_empty() || response.text.starts_with(['{', '[']));
+    response.status_and_json()
 }
 
 fn without_dates(mut value: Value) -> Value {
@@ -52,8 +33,8 @@ fn without_dates(mut value: Value) -> Value {
 
 #[actix_web::test]
 async fn tools_of_the_hosted_service_set_variables() {
-    let rig = Rig::new().await;
-    let ask = async |method: &str, path: &str, body: Value| hosted(&rig, &rig.admin, method, path, body).await;
+    let server = TestServer::new().await;
+    let ask = async |method: &str, path: &str, body: Value| hosted(&server, &server.admin, method, path, body).await;
     let fqdn = "variables/esv-tenant-env-fqdn";
     let absent = (404, json!("The variable does not exist"));
     let error = |(status, body): (u16, Value)| (status, body["message"].clone());
@@ -80,7 +61,7 @@ async fn tools_of_the_hosted_service_set_variables() {
     for (method, path) in [("GET", "startup"), ("POST", "startup?_action=restart")] {
         assert_eq!(ask(method, path, Value::Null).await.1["restartStatus"], "ready");
     }
-    let found = property(&rig.app, &RealmPath::root(), "esv.tenant.env.fqdn").expect("a property");
+    let found = property(&server.app, &RealmPath::root(), "esv.tenant.env.fqdn").expect("a property");
     assert_eq!(found.text(), "am.example.com");
     assert_eq!(ask("DELETE", fqdn, Value::Null).await.0, 200);
     assert_eq!(error(ask("DELETE", fqdn, Value::Null).await), absent);
@@ -88,15 +69,15 @@ async fn tools_of_the_hosted_service_set_variables() {
 
 #[actix_web::test]
 async fn tools_of_the_hosted_service_set_secrets_and_read_no_value() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let answers = std::cell::RefCell::new(String::new());
     let ask = async |method: &str, path: &str, body: Value| {
-        let answer = hosted(&rig, &rig.admin, method, path, body).await;
+        let answer = hosted(&server, &server.admin, method, path, body).await;
         answers.borrow_mut().push_str(&answer.1.to_string());
         answer
     };
     let value = |text: &str| json!({"valueBase64": encoded(text)});
-    let text = || property(&rig.app, &RealmPath::root(), "esv.key").map(|found| found.text().to_owned());
+    let text = || property(&server.app, &RealmPath::root(), "esv.key").map(|found| found.text().to_owned());
     let mut body = value("planted-1");
     body["encoding"] = json!("generic");
     body["useInPlaceholders"] = json!(true);
@@ -137,40 +118,41 @@ async fn tools_of_the_hosted_service_set_secrets_and_read_no_value() {
 
 #[actix_web::test]
 async fn administrators_of_a_realm_set_its_own_values() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     let alpha = "/realms/root/realms/alpha";
     for name in ["ann", "bob"] {
-        rig.user(alpha, name).await;
+        server.create_user(alpha, name).await;
     }
-    rig.group(alpha, "admins", &["ann"], &["RealmAdmin"]).await;
+    server.create_group(alpha, "admins", &["ann"], &["RealmAdmin"]).await;
     let realm = RealmPath::from("/alpha");
-    let ann = rig.session(&realm, quorate_raft::Kind::User, "ann").await;
-    let bob = rig.session(&realm, quorate_raft::Kind::User, "bob").await;
+    let ann = server.session(&realm, quorate_raft::Kind::User, "ann").await;
+    let bob = server.session(&realm, quorate_raft::Kind::User, "bob").await;
     let body = json!({"valueBase64": encoded("1"), "expressionType": "int"});
-    let put = async |token: &str| -> Reply {
-        rig.ask("PUT", &format!("{ALPHA}/variables/esv-limit")).session(token).json(&body).await
+    let put = async |token: &str| -> Response {
+        server.rest("PUT", &format!("{ALPHA}/variables/esv-limit")).session(token).json(&body).send().await
     };
     assert_eq!(put(&bob).await.status, 403);
     assert_eq!(put("").await.status, 401);
     assert_eq!(put(&ann).await.status, 201);
     assert_eq!(put(&ann).await.status, 200);
-    let all = rig.ask("GET", &format!("{ALPHA}/variables?_queryFilter=true")).session(&ann).go().await;
+    let all = server.rest("GET", &format!("{ALPHA}/variables?_queryFilter=true")).session(&ann).send().await;
     assert_eq!((all.status, &all.json["resultCount"]), (200, &json!(1)));
     for token in [ann.as_str(), bob.as_str()] {
-        assert_eq!(hosted(&rig, token, "GET", "variables", Value::Null).await.0, 403, "it is the cluster's");
-        assert_eq!(hosted(&rig, token, "PUT", "variables/esv-limit", body.clone()).await.0, 403);
+        assert_eq!(hosted(&server, token, "GET", "variables", Value::Null).await.0, 403, "it is the cluster's");
+        assert_eq!(hosted(&server, token, "PUT", "variables/esv-limit", body.clone()).await.0, 403);
     }
-    assert_eq!(hosted(&rig, "", "GET", "secrets", Value::Null).await.0, 401);
-    let secret = rig.send("PUT", &format!("{ALPHA}/secrets/esv-key"), json!({"valueBase64": encoded("a")})).await;
+    assert_eq!(hosted(&server, "", "GET", "secrets", Value::Null).await.0, 401);
+    let secret =
+        server.admin_send("PUT", &format!("{ALPHA}/secrets/esv-key"), json!({"valueBase64": encoded("a")})).await;
     assert_eq!(secret.status, 201, "{}", secret.text);
-    let versions = rig.get(&format!("{ALPHA}/secrets/esv-key/versions?_queryFilter=true")).await;
+    let versions = server.admin_get(&format!("{ALPHA}/secrets/esv-key/versions?_queryFilter=true")).await;
     assert_eq!(versions.json["result"][0]["status"], "ENABLED", "{}", versions.text);
 }
 
 #[actix_web::test]
 async fn bad_input_is_refused_without_repeating_it() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let base = "/realms/root/realm-config/environment";
     let long = STANDARD.encode("x".repeat(65_536));
     for (path, body) in [
@@ -185,9 +167,9 @@ async fn bad_input_is_refused_without_repeating_it() {
         ("secrets/esv-a", json!({"valueBase64": encoded("planted"), "encoding": "pem"})),
         ("secrets/esv-a", json!({"description": "planted"})),
     ] {
-        let reply = rig.send("PUT", &format!("{base}/{path}"), body.clone()).await;
+        let reply = server.admin_send("PUT", &format!("{base}/{path}"), body.clone()).await;
         assert_eq!(reply.status, 400, "{path} {body}: {}", reply.text);
         assert!(!reply.text.contains("planted"), "{}", reply.text);
     }
-    assert_eq!(rig.get(&format!("{base}/variables?_queryFilter=true")).await.json["resultCount"], 0);
+    assert_eq!(server.admin_get(&format!("{base}/variables?_queryFilter=true")).await.json["resultCount"], 0);
 }

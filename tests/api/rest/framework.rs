@@ -1,13 +1,13 @@
 //! The framework over HTTP, tested with a resource that supports every operation.
 
-use crate::support::rest::{Reply, Rig};
+use crate::support::{Options, Response, TestServer};
 use quorate_app::app::{delete, put};
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Patch, Query,
     Resource, Returned, Shape, Totals, Version, patch, pointer::Names, unchanged,
 };
 use quorate_raft::{DocumentKey, Kind, Precondition};
-use quorate_rest::{Routes, Scope, routes};
+use quorate_rest::{Routes, Scope};
 use serde_json::{Value, json};
 
 /// Collection that accepts any object; `tags` is a set.
@@ -96,25 +96,25 @@ impl Resource for Single {
     }
 }
 
-fn table() -> Routes {
-    routes().resource(Scope::Realm, "notes", Notes).resource(Scope::Realm, "single", Single)
+fn extra_routes(routes: Routes) -> Routes {
+    routes.resource(Scope::Realm, "notes", Notes).resource(Scope::Realm, "single", Single)
 }
 
-struct Notebook(Rig);
+struct Notebook(TestServer);
 
 impl Notebook {
     async fn new() -> Self {
-        Self(Rig::new().await)
+        Self(TestServer::with(Options { extra_routes, ..Options::default() }).await)
     }
 
-    async fn ask(&self, method: &str, path: &str, headers: &[(&str, &str)], body: Option<Value>) -> Reply {
-        let mut ask = self.0.admin(method, path).at(table());
+    async fn ask(&self, method: &str, path: &str, headers: &[(&str, &str)], body: Option<Value>) -> Response {
+        let mut ask = self.0.admin(method, path);
         for (name, value) in headers {
             ask = ask.header(name, value);
         }
         match body {
-            Some(body) => ask.json(&body).await,
-            None => ask.go().await,
+            Some(body) => ask.json(&body).send().await,
+            None => ask.send().await,
         }
     }
 
@@ -125,7 +125,7 @@ impl Notebook {
     }
 }
 
-fn tag(reply: &Reply) -> String {
+fn tag(reply: &Response) -> String {
     reply.header("ETag").expect("a tag").to_owned()
 }
 
@@ -188,7 +188,7 @@ async fn a_patch_changes_all_or_nothing() {
     let array =
         "The request could not be processed because the provided content is not a JSON array of patch operations";
     assert_eq!(patch(json!({})).await.error(), (400, array));
-    let typed = notes.0.admin("PATCH", "/notes/n").at(table()).raw("text/plain", "[]").await;
+    let typed = notes.0.admin("PATCH", "/notes/n").content("text/plain", "[]").send().await;
     assert_eq!(typed.status, 400);
     let after = notes.ask("GET", "/notes/n?_fields=text", &[], None).await;
     assert_eq!((tag(&after), &after.json["text"]), (tag(&changed), &json!("b")));
@@ -278,15 +278,14 @@ async fn a_field_in_its_own_media_type() {
     assert!(text.header("ETag").is_some());
     let html = notes.ask("GET", "/notes/n?_fields=text&_mimeType=text/html", &[], None).await;
     assert_eq!(html.status, 400, "no base64");
-    let image =
-        notes.0.admin("GET", "/notes/n?_fields=image&_mimeType=text/csv").at(table()).header("If-None-Match", "\"0\"");
-    let policy = image.bytes().await;
-    assert_eq!(policy.1, [1, 2, 63, 251]);
+    let image = notes.0.admin("GET", "/notes/n?_fields=image&_mimeType=text/csv").header("If-None-Match", "\"0\"");
+    let (response, bytes) = image.send_binary().await;
+    assert_eq!(bytes, [1, 2, 63, 251]);
     assert_eq!(
-        policy.0.get("Content-Security-Policy").and_then(|v| v.to_str().ok()),
+        response.headers.get("Content-Security-Policy").and_then(|v| v.to_str().ok()),
         Some("sandbox; default-src 'none'")
     );
-    assert_eq!(policy.0.get("Content-Disposition").and_then(|v| v.to_str().ok()), Some("attachment"));
+    assert_eq!(response.headers.get("Content-Disposition").and_then(|v| v.to_str().ok()), Some("attachment"));
     assert_eq!(notes.ask("GET", "/notes/n?_fields=nosuch&_mimeType=text/plain", &[], None).await.status, 404);
 }
 
@@ -303,7 +302,7 @@ async fn pages_are_continued_by_cookie() {
         let notes = &notes;
         async move { notes.ask("GET", &path, &[], None).await }
     };
-    let ids = |reply: &Reply| {
+    let ids = |reply: &Response| {
         let all = reply.json["result"].as_array().cloned().unwrap_or_default();
         all.iter().filter_map(|item| item["_id"].as_str().map(str::to_owned)).collect::<String>()
     };

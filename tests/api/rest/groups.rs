@@ -1,4 +1,4 @@
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_app::{
     app::{WriteError, delete, put},
     state::privileges::Privileges,
@@ -16,29 +16,30 @@ use std::sync::Arc;
 const ALPHA: &str = "/realms/root/realms/alpha";
 const GROUPS: &str = "/realms/root/realms/alpha/groups";
 
-async fn rig() -> Rig {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+async fn setup() -> TestServer {
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     for name in ["ann", "Bob"] {
-        rig.user(ALPHA, name).await;
+        server.create_user(ALPHA, name).await;
     }
-    rig
+    server
 }
 
-async fn error(rig: &Rig, method: &str, path: &str, body: Value) -> (u16, String) {
-    let reply = rig.send(method, path, body).await;
+async fn error(server: &TestServer, method: &str, path: &str, body: Value) -> (u16, String) {
+    let reply = server.admin_send(method, path, body).await;
     (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
 }
 
-fn groups_of(rig: &Rig, user: &str) -> String {
-    rig.app.views().groups_of(&"/alpha".into(), user).join(" ")
+fn groups_of(server: &TestServer, user: &str) -> String {
+    server.app.views().groups_of(&"/alpha".into(), user).join(" ")
 }
 
 /// Formats as AM returns them.
 #[actix_web::test]
 async fn a_group_lives_and_dies() {
-    let rig = rig().await;
-    let create = rig.admin("PUT", &format!("{GROUPS}/Ops")).header("If-None-Match", "*").json(&json!({})).await;
+    let server = setup().await;
+    let create =
+        server.admin("PUT", &format!("{GROUPS}/Ops")).header("If-None-Match", "*").json(&json!({})).send().await;
     assert_eq!(create.status, 201, "{}", create.text);
     let none: Object =
         quorate_app::state::privileges::Privilege::ALL.iter().map(|p| (p.name().to_owned(), false.into())).collect();
@@ -49,10 +50,11 @@ async fn a_group_lives_and_dies() {
         "objectclass": ["top", "groupofuniquenames"], "privileges": none,
     });
     assert_eq!(create.json, expected);
-    assert_eq!(rig.get(&format!("{GROUPS}/OPS")).await.json, expected, "names ignore case");
-    let again = rig.admin("PUT", &format!("{GROUPS}/ops")).header("If-None-Match", "*").json(&json!({})).await;
+    assert_eq!(server.admin_get(&format!("{GROUPS}/OPS")).await.json, expected, "names ignore case");
+    let again =
+        server.admin("PUT", &format!("{GROUPS}/ops")).header("If-None-Match", "*").json(&json!({})).send().await;
     assert_eq!(again.error(), (412, "Resource already exists"));
-    let posted = error(&rig, "POST", &format!("{GROUPS}?_action=create"), json!({"username": "ops"})).await;
+    let posted = error(&server, "POST", &format!("{GROUPS}?_action=create"), json!({"username": "ops"})).await;
     assert_eq!(posted, (409, "Resource already exists".into()));
 
     // Writes back what was read, with changed members: by name, universal id and LDAP name.
@@ -61,7 +63,7 @@ async fn a_group_lives_and_dies() {
     body["members"] = json!({"uniqueMember": members});
     body["privileges"]["AgentAdmin"] = true.into();
     body["description"] = json!("those who operate");
-    let updated = rig.admin("PUT", &format!("{GROUPS}/ops")).header("If-Match", "*").json(&body).await;
+    let updated = server.admin("PUT", &format!("{GROUPS}/ops")).header("If-Match", "*").json(&body).send().await;
     assert_eq!(updated.status, 200, "{}", updated.text);
     assert_eq!(updated.json["members"], json!({"uniqueMember": ["ann", "bob"]}));
     assert_eq!(
@@ -69,14 +71,14 @@ async fn a_group_lives_and_dies() {
         (&json!(true), &json!(false))
     );
     assert_eq!(updated.json["description"], json!(["those who operate"]));
-    assert_eq!((groups_of(&rig, "ann"), groups_of(&rig, "bob")), ("ops".into(), "ops".into()));
-    let kept = rig.send("PUT", &format!("{GROUPS}/ops"), json!({"description": []})).await;
+    assert_eq!((groups_of(&server, "ann"), groups_of(&server, "bob")), ("ops".into(), "ops".into()));
+    let kept = server.admin_send("PUT", &format!("{GROUPS}/ops"), json!({"description": []})).await;
     assert_eq!(kept.json["members"], json!({"uniqueMember": ["ann", "bob"]}), "what is not named stays");
     assert_eq!((kept.json.get("description"), &kept.json["privileges"]["AgentAdmin"]), (None, &json!(true)));
 
     // Lists, and versions up to 3.0, have LDAP names and no privileges.
     let names = json!(["ann", "bob"].map(|n| format!("uid={n},ou=people,o=alpha,ou=services,ou=am-config")));
-    let listed = rig.get(&format!("{GROUPS}?_queryFilter=true")).await.json;
+    let listed = server.admin_get(&format!("{GROUPS}?_queryFilter=true")).await.json;
     let of_list = &listed["result"][0];
     assert_eq!(of_list["uniqueMember"], names);
     assert!(of_list.get("members").is_none() && of_list.get("privileges").is_none());
@@ -85,31 +87,33 @@ async fn a_group_lives_and_dies() {
         json!(["NONE", -1, 0])
     );
     let versioned =
-        |method: &str, path: &str, version: &str| rig.admin(method, path).header("Accept-API-Version", version);
-    let old = versioned("GET", &format!("{GROUPS}/ops"), "resource=3.0").go().await.json;
+        |method: &str, path: &str, version: &str| server.admin(method, path).header("Accept-API-Version", version);
+    let old = versioned("GET", &format!("{GROUPS}/ops"), "resource=3.0").send().await.json;
     assert_eq!(old["uniqueMember"], names);
     assert!(old.get("members").is_none() && old.get("privileges").is_none());
-    let back =
-        versioned("PUT", &format!("{GROUPS}/ops"), "resource=3.0").json(&json!({"uniquemember": [names[1]]})).await;
+    let back = versioned("PUT", &format!("{GROUPS}/ops"), "resource=3.0")
+        .json(&json!({"uniquemember": [names[1]]}))
+        .send()
+        .await;
     assert_eq!(back.json["uniqueMember"], json!([names[1]]), "{}", back.text);
-    let bare = versioned("GET", &format!("{GROUPS}?_queryFilter=true"), "resource=1.0").go().await.json;
+    let bare = versioned("GET", &format!("{GROUPS}?_queryFilter=true"), "resource=1.0").send().await.json;
     assert_eq!(bare["result"], json!(["Ops"]));
 
-    let deleted = rig.admin("DELETE", &format!("{GROUPS}/ops")).go().await;
+    let deleted = server.admin("DELETE", &format!("{GROUPS}/ops")).send().await;
     assert_eq!((deleted.status, &deleted.json["username"]), (200, &json!("Ops")));
-    assert_eq!(groups_of(&rig, "bob"), "");
-    assert_eq!(rig.get(&format!("{GROUPS}/ops")).await.error(), (404, "Resource cannot be found."));
-    rig.group(ALPHA, "ops", &[], &[]).await;
-    let old = versioned("DELETE", &format!("{GROUPS}/ops"), "resource=3.0").go().await;
+    assert_eq!(groups_of(&server, "bob"), "");
+    assert_eq!(server.admin_get(&format!("{GROUPS}/ops")).await.error(), (404, "Resource cannot be found."));
+    server.create_group(ALPHA, "ops", &[], &[]).await;
+    let old = versioned("DELETE", &format!("{GROUPS}/ops"), "resource=3.0").send().await;
     assert_eq!(old.json["success"], "true");
 }
 
 #[actix_web::test]
 async fn every_mistake_is_told_and_changes_nothing() {
-    let rig = rig().await;
+    let server = setup().await;
     let create = format!("{GROUPS}?_action=create");
     let invalid = |name: &str| (400, format!("Data validation failed for the attribute, {name}"));
-    assert_eq!(error(&rig, "POST", &create, json!({})).await, (400, "Identity name not provided".into()));
+    assert_eq!(error(&server, "POST", &create, json!({})).await, (400, "Identity name not provided".into()));
     for (body, expected) in [
         (json!({"isAdmin": true}), (400, "Invalid attribute specified.".to_owned())),
         (json!({"universalid": ["id=x,ou=group,ou=am-config"]}), (400, "Invalid attribute specified.".into())),
@@ -129,8 +133,8 @@ async fn every_mistake_is_told_and_changes_nothing() {
         (json!({"cn": {"a": 1}}), invalid("cn")),
         (json!({"cn": "a", "CN": "b"}), invalid("cn")),
     ] {
-        assert_eq!(error(&rig, "PUT", &format!("{GROUPS}/x"), body.clone()).await, expected, "{body}");
-        assert_eq!(rig.get(&format!("{GROUPS}/x")).await.status, 404, "{body}");
+        assert_eq!(error(&server, "PUT", &format!("{GROUPS}/x"), body.clone()).await, expected, "{body}");
+        assert_eq!(server.admin_get(&format!("{GROUPS}/x")).await.status, 404, "{body}");
     }
     assert_eq!(content::check_count(content::MAX_MEMBERS), Ok(()));
     let many: Vec<String> = (0..=content::MAX_MEMBERS).map(|n| format!("u{n}")).collect();
@@ -141,35 +145,41 @@ async fn every_mistake_is_told_and_changes_nothing() {
         roster: Roster::default(),
         body: Object::new(),
     };
-    let refusal =
-        Changes::of(rig.app.views(), &Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full)
-            .err();
+    let refusal = Changes::of(
+        server.app.views(),
+        &Object::from_iter([("uniqueMember".into(), json!(many))]),
+        &Object::new(),
+        &full,
+    )
+    .err();
     assert_eq!(refusal, Some(Error::bad_request("A group cannot have more than 250000 members")));
-    rig.group(ALPHA, "x", &["ann"], &[]).await;
-    let empty = error(&rig, "PUT", &format!("{GROUPS}/x"), json!({})).await;
+    server.create_group(ALPHA, "x", &["ann"], &[]).await;
+    let empty = error(&server, "PUT", &format!("{GROUPS}/x"), json!({})).await;
     assert_eq!(empty, (400, "Illegal arguments: One or more required arguments is null or empty".into()));
-    let absent = rig.admin("PUT", &format!("{GROUPS}/y")).header("If-Match", "*").json(&json!({"cn": "y"})).await;
+    let absent =
+        server.admin("PUT", &format!("{GROUPS}/y")).header("If-Match", "*").json(&json!({"cn": "y"})).send().await;
     assert_eq!(absent.error(), (404, "Could not find the resource [ y ] to update"));
-    let stale = rig.admin("PUT", &format!("{GROUPS}/x")).header("If-Match", "\"1\"").json(&json!({"cn": "y"})).await;
+    let stale =
+        server.admin("PUT", &format!("{GROUPS}/x")).header("If-Match", "\"1\"").json(&json!({"cn": "y"})).send().await;
     assert_eq!(stale.status, 412);
-    let action = error(&rig, "POST", &format!("{GROUPS}/x?_action=y"), json!({})).await;
+    let action = error(&server, "POST", &format!("{GROUPS}/x?_action=y"), json!({})).await;
     assert_eq!(action, (501, "y not supported for resource instances".into()));
-    assert_eq!(error(&rig, "POST", &format!("{GROUPS}?_action=y"), json!({})).await.0, 501);
-    let schema = rig.send("POST", &format!("{GROUPS}?_action=schema"), json!({})).await;
+    assert_eq!(error(&server, "POST", &format!("{GROUPS}?_action=y"), json!({})).await.0, 501);
+    let schema = server.admin_send("POST", &format!("{GROUPS}?_action=schema"), json!({})).await;
     assert_eq!(schema.json["properties"]["privileges"]["properties"]["CacheAdmin"]["type"], "boolean");
 }
 
 #[actix_web::test]
 async fn groups_are_found() {
-    let rig = rig().await;
-    rig.group(ALPHA, "Ops", &["ann"], &[]).await;
-    rig.group(ALPHA, "oncall", &["ann", "bob"], &["LogRead"]).await;
+    let server = setup().await;
+    server.create_group(ALPHA, "Ops", &["ann"], &[]).await;
+    server.create_group(ALPHA, "oncall", &["ann", "bob"], &["LogRead"]).await;
     let everybody = json!({"privileges": {"LogRead": true}});
-    assert_eq!(rig.send("PUT", &format!("{GROUPS}/allauthenticatedusers"), everybody).await.status, 200);
+    assert_eq!(server.admin_send("PUT", &format!("{GROUPS}/allauthenticatedusers"), everybody).await.status, 200);
     let found = |query: &'static str| {
-        let rig = &rig;
+        let server = &server;
         async move {
-            let json = rig.get(&format!("{GROUPS}?{query}")).await.json;
+            let json = server.admin_get(&format!("{GROUPS}?{query}")).await.json;
             let rows = json["result"].as_array().into_iter().flatten();
             rows.filter_map(|row| row["_id"].as_str()).collect::<Vec<_>>().join(" ")
         }
@@ -182,39 +192,40 @@ async fn groups_are_found() {
     assert_eq!(found("_queryFilter=privileges+pr").await, "", "they are not in lists, nor to be probed for");
     assert_eq!(found("_queryFilter=true&_sortKeys=-_id&_pageSize=1").await, "oncall", "code units, as §9 has it");
     let old =
-        rig.admin("GET", &format!("{GROUPS}?_queryFilter=cn+eq+'x'")).header("Accept-API-Version", "resource=3.0");
-    assert_eq!(old.go().await.error(), (501, "Query not supported: /cn eq \"x\""));
+        server.admin("GET", &format!("{GROUPS}?_queryFilter=cn+eq+'x'")).header("Accept-API-Version", "resource=3.0");
+    assert_eq!(old.send().await.error(), (501, "Query not supported: /cn eq \"x\""));
 }
 
 /// The group always exists.
 #[actix_web::test]
 async fn all_authenticated_users_are_a_group_of_their_own() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{GROUPS}/AllAuthenticatedUsers");
-    let read = rig.get(&path).await;
+    let read = server.admin_get(&path).await;
     assert_eq!(
         (&read.json["_id"], &read.json["privileges"]["RealmAdmin"]),
         (&json!("allauthenticatedusers"), &json!(false))
     );
-    let given = rig.admin("PUT", &path).header("If-Match", "*").json(&json!({"privileges": {"LogRead": true}})).await;
+    let given =
+        server.admin("PUT", &path).header("If-Match", "*").json(&json!({"privileges": {"LogRead": true}})).send().await;
     assert_eq!((given.status, &given.json["privileges"]["LogRead"]), (200, &json!(true)), "{}", given.text);
-    let more = rig.send("PUT", &path, json!({"privileges": {"LogWrite": true}})).await;
+    let more = server.admin_send("PUT", &path, json!({"privileges": {"LogWrite": true}})).await;
     assert_eq!(
         (&more.json["privileges"]["LogRead"], &more.json["privileges"]["LogWrite"]),
         (&json!(true), &json!(true))
     );
-    assert_eq!(rig.get(&path).await.json, more.json);
-    let stale = rig.admin("PUT", &path).header("If-Match", "\"1\"").json(&json!({"privileges": {}})).await;
+    assert_eq!(server.admin_get(&path).await.json, more.json);
+    let stale = server.admin("PUT", &path).header("If-Match", "\"1\"").json(&json!({"privileges": {}})).send().await;
     assert_eq!(stale.status, 412);
     for body in [json!({"members": {"uniqueMember": ["ann"]}}), json!({"username": "x"})] {
-        assert_eq!(rig.send("PUT", &path, body).await.status, 400);
+        assert_eq!(server.admin_send("PUT", &path, body).await.status, 400);
     }
     let created =
-        error(&rig, "POST", &format!("{GROUPS}?_action=create"), json!({"username": "allAuthenticatedUsers"})).await;
+        error(&server, "POST", &format!("{GROUPS}?_action=create"), json!({"username": "allAuthenticatedUsers"})).await;
     assert_eq!(created.0, 409);
-    assert_eq!(rig.admin("DELETE", &path).go().await.status, 404);
+    assert_eq!(server.admin("DELETE", &path).send().await.status, 404);
     let joined = error(
-        &rig,
+        &server,
         "POST",
         &format!("{ALPHA}/users/ann?_action=setGroups"),
         json!({"groups": ["allauthenticatedusers"]}),
@@ -227,71 +238,77 @@ async fn all_authenticated_users_are_a_group_of_their_own() {
 /// groups.
 #[actix_web::test]
 async fn membership_has_two_ends() {
-    let rig = rig().await;
+    let server = setup().await;
     for name in ["a", "b", "c"] {
-        rig.group(ALPHA, name, &[], &[]).await;
+        server.create_group(ALPHA, name, &[], &[]).await;
     }
     let update = format!("{ALPHA}/users/ANN/groups?_action=updateMemberships");
-    let reply = rig.send("POST", &update, json!({"groups": ["A", "b", "a"]})).await;
+    let reply = server.admin_send("POST", &update, json!({"groups": ["A", "b", "a"]})).await;
     assert_eq!((reply.status, reply.text.as_str()), (200, "{}"));
-    assert_eq!(groups_of(&rig, "ann"), "a b");
-    assert_eq!(rig.get(&format!("{GROUPS}/b")).await.json["members"], json!({"uniqueMember": ["ann"]}));
-    let listed = rig.get(&format!("{ALPHA}/users/ann/groups?_queryFilter=true")).await.json;
+    assert_eq!(groups_of(&server, "ann"), "a b");
+    assert_eq!(server.admin_get(&format!("{GROUPS}/b")).await.json["members"], json!({"uniqueMember": ["ann"]}));
+    let listed = server.admin_get(&format!("{ALPHA}/users/ann/groups?_queryFilter=true")).await.json;
     let names: Vec<&str> =
         listed["result"].as_array().into_iter().flatten().filter_map(|row| row["groupname"].as_str()).collect();
     assert_eq!((names, &listed["remainingPagedResults"]), (vec!["a", "b"], &json!(0)));
     // With one unknown group, nothing changes.
-    let (status, text) = error(&rig, "POST", &update, json!({"groups": ["c", "nosuch"]})).await;
+    let (status, text) = error(&server, "POST", &update, json!({"groups": ["c", "nosuch"]})).await;
     assert_eq!((status, text.as_str()), (400, "Identity nosuch of type group not found."));
-    assert_eq!(groups_of(&rig, "ann"), "a b");
+    assert_eq!(groups_of(&server, "ann"), "a b");
     for body in [json!({}), json!({"groups": "a"}), json!({"groups": [1]})] {
-        assert_eq!(error(&rig, "POST", &update, body).await.0, 400);
+        assert_eq!(error(&server, "POST", &update, body).await.0, 400);
     }
-    let set = rig.send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": ["c", "b"]})).await;
+    let set =
+        server.admin_send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": ["c", "b"]})).await;
     assert_eq!(set.status, 200);
-    assert_eq!(groups_of(&rig, "ann"), "b c");
+    assert_eq!(groups_of(&server, "ann"), "b c");
     assert_eq!(
-        error(&rig, "POST", &format!("{ALPHA}/users/nobody/groups?_action=updateMemberships"), json!({"groups": []}))
-            .await
-            .0,
+        error(
+            &server,
+            "POST",
+            &format!("{ALPHA}/users/nobody/groups?_action=updateMemberships"),
+            json!({"groups": []})
+        )
+        .await
+        .0,
         404
     );
 
     // Users can read their own groups.
-    let own = rig.session(&"/alpha".into(), Kind::User, "ann").await;
-    let other = rig.session(&"/alpha".into(), Kind::User, "bob").await;
+    let own = server.session(&"/alpha".into(), Kind::User, "ann").await;
+    let other = server.session(&"/alpha".into(), Kind::User, "bob").await;
     let path = format!("{ALPHA}/users/ann/groups?_queryFilter=true");
-    assert_eq!(rig.ask("GET", &path).session(&own).go().await.status, 200);
-    assert_eq!(rig.ask("GET", &path).session(&other).go().await.error(), (403, "User, Bob, not authorized."));
-    assert_eq!(rig.ask("GET", &path).go().await.error(), (401, "Access Denied"));
-    assert_eq!(rig.ask("POST", &update).session(&own).json(&json!({"groups": ["a"]})).await.status, 403);
+    assert_eq!(server.rest("GET", &path).session(&own).send().await.status, 200);
+    assert_eq!(server.rest("GET", &path).session(&other).send().await.error(), (403, "User, Bob, not authorized."));
+    assert_eq!(server.rest("GET", &path).send().await.error(), (401, "Access Denied"));
+    assert_eq!(server.rest("POST", &update).session(&own).json(&json!({"groups": ["a"]})).send().await.status, 403);
 
-    let deleted = rig.admin("DELETE", &format!("{ALPHA}/users/ann")).go().await;
+    let deleted = server.admin("DELETE", &format!("{ALPHA}/users/ann")).send().await;
     assert_eq!(deleted.status, 200, "{}", deleted.text);
-    assert_eq!(groups_of(&rig, "ann"), "");
+    assert_eq!(groups_of(&server, "ann"), "");
     for group in ["b", "c"] {
-        let group = rig.get(&format!("{GROUPS}/{group}")).await.json;
+        let group = server.admin_get(&format!("{GROUPS}/{group}")).await.json;
         assert_eq!(group["members"], json!({"uniqueMember": []}));
     }
-    rig.user(ALPHA, "ann").await;
-    assert_eq!(groups_of(&rig, "ann"), "", "a namesake is another one");
+    server.create_user(ALPHA, "ann").await;
+    assert_eq!(groups_of(&server, "ann"), "", "a namesake is another one");
 }
 
 /// The log decides: a user who is being deleted cannot join a group, and leaves groups joined meanwhile.
 #[actix_web::test]
 async fn a_member_exists_as_long_as_it_is_one() {
-    let rig = rig().await;
-    rig.group(ALPHA, "a", &["ann"], &[]).await;
+    let server = setup().await;
+    server.create_group(ALPHA, "a", &["ann"], &[]).await;
     let user = DocumentKey::new(&"/alpha".into(), Kind::User, "ann");
-    let refused = rig.app.write(vec![delete(user.clone(), Precondition::Present)]).await;
+    let refused = server.app.write(vec![delete(user.clone(), Precondition::Present)]).await;
     assert!(matches!(refused, Err(WriteError::Refused(Refusal::Referenced { .. }))));
     let nobody = write(&key(&"/alpha".into(), "b"), Precondition::Absent, Object::new(), &["nobody".into()]);
-    assert!(matches!(rig.app.write(vec![nobody]).await, Err(WriteError::Refused(Refusal::Dangling(_)))));
-    assert_eq!(groups_of(&rig, "nobody"), "", "a refused write leaves no trace");
+    assert!(matches!(server.app.write(vec![nobody]).await, Err(WriteError::Refused(Refusal::Dangling(_)))));
+    assert_eq!(groups_of(&server, "nobody"), "", "a refused write leaves no trace");
     // Deleting a realm deletes its users and groups.
-    assert_eq!(rig.admin("DELETE", "/global-config/realms/L2FscGhh").go().await.status, 200);
-    assert_eq!(groups_of(&rig, "ann"), "");
-    assert!(rig.app.rows(&"/alpha".into(), Kind::User).is_empty());
+    assert_eq!(server.admin("DELETE", "/global-config/realms/L2FscGhh").send().await.status, 200);
+    assert_eq!(groups_of(&server, "ann"), "");
+    assert!(server.app.rows(&"/alpha".into(), Kind::User).is_empty());
 }
 
 /// Writes that do not fit into one log entry are split; others stay together.
@@ -314,22 +331,22 @@ fn entries_are_bounded() {
 /// Concurrent writes of one group do not fail.
 #[actix_web::test]
 async fn many_join_at_once() {
-    let rig = rig().await;
-    rig.group(ALPHA, "ops", &[], &[]).await;
+    let server = setup().await;
+    server.create_group(ALPHA, "ops", &[], &[]).await;
     let names: Vec<String> = (0..60).map(|n| format!("user{n:02}")).collect();
     for name in &names {
         let user = json!({"username": name, "userpassword": null});
-        assert_eq!(rig.send("POST", &format!("{ALPHA}/users?_action=create"), user).await.status, 201);
+        assert_eq!(server.admin_send("POST", &format!("{ALPHA}/users?_action=create"), user).await.status, 201);
     }
     let joins = names.iter().map(async |name| {
         let path = format!("{ALPHA}/users/{name}/groups?_action=updateMemberships");
-        rig.send("POST", &path, json!({"groups": ["ops"]})).await.status
+        server.admin_send("POST", &path, json!({"groups": ["ops"]})).await.status
     });
     assert_eq!(futures_util::future::join_all(joins).await, vec![200; names.len()]);
-    assert_eq!(rig.get(&format!("{GROUPS}/ops")).await.json["members"]["uniqueMember"], json!(names));
+    assert_eq!(server.admin_get(&format!("{GROUPS}/ops")).await.json["members"]["uniqueMember"], json!(names));
 
     let renamings = (0..60).map(async |n| {
-        rig.send("PUT", &format!("{GROUPS}/ops"), json!({"description": [format!("{n}")]})).await.status
+        server.admin_send("PUT", &format!("{GROUPS}/ops"), json!({"description": [format!("{n}")]})).await.status
     });
     assert_eq!(futures_util::future::join_all(renamings).await, vec![200; 60]);
 }
@@ -337,7 +354,7 @@ async fn many_join_at_once() {
 /// Long names make a group of a few thousand larger than a log entry.
 #[actix_web::test]
 async fn a_group_larger_than_a_log_entry_is_one_group() {
-    let (rig, alpha) = (rig().await, RealmPath::from("/alpha"));
+    let (server, alpha) = (setup().await, RealmPath::from("/alpha"));
     let names: Vec<String> = (0..5000).map(|n| format!("{n:0240}")).collect();
     for some in names.chunks(1000) {
         let user = |name: &String| {
@@ -349,40 +366,41 @@ async fn a_group_larger_than_a_log_entry_is_one_group() {
                 false,
             )
         };
-        rig.app.write(some.iter().map(user).collect()).await.expect("writes");
+        server.app.write(some.iter().map(user).collect()).await.expect("writes");
     }
     let path = format!("{GROUPS}/all");
-    let set = async |members: &[String]| rig.send("PUT", &path, json!({"uniqueMember": members})).await.status;
+    let set = async |members: &[String]| server.admin_send("PUT", &path, json!({"uniqueMember": members})).await.status;
     let holds = async |members: &[String]| {
-        assert!(rig.get(&path).await.json["members"]["uniqueMember"] == json!(members));
+        assert!(server.admin_get(&path).await.json["members"]["uniqueMember"] == json!(members));
         for name in &names {
-            assert_eq!(groups_of(&rig, name), if members.binary_search(name).is_ok() { "all" } else { "" });
+            assert_eq!(groups_of(&server, name), if members.binary_search(name).is_ok() { "all" } else { "" });
         }
     };
     assert_eq!(set(&[&names[..4200], &["nobody".to_owned()]].concat()).await, 400);
-    assert_eq!(rig.get(&path).await.status, 404, "nothing of it was written");
+    assert_eq!(server.admin_get(&path).await.status, 404, "nothing of it was written");
     assert_eq!(set(&names[..4200]).await, 201);
     holds(&names[..4200]).await;
-    rig.group(ALPHA, "all-others", &["bob"], &[]).await;
-    let listed = rig.get(&format!("{GROUPS}?_queryFilter=true")).await.json;
+    server.create_group(ALPHA, "all-others", &["bob"], &[]).await;
+    let listed = server.admin_get(&format!("{GROUPS}?_queryFilter=true")).await.json;
     assert_eq!(listed["resultCount"], 2);
     assert_eq!(listed["result"][0]["uniqueMember"].as_array().map(Vec::len), Some(4200));
-    assert_eq!(rig.get(&format!("{path}%091")).await.status, 404, "a segment is no group");
+    assert_eq!(server.admin_get(&format!("{path}%091")).await.status, 404, "a segment is no group");
 
     let mut members: Vec<String> = names.iter().step_by(2).cloned().collect();
     assert_eq!(set(&members).await, 200);
     holds(&members).await;
 
     // One member leaves a segment and another joins: both change the group's revision.
-    let revision = rig.get(&path).await.json["_rev"].as_str().expect("a revision").to_owned();
-    assert_eq!(rig.admin("DELETE", &format!("{ALPHA}/users/{}", members.remove(2000))).go().await.status, 200);
-    assert_eq!(rig.admin("DELETE", &path).header("If-Match", &revision).go().await.status, 412);
-    let join = rig.send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": ["all"]})).await;
+    let revision = server.admin_get(&path).await.json["_rev"].as_str().expect("a revision").to_owned();
+    assert_eq!(server.admin("DELETE", &format!("{ALPHA}/users/{}", members.remove(2000))).send().await.status, 200);
+    assert_eq!(server.admin("DELETE", &path).header("If-Match", &revision).send().await.status, 412);
+    let join =
+        server.admin_send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": ["all"]})).await;
     assert_eq!(join.status, 200);
     members.push("ann".to_owned());
     holds(&members).await;
 
-    assert_eq!(rig.admin("DELETE", &path).go().await.status, 200);
-    assert_eq!(rig.app.rows(&alpha, Kind::Group).len(), 1);
-    assert!(members.iter().all(|name| groups_of(&rig, name).is_empty()));
+    assert_eq!(server.admin("DELETE", &path).send().await.status, 200);
+    assert_eq!(server.app.rows(&alpha, Kind::Group).len(), 1);
+    assert!(members.iter().all(|name| groups_of(&server, name).is_empty()));
 }

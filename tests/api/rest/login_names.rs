@@ -1,39 +1,39 @@
 //! Signing in with a mail address instead of a user name.
 
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 const ALPHA: &str = "/realms/root/realms/alpha";
 const PASSWORD: &str = "the same for all";
 
-async fn put(rig: &Rig, path: &str, body: Value) {
-    let reply = rig.send("PUT", &format!("{ALPHA}/{path}"), body).await;
+async fn put(server: &TestServer, path: &str, body: Value) {
+    let reply = server.admin_send("PUT", &format!("{ALPHA}/{path}"), body).await;
     assert!(reply.status < 300, "{path}: {}", reply.text);
 }
 
-async fn user(rig: &Rig, name: &str, mail: &[&str]) {
-    put(rig, &format!("users/{name}"), json!({"userpassword": PASSWORD, "mail": mail})).await;
+async fn user(server: &TestServer, name: &str, mail: &[&str]) {
+    put(server, &format!("users/{name}"), json!({"userpassword": PASSWORD, "mail": mail})).await;
 }
 
-async fn allow(rig: &Rig, attributes: &[&str]) {
+async fn allow(server: &TestServer, attributes: &[&str]) {
     let provider = json!({"advancedOAuth2Config": {"authenticationAttributes": attributes}});
-    put(rig, "realm-config/services/oauth-oidc", provider).await;
+    put(server, "realm-config/services/oauth-oidc", provider).await;
 }
 
-async fn rig() -> Rig {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    user(&rig, "zoe", &["Zo\u{eb}@example.com", "z@example.com", "bob"]).await;
-    rig
+async fn setup() -> TestServer {
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    user(&server, "zoe", &["Zo\u{eb}@example.com", "z@example.com", "bob"]).await;
+    server
 }
 
 /// Returns the user who is signed in by this name; empty for nobody. A chain and a tree must agree.
-async fn who(rig: &Rig, typed: &str) -> String {
+async fn who(server: &TestServer, typed: &str) -> String {
     let by = async |service| {
-        let reply = rig.sign_in(ALPHA, service, typed, PASSWORD).await;
+        let reply = server.sign_in(ALPHA, service, typed, PASSWORD).await;
         let caller =
-            reply.json["tokenId"].as_str().and_then(|token| quorate_app::identity::caller::session(&rig.app, token));
+            reply.json["tokenId"].as_str().and_then(|token| quorate_app::identity::caller::session(&server.app, token));
         caller.map(|caller| caller.name().to_owned()).unwrap_or_default()
     };
     let name = by("ldapService").await;
@@ -43,39 +43,39 @@ async fn who(rig: &Rig, typed: &str) -> String {
 
 #[actix_web::test]
 async fn an_address_signs_in_its_only_owner() {
-    let rig = rig().await;
-    assert_eq!(who(&rig, "z@example.com").await, "", "off by default");
-    allow(&rig, &["uid", "Mail"]).await;
-    assert_eq!(who(&rig, "Z@Example.com").await, "zoe");
-    assert_eq!(who(&rig, "bob").await, "", "it is no address");
-    let owner = |realm: &str| rig.app.views().login_names.owner(&realm.into(), "zoe\u{308}@example.com");
+    let server = setup().await;
+    assert_eq!(who(&server, "z@example.com").await, "", "off by default");
+    allow(&server, &["uid", "Mail"]).await;
+    assert_eq!(who(&server, "Z@Example.com").await, "zoe");
+    assert_eq!(who(&server, "bob").await, "", "it is no address");
+    let owner = |realm: &str| server.app.views().login_names.owner(&realm.into(), "zoe\u{308}@example.com");
     assert_eq!((owner("/alpha"), owner("/")), (Some("zoe".into()), None));
 
-    user(&rig, "zed", &["z@EXAMPLE.com", "zed@example.com"]).await;
-    assert_eq!(who(&rig, "z@example.com").await, "", "two people have it");
-    assert_eq!(who(&rig, "zoe").await, "zoe");
-    user(&rig, "zoe", &["new@example.com"]).await;
-    assert_eq!(who(&rig, "z@example.com").await, "zed");
-    user(&rig, "zed@example.com", &[]).await;
-    assert_eq!(who(&rig, "zed@example.com").await, "zed@example.com", "a name comes first");
+    user(&server, "zed", &["z@EXAMPLE.com", "zed@example.com"]).await;
+    assert_eq!(who(&server, "z@example.com").await, "", "two people have it");
+    assert_eq!(who(&server, "zoe").await, "zoe");
+    user(&server, "zoe", &["new@example.com"]).await;
+    assert_eq!(who(&server, "z@example.com").await, "zed");
+    user(&server, "zed@example.com", &[]).await;
+    assert_eq!(who(&server, "zed@example.com").await, "zed@example.com", "a name comes first");
 
-    assert_eq!(rig.admin("DELETE", &format!("{ALPHA}/users/zed")).go().await.status, 200);
-    user(&rig, "zed", &[]).await;
-    assert_eq!(who(&rig, "z@example.com").await, "", "a namesake inherits nothing");
-    allow(&rig, &["uid"]).await;
-    assert_eq!(who(&rig, "new@example.com").await, "");
+    assert_eq!(server.admin("DELETE", &format!("{ALPHA}/users/zed")).send().await.status, 200);
+    user(&server, "zed", &[]).await;
+    assert_eq!(who(&server, "z@example.com").await, "", "a namesake inherits nothing");
+    allow(&server, &["uid"]).await;
+    assert_eq!(who(&server, "new@example.com").await, "");
 }
 
 #[actix_web::test]
 async fn failures_count_for_the_account_under_all_its_names() {
-    let rig = rig().await;
-    allow(&rig, &["mail"]).await;
+    let server = setup().await;
+    allow(&server, &["mail"]).await;
     let lockout = json!({"accountlockout": {"loginFailureLockoutMode": true, "loginFailureCount": 3}});
-    put(&rig, "realm-config/authentication", lockout).await;
+    put(&server, "realm-config/authentication", lockout).await;
     for (service, typed) in [("Example", "z@example.com"), ("Example", "zoe"), ("ldapService", "Z@example.com")] {
-        assert_eq!(rig.sign_in(ALPHA, service, typed, "wrong").await.status, 401);
+        assert_eq!(server.sign_in(ALPHA, service, typed, "wrong").await.status, 401);
     }
-    let zoe = rig.app.document(&"/alpha".into(), Kind::User, "zoe").expect("a user");
+    let zoe = server.app.document(&"/alpha".into(), Kind::User, "zoe").expect("a user");
     assert_eq!(zoe.json()["inetUserStatus"], json!(["Inactive"]));
-    assert_eq!(who(&rig, "z@example.com").await, "");
+    assert_eq!(who(&server, "z@example.com").await, "");
 }

@@ -1,4 +1,4 @@
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_crypto::macaroon::MAX_BYTES;
 use serde_json::{Value, json};
 
@@ -8,10 +8,10 @@ const NARROWED: &str =
 
 #[actix_web::test]
 async fn anybody_inspects_and_restricts() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let act = async |action: &str, macaroon: Value, caveat: &Value| {
         let body = json!({"macaroon": macaroon, "caveat": caveat});
-        rig.ask("POST", &format!("/token/macaroon?_action={action}")).json(&body).await
+        server.rest("POST", &format!("/token/macaroon?_action={action}")).json(&body).send().await
     };
     let view = json!({"type": "first-party", "identifier": {"scope": "view"}});
     assert_eq!(act("restrict", PLAIN.into(), &view).await.json, json!({"macaroon": NARROWED}));

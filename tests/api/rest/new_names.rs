@@ -1,8 +1,8 @@
 //! Names that could be taken for those of other identities.
 
 use crate::support::{
-    journeys::{Am, PASSWORD, Plan, token},
-    rest::Rig,
+    TestServer,
+    journeys::{PASSWORD, Plan, token},
 };
 use quorate_base::text::percent;
 use serde_json::json;
@@ -38,67 +38,74 @@ const ORDINARY: [&str; 10] = [
 ];
 
 /// Creates a user, a group and a client with this name, and returns the statuses. The client is in another realm.
-async fn create(rig: &Rig, name: &str) -> [u16; 3] {
+async fn create(server: &TestServer, name: &str) -> [u16; 3] {
     let user = json!({"username": name, "userpassword": PASSWORD});
     let client = format!("/realms/root/realms/alpha/realm-config/agents/OAuth2Client/{}", percent::encode(name));
     [
-        rig.send("POST", "/users?_action=create", user).await.status,
-        rig.send("POST", "/groups?_action=create", json!({"username": name})).await.status,
-        rig.send("PUT", &client, json!({})).await.status,
+        server.admin_send("POST", "/users?_action=create", user).await.status,
+        server.admin_send("POST", "/groups?_action=create", json!({"username": name})).await.status,
+        server.admin_send("PUT", &client, json!({})).await.status,
     ]
 }
 
 #[actix_web::test]
 async fn new_identities_cannot_have_misleading_names() {
-    let am = Am::new().await;
-    am.rig.realm("alpha").await;
+    let server = TestServer::for_journeys().await;
+    server.create_realm("alpha").await;
     let plan: [Plan<'_>; 2] = [
         ("name", "ValidatedUsernameNode", json!({}), &[("outcome", "create")]),
         ("create", "CreateObjectNode", json!({}), &[("CREATED", "SUCCESS"), ("FAILURE", "FAILURE")]),
     ];
-    am.tree("Join", &plan).await;
+    server.tree("Join", &plan).await;
     for name in MISLEADING {
-        assert_eq!(create(&am.rig, name).await, [400; 3], "{name:?}");
+        assert_eq!(create(&server, name).await, [400; 3], "{name:?}");
         let path = format!("/users/{}", percent::encode(name));
-        assert_eq!(am.rig.send("PUT", &path, json!({"userpassword": PASSWORD})).await.status, 400, "{name:?}");
-        assert_eq!(am.answer(&am.start("Join").await, &[json!(name)]).await.status, 401, "{name:?}");
-        assert_eq!(am.rig.get(&path).await.status, 404, "{name:?}");
+        assert_eq!(server.admin_send("PUT", &path, json!({"userpassword": PASSWORD})).await.status, 400, "{name:?}");
+        assert_eq!(server.submit(&server.start_journey("Join").await, &[json!(name)]).await.status, 401, "{name:?}");
+        assert_eq!(server.admin_get(&path).await.status, 404, "{name:?}");
     }
     for name in ORDINARY {
-        assert_eq!(create(&am.rig, name).await, [201; 3], "{name:?}");
+        assert_eq!(create(&server, name).await, [201; 3], "{name:?}");
     }
 }
 
 #[actix_web::test]
 async fn an_existing_user_with_a_misleading_name_is_not_taken_for_the_other() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let (name, canonical) = ("uid=erin,ou=people,x", "id=erin,ou=user,ou=am-config");
     for name in ["erin", name, canonical] {
-        am.user(name, json!({})).await;
+        server.store_user(name, json!({})).await;
     }
     let source = r#"
         var user = idRepository.getIdentity(nodeState.get("username"));
         user.setAttribute("mail", ["changed@example.com"]);
         user.store();
         action.goTo("true");"#;
-    am.script("Writes", "AUTHENTICATION_TREE_DECISION_NODE", "2.0", source).await;
+    server.script("Writes", "AUTHENTICATION_TREE_DECISION_NODE", "2.0", source).await;
     let plan: [Plan<'_>; 2] = [
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "write")]),
         ("write", "ScriptedDecisionNode", json!({"script": "Writes", "outcomes": ["true"]}), &[("true", "SUCCESS")]),
     ];
-    am.tree("Writes", &plan).await;
-    token(&am.answer(&am.start("Writes").await, &[json!(name)]).await);
-    assert_eq!(am.answer(&am.start("Writes").await, &[json!(canonical)]).await.status, 401, "it is ambiguous");
-    assert_eq!((am.profile("erin").get("mail"), &am.profile(name)["mail"]), (None, &json!(["changed@example.com"])));
+    server.tree("Writes", &plan).await;
+    token(&server.submit(&server.start_journey("Writes").await, &[json!(name)]).await);
+    assert_eq!(
+        server.submit(&server.start_journey("Writes").await, &[json!(canonical)]).await.status,
+        401,
+        "it is ambiguous"
+    );
+    assert_eq!(
+        (server.profile("erin").get("mail"), &server.profile(name)["mail"]),
+        (None, &json!(["changed@example.com"]))
+    );
 
-    am.rig.group("", "staff", &[name], &[]).await;
-    let groups = |user: &str| am.rig.app.views().groups_of(&"/".into(), user).len();
+    server.create_group("", "staff", &[name], &[]).await;
+    let groups = |user: &str| server.app.views().groups_of(&"/".into(), user).len();
     assert_eq!((groups("erin"), groups(name)), (0, 1));
     for name in [name, canonical] {
         let path = format!("/users/{}", percent::encode(name));
-        assert_eq!(am.rig.send("PUT", &path, json!({"sn": "Changed"})).await.status, 200);
-        assert_eq!(am.rig.get(&path).await.json["username"], name);
-        assert_eq!(am.rig.admin("DELETE", &path).go().await.status, 200);
+        assert_eq!(server.admin_send("PUT", &path, json!({"sn": "Changed"})).await.status, 200);
+        assert_eq!(server.admin_get(&path).await.json["username"], name);
+        assert_eq!(server.admin("DELETE", &path).send().await.status, 200);
     }
-    assert_eq!(am.rig.get("/users/erin").await.status, 200);
+    assert_eq!(server.admin_get("/users/erin").await.status, 200);
 }

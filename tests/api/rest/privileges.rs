@@ -1,6 +1,6 @@
 //! Tests of the privilege tables, directly and over HTTP, and of the limits for delegated administrators.
 
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_app::state::privileges::{Endpoint, Privilege, Privileges, Right};
 use quorate_crest::{Verb, permissions::required_right};
 use quorate_raft::Kind;
@@ -108,18 +108,18 @@ fn an_action_needs_what_the_table_says() {
 }
 
 /// Cluster with the realms `/alpha`, `/alpha/beta` and `/gamma`, and the user `ann` in `/alpha`.
-async fn rig() -> Rig {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    rig.realm("gamma").await;
+async fn setup() -> TestServer {
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    server.create_realm("gamma").await;
     let beta = json!({"name": "beta", "parentPath": "/alpha", "active": true, "aliases": []});
-    assert_eq!(rig.send("POST", "/global-config/realms?_action=create", beta).await.status, 201);
-    rig.user(ALPHA, "ann").await;
-    rig
+    assert_eq!(server.admin_send("POST", "/global-config/realms?_action=create", beta).await.status, 201);
+    server.create_user(ALPHA, "ann").await;
+    server
 }
 
-async fn ann(rig: &Rig) -> String {
-    rig.session(&"/alpha".into(), Kind::User, "ann").await
+async fn ann(server: &TestServer) -> String {
+    server.session(&"/alpha".into(), Kind::User, "ann").await
 }
 
 /// Policy of the built-in policy set with this subject.
@@ -133,10 +133,10 @@ fn policy(name: &str, of_type: Value) -> Value {
 }
 
 /// Returns status and message of a request, to see whether the privilege layer let it pass.
-async fn status(rig: &Rig, session: &str, method: &str, path: &str) -> (u16, String) {
+async fn status(server: &TestServer, session: &str, method: &str, path: &str) -> (u16, String) {
     let body = json!({"resources": ["http://x.example/"]});
-    let ask = rig.ask(method, path).session(session);
-    let reply = if method == "GET" { ask.go().await } else { ask.json(&body).await };
+    let request = server.rest(method, path).session(session);
+    let reply = if method == "GET" { request.send().await } else { request.json(&body).send().await };
     (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
 }
 
@@ -146,8 +146,8 @@ type Tried<'t> = (&'t str, &'t str, Right);
 /// Tries every privilege at every endpoint with every method: allowed exactly as in the table.
 #[actix_web::test]
 async fn every_privilege_opens_its_endpoints_over_http() {
-    let rig = rig().await;
-    let session = ann(&rig).await;
+    let server = setup().await;
+    let session = ann(&server).await;
     let endpoints: [(&str, Endpoint, &[Tried<'_>]); 12] = [
         (
             "policies",
@@ -181,10 +181,10 @@ async fn every_privilege_opens_its_endpoints_over_http() {
         ("PATCH", "/x", Right::Modify),
     ];
     for privilege in Privilege::ALL {
-        rig.group(ALPHA, "g", &["ann"], &[]).await;
+        server.create_group(ALPHA, "g", &["ann"], &[]).await;
         let all: serde_json::Map<String, Value> =
             Privilege::ALL.into_iter().map(|p| (p.name().to_owned(), (p == privilege).into())).collect();
-        let given = rig.send("PUT", &format!("{ALPHA}/groups/g"), json!({"privileges": all})).await;
+        let given = server.admin_send("PUT", &format!("{ALPHA}/groups/g"), json!({"privileges": all})).await;
         assert_eq!(given.status, 200, "{}", given.text);
         let held = Privileges::from_iter([privilege]);
         for (name, endpoint, more) in endpoints {
@@ -197,13 +197,14 @@ async fn every_privilege_opens_its_endpoints_over_http() {
                     continue; // nothing is there
                 }
                 let path = format!("{ALPHA}/{name}{}", if singleton { "" } else { tail });
-                let (code, message) = status(&rig, &session, method, &path).await;
+                let (code, message) = status(&server, &session, method, &path).await;
                 // Where PATCH is only for administrators, the `users` endpoint has its own message.
                 let refused = code == 403 && (message == DENIED.1 || message.starts_with("Only admin"));
                 assert_eq!(!refused, held.grant(endpoint, right), "{privilege:?} {method} {path}: {code} {message}");
             }
         }
-        let subjects = rig.ask("GET", &format!("{ALPHA}/subjectattributes?_queryFilter=true")).session(&session).go();
+        let subjects =
+            server.rest("GET", &format!("{ALPHA}/subjectattributes?_queryFilter=true")).session(&session).send();
         assert_eq!(subjects.await.status == 200, held.grant(Endpoint::SubjectAttributes, Right::Read), "{privilege:?}");
     }
 }
@@ -211,26 +212,26 @@ async fn every_privilege_opens_its_endpoints_over_http() {
 /// Privileges apply in the realm of the login and below it, and come only from groups of that realm.
 #[actix_web::test]
 async fn privileges_reach_down_and_not_aside_or_up() {
-    let rig = rig().await;
-    rig.user(ROOT, "ann").await;
-    rig.user(GAMMA, "ann").await;
-    rig.group(ALPHA, "admins", &["ann"], &["RealmAdmin"]).await;
+    let server = setup().await;
+    server.create_user(ROOT, "ann").await;
+    server.create_user(GAMMA, "ann").await;
+    server.create_group(ALPHA, "admins", &["ann"], &["RealmAdmin"]).await;
     let sessions = [
-        (ann(&rig).await, [false, true, true, false]),
-        (rig.session(&"/".into(), Kind::User, "ann").await, [false; 4]),
-        (rig.session(&"/gamma".into(), Kind::User, "ann").await, [false; 4]),
+        (ann(&server).await, [false, true, true, false]),
+        (server.session(&"/".into(), Kind::User, "ann").await, [false; 4]),
+        (server.session(&"/gamma".into(), Kind::User, "ann").await, [false; 4]),
     ];
     let reach = |session: String, expected: [bool; 4]| {
-        let rig = &rig;
+        let server = &server;
         async move {
             for (realm, expected) in [ROOT, ALPHA, BETA, GAMMA].into_iter().zip(expected) {
                 for path in ["users?_queryFilter=true", "groups?_queryFilter=true", "policies?_queryFilter=true"] {
-                    let (code, _) = status(rig, &session, "GET", &format!("{realm}/{path}")).await;
+                    let (code, _) = status(server, &session, "GET", &format!("{realm}/{path}")).await;
                     assert_eq!(code, if expected { 200 } else { 403 }, "{realm}/{path}");
                 }
                 let user = json!({"username": uuid::Uuid::new_v4().to_string(), "userpassword": "correct horse"});
-                let create = rig.ask("POST", &format!("{realm}/users?_action=create")).session(&session);
-                assert_eq!(create.json(&user).await.status, if expected { 201 } else { 403 }, "{realm}");
+                let create = server.rest("POST", &format!("{realm}/users?_action=create")).session(&session);
+                assert_eq!(create.json(&user).send().await.status, if expected { 201 } else { 403 }, "{realm}");
             }
         }
     };
@@ -238,23 +239,24 @@ async fn privileges_reach_down_and_not_aside_or_up() {
         reach(session, expected).await;
     }
     // Privileges in the top-level realm apply everywhere.
-    rig.group(ROOT, "all", &["ann"], &["RealmAdmin"]).await;
-    reach(rig.session(&"/".into(), Kind::User, "ann").await, [true; 4]).await;
+    server.create_group(ROOT, "all", &["ann"], &["RealmAdmin"]).await;
+    reach(server.session(&"/".into(), Kind::User, "ann").await, [true; 4]).await;
     // A realm whose name merely begins like the realm is not below it.
-    rig.realm("alphabet").await;
-    let (code, _) = status(&rig, &ann(&rig).await, "GET", "/realms/root/realms/alphabet/users?_queryFilter=true").await;
+    server.create_realm("alphabet").await;
+    let (code, _) =
+        status(&server, &ann(&server).await, "GET", "/realms/root/realms/alphabet/users?_queryFilter=true").await;
     assert_eq!(code, 403);
 }
 
 /// G2: a privilege ends with the write that removes it; the session stays valid.
 #[actix_web::test]
 async fn what_is_taken_away_is_gone_at_once() {
-    let rig = rig().await;
-    let session = ann(&rig).await;
+    let server = setup().await;
+    let session = ann(&server).await;
     let (agents, own) = (format!("{ALPHA}/realm-config/agents?_queryFilter=true"), format!("{ALPHA}/users/ann"));
-    let may = || async { status(&rig, &session, "GET", &agents).await.0 == 200 };
-    let given = |body: Value| async { rig.send("PUT", &format!("{ALPHA}/groups/g"), body).await.status };
-    rig.group(ALPHA, "g", &["ann"], &["AgentAdmin"]).await;
+    let may = || async { status(&server, &session, "GET", &agents).await.0 == 200 };
+    let given = |body: Value| async { server.admin_send("PUT", &format!("{ALPHA}/groups/g"), body).await.status };
+    server.create_group(ALPHA, "g", &["ann"], &["AgentAdmin"]).await;
     assert!(may().await);
     assert_eq!(given(json!({"privileges": {"AgentAdmin": false}})).await, 200);
     assert!(!may().await);
@@ -264,31 +266,31 @@ async fn what_is_taken_away_is_gone_at_once() {
     assert!(!may().await);
     assert_eq!(given(json!({"members": {"uniqueMember": ["ann"]}})).await, 200);
     assert!(may().await);
-    assert_eq!(rig.admin("DELETE", &format!("{ALPHA}/groups/g")).go().await.status, 200);
+    assert_eq!(server.admin("DELETE", &format!("{ALPHA}/groups/g")).send().await.status, 200);
     assert!(!may().await);
-    rig.group(ALPHA, "g", &[], &["AgentAdmin"]).await;
+    server.create_group(ALPHA, "g", &[], &["AgentAdmin"]).await;
     assert!(!may().await, "a group of the same name is another one");
     let everybody = format!("{ALPHA}/groups/allauthenticatedusers");
-    let reply = rig.send("PUT", &everybody, json!({"privileges": {"AgentAdmin": true}})).await;
+    let reply = server.admin_send("PUT", &everybody, json!({"privileges": {"AgentAdmin": true}})).await;
     assert_eq!(reply.status, 200, "{}", reply.text);
     assert!(may().await);
-    assert_eq!(rig.send("PUT", &everybody, json!({"privileges": {"AgentAdmin": false}})).await.status, 200);
+    assert_eq!(server.admin_send("PUT", &everybody, json!({"privileges": {"AgentAdmin": false}})).await.status, 200);
     assert!(!may().await);
-    assert_eq!(status(&rig, &session, "GET", &own).await.0, 200, "the session has lived through it all");
+    assert_eq!(status(&server, &session, "GET", &own).await.0, 200, "the session has lived through it all");
 }
 
 /// A delegated administrator cannot gain further privileges.
 #[actix_web::test]
 async fn nobody_climbs() {
-    let rig = rig().await;
-    rig.user(ROOT, "root-admin").await;
-    rig.user(ROOT, "mortal").await;
-    rig.group(ROOT, "all", &["root-admin"], &["RealmAdmin"]).await;
-    let root = rig.session(&"/".into(), Kind::User, "root-admin").await;
+    let server = setup().await;
+    server.create_user(ROOT, "root-admin").await;
+    server.create_user(ROOT, "mortal").await;
+    server.create_group(ROOT, "all", &["root-admin"], &["RealmAdmin"]).await;
+    let root = server.session(&"/".into(), Kind::User, "root-admin").await;
     let send = |session: &str, method: &str, path: String, body: Value| {
-        let ask = rig.ask(method, &path).session(session);
+        let request = server.rest(method, &path).session(session);
         async move {
-            let reply = ask.json(&body).await;
+            let reply = request.json(&body).send().await;
             (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
         }
     };
@@ -309,12 +311,12 @@ async fn nobody_climbs() {
     assert_eq!(send(&root, "DELETE", format!("{ROOT}/users/amadmin"), json!({})).await.0, 403);
     let change = json!({"currentpassword": quorate_app::testing::PASSWORD, "userpassword": "another horse"});
     assert_eq!(send(&root, "POST", format!("{ROOT}/users/amadmin?_action=changePassword"), change).await.0, 403);
-    assert_eq!(rig.get(&format!("{ROOT}/users/amadmin")).await.status, 200, "whose session lives");
+    assert_eq!(server.admin_get(&format!("{ROOT}/users/amadmin")).await.status, 200, "whose session lives");
 
     // Users without `RealmAdmin` can modify neither groups nor users, not even their own.
-    let ann = ann(&rig).await;
+    let ann = ann(&server).await;
     let others: Vec<&str> = Privilege::ALL.into_iter().skip(1).map(Privilege::name).collect();
-    rig.group(ALPHA, "delegates", &["ann"], &others).await;
+    server.create_group(ALPHA, "delegates", &["ann"], &others).await;
     let own = format!("{ALPHA}/groups/delegates");
     let everything = json!({"privileges": {"RealmAdmin": true}});
     let denied = (403, DENIED.1.to_owned());
@@ -330,7 +332,7 @@ async fn nobody_climbs() {
 
     // An administrator of /alpha has no access to global configuration, sibling realms or the parent, and cannot move
     // policies there.
-    rig.group(ALPHA, "delegates", &["ann"], &["RealmAdmin"]).await;
+    server.create_group(ALPHA, "delegates", &["ann"], &["RealmAdmin"]).await;
     assert_eq!(send(&ann, "PUT", format!("{BETA}/groups/x"), everything.clone()).await.0, 201);
     for realm in [ROOT, GAMMA] {
         assert_eq!(send(&ann, "PUT", format!("{realm}/groups/x"), everything.clone()).await, denied);
@@ -338,7 +340,7 @@ async fn nobody_climbs() {
         assert_eq!(send(&ann, "POST", format!("{realm}/users?_action=create"), user).await, denied);
     }
     assert_eq!(
-        rig.send("PUT", &format!("{ALPHA}/policies/p"), policy("p", json!("AuthenticatedUsers"))).await.status,
+        server.admin_send("PUT", &format!("{ALPHA}/policies/p"), policy("p", json!("AuthenticatedUsers"))).await.status,
         201
     );
     for (realm, expected) in [("/gamma", denied.clone()), ("/", denied.clone()), ("/alpha/beta", (200, String::new()))]
@@ -352,23 +354,27 @@ async fn nobody_climbs() {
         send(&ann, "POST", action.clone(), json!({})).await,
         (403, "No privilege mapping for requested action nosuch".to_owned())
     );
-    assert_eq!(rig.send("POST", &action, json!({})).await.status, 501);
+    assert_eq!(server.admin_send("POST", &action, json!({})).await.status, 501);
 }
 
 /// Agents may evaluate policies in any realm, and nothing else.
 #[actix_web::test]
 async fn agents_evaluate_and_do_nothing_else() {
-    let rig = rig().await;
-    let agent = rig
-        .send("PUT", &format!("{ALPHA}/realm-config/agents/IdentityGateway/ig"), json!({"userpassword": "ig-secret"}))
+    let server = setup().await;
+    let agent = server
+        .admin_send(
+            "PUT",
+            &format!("{ALPHA}/realm-config/agents/IdentityGateway/ig"),
+            json!({"userpassword": "ig-secret"}),
+        )
         .await;
     assert_eq!(agent.status, 201, "{}", agent.text);
     let everybody = json!({"privileges": {"RealmAdmin": true}});
-    let reply = rig.send("PUT", &format!("{ALPHA}/groups/allauthenticatedusers"), everybody).await;
+    let reply = server.admin_send("PUT", &format!("{ALPHA}/groups/allauthenticatedusers"), everybody).await;
     assert_eq!(reply.status, 200, "{}", reply.text); // all users, and agents are none
-    let session = rig.session(&"/alpha".into(), Kind::IdentityGateway, "ig").await;
+    let session = server.session(&"/alpha".into(), Kind::IdentityGateway, "ig").await;
     for realm in [ROOT, ALPHA, GAMMA] {
-        let (code, message) = status(&rig, &session, "POST", &format!("{realm}/policies?_action=evaluate")).await;
+        let (code, message) = status(&server, &session, "POST", &format!("{realm}/policies?_action=evaluate")).await;
         assert_eq!(code, 200, "{message}");
         for (method, path) in [
             ("POST", "policies?_action=explain"),
@@ -377,7 +383,7 @@ async fn agents_evaluate_and_do_nothing_else() {
             ("GET", "users?_queryFilter=true"),
             ("PUT", "groups/x"),
         ] {
-            let (code, message) = status(&rig, &session, method, &format!("{realm}/{path}")).await;
+            let (code, message) = status(&server, &session, method, &format!("{realm}/{path}")).await;
             assert_eq!((code, message.as_str()), DENIED, "{realm}/{path}");
         }
     }
@@ -386,10 +392,10 @@ async fn agents_evaluate_and_do_nothing_else() {
 /// A policy for a group applies to users as long as they are members.
 #[actix_web::test]
 async fn policies_for_a_group_speak_to_its_members() {
-    let rig = rig().await;
-    rig.user(ALPHA, "bob").await;
-    rig.user(GAMMA, "ann").await;
-    rig.group(ALPHA, "Ops", &["ann"], &[]).await;
+    let server = setup().await;
+    server.create_user(ALPHA, "bob").await;
+    server.create_user(GAMMA, "ann").await;
+    server.create_group(ALPHA, "Ops", &["ann"], &[]).await;
     let group = "id=ops,ou=group,o=alpha,ou=services,ou=am-config";
     let direct = policy("direct", json!({"type": "Identity", "subjectValues": [group]}));
     let mut by_name = policy("by-name", json!("AuthenticatedUsers"));
@@ -397,20 +403,20 @@ async fn policies_for_a_group_speak_to_its_members() {
     by_name["condition"] = json!({"type": "AMIdentityMembership", "amIdentityName": [group]});
     for body in [direct, by_name] {
         let path = format!("{ALPHA}/policies/{}", body["name"].as_str().unwrap_or_default());
-        let reply = rig.send("PUT", &path, body).await;
+        let reply = server.admin_send("PUT", &path, body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
     }
-    let ann = ann(&rig).await;
-    let bob = rig.session(&"/alpha".into(), Kind::User, "bob").await;
-    let namesake = rig.session(&"/gamma".into(), Kind::User, "ann").await;
+    let ann = ann(&server).await;
+    let bob = server.session(&"/alpha".into(), Kind::User, "bob").await;
+    let namesake = server.session(&"/gamma".into(), Kind::User, "ann").await;
     let asks = |session: &str, resource: &str, named: &str| {
         let body = json!({
             "resources": [resource], "subject": {"ssoToken": session},
             "environment": {"invocatorPrincipalUuid": [named]},
         });
-        let rig = &rig;
+        let server = &server;
         async move {
-            let reply = rig.send("POST", &format!("{ALPHA}/policies?_action=evaluate"), body).await;
+            let reply = server.admin_send("POST", &format!("{ALPHA}/policies?_action=evaluate"), body).await;
             assert_eq!(reply.status, 200, "{}", reply.text);
             reply.json[0]["actions"]["GET"] == true
         }
@@ -433,7 +439,7 @@ async fn policies_for_a_group_speak_to_its_members() {
         assert_eq!(asks(&bob, y, &named).await, expected, "{named}");
     }
     assert_eq!(
-        rig.send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": []})).await.status,
+        server.admin_send("POST", &format!("{ALPHA}/users/ann?_action=setGroups"), json!({"groups": []})).await.status,
         200
     );
     assert!(!asks(&ann, x, "").await && !asks(&bob, y, &id("ann", "o=alpha,")).await, "who has left, has left");

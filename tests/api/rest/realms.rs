@@ -1,6 +1,6 @@
 pub(crate) mod legacy;
 
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
 
@@ -10,16 +10,16 @@ fn realm(name: &str, parent: &str) -> Value {
     json!({"name": name, "parentPath": parent, "active": true, "aliases": []})
 }
 
-async fn create(rig: &Rig, body: Value) -> (u16, String) {
-    let reply = rig.send("POST", &format!("{REALMS}?_action=create"), body).await;
+async fn create(server: &TestServer, body: Value) -> (u16, String) {
+    let reply = server.admin_send("POST", &format!("{REALMS}?_action=create"), body).await;
     (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
 }
 
 #[actix_web::test]
 async fn a_realm_lives_and_dies() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let body = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": ["alpha.example.com"]});
-    let created = rig.send("POST", &format!("{REALMS}?_action=create"), body.clone()).await;
+    let created = server.admin_send("POST", &format!("{REALMS}?_action=create"), body.clone()).await;
     assert_eq!(created.status, 201);
     let location = "https://am.example.com:8443/am/json/global-config/realms/L2FscGhh";
     assert_eq!(created.header("Location"), Some(location));
@@ -28,15 +28,16 @@ async fn a_realm_lives_and_dies() {
     expected["_rev"] = created.json["_rev"].clone();
     assert_eq!(created.json, expected);
     let item = format!("{REALMS}/L2FscGhh");
-    assert_eq!(rig.get(&item).await.json, expected);
+    assert_eq!(server.admin_get(&item).await.json, expected);
 
-    let updated =
-        rig.send("PUT", &item, json!({"name": "alpha", "parentPath": "/", "active": false, "aliases": []})).await;
+    let updated = server
+        .admin_send("PUT", &item, json!({"name": "alpha", "parentPath": "/", "active": false, "aliases": []}))
+        .await;
     assert_eq!((updated.status, &updated.json["active"]), (200, &json!(false)));
-    assert_eq!(rig.get(&item).await.json["active"], false);
+    assert_eq!(server.admin_get(&item).await.json["active"], false);
 
-    assert_eq!(create(&rig, realm("beta", "/alpha")).await.0, 201);
-    let listed = rig.get(&format!("{REALMS}?_queryFilter=true")).await.json;
+    assert_eq!(create(&server, realm("beta", "/alpha")).await.0, 201);
+    let listed = server.admin_get(&format!("{REALMS}?_queryFilter=true")).await.json;
     let names: Vec<&str> =
         listed["result"].as_array().into_iter().flatten().filter_map(|r| r["name"].as_str()).collect();
     assert_eq!(names, ["/", "alpha", "beta"]);
@@ -44,8 +45,8 @@ async fn a_realm_lives_and_dies() {
         json!([listed["totalPagedResultsPolicy"], listed["totalPagedResults"], listed["remainingPagedResults"]]);
     assert_eq!(totals, json!(["NONE", -1, -1]));
 
-    let rig = &rig;
-    let delete = |id: &'static str| async move { rig.admin("DELETE", &format!("{REALMS}/{id}")).go().await };
+    let server = &server;
+    let delete = |id: &'static str| async move { server.admin("DELETE", &format!("{REALMS}/{id}")).send().await };
     let refused = delete("L2FscGhh").await;
     assert_eq!(refused.error(), (409, "Sub Organization cannot be deleted. Sub entries exist."));
     assert_eq!(delete("L2FscGhhL2JldGE").await.json["name"], "beta");
@@ -56,29 +57,29 @@ async fn a_realm_lives_and_dies() {
 /// G3: a new realm with the name of a deleted one inherits nothing from it.
 #[actix_web::test]
 async fn everything_in_a_realm_goes_with_it() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
     let user = json!({"username": "demo", "userpassword": "correct horse"});
-    assert_eq!(rig.send("POST", "/realms/root/realms/alpha/users?_action=create", user).await.status, 201);
-    let session = rig.session(&RealmPath::from("/alpha"), Kind::User, "demo").await;
-    let own = || rig.ask("GET", "/realms/root/realms/alpha/users/demo").session(&session).go();
+    assert_eq!(server.admin_send("POST", "/realms/root/realms/alpha/users?_action=create", user).await.status, 201);
+    let session = server.session(&RealmPath::from("/alpha"), Kind::User, "demo").await;
+    let own = || server.rest("GET", "/realms/root/realms/alpha/users/demo").session(&session).send();
     assert_eq!(own().await.status, 200);
-    rig.admin("DELETE", &format!("{REALMS}/L2FscGhh")).go().await;
-    rig.realm("alpha").await;
+    server.admin("DELETE", &format!("{REALMS}/L2FscGhh")).send().await;
+    server.create_realm("alpha").await;
     assert_eq!(own().await.error(), (401, "Access Denied"));
-    assert_eq!(rig.get("/realms/root/realms/alpha/users/demo").await.status, 404);
+    assert_eq!(server.admin_get("/realms/root/realms/alpha/users/demo").await.status, 404);
 }
 
 #[actix_web::test]
 async fn the_top_level_realm_is_always_there() {
-    let rig = Rig::new().await;
-    let root = rig.get(&format!("{REALMS}/Lw")).await.json;
+    let server = TestServer::new().await;
+    let root = server.admin_get(&format!("{REALMS}/Lw")).await.json;
     let expected = json!({"_id": "Lw", "_rev": "0", "parentPath": null, "active": true, "name": "/", "aliases": []});
     assert_eq!(root, expected);
-    let deleted = rig.admin("DELETE", &format!("{REALMS}/Lw")).go().await;
+    let deleted = server.admin("DELETE", &format!("{REALMS}/Lw")).send().await;
     assert_eq!(deleted.error(), (401, "Unauthorized-Cannot delete root suffix"));
     // It can be written back, also in the format of exports, and can have aliases.
-    let put = |body: Value| rig.send("PUT", "/global-config/realms/Lw", body);
+    let put = |body: Value| server.admin_send("PUT", "/global-config/realms/Lw", body);
     assert_eq!(put(root).await.json["aliases"], json!([]));
     let named =
         json!({"_id": "Lw", "name": "/", "parentPath": "", "active": true, "aliases": ["am.example.com", "localhost"]});
@@ -89,11 +90,11 @@ async fn the_top_level_realm_is_always_there() {
         "{}",
         named.text
     );
-    assert_eq!(rig.get(&format!("{REALMS}/Lw")).await.json, named.json);
+    assert_eq!(server.admin_get(&format!("{REALMS}/Lw")).await.json, named.json);
     let taken = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": ["LOCALHOST"]});
-    assert_eq!(create(&rig, taken.clone()).await, (409, "The realm alias localhost is already in use.".into()));
+    assert_eq!(create(&server, taken.clone()).await, (409, "The realm alias localhost is already in use.".into()));
     assert_eq!(put(json!({"aliases": []})).await.json["aliases"], json!([]));
-    assert_eq!(create(&rig, taken).await.0, 201);
+    assert_eq!(create(&server, taken).await.0, 201);
     for refused in [json!({"active": false}), json!({"name": "top"}), json!({"parentPath": "/alpha"}), json!({"x": 1})]
     {
         assert_eq!(put(refused.clone()).await.status, 400, "{refused}");
@@ -103,7 +104,7 @@ async fn the_top_level_realm_is_always_there() {
 /// Validation errors.
 #[actix_web::test]
 async fn every_mistake_is_told_in_the_words_of_the_reference() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let without = |name: &str| {
         let mut body = realm("alpha", "/");
         body.as_object_mut().expect("an object").remove(name);
@@ -116,73 +117,83 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
     };
     for name in ["name", "parentPath", "active", "aliases"] {
         let missing = (400, format!("No {name} parameter provided"));
-        assert_eq!(create(&rig, without(name)).await, missing);
-        assert_eq!(create(&rig, with(name, json!(" "))).await, missing);
-        assert_eq!(create(&rig, with(name, Value::Null)).await, missing);
+        assert_eq!(create(&server, without(name)).await, missing);
+        assert_eq!(create(&server, with(name, json!(" "))).await, missing);
+        assert_eq!(create(&server, with(name, Value::Null)).await, missing);
     }
     let wrong =
         |name: &str, expected: &str| (400, format!("Wrong parameter type provided in {name}. Expected {expected}"));
-    assert_eq!(create(&rig, with("aliases", json!("x"))).await, wrong("aliases", "list"));
-    assert_eq!(create(&rig, with("aliases", json!([1]))).await, wrong("aliases", "list"));
-    assert_eq!(create(&rig, with("active", json!("true"))).await, wrong("active", "boolean"));
+    assert_eq!(create(&server, with("aliases", json!("x"))).await, wrong("aliases", "list"));
+    assert_eq!(create(&server, with("aliases", json!([1]))).await, wrong("aliases", "list"));
+    assert_eq!(create(&server, with("active", json!("true"))).await, wrong("active", "boolean"));
     let set = "[ , \", #, $, %, &, +, ,, /, :, ;, <, =, >, ?, @, \\]";
     for forbidden in ["a b", "a/b", "a%2Fb", "a?b", "\\", "a\u{1}"] {
         let names = (400, format!("Realm names cannot contain: {set}"));
-        assert_eq!(create(&rig, with("name", json!(forbidden))).await, names, "{forbidden}");
+        assert_eq!(create(&server, with("name", json!(forbidden))).await, names, "{forbidden}");
         let aliases = (400, format!("Realm alias cannot contain: {set}"));
-        assert_eq!(create(&rig, with("aliases", json!([forbidden]))).await, aliases, "{forbidden}");
+        assert_eq!(create(&server, with("aliases", json!([forbidden]))).await, aliases, "{forbidden}");
     }
     for reserved in ["users", "Authenticate", "realms", "access_token", "..", "."] {
         let invalid = (400, format!("Organization name {reserved} is invalid"));
-        assert_eq!(create(&rig, with("name", json!(reserved))).await, invalid);
+        assert_eq!(create(&server, with("name", json!(reserved))).await, invalid);
     }
-    assert_eq!(create(&rig, realm("a", "/nosuch")).await, (404, "Realm cannot be read: /nosuch".into()));
-    assert_eq!(create(&rig, realm("a", "/../x")).await, (404, "Realm cannot be read: /../x".into()));
-    assert_eq!(create(&rig, with("isAdmin", json!(true))).await, (400, "Invalid attribute specified.".into()));
-    assert_eq!(rig.get(&format!("{REALMS}?_queryFilter=true")).await.json["resultCount"], 1);
+    assert_eq!(create(&server, realm("a", "/nosuch")).await, (404, "Realm cannot be read: /nosuch".into()));
+    assert_eq!(create(&server, realm("a", "/../x")).await, (404, "Realm cannot be read: /../x".into()));
+    assert_eq!(create(&server, with("isAdmin", json!(true))).await, (400, "Invalid attribute specified.".into()));
+    assert_eq!(server.admin_get(&format!("{REALMS}?_queryFilter=true")).await.json["resultCount"], 1);
 
-    rig.realm("alpha").await;
-    assert_eq!(create(&rig, realm("Alpha", "/")).await, (409, "The realm /Alpha already exists.".into()));
+    server.create_realm("alpha").await;
+    assert_eq!(create(&server, realm("Alpha", "/")).await, (409, "The realm /Alpha already exists.".into()));
     let item = format!("{REALMS}/L2FscGhh");
-    let put = |body: Value| async { rig.send("PUT", &item, body).await };
+    let put = |body: Value| async { server.admin_send("PUT", &item, body).await };
     let mismatch = "Realm name in URL does not match realm name in request body";
     assert_eq!(put(realm("beta", "/")).await.error(), (400, mismatch));
     assert_eq!(put(json!({"active": "no"})).await.error(), (400, "Invalid attribute values"));
     assert_eq!(
-        rig.send("PUT", &format!("{REALMS}/L3g"), realm("x", "/")).await.error(),
+        server.admin_send("PUT", &format!("{REALMS}/L3g"), realm("x", "/")).await.error(),
         (404, "Realm cannot be read: /x")
     );
-    assert_eq!(rig.get(&format!("{REALMS}/L3g")).await.error(), (404, "Realm cannot be read: /x"));
-    assert_eq!(rig.get(&format!("{REALMS}/not%20an%20id")).await.error(), (404, "Realm cannot be read: not an id"));
-    let put_new = rig.admin("PUT", &format!("{REALMS}/L3g")).header("If-None-Match", "*").json(&realm("x", "/")).await;
+    assert_eq!(server.admin_get(&format!("{REALMS}/L3g")).await.error(), (404, "Realm cannot be read: /x"));
+    assert_eq!(
+        server.admin_get(&format!("{REALMS}/not%20an%20id")).await.error(),
+        (404, "Realm cannot be read: not an id")
+    );
+    let put_new =
+        server.admin("PUT", &format!("{REALMS}/L3g")).header("If-None-Match", "*").json(&realm("x", "/")).send().await;
     assert_eq!(put_new.error(), (501, "Cannot provide ID for Realm resource"));
-    let rig = &rig;
-    let query = |q: &'static str| async move { rig.get(&format!("{REALMS}?{q}")).await };
+    let server = &server;
+    let query = |q: &'static str| async move { server.admin_get(&format!("{REALMS}?{q}")).await };
     assert_eq!(query("_queryFilter=name+eq+'x'").await.error(), (501, "Query not supported: /name eq \"x\""));
     assert_eq!(query("_queryFilter=true&_pageSize=1").await.error(), (501, "Query paging not currently supported"));
-    assert_eq!(rig.admin("PATCH", &item).json(&json!([])).await.error(), (501, "Operation is not supported."));
-    let stale = rig.admin("DELETE", &item).header("If-Match", "\"1\"").go().await;
+    assert_eq!(
+        server.admin("PATCH", &item).json(&json!([])).send().await.error(),
+        (501, "Operation is not supported.")
+    );
+    let stale = server.admin("DELETE", &item).header("If-Match", "\"1\"").send().await;
     assert_eq!(stale.status, 412);
 }
 
 #[actix_web::test]
 async fn an_alias_names_one_realm() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let aliased = |name: &str| json!({"name": name, "parentPath": "/", "active": true, "aliases": ["am.example.org"]});
-    assert_eq!(create(&rig, aliased("alpha")).await.0, 201);
-    assert_eq!(create(&rig, aliased("beta")).await, (409, "The realm alias am.example.org is already in use.".into()));
-    let again = rig.send("PUT", &format!("{REALMS}/L2FscGhh"), aliased("alpha")).await;
+    assert_eq!(create(&server, aliased("alpha")).await.0, 201);
+    assert_eq!(
+        create(&server, aliased("beta")).await,
+        (409, "The realm alias am.example.org is already in use.".into())
+    );
+    let again = server.admin_send("PUT", &format!("{REALMS}/L2FscGhh"), aliased("alpha")).await;
     assert_eq!(again.status, 200, "its own alias");
 }
 
 #[actix_web::test]
 async fn templates_and_schemas_help_to_create() {
-    let rig = Rig::new().await;
-    let template = rig.send("POST", &format!("{REALMS}?_action=template"), json!({})).await;
+    let server = TestServer::new().await;
+    let template = server.admin_send("POST", &format!("{REALMS}?_action=template"), json!({})).await;
     assert_eq!(template.json, json!({"parentPath": "/", "active": true}));
-    let schema = rig.send("POST", &format!("{REALMS}?_action=schema"), json!({})).await;
+    let schema = server.admin_send("POST", &format!("{REALMS}?_action=schema"), json!({})).await;
     assert_eq!(schema.json["properties"]["active"]["type"], "boolean");
-    let unknown = rig.send("POST", &format!("{REALMS}?_action=nosuch"), json!({})).await;
+    let unknown = server.admin_send("POST", &format!("{REALMS}?_action=nosuch"), json!({})).await;
     assert_eq!(unknown.error(), (501, "Action not supported: nosuch"));
 }
 
@@ -198,11 +209,11 @@ fn every_endpoint_is_a_reserved_name() {
 /// An alias is unique. Of two realms that request it at the same time, the log decides which one gets it.
 #[actix_web::test]
 async fn an_alias_names_one_realm_whoever_asks_when() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let create = |name: &str, aliases: Value| {
         let body = json!({"name": name, "parentPath": "/", "active": true, "aliases": aliases});
-        let ask = rig.admin("POST", "/global-config/realms?_action=create");
-        async move { ask.json(&body).await }
+        let request = server.admin("POST", "/global-config/realms?_action=create");
+        async move { request.json(&body).send().await }
     };
     let (a, b) = futures_util::future::join(
         create("a", json!(["shop.example", "SHOP.example"])),
@@ -217,14 +228,14 @@ async fn an_alias_names_one_realm_whoever_asks_when() {
     assert_eq!(create(lost, json!(["other.example"])).await.status, 201, "nothing was left of the first try");
     let id = |name: &str| if name == "a" { "L2E" } else { "L2I" };
     let put = |name: &str, aliases: Value| {
-        let ask = rig.admin("PUT", &format!("/global-config/realms/{}", id(name)));
-        async move { ask.json(&json!({"aliases": aliases})).await.status }
+        let request = server.admin("PUT", &format!("/global-config/realms/{}", id(name)));
+        async move { request.json(&json!({"aliases": aliases})).send().await.status }
     };
     assert_eq!(put(lost, json!(["shop.example"])).await, 409);
     // An alias becomes free when it is removed, or when its realm is deleted.
     assert_eq!(put(won, json!([])).await, 200);
     assert_eq!(put(lost, json!(["shop.example"])).await, 200);
-    assert_eq!(rig.admin("DELETE", &format!("/global-config/realms/{}", id(lost))).go().await.status, 200);
+    assert_eq!(server.admin("DELETE", &format!("/global-config/realms/{}", id(lost))).send().await.status, 200);
     assert_eq!(put(won, json!(["shop.example"])).await, 200);
     assert_eq!(put(won, json!(["SHOP.example", "more.example"])).await, 200, "its own may be spelled anew");
 }
@@ -233,20 +244,20 @@ async fn an_alias_names_one_realm_whoever_asks_when() {
 /// cluster.
 #[actix_web::test]
 async fn delegated_administrators_have_what_is_below() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     for name in ["alpha", "gamma"] {
-        rig.realm(name).await;
+        server.create_realm(name).await;
     }
     let alpha = "/realms/root/realms/alpha";
     for (name, privilege) in [("boss", "RealmAdmin"), ("reader", "RealmReadAccess"), ("other", "AgentAdmin")] {
-        rig.user(alpha, name).await;
-        rig.group(alpha, &format!("{name}s"), &[name], &[privilege]).await;
+        server.create_user(alpha, name).await;
+        server.create_group(alpha, &format!("{name}s"), &[name], &[privilege]).await;
     }
-    let session = async |name: &str| rig.session(&"/alpha".into(), Kind::User, name).await;
+    let session = async |name: &str| server.session(&"/alpha".into(), Kind::User, name).await;
     let (boss, reader, other) = (session("boss").await, session("reader").await, session("other").await);
     let send = |session: &str, method: &str, tail: &str, body: Value| {
-        let ask = rig.ask(method, &format!("/global-config/realms{tail}")).session(session);
-        async move { ask.json(&body).await }
+        let request = server.rest(method, &format!("/global-config/realms{tail}")).session(session);
+        async move { request.json(&body).send().await }
     };
     let below = |parent: &str, name: &str, aliases: Value| json!({"name": name, "parentPath": parent, "active": true, "aliases": aliases});
     let create = "?_action=create";
@@ -263,16 +274,16 @@ async fn delegated_administrators_have_what_is_below() {
         assert_eq!(send(&reader, "POST", create, below(parent, "sub", aliases)).await.status, 403);
     }
     for who in [&boss, &reader] {
-        let listed = rig.ask("GET", "/global-config/realms?_queryFilter=true").session(who).go().await;
+        let listed = server.rest("GET", "/global-config/realms?_queryFilter=true").session(who).send().await;
         let names: Vec<&str> =
             listed.json["result"].as_array().into_iter().flatten().filter_map(|r| r["name"].as_str()).collect();
         assert_eq!(names, ["alpha", "sub"]);
-        let read = |id: &str| rig.ask("GET", &format!("/global-config/realms/{id}")).session(who).go();
+        let read = |id: &str| server.rest("GET", &format!("/global-config/realms/{id}")).session(who).send();
         assert_eq!(read("L2FscGhh").await.status, 200);
         assert_eq!(read("L2dhbW1h").await.status, 403, "gamma");
         assert_eq!(read("Lw").await.status, 403, "the top");
     }
-    assert_eq!(rig.ask("GET", "/global-config/realms?_queryFilter=true").session(&other).go().await.status, 403);
+    assert_eq!(server.rest("GET", "/global-config/realms?_queryFilter=true").session(&other).send().await.status, 403);
     let sub = format!("/{}", quorate_rest::realms::id_of("/alpha/sub"));
     assert_eq!(send(&boss, "PUT", &sub, json!({"active": false})).await.status, 200);
     assert_eq!(send(&boss, "PUT", &sub, json!({"aliases": ["am.example.com"]})).await.status, 403);
@@ -285,10 +296,10 @@ async fn delegated_administrators_have_what_is_below() {
 
 #[actix_web::test]
 async fn a_put_without_a_condition_creates_the_realm_that_it_describes() {
-    let (rig, path) = (Rig::new().await, "/global-config/realms/L2FscGhh");
+    let (server, path) = (TestServer::new().await, "/global-config/realms/L2FscGhh");
     let realm = |name: &str| json!({"_id": "L2FscGhh", "name": name, "parentPath": "/", "active": true, "aliases": []});
-    assert_eq!(rig.send("PUT", path, realm("beta")).await.status, 404);
-    assert_eq!(rig.admin("PUT", path).header("If-Match", "*").json(&realm("alpha")).await.status, 404);
-    assert_eq!(rig.send("PUT", path, realm("alpha")).await.status, 200);
-    assert_eq!(rig.get(path).await.json["name"], "alpha");
+    assert_eq!(server.admin_send("PUT", path, realm("beta")).await.status, 404);
+    assert_eq!(server.admin("PUT", path).header("If-Match", "*").json(&realm("alpha")).send().await.status, 404);
+    assert_eq!(server.admin_send("PUT", path, realm("alpha")).await.status, 200);
+    assert_eq!(server.admin_get(path).await.json["name"], "alpha");
 }

@@ -1,63 +1,56 @@
 use crate::support::{
-    journeys::{Am, DeviceKey, output, token},
-    rest::Reply,
-};
-use actix_web::{
-    App,
-    test::{TestRequest, call_service, init_service, read_body},
-    web,
+    Response, TestServer,
+    journeys::{DeviceKey, output, token},
 };
 use quorate_base::host;
 use quorate_raft::Kind;
-use quorate_rest::{Csrf, Scope, routes, things::handle};
 use serde_json::{Value, json};
 
 const PATH: &str = "/realms/root/things/*";
 const GET_TOKEN: &str = "?_action=get_access_token";
 
 /// Deployment with the thing `lamp` and a client for it.
-struct World {
-    am: Am,
+struct Thing {
+    server: TestServer,
     key: DeviceKey,
 }
 
-impl World {
+impl Thing {
     async fn new() -> Self {
-        let (am, key) = (Am::new().await, DeviceKey::new("k"));
+        let (server, key) = (TestServer::for_journeys().await, DeviceKey::new("k"));
         let keys = json!({"keys": [key.jwk()]}).to_string();
         let lamp = json!({"thingType": ["device"], "thingKeys": [keys], "thingConfig": ["{\"on\":true}"], "sn": ["x"]});
-        am.user("lamp", lamp).await;
+        server.store_user("lamp", lamp).await;
         let bearer = "urn:ietf:params:oauth:grant-type:jwt-bearer";
         let client = json!({
             "coreOAuth2ClientConfig": {"status": "Active", "clientType": "Confidential",
                 "scopes": ["publish", "subscribe"], "defaultScopes": ["publish"]},
             "advancedOAuth2ClientConfig": {"tokenEndpointAuthMethod": "client_secret_post", "grantTypes": [bearer]},
         });
-        am.put(Kind::OAuth2Client, "forgerock-iot-oauth2-client", &client).await;
-        Self { am, key }
+        server.put(Kind::OAuth2Client, "forgerock-iot-oauth2-client", &client).await;
+        Self { server, key }
     }
 
     /// Signs the thing in. The session is bound to its key if `is_bound`.
     async fn session(&self, is_bound: bool) -> String {
         let ends = [("success", "SUCCESS"), ("failure", "FAILURE"), ("register", "FAILURE")];
         let config = json!({"issueRestrictedToken": is_bound});
-        self.am.tree("Things", &[("known", "IotAuthenticationNode", config, &ends)]).await;
-        let step = self.am.start("Things").await;
+        self.server.tree("Things", &[("known", "IotAuthenticationNode", config, &ends)]).await;
+        let step = self.server.start_journey("Things").await;
         let now = host::now().unix_secs();
         let claims = json!({"sub": "lamp", "aud": "/", "iat": now, "exp": now + 60, "nonce": output(&step, "value"),
             "cnf": {"kid": self.key.kid}});
-        token(&self.am.answer(&step, &[self.key.sign(json!({"typ": "JWT"}), &claims).into()]).await)
+        token(&self.server.submit(&step, &[self.key.sign(json!({"typ": "JWT"}), &claims).into()]).await)
     }
 
-    async fn send(&self, method: &str, query: &str, session: &str, (media_type, body): (&str, &str)) -> Reply {
-        let table = routes().plain(Scope::Realm, "things/*", Csrf::Checked, handle);
-        let ask = self.am.rig.ask(method, &format!("{PATH}{query}")).at(table);
-        let ask = if session.is_empty() { ask } else { ask.session(session) };
-        ask.raw(media_type, body).await
+    async fn send(&self, method: &str, query: &str, session: &str, (media_type, body): (&str, &str)) -> Response {
+        let request = self.server.rest(method, &format!("{PATH}{query}"));
+        let request = if session.is_empty() { request } else { request.session(session) };
+        request.content(media_type, body).send().await
     }
 
     /// Sends a request without a signature.
-    async fn plain(&self, method: &str, query: &str, session: &str, body: Value) -> Reply {
+    async fn plain(&self, method: &str, query: &str, session: &str, body: Value) -> Response {
         self.send(method, query, session, ("application/json", &body.to_string())).await
     }
 }
@@ -71,10 +64,10 @@ fn signed(key: &DeviceKey, query: &str, nonce: impl Into<Value>, session: &str, 
 
 #[actix_web::test]
 async fn a_thing_signs_its_requests() {
-    let world = World::new().await;
-    let (session, key) = (world.session(true).await, &world.key);
+    let thing = Thing::new().await;
+    let (session, key) = (thing.session(true).await, &thing.key);
     let send = async |method: &str, query: &str, body: String| {
-        world.send(method, query, &session, ("application/jose", &body)).await
+        thing.send(method, query, &session, ("application/jose", &body)).await
     };
     let scope = json!({"scope": ["subscribe"]});
     let first = signed(key, GET_TOKEN, 0, &session, scope.clone());
@@ -84,7 +77,7 @@ async fn a_thing_signs_its_requests() {
     assert_eq!((&shown.json["_id"], &shown.json["thingConfig"]), (&json!("lamp"), &json!(["{\"on\":true}"])));
     assert!(shown.json.get("thingKeys").is_none() && shown.json.get("sn").is_none(), "{}", shown.text);
 
-    let plain = world.plain("POST", GET_TOKEN, &session, scope.clone()).await;
+    let plain = thing.plain("POST", GET_TOKEN, &session, scope.clone()).await;
     assert_eq!(plain.status, 401, "the session needs signed requests");
     let other = DeviceKey::new("k");
     let ask = |key, query, nonce: Value, session: &str| signed(key, query, nonce, session, scope.clone());
@@ -106,36 +99,31 @@ async fn a_thing_signs_its_requests() {
 
 #[actix_web::test]
 async fn a_thing_ends_its_session() {
-    let world = World::new().await;
-    let (session, other) = (world.session(true).await, world.session(true).await);
-    let app = App::new().app_data(web::Data::new(world.am.rig.app.clone()));
-    let service = init_service(app.route("/am/json/sessions", web::post().to(quorate_rest::things::session))).await;
+    let thing = Thing::new().await;
+    let (session, other) = (thing.session(true).await, thing.session(true).await);
     let send = async |action: &str, nonce: u64, token: &str, key: &DeviceKey| {
         let path = format!("/am/json/sessions?_action={action}");
         let url = format!("https://am.example.com:8443{path}");
         let body = key.sign(json!({"aud": url, "nonce": nonce}), &json!({"csrf": token}));
-        let request = TestRequest::post().uri(&path).insert_header(("Content-Type", "application/jose"));
-        let request = request.insert_header(("iPlanetDirectoryPro", token)).set_payload(body).to_request();
-        let response = call_service(&service, request).await;
-        let status = response.status().as_u16();
-        (status, serde_json::from_slice::<Value>(&read_body(response).await).expect("JSON"))
+        let response = thing.server.post(&path).session(token).content("application/jose", &body).send().await;
+        (response.status, response.json())
     };
     let valid = json!({"valid": true, "uid": "lamp", "realm": "/"});
-    assert_eq!(send("validate", 0, &session, &world.key).await, (200, valid));
+    assert_eq!(send("validate", 0, &session, &thing.key).await, (200, valid));
     assert_eq!(send("logout", 1, &session, &DeviceKey::new("k")).await.0, 401);
-    assert_eq!(send("logout", 0, &session, &world.key).await.0, 401, "used before");
+    assert_eq!(send("logout", 0, &session, &thing.key).await.0, 401, "used before");
     let ended = json!({"result": "Successfully logged out"});
-    assert_eq!(send("logout", 1, &session, &world.key).await, (200, ended));
-    assert_eq!(send("validate", 2, &session, &world.key).await.0, 401);
-    assert_eq!(send("validate", 0, &other, &world.key).await.0, 200);
+    assert_eq!(send("logout", 1, &session, &thing.key).await, (200, ended));
+    assert_eq!(send("validate", 2, &session, &thing.key).await.0, 401);
+    assert_eq!(send("validate", 0, &other, &thing.key).await.0, 200);
 }
 
 #[actix_web::test]
 async fn a_thing_gets_tokens_of_its_client() {
-    let world = World::new().await;
-    let session = world.session(false).await;
+    let thing = Thing::new().await;
+    let session = thing.session(false).await;
     let ask =
-        async |action: &str, body: Value| world.plain("POST", &format!("?_action={action}"), &session, body).await;
+        async |action: &str, body: Value| thing.plain("POST", &format!("?_action={action}"), &session, body).await;
     let granted = ask("get_access_token", json!({})).await;
     assert_eq!((granted.status, &granted.json["scope"]), (200, &json!("publish")), "{}", granted.text);
     assert!(granted.json.get("refresh_token").is_none(), "{}", granted.text);
@@ -152,16 +140,16 @@ async fn a_thing_gets_tokens_of_its_client() {
         let refused = ask(action, body).await;
         assert_eq!(refused.status, status, "{action} {}", refused.text);
     }
-    world.am.user("lamp", json!({"thingType": ["device"], "thingOAuth2ClientName": ["nosuch"]})).await;
+    thing.server.store_user("lamp", json!({"thingType": ["device"], "thingOAuth2ClientName": ["nosuch"]})).await;
     assert_ne!(ask("get_access_token", json!({})).await.status, 200);
 }
 
 #[actix_web::test]
 async fn only_things_call_it() {
-    let world = World::new().await;
-    let demo = world.am.login().await;
-    assert_eq!(world.plain("GET", "", &demo, json!({})).await.error(), (403, "The session is not that of a thing"));
+    let thing = Thing::new().await;
+    let demo = thing.server.login().await;
+    assert_eq!(thing.plain("GET", "", &demo, json!({})).await.error(), (403, "The session is not that of a thing"));
     for session in ["", "nosuch"] {
-        assert_eq!(world.plain("GET", "", session, json!({})).await.status, 401);
+        assert_eq!(thing.plain("GET", "", session, json!({})).await.status, 401);
     }
 }

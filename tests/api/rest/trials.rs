@@ -1,4 +1,4 @@
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_app::app::trial::{ENDED, PATH};
 use quorate_rest::trials::{TrialRequest, asked};
 use serde_json::{Value, json};
@@ -15,35 +15,35 @@ fn paths_of_trials() {
     assert_eq!(asked("/global-config/realms"), None);
 }
 
-async fn begin(rig: &Rig) -> String {
-    let begun = rig.send("POST", "/global-config/trials?_action=create", json!({})).await;
+async fn begin(server: &TestServer) -> String {
+    let begun = server.admin_send("POST", "/global-config/trials?_action=create", json!({})).await;
     assert_eq!(begun.status, 201, "{}", begun.text);
     format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"))
 }
 
 #[actix_web::test]
 async fn a_trial_decides_as_in_earnest_and_changes_nothing() {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    let trial = begin(&rig).await;
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    let trial = begin(&server).await;
     let beta = json!({"name": "beta", "parentPath": "/alpha", "active": true, "aliases": []});
     let create = format!("{trial}/global-config/realms?_action=create");
-    assert_eq!(rig.send("POST", &create, beta.clone()).await.status, 201);
-    assert_eq!(rig.send("POST", &create, beta).await.status, 409, "it is there now");
+    assert_eq!(server.admin_send("POST", &create, beta.clone()).await.status, 201);
+    assert_eq!(server.admin_send("POST", &create, beta).await.status, 409, "it is there now");
     // The policy refers to an unknown policy set, so it is refused as usual.
     let policy = json!({"name": "p", "applicationName": "nowhere", "resources": ["*"], "actionValues": {}});
     let path = "/realms/root/realms/alpha/realms/beta/policies/p";
-    let tried = rig.send("PUT", &format!("{trial}{path}"), policy.clone()).await;
+    let tried = server.admin_send("PUT", &format!("{trial}{path}"), policy.clone()).await;
     assert!(tried.status == 400 || tried.status == 404, "{}", tried.text);
     let user = json!({"username": "ann", "userpassword": "correct horse"});
     let ann = "/realms/root/realms/alpha/users/ann";
-    assert_eq!(rig.send("PUT", &format!("{trial}{ann}"), user.clone()).await.status, 201);
-    assert_eq!(rig.get(&format!("{trial}{ann}")).await.json["username"], "ann");
-    assert_eq!(rig.get(ann).await.status, 404, "nobody else sees it");
-    assert_eq!(rig.get("/global-config/realms?_queryFilter=true").await.json["resultCount"], 2);
-    assert_eq!(rig.send("PUT", ann, user).await.status, 201);
+    assert_eq!(server.admin_send("PUT", &format!("{trial}{ann}"), user.clone()).await.status, 201);
+    assert_eq!(server.admin_get(&format!("{trial}{ann}")).await.json["username"], "ann");
+    assert_eq!(server.admin_get(ann).await.status, 404, "nobody else sees it");
+    assert_eq!(server.admin_get("/global-config/realms?_queryFilter=true").await.json["resultCount"], 2);
+    assert_eq!(server.admin_send("PUT", ann, user).await.status, 201);
 
-    assert_eq!(rig.get(&format!("{trial}/node-designer/node-type?_queryFilter=true")).await.status, 200);
+    assert_eq!(server.admin_get(&format!("{trial}/node-designer/node-type?_queryFilter=true")).await.status, 200);
 
     // Logins, decisions and deletions are not supported.
     for (method, path) in [
@@ -54,34 +54,41 @@ async fn a_trial_decides_as_in_earnest_and_changes_nothing() {
         ("DELETE", "/realms/root/realms/alpha/users/ann"),
         ("GET", "/serverinfo/*"),
     ] {
-        let refused = rig.send(method, &format!("{trial}{path}"), json!({})).await;
+        let refused = server.admin_send(method, &format!("{trial}{path}"), json!({})).await;
         assert!([404, 501].contains(&refused.status), "{method} {path}: {}", refused.text);
     }
-    assert_eq!(rig.admin("DELETE", &trial).go().await.status, 200);
-    assert_eq!(rig.get(&format!("{trial}{ann}")).await.error(), (404, ENDED));
+    assert_eq!(server.admin("DELETE", &trial).send().await.status, 200);
+    assert_eq!(server.admin_get(&format!("{trial}{ann}")).await.error(), (404, ENDED));
 }
 
-async fn begin_for(rig: &Rig, purpose: &str) -> String {
-    let begun = rig.send("POST", &format!("{PATH}?_action=create&purpose={purpose}"), json!({})).await;
+async fn begin_for(server: &TestServer, purpose: &str) -> String {
+    let begun = server.admin_send("POST", &format!("{PATH}?_action=create&purpose={purpose}"), json!({})).await;
     format!("{PATH}/{}", begun.json["_id"].as_str().expect("an id"))
 }
 
 #[actix_web::test]
 async fn a_commit_makes_all_changes_or_none() {
-    let rig = Rig::new().await;
-    rig.user("/realms/root", "ann").await;
+    let server = TestServer::new().await;
+    server.create_user("/realms/root", "ann").await;
     let mail = |address: &str| json!({"mail": [address]});
     let commit = async |purpose: &str, meanwhile: Option<Value>| {
-        let trial = begin_for(&rig, purpose).await;
+        let trial = begin_for(&server, purpose).await;
         let bob = json!({"username": "bob", "userpassword": "correct horse"});
-        assert_eq!(rig.send("PUT", &format!("{trial}/users/bob"), bob).await.status, 201);
-        assert_eq!(rig.send("PUT", &format!("{trial}/users/ann"), mail("files@example.com")).await.status, 200);
+        assert_eq!(server.admin_send("PUT", &format!("{trial}/users/bob"), bob).await.status, 201);
+        assert_eq!(
+            server.admin_send("PUT", &format!("{trial}/users/ann"), mail("files@example.com")).await.status,
+            200
+        );
         if let Some(change) = meanwhile {
-            assert_eq!(rig.send("PUT", "/users/ann", change).await.status, 200);
+            assert_eq!(server.admin_send("PUT", "/users/ann", change).await.status, 200);
         }
-        let status = rig.send("POST", &format!("{trial}?_action=commit"), json!({})).await.status;
-        rig.admin("DELETE", &trial).go().await;
-        (status, rig.get("/users/bob").await.status, rig.get("/users/ann").await.json["mail"][0].clone())
+        let status = server.admin_send("POST", &format!("{trial}?_action=commit"), json!({})).await.status;
+        server.admin("DELETE", &trial).send().await;
+        (
+            status,
+            server.admin_get("/users/bob").await.status,
+            server.admin_get("/users/ann").await.json["mail"][0].clone(),
+        )
     };
     assert_eq!(commit("apply", Some(mail("hand@example.com"))).await, (409, 404, json!("hand@example.com")));
     for purpose in ["plan", "dryRun"] {
@@ -92,42 +99,42 @@ async fn a_commit_makes_all_changes_or_none() {
 
 #[actix_web::test]
 async fn trials_are_few_and_their_owners_own() {
-    let rig = Rig::new().await;
-    rig.user("/realms/root", "ann").await;
-    rig.user("/realms/root", "bob").await;
-    rig.group("/realms/root", "helpers", &["ann"], &["PolicyAdmin"]).await;
+    let server = TestServer::new().await;
+    server.create_user("/realms/root", "ann").await;
+    server.create_user("/realms/root", "bob").await;
+    server.create_group("/realms/root", "helpers", &["ann"], &["PolicyAdmin"]).await;
     let root = quorate_raft::RealmPath::root();
-    let [ann, bob] = ["ann", "bob"].map(|name| rig.session(&root, quorate_raft::Kind::User, name));
+    let [ann, bob] = ["ann", "bob"].map(|name| server.session(&root, quorate_raft::Kind::User, name));
     let (ann, bob) = (ann.await, bob.await);
     let create = |session: String| {
-        let request = rig.ask("POST", "/global-config/trials?_action=create").session(&session);
-        request.json_owned(json!({}))
+        let request = server.rest("POST", "/global-config/trials?_action=create").session(&session);
+        request.json(json!({})).send()
     };
     assert_eq!(create(bob.clone()).await.status, 403, "he administers nothing");
-    rig.realm("alpha").await;
-    rig.user("/realms/root/realms/alpha", "cleo").await;
-    rig.group("/realms/root/realms/alpha", "helpers", &["cleo"], &["RealmAdmin"]).await;
-    let cleo = rig.session(&"/alpha".into(), quorate_raft::Kind::User, "cleo").await;
+    server.create_realm("alpha").await;
+    server.create_user("/realms/root/realms/alpha", "cleo").await;
+    server.create_group("/realms/root/realms/alpha", "helpers", &["cleo"], &["RealmAdmin"]).await;
+    let cleo = server.session(&"/alpha".into(), quorate_raft::Kind::User, "cleo").await;
     let hers = create(cleo.clone()).await;
     assert_eq!(hers.status, 201, "administrators of other realms have trials, too: {}", hers.text);
     let path = format!("/global-config/trials/{}", hers.json["_id"].as_str().expect("an id"));
-    assert_eq!(rig.ask("DELETE", &path).session(&cleo).go().await.status, 200);
+    assert_eq!(server.rest("DELETE", &path).session(&cleo).send().await.status, 200);
     for session in [&ann, &cleo] {
-        let of_files = rig.ask("POST", "/global-config/trials?_action=create&purpose=plan").session(session);
-        assert_eq!(of_files.json_owned(json!({})).await.status, 403, "it would compare secrets");
+        let of_files = server.rest("POST", "/global-config/trials?_action=create&purpose=plan").session(session);
+        assert_eq!(of_files.json(json!({})).send().await.status, 403, "it would compare secrets");
     }
     let begun = create(ann.clone()).await;
     assert_eq!(begun.status, 201, "{}", begun.text);
     let trial = format!("/global-config/trials/{}", begun.json["_id"].as_str().expect("an id"));
     let users = format!("{trial}/realms/root/users?_queryFilter=true");
-    assert_eq!(rig.ask("GET", &users).session(&ann).go().await.status, 403, "she may no more than outside");
+    assert_eq!(server.rest("GET", &users).session(&ann).send().await.status, 403, "she may no more than outside");
     let sets = format!("{trial}/realms/root/applications?_queryFilter=true");
-    assert_eq!(rig.ask("GET", &sets).session(&ann).go().await.status, 200);
-    assert_eq!(rig.get(&sets).await.error(), (404, ENDED), "it is hers");
-    assert_eq!(rig.ask("GET", &sets).go().await.status, 401);
-    assert_eq!(rig.admin("DELETE", &trial).go().await.error(), (404, ENDED));
-    begin(&rig).await;
-    let full = rig.send("POST", "/global-config/trials?_action=create", json!({})).await;
+    assert_eq!(server.rest("GET", &sets).session(&ann).send().await.status, 200);
+    assert_eq!(server.admin_get(&sets).await.error(), (404, ENDED), "it is hers");
+    assert_eq!(server.rest("GET", &sets).send().await.status, 401);
+    assert_eq!(server.admin("DELETE", &trial).send().await.error(), (404, ENDED));
+    begin(&server).await;
+    let full = server.admin_send("POST", "/global-config/trials?_action=create", json!({})).await;
     assert_eq!(full.error(), (503, "2 trials are running on this node: wait for one to end"));
     assert_eq!(full.json["result"], Value::Null);
 }

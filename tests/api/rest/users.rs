@@ -3,25 +3,25 @@ pub(crate) mod lockout;
 pub(crate) mod services;
 pub(crate) mod uma;
 
-use crate::support::rest::Rig;
+use crate::support::TestServer;
 use quorate_app::{app::put, state::principal::ADMINISTRATOR_ID, testing::PASSWORD as ADMIN_PASSWORD};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::{Value, json};
 
 const USERS: &str = "/realms/root/realms/alpha/users";
 
-async fn rig() -> Rig {
-    let rig = Rig::new().await;
-    rig.realm("alpha").await;
-    rig
+async fn setup() -> TestServer {
+    let server = TestServer::new().await;
+    server.create_realm("alpha").await;
+    server
 }
 
 fn alpha() -> RealmPath {
     "/alpha".into()
 }
 
-async fn create(rig: &Rig, body: Value) -> (u16, String) {
-    let reply = rig.send("POST", &format!("{USERS}?_action=create"), body).await;
+async fn create(server: &TestServer, body: Value) -> (u16, String) {
+    let reply = server.admin_send("POST", &format!("{USERS}?_action=create"), body).await;
     (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
 }
 
@@ -31,8 +31,8 @@ fn demo() -> Value {
 
 #[actix_web::test]
 async fn a_hash_never_becomes_a_password() {
-    let rig = rig().await;
-    assert_eq!(create(&rig, json!({"username": "demo", "userpassword": "{my}pa$$word$1"})).await.0, 201);
+    let server = setup().await;
+    assert_eq!(create(&server, json!({"username": "demo", "userpassword": "{my}pa$$word$1"})).await.0, 201);
     let hash = "{SSHA}SaVzp8nwItq8/MxjO6gTx5D0/UIAAQID";
     let agents = "/realms/root/realms/alpha/realm-config/agents";
     let change = json!({"currentpassword": "{my}pa$$word$1", "userpassword": hash});
@@ -45,17 +45,17 @@ async fn a_hash_never_becomes_a_password() {
         ("PUT", format!("{agents}/OAuth2Client/app"), json!({"coreOAuth2ClientConfig": {"userpassword": hash}})),
         ("PUT", format!("{agents}/IdentityGateway/gw"), json!({"userpassword": hash})),
     ] {
-        let reply = rig.send(method, &path, body).await;
+        let reply = server.admin_send(method, &path, body).await;
         assert_eq!(reply.status, 400, "{method} {path}: {}", reply.text);
         assert!(reply.text.contains("scheme {SSHA}") && !reply.text.contains("SaVzp8"), "{}", reply.text);
     }
-    assert_eq!(rig.get(&format!("{USERS}/new")).await.status, 404);
+    assert_eq!(server.admin_get(&format!("{USERS}/new")).await.status, 404);
 }
 
 #[actix_web::test]
 async fn a_user_lives_and_dies() {
-    let rig = rig().await;
-    let created = rig.send("POST", &format!("{USERS}?_action=create"), demo()).await;
+    let server = setup().await;
+    let created = server.admin_send("POST", &format!("{USERS}?_action=create"), demo()).await;
     assert_eq!(created.status, 201, "{}", created.text);
     assert_eq!(
         created.header("Location"),
@@ -72,35 +72,36 @@ async fn a_user_lives_and_dies() {
     let stamp = created.json["createTimestamp"][0].as_str().expect("a time");
     assert!(stamp.len() == 15 && stamp.ends_with('Z') && stamp[..14].bytes().all(|b| b.is_ascii_digit()), "{stamp}");
     assert_eq!(created.json, expected);
-    assert_eq!(rig.get(&format!("{USERS}/demo")).await.json, expected, "names ignore case");
+    assert_eq!(server.admin_get(&format!("{USERS}/demo")).await.json, expected, "names ignore case");
 
     let change = json!({"MAIL": [], "sn": "Doe", "description": ["a", "b"]});
-    let updated = rig.send("PUT", &format!("{USERS}/DEMO"), change).await;
+    let updated = server.admin_send("PUT", &format!("{USERS}/DEMO"), change).await;
     assert_eq!(updated.status, 200, "{}", updated.text);
     assert_eq!((&updated.json["sn"], updated.json.get("mail")), (&json!(["Doe"]), None));
     assert_eq!(updated.json["givenName"], json!(["Demo"]), "what is not named stays");
-    let again = rig.get(&format!("{USERS}/demo")).await;
-    let round = rig.send("PUT", &format!("{USERS}/demo"), again.json).await;
+    let again = server.admin_get(&format!("{USERS}/demo")).await;
+    let round = server.admin_send("PUT", &format!("{USERS}/demo"), again.json).await;
     assert_eq!(round.status, 200, "what was read can be written: {}", round.text);
 
-    let deleted = rig.admin("DELETE", &format!("{USERS}/demo")).go().await;
+    let deleted = server.admin("DELETE", &format!("{USERS}/demo")).send().await;
     assert_eq!((deleted.status, &deleted.json["username"]), (200, &json!("Demo")));
-    assert_eq!(rig.get(&format!("{USERS}/demo")).await.error(), (404, "Resource cannot be found."));
-    create(&rig, demo()).await;
-    let old = rig.admin("DELETE", &format!("{USERS}/demo")).header("Accept-API-Version", "resource=3.0").go().await;
+    assert_eq!(server.admin_get(&format!("{USERS}/demo")).await.error(), (404, "Resource cannot be found."));
+    create(&server, demo()).await;
+    let old =
+        server.admin("DELETE", &format!("{USERS}/demo")).header("Accept-API-Version", "resource=3.0").send().await;
     assert_eq!(old.json["success"], "true");
 }
 
 #[actix_web::test]
 async fn users_are_found() {
-    let rig = rig().await;
+    let server = setup().await;
     for (name, mail) in [("alice", "a@x.org"), ("albert", "b@y.org"), ("bob", "al@z.org")] {
         let body = json!({"username": name, "userpassword": "correct horse", "mail": mail});
-        assert_eq!(create(&rig, body).await.0, 201);
+        assert_eq!(create(&server, body).await.0, 201);
     }
-    let rig = &rig;
+    let server = &server;
     let found = |query: &'static str| async move {
-        let json = rig.get(&format!("{USERS}?{query}")).await.json;
+        let json = server.admin_get(&format!("{USERS}?{query}")).await.json;
         let ids: Vec<&str> =
             json["result"].as_array().into_iter().flatten().filter_map(|u| u["_id"].as_str()).collect();
         (ids.join(" "), json["remainingPagedResults"].as_i64())
@@ -113,24 +114,24 @@ async fn users_are_found() {
     assert_eq!(found("_queryFilter=mail+sw+'a@'").await.0, "alice");
     assert_eq!(found("_queryFilter=true&_sortKeys=-mail&_pageSize=2").await, ("albert bob".into(), Some(1)));
     assert_eq!(found("_queryFilter=userpassword+pr").await.0, "", "nobody can probe for verifiers");
-    let expression = rig.get(&format!("{USERS}?_queryExpression=x")).await;
+    let expression = server.admin_get(&format!("{USERS}?_queryExpression=x")).await;
     assert_eq!(expression.status, 501);
 }
 
 /// AM's error texts.
 #[actix_web::test]
 async fn every_mistake_is_told_in_the_words_of_the_reference() {
-    let rig = rig().await;
+    let server = setup().await;
     let secret = json!("correct horse");
     let attribute = |name: &str, value: Value| {
         let mut body = demo();
         body[name] = value;
         body
     };
-    assert_eq!(create(&rig, json!({"userpassword": secret})).await, (400, "Identity name not provided".into()));
-    assert_eq!(create(&rig, json!({"username": "", "userpassword": secret})).await.0, 400);
-    assert_eq!(create(&rig, json!({"username": "x"})).await, (400, "userpassword is required".into()));
-    let short = create(&rig, json!({"username": "x", "userpassword": "1234567"})).await;
+    assert_eq!(create(&server, json!({"userpassword": secret})).await, (400, "Identity name not provided".into()));
+    assert_eq!(create(&server, json!({"username": "", "userpassword": secret})).await.0, 400);
+    assert_eq!(create(&server, json!({"username": "x"})).await, (400, "userpassword is required".into()));
+    let short = create(&server, json!({"username": "x", "userpassword": "1234567"})).await;
     assert_eq!(short, (400, "Minimum password length is 8.".into()));
     for (name, value) in [
         ("isAdmin", json!(true)),
@@ -140,7 +141,7 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
         ("_verifier", json!("x")),
         ("objectClass", json!(["top"])),
     ] {
-        let (code, text) = create(&rig, attribute(name, value)).await;
+        let (code, text) = create(&server, attribute(name, value)).await;
         assert_eq!((code, text.as_str()), (400, "Invalid attribute specified."), "{name}");
     }
     for (name, value) in [
@@ -152,51 +153,53 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
         ("userpassword", json!(["correct horse", "second"])),
         ("username", json!("x\n")),
     ] {
-        let (code, text) = create(&rig, attribute(name, value)).await;
+        let (code, text) = create(&server, attribute(name, value)).await;
         assert_eq!((code, text), (400, format!("Data validation failed for the attribute, {name}")));
     }
-    let (code, text) = create(&rig, attribute("mail", json!("x".repeat(5000)))).await;
+    let (code, text) = create(&server, attribute("mail", json!("x".repeat(5000)))).await;
     assert_eq!(
         (code, text.as_str()),
         (400, "Data validation failed for the attribute, mail: at most 4096 bytes in a value")
     );
-    let twice = create(&rig, json!({"username": "x", "userpassword": secret, "sn": "a", "SN": "b"})).await;
+    let twice = create(&server, json!({"username": "x", "userpassword": secret, "sn": "a", "SN": "b"})).await;
     assert_eq!(twice.0, 400);
-    assert_eq!(rig.get(&format!("{USERS}?_queryFilter=true")).await.json["resultCount"], 0);
+    assert_eq!(server.admin_get(&format!("{USERS}?_queryFilter=true")).await.json["resultCount"], 0);
 
-    assert_eq!(create(&rig, demo()).await.0, 201);
-    assert_eq!(create(&rig, demo()).await, (409, "Resource already exists".into()));
-    let empty = rig.send("PUT", &format!("{USERS}/demo"), json!({})).await;
+    assert_eq!(create(&server, demo()).await.0, 201);
+    assert_eq!(create(&server, demo()).await, (409, "Resource already exists".into()));
+    let empty = server.admin_send("PUT", &format!("{USERS}/demo"), json!({})).await;
     assert_eq!(empty.error(), (400, "Illegal arguments: One or more required arguments is null or empty"));
-    let other = rig.send("PUT", &format!("{USERS}/demo"), json!({"username": "other"})).await;
+    let other = server.admin_send("PUT", &format!("{USERS}/demo"), json!({"username": "other"})).await;
     assert_eq!(other.error(), (400, "id in path does not match id in request body"));
-    let other = rig.send("PUT", &format!("{USERS}/new"), json!({"username": "other", "userpassword": secret})).await;
+    let other =
+        server.admin_send("PUT", &format!("{USERS}/new"), json!({"username": "other", "userpassword": secret})).await;
     assert_eq!(other.error(), (400, "id in path does not match id in request body"));
-    let absent = rig.admin("PUT", &format!("{USERS}/x")).header("If-Match", "*").json(&json!({"sn": "y"})).await;
+    let absent =
+        server.admin("PUT", &format!("{USERS}/x")).header("If-Match", "*").json(&json!({"sn": "y"})).send().await;
     assert_eq!(absent.error(), (404, "Could not find the resource [ x ] to update"));
-    let action = rig.send("POST", &format!("{USERS}/demo?_action=x"), json!({})).await;
+    let action = server.admin_send("POST", &format!("{USERS}/demo?_action=x"), json!({})).await;
     assert_eq!(action.error(), (501, "x not supported for resource instances"));
-    let action = rig.send("POST", &format!("{USERS}?_action=x"), json!({})).await;
+    let action = server.admin_send("POST", &format!("{USERS}?_action=x"), json!({})).await;
     assert_eq!(action.error(), (501, "Operation is not supported."));
 }
 
 /// G5: neither the password nor its hash is returned, and the password is not written to the log.
 #[actix_web::test]
 async fn a_password_is_never_shown() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
-    let stored = rig.app.document(&alpha(), Kind::User, "demo").expect("stored");
+    let server = setup().await;
+    create(&server, demo()).await;
+    let stored = server.app.document(&alpha(), Kind::User, "demo").expect("stored");
     let verifier = stored.json()["userpassword"].as_str().expect("a verifier").to_owned();
     assert!(verifier.starts_with("$argon2id$"));
     assert!(!String::from_utf8_lossy(&stored.document.body).contains("correct horse"));
-    let put = rig.send("PUT", &format!("{USERS}/demo"), json!({"userpassword": "another horse"})).await;
+    let put = server.admin_send("PUT", &format!("{USERS}/demo"), json!({"userpassword": "another horse"})).await;
     for text in [
         put.text,
-        rig.get(&format!("{USERS}/demo")).await.text,
-        rig.get(&format!("{USERS}/demo?_fields=userpassword,cn")).await.text,
-        rig.get(&format!("{USERS}?_queryFilter=true&_sortKeys=userpassword")).await.text,
-        rig.admin("DELETE", &format!("{USERS}/demo")).go().await.text,
-        rig.get("/realms/root/users/amadmin").await.text,
+        server.admin_get(&format!("{USERS}/demo")).await.text,
+        server.admin_get(&format!("{USERS}/demo?_fields=userpassword,cn")).await.text,
+        server.admin_get(&format!("{USERS}?_queryFilter=true&_sortKeys=userpassword")).await.text,
+        server.admin("DELETE", &format!("{USERS}/demo")).send().await.text,
+        server.admin_get("/realms/root/users/amadmin").await.text,
     ] {
         assert!(text.contains("_id"), "{text}");
         assert!(!text.contains("argon2") && !text.contains("horse") && !text.contains("password"), "{text}");
@@ -206,57 +209,58 @@ async fn a_password_is_never_shown() {
 /// A change of password or status ends all sessions for good.
 #[actix_web::test]
 async fn sessions_die_with_the_password_and_with_the_status() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
+    let server = setup().await;
+    create(&server, demo()).await;
     let own = |session: String| {
-        let ask = rig.ask("GET", "/realms/root/realms/alpha/users/demo").session(&session);
-        async { ask.go().await.status }
+        let request = server.rest("GET", "/realms/root/realms/alpha/users/demo").session(&session);
+        async { request.send().await.status }
     };
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
-    assert_eq!(rig.send("PUT", &format!("{USERS}/demo"), json!({"sn": "Doe"})).await.status, 200);
+    let session = server.session(&alpha(), Kind::User, "demo").await;
+    assert_eq!(server.admin_send("PUT", &format!("{USERS}/demo"), json!({"sn": "Doe"})).await.status, 200);
     assert_eq!(own(session.clone()).await, 200, "another name is no reason");
-    rig.send("PUT", &format!("{USERS}/demo"), json!({"userpassword": "another horse"})).await;
+    server.admin_send("PUT", &format!("{USERS}/demo"), json!({"userpassword": "another horse"})).await;
     assert_eq!(own(session).await, 401);
 
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
-    let off = rig.send("PUT", &format!("{USERS}/demo"), json!({"inetuserstatus": "inactive"})).await;
+    let session = server.session(&alpha(), Kind::User, "demo").await;
+    let off = server.admin_send("PUT", &format!("{USERS}/demo"), json!({"inetuserstatus": "inactive"})).await;
     assert_eq!(off.json["inetUserStatus"], json!(["Inactive"]));
     assert_eq!(own(session.clone()).await, 401);
-    rig.send("PUT", &format!("{USERS}/demo"), json!({"inetUserStatus": ["Active"]})).await;
+    server.admin_send("PUT", &format!("{USERS}/demo"), json!({"inetUserStatus": ["Active"]})).await;
     assert_eq!(own(session).await, 401, "it does not come back");
 
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
-    rig.admin("DELETE", &format!("{USERS}/demo")).go().await;
-    create(&rig, demo()).await;
+    let session = server.session(&alpha(), Kind::User, "demo").await;
+    server.admin("DELETE", &format!("{USERS}/demo")).send().await;
+    create(&server, demo()).await;
     assert_eq!(own(session).await, 401, "nor with a namesake");
 }
 
 #[actix_web::test]
 async fn users_see_themselves_and_nobody_else() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
-    create(&rig, json!({"username": "other", "userpassword": "correct horse"})).await;
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
-    let ask = |method: &str, path: &str| rig.ask(method, path).session(&session);
-    assert_eq!(ask("GET", &format!("{USERS}/DEMO")).go().await.status, 200);
+    let server = setup().await;
+    create(&server, demo()).await;
+    create(&server, json!({"username": "other", "userpassword": "correct horse"})).await;
+    let session = server.session(&alpha(), Kind::User, "demo").await;
+    let ask = |method: &str, path: &str| server.rest(method, path).session(&session);
+    assert_eq!(ask("GET", &format!("{USERS}/DEMO")).send().await.status, 200);
     let denied = "The user has insufficient privileges";
-    assert_eq!(ask("GET", &format!("{USERS}/other")).go().await.error(), (403, denied));
-    assert_eq!(ask("GET", &format!("{USERS}/nosuch")).go().await.error(), (403, denied));
-    assert_eq!(ask("GET", &format!("{USERS}?_queryFilter=true")).go().await.error(), (403, denied));
-    assert_eq!(ask("GET", "/realms/root/users/demo").go().await.error(), (403, denied), "a namesake elsewhere");
-    let id = ask("POST", &format!("{USERS}?_action=idFromSession")).go().await;
+    assert_eq!(ask("GET", &format!("{USERS}/other")).send().await.error(), (403, denied));
+    assert_eq!(ask("GET", &format!("{USERS}/nosuch")).send().await.error(), (403, denied));
+    assert_eq!(ask("GET", &format!("{USERS}?_queryFilter=true")).send().await.error(), (403, denied));
+    assert_eq!(ask("GET", "/realms/root/users/demo").send().await.error(), (403, denied), "a namesake elsewhere");
+    let id = ask("POST", &format!("{USERS}?_action=idFromSession")).send().await;
     assert_eq!((&id.json["id"], &id.json["realm"]), (&json!("Demo"), &json!("/alpha")));
-    assert_eq!(rig.ask("POST", &format!("{USERS}?_action=idFromSession")).go().await.status, 401);
+    assert_eq!(server.rest("POST", &format!("{USERS}?_action=idFromSession")).send().await.status, 401);
 }
 
 #[actix_web::test]
 async fn a_user_changes_the_own_password() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
+    let server = setup().await;
+    create(&server, demo()).await;
+    let session = server.session(&alpha(), Kind::User, "demo").await;
     let change = |body: Value| {
-        let ask = rig.ask("POST", "/realms/root/realms/alpha/users/demo?_action=changePassword").session(&session);
-        async move { ask.json(&body).await }
+        let request =
+            server.rest("POST", "/realms/root/realms/alpha/users/demo?_action=changePassword").session(&session);
+        async move { request.json(&body).send().await }
     };
     let missing = |name: &str| format!("'{name}' attribute not set in JSON content.");
     let reply = change(json!({"currentpassword": "correct horse"})).await;
@@ -271,83 +275,87 @@ async fn a_user_changes_the_own_password() {
     assert_eq!((reply.status, reply.text.as_str()), (200, "{}"));
     let reply = change(json!({"currentpassword": "another horse", "userpassword": "third horse"})).await;
     assert_eq!(reply.error(), (401, "Access Denied"), "the session went with the password");
-    let stored = rig.app.document(&alpha(), Kind::User, "demo").expect("stored");
+    let stored = server.app.document(&alpha(), Kind::User, "demo").expect("stored");
     let verifier = stored.json()["userpassword"].as_str();
-    assert_eq!(rig.app.passwords().verify(verifier, "another horse").await, Ok(true));
+    assert_eq!(server.app.passwords().verify(verifier, "another horse").await, Ok(true));
 }
 
 /// The built-in administrator cannot be deleted or disabled.
 #[actix_web::test]
 async fn the_administrator_is_neither_deleted_nor_disabled() {
-    let rig = Rig::new().await;
+    let server = TestServer::new().await;
     let path = "/realms/root/users/amAdmin";
-    let read = rig.get(path).await;
+    let read = server.admin_get(path).await;
     assert_eq!(read.json["roles"], json!(["ui-global-admin", "ui-realm-admin"]), "one's own profile");
-    assert_eq!(rig.admin("DELETE", path).go().await.error(), (403, "Forbidden"));
-    assert_eq!(rig.send("PUT", path, json!({"inetUserStatus": "Inactive"})).await.error(), (403, "Forbidden"));
-    assert_eq!(rig.send("PUT", path, json!({"mail": "root@example.com"})).await.status, 200);
+    assert_eq!(server.admin("DELETE", path).send().await.error(), (403, "Forbidden"));
+    assert_eq!(server.admin_send("PUT", path, json!({"inetUserStatus": "Inactive"})).await.error(), (403, "Forbidden"));
+    assert_eq!(server.admin_send("PUT", path, json!({"mail": "root@example.com"})).await.status, 200);
 }
 
 /// By an action that needs the old password, by a PATCH, or by a PUT.
 #[actix_web::test]
 async fn the_administrator_changes_the_own_password() {
-    let mut rig = Rig::new().await;
+    let mut server = TestServer::new().await;
     let path = "/realms/root/users/amAdmin";
     let body = json!({"currentpassword": "wrong", "userpassword": "another horse"});
-    let change = rig.send("POST", &format!("{path}?_action=changePassword"), body).await;
+    let change = server.admin_send("POST", &format!("{path}?_action=changePassword"), body).await;
     assert_eq!(change.error(), (400, "Old password is incorrect."));
     let body = json!({"currentpassword": ADMIN_PASSWORD, "userpassword": "another horse"});
-    let change = rig.send("POST", &format!("{path}?_action=changePassword"), body).await;
+    let change = server.admin_send("POST", &format!("{path}?_action=changePassword"), body).await;
     assert_eq!(change.status, 200, "{}", change.text);
-    assert_eq!(rig.get(path).await.status, 401, "the session went with the password");
+    assert_eq!(server.admin_get(path).await.status, 401, "the session went with the password");
 
-    rig.admin = rig.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
+    server.admin = server.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
     let patch = json!([{"operation": "replace", "field": "userPassword", "value": "third horse"}]);
-    let patched = rig.admin("PATCH", path).json(&patch).await;
+    let patched = server.admin("PATCH", path).json(&patch).send().await;
     assert_eq!(patched.status, 200, "{}", patched.text);
-    let stored = rig.app.document(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).expect("stored");
+    let stored = server.app.document(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).expect("stored");
     let verifier = stored.json()["userpassword"].as_str();
-    assert_eq!(rig.app.passwords().verify(verifier, "third horse").await, Ok(true));
+    assert_eq!(server.app.passwords().verify(verifier, "third horse").await, Ok(true));
 
-    rig.admin = rig.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
-    let short = rig.send("PUT", path, json!({"userpassword": "short"})).await;
+    server.admin = server.session(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
+    let short = server.admin_send("PUT", path, json!({"userpassword": "short"})).await;
     assert_eq!(short.error(), (400, "Minimum password length is 8."));
-    let put = rig.send("PUT", path, json!({"userpassword": "fourth horse"})).await;
+    let put = server.admin_send("PUT", path, json!({"userpassword": "fourth horse"})).await;
     assert_eq!(put.status, 200, "{}", put.text);
-    assert_eq!(rig.get(path).await.status, 401, "the session went with the password");
-    assert_eq!(rig.sign_in("/realms/root", "ldapService", "amAdmin", "fourth horse").await.status, 200);
+    assert_eq!(server.admin_get(path).await.status, 401, "the session went with the password");
+    assert_eq!(server.sign_in("/realms/root", "ldapService", "amAdmin", "fourth horse").await.status, 200);
 }
 
 /// An accented letter can be one or two characters, depending on the keyboard.
 #[actix_web::test]
 async fn names_are_the_same_however_they_are_typed() {
-    let rig = rig().await;
+    let server = setup().await;
     let (one, two) = ("ren\u{e9}", "rene\u{301}");
-    create(&rig, json!({"username": two, "userpassword": "cle\u{301} secre\u{300}te"})).await;
+    create(&server, json!({"username": two, "userpassword": "cle\u{301} secre\u{300}te"})).await;
     for typed in [one, two] {
-        let read = rig.get(&format!("{USERS}/{}", quorate_base::text::percent::encode(typed))).await;
+        let read = server.admin_get(&format!("{USERS}/{}", quorate_base::text::percent::encode(typed))).await;
         assert_eq!(read.status, 200, "{typed:?}");
-        let login = rig.sign_in("/realms/root/realms/alpha", "ldapService", typed, "cl\u{e9} secr\u{e8}te").await;
+        let login = server.sign_in("/realms/root/realms/alpha", "ldapService", typed, "cl\u{e9} secr\u{e8}te").await;
         assert_eq!(login.status, 200, "{typed:?}: {}", login.text);
     }
     let body = json!({"username": one, "userpassword": "correct horse"});
-    assert_eq!(rig.send("POST", &format!("{USERS}?_action=create"), body).await.status, 409, "it is the same user");
+    assert_eq!(
+        server.admin_send("POST", &format!("{USERS}?_action=create"), body).await.status,
+        409,
+        "it is the same user"
+    );
 }
 
 /// Permissions for each attribute, and the attributes that need the current password.
 #[actix_web::test]
 async fn users_write_what_is_theirs() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
+    let server = setup().await;
+    create(&server, demo()).await;
+    let session = server.session(&alpha(), Kind::User, "demo").await;
     let path = format!("{USERS}/demo");
     let put = |password: Option<&str>, body: Value| {
-        let mut ask = rig.ask("PUT", &path).session(&session);
+        let mut request = server.rest("PUT", &path).session(&session);
         if let Some(password) = password {
-            ask = ask.header("currentpassword", password);
+            request = request.header("currentpassword", password);
         }
         async move {
-            let reply = ask.json(&body).await;
+            let reply = request.json(&body).send().await;
             (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
         }
     };
@@ -370,17 +378,17 @@ async fn users_write_what_is_theirs() {
     assert_eq!(put(Some(""), mail()).await, (400, wrong.into()));
     assert_eq!(put(Some("correct horse"), mail()).await.0, 200);
     assert_eq!(put(None, mail()).await.0, 200, "what does not change is no change");
-    let all = rig.ask("GET", &path).session(&session).go().await;
+    let all = server.rest("GET", &path).session(&session).send().await;
     assert_eq!(all.json["roles"], json!(["ui-self-service-user"]));
     assert_eq!(put(None, all.json).await.0, 200, "what was read can be written");
     let own = "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.";
     assert_eq!(put(Some("correct horse"), json!({"userpassword": "another horse"})).await, (400, own.into()));
-    let other = rig.ask("PUT", &format!("{USERS}/other")).session(&session).json(&mail()).await;
+    let other = server.rest("PUT", &format!("{USERS}/other")).session(&session).json(&mail()).send().await;
     assert_eq!(other.error(), (403, "The user has insufficient privileges"), "not even whether there is one");
-    assert_eq!(rig.get(&path).await.json["inetUserStatus"], json!(["Active"]));
+    assert_eq!(server.admin_get(&path).await.json["inetUserStatus"], json!(["Active"]));
 
-    rig.group("/realms/root/realms/alpha", "admins", &["demo"], &["RealmAdmin"]).await;
-    let roles = rig.ask("GET", &path).session(&session).go().await.json["roles"].clone();
+    server.create_group("/realms/root/realms/alpha", "admins", &["demo"], &["RealmAdmin"]).await;
+    let roles = server.rest("GET", &path).session(&session).send().await.json["roles"].clone();
     assert_eq!(roles, json!(["ui-realm-admin", "ui-self-service-user"]));
     assert_eq!(put(None, json!({"mail": "third@example.com"})).await.0, 200, "administrators need no confirmation");
 }
@@ -388,23 +396,26 @@ async fn users_write_what_is_theirs() {
 /// Differences between versions.
 #[actix_web::test]
 async fn versions_differ_as_told() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
+    let server = setup().await;
+    create(&server, demo()).await;
     let ask = |method: &str, tail: &str, version: &str| {
-        rig.admin(method, &format!("{USERS}{tail}")).header("Accept-API-Version", version)
+        server.admin(method, &format!("{USERS}{tail}")).header("Accept-API-Version", version)
     };
     let all = "?_queryFilter=true";
     for version in ["resource=1.0", "resource=2.0"] {
-        let names = ask("GET", all, version).go().await;
+        let names = ask("GET", all, version).send().await;
         assert_eq!(names.json["result"], json!(["Demo"]), "{version}");
     }
     for version in ["resource=3.0", "resource=4.0"] {
-        assert_eq!(ask("GET", all, version).go().await.json["result"][0]["cn"], json!(["Demo"]), "{version}");
+        assert_eq!(ask("GET", all, version).send().await.json["result"][0]["cn"], json!(["Demo"]), "{version}");
     }
     let by_mail = "?_queryFilter=mail+co+'demo'";
-    assert_eq!(ask("GET", by_mail, "resource=3.0").go().await.error(), (501, "Query not supported: /mail co \"demo\""));
-    assert_eq!(ask("GET", by_mail, "resource=4.0").go().await.json["resultCount"], 1);
-    assert_eq!(ask("GET", "?_queryFilter=_id+eq+'demo'", "resource=1.0").go().await.json["resultCount"], 1);
+    assert_eq!(
+        ask("GET", by_mail, "resource=3.0").send().await.error(),
+        (501, "Query not supported: /mail co \"demo\"")
+    );
+    assert_eq!(ask("GET", by_mail, "resource=4.0").send().await.json["resultCount"], 1);
+    assert_eq!(ask("GET", "?_queryFilter=_id+eq+'demo'", "resource=1.0").send().await.json["resultCount"], 1);
     for (action, version, expected) in [
         ("template", "resource=3.0", 501),
         ("schema", "resource=3.0", 501),
@@ -412,7 +423,7 @@ async fn versions_differ_as_told() {
         ("schema", "resource=4.1", 200),
         ("idFromSession", "resource=2.0", 200),
     ] {
-        let reply = ask("POST", &format!("?_action={action}"), version).json(&json!({})).await;
+        let reply = ask("POST", &format!("?_action={action}"), version).json(&json!({})).send().await;
         assert_eq!(reply.status, expected, "{action} {version}: {}", reply.text);
     }
 }
@@ -420,11 +431,11 @@ async fn versions_differ_as_told() {
 /// Self-service is disabled, also for unauthenticated callers, with AM's error text.
 #[actix_web::test]
 async fn nobody_serves_himself() {
-    let rig = rig().await;
+    let server = setup().await;
     let ask = |action: &str, body: Value| {
-        let ask = rig.ask("POST", &format!("{USERS}?_action={action}"));
+        let ask = server.rest("POST", &format!("{USERS}?_action={action}"));
         async move {
-            let reply = ask.json(&body).await;
+            let reply = ask.json(&body).send().await;
             (reply.status, reply.json["message"].as_str().unwrap_or_default().to_owned())
         }
     };
@@ -439,13 +450,13 @@ async fn nobody_serves_himself() {
     }
     assert_eq!(ask("validateGoto", json!({"goto": "/am"})).await, (401, "Access Denied".into()));
     let goto = |url: &'static str| {
-        let rig = &rig;
-        async move { rig.send("POST", &format!("{USERS}?_action=validateGoto"), json!({"goto": url})).await.json }
+        let server = &server;
+        async move { server.admin_send("POST", &format!("{USERS}?_action=validateGoto"), json!({"goto": url})).await.json }
     };
     assert_eq!(goto("https://am.example.com:8443/x").await["successURL"], "https://am.example.com:8443/x");
     assert_eq!(goto("https://evil.example/x").await["successURL"], "/am/console");
     let listed = json!({"validGotoDestinations": ["https://app.example.org:443/*"]});
-    rig.send("PUT", "/realms/root/realms/alpha/realm-config/services/validation", listed).await;
+    server.admin_send("PUT", "/realms/root/realms/alpha/realm-config/services/validation", listed).await;
     assert_eq!(goto("https://app.example.org/x").await["successURL"], "https://app.example.org/x");
     assert_eq!(goto("//evil.example/x").await["successURL"], "/am/console");
 }
@@ -459,16 +470,16 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         grant_sets::{Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, Template},
     };
     use std::sync::Arc;
-    let rig = rig().await;
-    create(&rig, demo()).await;
-    create(&rig, json!({"username": "other", "userpassword": "correct horse"})).await;
+    let server = setup().await;
+    create(&server, demo()).await;
+    create(&server, json!({"username": "other", "userpassword": "correct horse"})).await;
     for client in ["shop-app", "photos"] {
         let body = json!({"coreOAuth2ClientConfig": {"scopes": ["read|Your albums", "write"]}});
         let path = format!("/realms/root/realms/alpha/realm-config/agents/OAuth2Client/{client}");
-        let reply = rig.send("PUT", &path, body).await;
+        let reply = server.admin_send("PUT", &path, body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
     }
-    let fence = |kind, id: &str| rig.app.document(&alpha(), kind, id).expect("stored").document.fence;
+    let fence = |kind, id: &str| server.app.document(&alpha(), kind, id).expect("stored").document.fence;
     let issue = |client: &'static str, owner: &'static str, scope: &'static str| {
         let (client, owner) = (ClientId::from(client), OwnerId::from(owner));
         let client_fence = fence(Kind::OAuth2Client, client.as_str());
@@ -489,7 +500,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         let (hash, ttl) = (minted.hash(), Span::from_secs(3600));
         let access = NewAccess { hash, template: Arc::new(template), auth_time: 0, audit_counter: 0, ttl };
         let issue = IssueAccess { hint, grant: new_grant_id(client_fence), access };
-        let app = rig.app.clone();
+        let app = server.app.clone();
         async move {
             let outcome = app.propose(Command::IssueAccess(issue)).await.expect("decided");
             assert!(matches!(outcome, Outcome::Issued { .. }));
@@ -537,13 +548,13 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         new_token: NewToken::ClientBased { jti, ttl: Span::from_secs(7200) },
     };
     for command in [Command::IssueCode(issue_code), Command::RedeemCode(redeem)] {
-        assert!(matches!(rig.app.propose(command).await, Ok(Outcome::Issued { .. })));
+        assert!(matches!(server.app.propose(command).await, Ok(Outcome::Issued { .. })));
     }
 
     let path = format!("{USERS}/demo/oauth2/applications");
-    let own = rig.session(&alpha(), Kind::User, "demo").await;
-    let stranger = rig.session(&alpha(), Kind::User, "other").await;
-    let listed = rig.ask("GET", &format!("{path}?_queryFilter=true")).session(&own).go().await;
+    let own = server.session(&alpha(), Kind::User, "demo").await;
+    let stranger = server.session(&alpha(), Kind::User, "other").await;
+    let listed = server.rest("GET", &format!("{path}?_queryFilter=true")).session(&own).send().await;
     let items = listed.json["result"].as_array().expect("items");
     assert_eq!(items.len(), 2, "{}", listed.text);
     assert_eq!((&items[0]["_id"], &items[1]["_id"]), (&json!("photos"), &json!("shop-app")));
@@ -555,41 +566,42 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
     );
     for method in ["GET", "DELETE"] {
         let tail = if method == "GET" { "?_queryFilter=true" } else { "/shop-app" };
-        let denied = rig.ask(method, &format!("{path}{tail}")).session(&stranger).go().await;
+        let denied = server.rest(method, &format!("{path}{tail}")).session(&stranger).send().await;
         assert_eq!(denied.error(), (403, "User, other, not authorized."));
-        assert_eq!(rig.ask(method, &format!("{path}{tail}")).go().await.error(), (401, "Access Denied"));
+        assert_eq!(server.rest(method, &format!("{path}{tail}")).send().await.error(), (401, "Access Denied"));
     }
-    let gone = rig.ask("DELETE", &format!("{path}/shop-app")).session(&own).go().await;
+    let gone = server.rest("DELETE", &format!("{path}/shop-app")).session(&own).send().await;
     assert_eq!((gone.status, &gone.json["_id"]), (200, &json!("shop-app")), "{}", gone.text);
-    let views = rig.app.views();
+    let views = server.app.views();
     assert!(views.access(&first).is_none() && views.access(&second).is_none());
     assert!(views.is_revoked(&jti, &grant), "the client-based one, too");
     assert!(views.access(&photos).is_some() && views.access(&others).is_some(), "and nothing else");
-    let again = rig.ask("DELETE", &format!("{path}/shop-app")).session(&own).go().await;
+    let again = server.rest("DELETE", &format!("{path}/shop-app")).session(&own).send().await;
     assert_eq!(again.error(), (404, "Resource cannot be found."));
-    let listed = rig.get(&format!("{path}?_queryFilter=true")).await;
+    let listed = server.admin_get(&format!("{path}?_queryFilter=true")).await;
     assert_eq!(listed.json["resultCount"], 1);
-    let filtered = rig.get(&format!("{path}?_queryFilter=name+pr")).await;
+    let filtered = server.admin_get(&format!("{path}?_queryFilter=name+pr")).await;
     assert_eq!(filtered.status, 501);
-    assert_eq!(rig.admin("DELETE", &format!("{path}/photos")).go().await.status, 200);
-    let none = rig.get(&format!("{path}?_queryFilter=true")).await;
+    assert_eq!(server.admin("DELETE", &format!("{path}/photos")).send().await.status, 200);
+    let none = server.admin_get(&format!("{path}?_queryFilter=true")).await;
     assert_eq!(none.json["result"], json!([]));
 }
 
 /// Administrators can only replace the password and the security questions by PATCH.
 #[actix_web::test]
 async fn patching_is_for_administrators_and_two_members() {
-    let rig = rig().await;
-    create(&rig, demo()).await;
+    let server = setup().await;
+    create(&server, demo()).await;
     let path = format!("{USERS}/demo");
     let patch = |operations: Value| {
-        let ask = rig.admin("PATCH", &path);
-        async move { ask.json(&operations).await }
+        let request = server.admin("PATCH", &path);
+        async move { request.json(&operations).send().await }
     };
     let one =
         |operation: &str, field: &str, value: Value| json!([{"operation": operation, "field": field, "value": value}]);
-    let session = rig.session(&alpha(), Kind::User, "demo").await;
-    let own = rig.ask("PATCH", &path).session(&session).json(&one("replace", "/userPassword", json!("x"))).await;
+    let session = server.session(&alpha(), Kind::User, "demo").await;
+    let own =
+        server.rest("PATCH", &path).session(&session).json(&one("replace", "/userPassword", json!("x"))).send().await;
     assert_eq!(own.error(), (403, "Only admin can patch user values"));
     let reply = patch(one("replace", "/mail", json!("a@b"))).await;
     assert_eq!(reply.error(), (400, "For the object type user, field \"mail\" cannot be altered by PATCH"));
@@ -602,15 +614,15 @@ async fn patching_is_for_administrators_and_two_members() {
         {"operation": "replace", "field": "/kbaInfo", "value": [{"questionId": "1"}]},
     ]);
     assert_eq!(patch(both).await.error(), (400, "Data validation failed for the attribute, kbaInfo"));
-    assert_eq!(rig.ask("GET", &path).session(&session).go().await.status, 200, "none of these changed anything");
+    assert_eq!(server.rest("GET", &path).session(&session).send().await.status, 200, "none of these changed anything");
 
     let questions = json!([{"questionId": "1", "answer": "Rex"}, {"customQuestion": "Where?", "answer": "there"}]);
     let reply = patch(one("replace", "/kbaInfo", questions)).await;
     assert_eq!((reply.status, &reply.json["_id"], &reply.json["_rev"]), (200, &json!("result"), &json!("1")));
-    let seen = rig.ask("GET", &path).session(&session).go().await;
+    let seen = server.rest("GET", &path).session(&session).send().await;
     assert_eq!(seen.json["kbaInfo"], json!([{"questionId": "1"}, {"customQuestion": "Where?"}]));
-    assert!(rig.get(&path).await.json.get("kbaInfo").is_none(), "questions are for whom they are about");
-    let stored = rig.app.document(&alpha(), Kind::User, "demo").expect("stored");
+    assert!(server.admin_get(&path).await.json.get("kbaInfo").is_none(), "questions are for whom they are about");
+    let stored = server.app.document(&alpha(), Kind::User, "demo").expect("stored");
     // Hashes are random text, in which any short word turns up now and then: they are checked, and taken out.
     let mut body = stored.json().clone();
     for place in ["/kbaInfo/0/answer", "/kbaInfo/1/answer", "/userpassword"] {
@@ -621,33 +633,33 @@ async fn patching_is_for_administrators_and_two_members() {
     assert!(!text.contains("rex") && !text.contains("\"there\""), "G5: {text}");
 
     assert_eq!(patch(one("replace", "/userPassword", json!("another horse"))).await.status, 200);
-    assert_eq!(rig.ask("GET", &path).session(&session).go().await.status, 401);
-    rig.send("PUT", &path, json!({"inetUserStatus": "Inactive"})).await;
+    assert_eq!(server.rest("GET", &path).session(&session).send().await.status, 401);
+    server.admin_send("PUT", &path, json!({"inetUserStatus": "Inactive"})).await;
     assert_eq!(patch(one("replace", "/userPassword", json!("third horse"))).await.error(), (403, "Forbidden"));
-    let old = rig.admin("PATCH", &path).header("Accept-API-Version", "resource=2.0");
-    assert_eq!(old.json(&one("replace", "/userPassword", json!("third horse"))).await.status, 501);
+    let old = server.admin("PATCH", &path).header("Accept-API-Version", "resource=2.0");
+    assert_eq!(old.json(&one("replace", "/userPassword", json!("third horse"))).send().await.status, 501);
 }
 
 /// A user without a password cannot sign in until one is set.
 #[actix_web::test]
 async fn a_password_may_come_later() {
-    let rig = rig().await;
+    let server = setup().await;
     let user = json!({"username": "later", "userpassword": null});
-    assert_eq!(create(&rig, user).await.0, 201);
+    assert_eq!(create(&server, user).await.0, 201);
     let realm = "/realms/root/realms/alpha";
     for password in ["", "null", "correct horse"] {
-        assert_eq!(rig.sign_in(realm, "ldapService", "later", password).await.status, 401, "{password}");
+        assert_eq!(server.sign_in(realm, "ldapService", "later", password).await.status, 401, "{password}");
     }
-    let set = rig.send("PUT", &format!("{USERS}/later"), json!({"userpassword": "correct horse"})).await;
+    let set = server.admin_send("PUT", &format!("{USERS}/later"), json!({"userpassword": "correct horse"})).await;
     assert_eq!(set.status, 200, "{}", set.text);
-    assert_eq!(rig.sign_in(realm, "ldapService", "later", "correct horse").await.status, 200);
-    assert_eq!(create(&rig, json!({"username": "never"})).await, (400, "userpassword is required".into()));
+    assert_eq!(server.sign_in(realm, "ldapService", "later", "correct horse").await.status, 200);
+    assert_eq!(create(&server, json!({"username": "never"})).await, (400, "userpassword is required".into()));
 }
 
 /// A long list, searched on another thread and sent in chunks, has the same content as a short one.
 #[actix_web::test]
 async fn a_long_list_is_whole() {
-    let rig = rig().await;
+    let server = setup().await;
     let count = 2500;
     let user = |n: usize| {
         let body = json!({"username": format!("User{n:04}"), "mail": [format!("{}@example.com", n * 7 % count)]});
@@ -655,10 +667,10 @@ async fn a_long_list_is_whole() {
         put(key, Precondition::Absent, &body, Vec::new(), false)
     };
     for first in (0..count).step_by(100) {
-        rig.app.write((first..first + 100).map(user).collect()).await.expect("writes");
+        server.app.write((first..first + 100).map(user).collect()).await.expect("writes");
     }
     let list = async |query: &str| {
-        let json = rig.get(&format!("{USERS}?{query}")).await.json;
+        let json = server.admin_get(&format!("{USERS}?{query}")).await.json;
         let rows = json["result"].as_array().cloned().unwrap_or_default();
         assert_eq!(json["resultCount"], rows.len());
         rows

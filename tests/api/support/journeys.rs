@@ -1,15 +1,15 @@
-//! Test environment: a realm with users and journeys, and a client that authenticates in it.
+//! Helpers for journeys: users, trees, and the requests of a client that authenticates.
 
-use crate::support::rest::{Ask, Reply, Rig};
+use crate::support::{Request, Response, TestServer};
 use aws_lc_rs::hmac;
 use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::app::{mail::mock_smtp::PostOffice, put, site::SiteSettings};
+use quorate_app::app::{mail::mock_smtp::PostOffice, site::SiteSettings};
+use quorate_app::testing;
 use quorate_authn::journey::model::{FAILURE, SUCCESS};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
-use quorate_rest::{Csrf, Routes, Scope, authenticate, routes};
+use quorate_raft::{Kind, RealmPath};
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use serde_json::{Value, json};
 
@@ -60,74 +60,53 @@ impl DeviceKey {
 }
 
 /// Returns an output of the first callback.
-pub(crate) fn output<'r>(step: &'r Reply, name: &str) -> &'r str {
+pub(crate) fn output<'r>(step: &'r Response, name: &str) -> &'r str {
     let outputs = step.json["callbacks"][0]["output"].as_array().map(Vec::as_slice).unwrap_or_default();
     let found = outputs.iter().find(|output| output["name"] == name);
     found.and_then(|output| output["value"].as_str()).unwrap_or_else(|| panic!("no {name}: {}", step.text))
 }
 
-/// Deployment with user `demo` and tree `Example` in the top-level realm.
-pub(crate) struct Am {
-    pub rig: Rig,
-}
-
-fn table() -> Routes {
-    routes().plain(Scope::Realm, "authenticate", Csrf::Checked, authenticate::handle)
-}
-
-impl Am {
-    pub async fn new() -> Self {
-        Self::of(Rig::new().await).await
+impl TestServer {
+    /// Starts a server with user `demo` and tree `Example` in the top-level realm.
+    pub async fn for_journeys() -> Self {
+        Self::for_journeys_with(testing::front()).await
     }
 
-    /// As [`new`](Self::new), with another external appearance.
-    pub async fn looking(front: SiteSettings) -> Self {
-        Self::of(Rig::looking(front).await).await
-    }
-
-    async fn of(rig: Rig) -> Self {
-        let am = Self { rig };
-        am.user("demo", json!({})).await;
-        am.tree(
-            "Example",
-            &[
-                ("zero", "ZeroPageLoginNode", json!({}), &[("true", "decide"), ("false", "name")]),
-                ("name", "UsernameCollectorNode", json!({}), &[("outcome", "password")]),
-                ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
-                ("decide", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
-            ],
-        )
-        .await;
-        am
-    }
-
-    /// Stores a document of the top-level realm.
-    pub async fn put(&self, kind: Kind, id: &str, body: &Value) {
-        self.put_in(&RealmPath::root(), kind, id, body).await;
-    }
-
-    pub async fn put_in(&self, realm: &RealmPath, kind: Kind, id: &str, body: &Value) {
-        let write = put(DocumentKey::new(realm, kind, id), Precondition::Any, body, Vec::new(), false);
-        self.rig.app.write(vec![write]).await.expect("writes");
+    /// Like [`for_journeys`](Self::for_journeys), with other site settings.
+    pub async fn for_journeys_with(site: SiteSettings) -> Self {
+        let server = Self::with_site(site).await;
+        server.store_user("demo", json!({})).await;
+        server
+            .tree(
+                "Example",
+                &[
+                    ("zero", "ZeroPageLoginNode", json!({}), &[("true", "decide"), ("false", "name")]),
+                    ("name", "UsernameCollectorNode", json!({}), &[("outcome", "password")]),
+                    ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
+                    ("decide", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
+                ],
+            )
+            .await;
+        server
     }
 
     /// Stores a user with [`PASSWORD`] and `more`.
-    pub async fn user(&self, name: &str, more: Value) {
-        self.user_in(&RealmPath::root(), name, more).await;
+    pub async fn store_user(&self, name: &str, more: Value) {
+        self.store_user_in(&RealmPath::root(), name, more).await;
     }
 
-    pub async fn user_in(&self, realm: &RealmPath, name: &str, more: Value) {
-        let verifier = self.rig.app.passwords().hash(PASSWORD).await.expect("hashes");
+    pub async fn store_user_in(&self, realm: &RealmPath, name: &str, more: Value) {
+        let verifier = self.app.passwords().hash(PASSWORD).await.expect("hashes");
         let mut body = json!({"username": name, "inetUserStatus": ["Active"], "userpassword": verifier});
         for (name, value) in more.as_object().expect("an object") {
             body[name] = value.clone();
         }
-        self.put_in(realm, Kind::User, &name.to_lowercase(), &body).await;
+        self.write(realm.as_str(), Kind::User, &name.to_lowercase(), body).await;
     }
 
     /// Returns the stored document of a user.
     pub fn profile(&self, id: &str) -> Value {
-        self.rig.app.document(&RealmPath::root(), Kind::User, id).expect("a user").json().clone()
+        self.app.document(&RealmPath::root(), Kind::User, id).expect("a user").json().clone()
     }
 
     /// Stores a tree that starts with the first node of `plan`.
@@ -135,7 +114,7 @@ impl Am {
         self.tree_with(&RealmPath::root(), name, plan, json!({})).await;
     }
 
-    /// As [`tree`](Self::tree), with more members.
+    /// As [`tree`](Self::tree), with more fields.
     pub async fn tree_with(&self, realm: &RealmPath, name: &str, plan: &[Plan<'_>], more: Value) {
         let target = |to: &str| match to {
             "SUCCESS" => SUCCESS.to_owned(),
@@ -149,17 +128,17 @@ impl Am {
                 connections.iter().map(|(outcome, to)| ((*outcome).to_owned(), target(to).into())).collect();
             tree["nodes"][&id] =
                 json!({"displayName": id, "nodeType": node_type, "connections": connections, "x": 0, "y": 0});
-            self.put_in(realm, Kind::Node, &format!("{node_type}/{id}"), config).await;
+            self.write(realm.as_str(), Kind::Node, &format!("{node_type}/{id}"), config.clone()).await;
         }
         for (name, value) in more.as_object().expect("an object") {
             tree[name] = value.clone();
         }
-        self.put_in(realm, Kind::Tree, name, &tree).await;
+        self.write(realm.as_str(), Kind::Tree, name, tree).await;
     }
 
     /// Stores the tree `Asks`: `before`, which leads to `node`, and that node. Each of its outcomes leads to a question
     /// that names it.
-    pub async fn asks(&self, before: &[Plan<'_>], node_type: &str, config: Value, outcomes: &[&str]) {
+    pub async fn outcome_tree(&self, before: &[Plan<'_>], node_type: &str, config: Value, outcomes: &[&str]) {
         let ends: Vec<_> = outcomes.iter().map(|outcome| [(*outcome, "SUCCESS")]).collect();
         let connections: Vec<_> = outcomes.iter().map(|outcome| (*outcome, *outcome)).collect();
         let mut plan: Vec<Plan<'_>> = before.to_vec();
@@ -214,55 +193,45 @@ impl Am {
     }
 
     /// Stores the authentication settings of the top-level realm.
-    pub async fn settings(&self, body: Value) {
+    pub async fn authentication_settings(&self, body: Value) {
         self.put(Kind::Service, "authentication", &body).await;
     }
 
-    /// Lets the top-level realm send its mail through `office`.
-    pub async fn mails_through(&self, office: &PostOffice) {
-        let service = json!({"hostname": "127.0.0.1", "port": office.port, "sslState": "Non SSL",
+    /// Lets the top-level realm send its mail through `smtp`.
+    pub async fn use_smtp(&self, smtp: &PostOffice) {
+        let service = json!({"hostname": "127.0.0.1", "port": smtp.port, "sslState": "Non SSL",
             "from": "us@example.com"});
         self.put(Kind::Service, "email", &service).await;
     }
 
-    /// Creates a request to the endpoint; `query` includes the question mark.
-    pub fn ask(&self, query: &str) -> Ask<'_> {
-        self.at("", query)
+    /// Creates a request to `authenticate`; `query` includes the question mark.
+    pub fn authenticate(&self, query: &str) -> Request {
+        self.authenticate_in("", query)
     }
 
-    /// As [`ask`](Self::ask), in a realm such as `/realms/root/realms/alpha`.
-    pub fn at(&self, realm: &str, query: &str) -> Ask<'_> {
-        self.rig.ask("POST", &format!("{realm}/authenticate{query}")).at(table())
-    }
-
-    /// Creates a request with another method.
-    pub fn with_method(&self, method: &str) -> Ask<'_> {
-        self.rig.ask(method, "/authenticate").at(table())
-    }
-
-    /// Creates a request without the header that protects against CSRF.
-    pub fn bare(&self) -> Ask<'_> {
-        self.rig.bare("POST", "/authenticate").at(table())
+    /// Like [`authenticate`](Self::authenticate), in a realm such as `/realms/root/realms/alpha`.
+    pub fn authenticate_in(&self, realm: &str, query: &str) -> Request {
+        self.rest("POST", &format!("{realm}/authenticate{query}"))
     }
 
     /// Starts `service`.
-    pub async fn start(&self, service: &str) -> Reply {
-        self.ask(&named(service)).go().await
+    pub async fn start_journey(&self, service: &str) -> Response {
+        self.authenticate(&named(service)).send().await
     }
 
-    /// Answers a step.
-    pub async fn answer(&self, step: &Reply, values: &[Value]) -> Reply {
-        self.ask("").json(&answered(step, values)).await
+    /// Submits a step with `values` in its inputs.
+    pub async fn submit(&self, step: &Response, values: &[Value]) -> Response {
+        self.authenticate("").json(&filled_in(step, values)).send().await
     }
 
     /// Sends name and password in headers.
-    pub async fn headers(&self, query: &str, name: &str, password: &str) -> Reply {
-        self.ask(query).header("X-OpenAM-Username", name).header("X-OpenAM-Password", password).go().await
+    pub async fn login_with_headers(&self, query: &str, name: &str, password: &str) -> Response {
+        self.authenticate(query).header("X-OpenAM-Username", name).header("X-OpenAM-Password", password).send().await
     }
 
     /// Logs in `demo` with the tree `Example` and returns the session token.
     pub async fn login(&self) -> String {
-        let reply = self.headers(&named("Example"), "demo", PASSWORD).await;
+        let reply = self.login_with_headers(&named("Example"), "demo", PASSWORD).await;
         token(&reply)
     }
 }
@@ -273,13 +242,13 @@ pub(crate) fn named(service: &str) -> String {
 }
 
 /// Returns the token in a successful response.
-pub(crate) fn token(reply: &Reply) -> String {
+pub(crate) fn token(reply: &Response) -> String {
     assert_eq!(reply.status, 200, "{}", reply.text);
     reply.json["tokenId"].as_str().expect("a token").to_owned()
 }
 
 /// Returns the whole step with `values` in its inputs, in order.
-pub(crate) fn answered(step: &Reply, values: &[Value]) -> Value {
+pub(crate) fn filled_in(step: &Response, values: &[Value]) -> Value {
     assert!(step.status == 200 && step.json["authId"].is_string(), "no step: {}", step.text);
     let mut body = step.json.clone();
     let mut values = values.iter();
@@ -294,7 +263,7 @@ pub(crate) fn answered(step: &Reply, values: &[Value]) -> Value {
 }
 
 /// Returns the types of a step's callbacks.
-pub(crate) fn types(step: &Reply) -> Vec<&str> {
+pub(crate) fn types(step: &Response) -> Vec<&str> {
     let callbacks = step.json["callbacks"].as_array().map(Vec::as_slice).unwrap_or_default();
     callbacks.iter().filter_map(|callback| callback["type"].as_str()).collect()
 }

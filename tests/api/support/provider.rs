@@ -1,6 +1,6 @@
 //! A provider on this machine, with people who have accounts there.
 
-use crate::support::journeys::Am;
+use crate::support::TestServer;
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer, web};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
@@ -27,9 +27,9 @@ use std::{
 pub(crate) const SECRET: &str = "a secret that both know, long enough";
 
 /// Returns a deployment that may call servers on this machine.
-pub(crate) async fn am() -> Am {
+pub(crate) async fn setup() -> TestServer {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    Am::looking(SiteSettings { compat, ..testing::front() }).await
+    TestServer::for_journeys_with(SiteSettings { compat, ..testing::front() }).await
 }
 
 /// The provider's record of somebody who has signed in.
@@ -105,12 +105,12 @@ async fn profile(shared: Shared, request: HttpRequest) -> HttpResponse {
 
 impl FakeProvider {
     /// Starts a provider that signs with the keys of `am`.
-    pub async fn open(am: &Am) -> Self {
+    pub async fn open(server: &TestServer) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("an address"));
         let grants = Arc::new(Mutex::new(BTreeMap::new()));
-        let shared: Shared = web::Data::new((am.rig.app.clone(), url.clone(), grants.clone()));
-        let server = HttpServer::new(move || {
+        let shared: Shared = web::Data::new((server.app.clone(), url.clone(), grants.clone()));
+        let http_server = HttpServer::new(move || {
             App::new()
                 .app_data(shared.clone())
                 .route("/.well-known/openid-configuration", web::get().to(metadata))
@@ -118,20 +118,20 @@ impl FakeProvider {
                 .route("/token", web::post().to(token))
                 .route("/userinfo", web::get().to(profile))
         });
-        let server = server.workers(1).disable_signals().listen(listener).expect("listens").run();
-        actix_web::rt::spawn(server);
+        let http_server = http_server.workers(1).disable_signals().listen(listener).expect("listens").run();
+        actix_web::rt::spawn(http_server);
         Self { url, grants }
     }
 
     /// Lets a realm use it under this name, with more attributes.
-    pub async fn join(&self, am: &Am, realm: &str, name: &str, more: Value) {
+    pub async fn join(&self, server: &TestServer, realm: &str, name: &str, more: Value) {
         let mut body = json!({ "clientId": "us", "clientSecret": SECRET, "scopes": ["openid", "email"],
             "wellKnownEndpoint": format!("{}/.well-known/openid-configuration", self.url) });
         for (name, value) in more.as_object().expect("an object") {
             body[name] = value.clone();
         }
         let path = format!("{realm}/realm-config/services/{SERVICE}/oidcConfig/{name}");
-        let reply = am.rig.send("PUT", &path, body).await;
+        let reply = server.admin_send("PUT", &path, body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
     }
 
@@ -151,13 +151,13 @@ impl FakeProvider {
     }
 
     /// Returns an ID token for this server, as an app gets it from the provider's own SDK.
-    pub fn id_token(&self, am: &Am, claims: &Value) -> String {
-        let now = am.rig.app.views().now().unix_secs();
+    pub fn id_token(&self, server: &TestServer, claims: &Value) -> String {
+        let now = server.app.views().now().unix_secs();
         let mut all = json!({ "iss": self.url, "aud": "us", "exp": now + 60, "iat": now });
         for (name, value) in claims.as_object().expect("an object") {
             all[name] = value.clone();
         }
-        sign(&am.rig.app, &all)
+        sign(&server.app, &all)
     }
 
     /// As [`sign_in_as`](Self::sign_in_as), with an ID token as it should be.

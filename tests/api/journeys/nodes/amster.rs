@@ -1,6 +1,6 @@
 use crate::support::{
-    journeys::{Am, DeviceKey, PASSWORD, output, token},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{DeviceKey, PASSWORD, output, token},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_app::identity::caller::{self, Role};
@@ -14,12 +14,12 @@ fn line(key: &DeviceKey) -> String {
     format!("ssh-ed25519 {} me@example.com", STANDARD.encode(blob))
 }
 
-async fn tree(am: &Am, keys: &str) {
+async fn tree(server: &TestServer, keys: &str) {
     let ends = [("true", "SUCCESS"), ("false", "FAILURE")];
-    am.tree("Amster", &[("key", "AmsterJwtDecisionNode", json!({"authorizedKeys": keys}), &ends)]).await;
+    server.tree("Amster", &[("key", "AmsterJwtDecisionNode", json!({"authorizedKeys": keys}), &ends)]).await;
 }
 
-fn signed(key: &DeviceKey, step: &Reply, more: &Value) -> String {
+fn signed(key: &DeviceKey, step: &Response, more: &Value) -> String {
     assert_eq!(output(step, "id"), "jwt");
     let mut claims = json!({"sub": "amAdmin", "nonce": output(step, "value"), "exp": host::now().unix_secs() + 60});
     for (name, value) in more.as_object().into_iter().flatten() {
@@ -30,15 +30,15 @@ fn signed(key: &DeviceKey, step: &Reply, more: &Value) -> String {
 
 #[actix_web::test]
 async fn the_owner_of_a_key_signs_in() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let (key, other) = (DeviceKey::new("k"), DeviceKey::new("k"));
-    tree(&am, &format!("# mine\n{}\n{}", line(&DeviceKey::new("x")), line(&key))).await;
+    tree(&server, &format!("# mine\n{}\n{}", line(&DeviceKey::new("x")), line(&key))).await;
     let send = async |key: &DeviceKey, more: Value| {
-        let step = am.start("Amster").await;
-        am.answer(&step, &[signed(key, &step, &more).into()]).await
+        let step = server.start_journey("Amster").await;
+        server.submit(&step, &[signed(key, &step, &more).into()]).await
     };
     let session = token(&send(&key, json!({})).await);
-    assert_eq!(caller::session(&am.rig.app, &session).expect("a session").role, Role::Administrator);
+    assert_eq!(caller::session(&server.app, &session).expect("a session").role, Role::Administrator);
     assert_eq!(send(&other, json!({})).await.status, 401);
     for wrong in [
         json!({"nonce": "mine"}),
@@ -52,38 +52,40 @@ async fn the_owner_of_a_key_signs_in() {
         assert_eq!(send(&key, wrong.clone()).await.status, 401, "{wrong}");
     }
     for n in 0..2 {
-        let step = am.start("Amster").await;
+        let step = server.start_journey("Amster").await;
         let forged = &key.forged(&signed(&key, &step, &json!({})))[n];
-        assert_eq!(am.answer(&step, &[forged.as_str().into()]).await.status, 401, "{forged}");
+        assert_eq!(server.submit(&step, &[forged.as_str().into()]).await.status, 401, "{forged}");
     }
-    let step = am.start("Amster").await;
-    assert_eq!(am.answer(&step, &["x".repeat(16_000).into()]).await.status, 401);
+    let step = server.start_journey("Amster").await;
+    assert_eq!(server.submit(&step, &["x".repeat(16_000).into()]).await.status, 401);
 }
 
 /// Nobody reads files of the server by writing a tree.
 #[actix_web::test]
 async fn a_path_is_no_key() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     for keys in ["", "/home/am/.ssh/authorized_keys"] {
-        tree(&am, keys).await;
-        assert_eq!(am.start("Amster").await.status, 401, "{keys}");
+        tree(&server, keys).await;
+        assert_eq!(server.start_journey("Amster").await.status, 401, "{keys}");
     }
 }
 
 #[actix_web::test]
 async fn a_key_does_not_change_who_has_signed_in() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let key = DeviceKey::new("k");
     let before = [
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "password")][..]),
         ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")][..]),
         ("decide", "DataStoreDecisionNode", json!({}), &[("true", "node"), ("false", "FAILURE")][..]),
     ];
-    am.asks(&before, "AmsterJwtDecisionNode", json!({"authorizedKeys": line(&key)}), &["true", "false"]).await;
+    server
+        .outcome_tree(&before, "AmsterJwtDecisionNode", json!({"authorizedKeys": line(&key)}), &["true", "false"])
+        .await;
     for (name, status) in [("demo", 200), ("amAdmin", 401)] {
-        let step = am.answer(&am.start("Asks").await, &["demo".into()]).await;
-        let step = am.answer(&step, &[PASSWORD.into()]).await;
-        let reply = am.answer(&step, &[signed(&key, &step, &json!({"sub": name})).into()]).await;
+        let step = server.submit(&server.start_journey("Asks").await, &["demo".into()]).await;
+        let step = server.submit(&step, &[PASSWORD.into()]).await;
+        let reply = server.submit(&step, &[signed(&key, &step, &json!({"sub": name})).into()]).await;
         assert_eq!(reply.status, status, "{}", reply.text);
     }
 }

@@ -1,6 +1,6 @@
 use crate::support::{
-    journeys::{Am, output, types},
-    rest::Rig,
+    TestServer,
+    journeys::{output, types},
 };
 use quorate_app::{
     app::site::{Compat, SiteSettings},
@@ -44,27 +44,27 @@ async fn verifier(answers: Vec<String>) -> (String, Received) {
     (url, received)
 }
 
-async fn am() -> Am {
+async fn setup() -> TestServer {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let am = Am { rig: Rig::looking(SiteSettings { compat, ..front() }).await };
-    am.user("demo", json!({})).await;
-    am
+    let server = TestServer::with_site(SiteSettings { compat, ..front() }).await;
+    server.store_user("demo", json!({})).await;
+    server
 }
 
 /// Runs the node with this answer of the other service. Returns its outcome, or the status of an error.
-async fn run(am: &Am, url: &str, mut config: Value) -> String {
+async fn run(server: &TestServer, url: &str, mut config: Value) -> String {
     config["captchaUri"] = url.into();
-    am.asks(&[], "product-CaptchaNode", config, &["true", "false"]).await;
-    let step = am.start("Asks").await;
+    server.outcome_tree(&[], "product-CaptchaNode", config, &["true", "false"]).await;
+    let step = server.start_journey("Asks").await;
     assert_eq!(types(&step), ["ReCaptchaCallback"]);
     assert_eq!(output(&step, "recaptchaSiteKey"), "site");
-    let reply = am.answer(&step, &["a b&secret=x".into()]).await;
+    let reply = server.submit(&step, &["a b&secret=x".into()]).await;
     if reply.status == 200 { output(&reply, "prompt").to_owned() } else { reply.status.to_string() }
 }
 
 #[actix_web::test]
 async fn only_a_clear_yes_lets_somebody_pass() {
-    let am = am().await;
+    let server = setup().await;
     let config = json!({"siteKey": "site", "secretKey": "s3cret", "scoreThreshold": "0.5"});
     let cases = [
         (r#"{"success": true}"#, "true"),
@@ -80,22 +80,22 @@ async fn only_a_clear_yes_lets_somebody_pass() {
     ];
     let (url, received) = verifier(cases.iter().map(|(answer, _)| (*answer).to_owned()).collect()).await;
     for (answer, outcome) in cases {
-        assert_eq!(run(&am, &url, config.clone()).await, outcome, "{answer}");
+        assert_eq!(run(&server, &url, config.clone()).await, outcome, "{answer}");
     }
     let first = received.lock().expect("no panic").remove(0);
     assert!(first.starts_with("POST /siteverify "), "{first}");
     assert!(first.ends_with("secret=s3cret&response=a+b%26secret%3Dx"), "{first}");
     // Now it is away.
-    assert_eq!(run(&am, &url, config.clone()).await, "401");
+    assert_eq!(run(&server, &url, config.clone()).await, "401");
     let (url, _) = verifier(vec![format!("{{\"success\": true, \"x\": \"{}\"}}", "x".repeat(20_000))]).await;
-    assert_eq!(run(&am, &url, config).await, "401", "too long");
-    assert_eq!(run(&am, &url, json!({"siteKey": "site"})).await, "401", "there is no secret");
+    assert_eq!(run(&server, &url, config).await, "401", "too long");
+    assert_eq!(run(&server, &url, json!({"siteKey": "site"})).await, "401", "there is no secret");
 }
 
 #[actix_web::test]
 async fn the_other_service_is_asked_over_tls() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let (url, received) = verifier(vec![r#"{"success": true}"#.to_owned()]).await;
-    assert_eq!(run(&am, &url, json!({"siteKey": "site", "secretKey": "s3cret"})).await, "401");
+    assert_eq!(run(&server, &url, json!({"siteKey": "site", "secretKey": "s3cret"})).await, "401");
     assert!(received.lock().expect("no panic").is_empty());
 }

@@ -1,4 +1,7 @@
-use crate::support::journeys::{Am, output, types};
+use crate::support::{
+    TestServer,
+    journeys::{output, types},
+};
 use quorate_authn::profile::DEVICE_PROFILES;
 use serde_json::{Value, json};
 
@@ -6,15 +9,15 @@ const OUTCOMES: [&str; 4] = ["outcome", "true", "false", "unknownDevice"];
 const PLACE: &str = "/realms/root/users/demo/devices/profile";
 
 /// Lets a device of `demo` send its profile to a node. Returns the outcome.
-async fn run(am: &Am, node_type: &str, config: Value, profile: &str) -> String {
+async fn run(server: &TestServer, node_type: &str, config: Value, profile: &str) -> String {
     let before = [
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "profile")][..]),
         ("profile", "DeviceProfileCollectorNode", json!({"deviceLocation": true}), &[("outcome", "node")][..]),
     ];
-    am.asks(&before, node_type, config, &OUTCOMES).await;
-    let step = am.answer(&am.start("Asks").await, &["demo".into()]).await;
+    server.outcome_tree(&before, node_type, config, &OUTCOMES).await;
+    let step = server.submit(&server.start_journey("Asks").await, &["demo".into()]).await;
     assert_eq!(types(&step), ["DeviceProfileCallback"]);
-    let reply = am.answer(&step, &[profile.into()]).await;
+    let reply = server.submit(&step, &[profile.into()]).await;
     if reply.status == 200 { output(&reply, "prompt").to_owned() } else { reply.status.to_string() }
 }
 
@@ -31,18 +34,18 @@ fn with(pointer: &str, value: Value) -> String {
     profile.to_string()
 }
 
-fn saved(am: &Am) -> Vec<Value> {
-    am.profile("demo").get(DEVICE_PROFILES).and_then(Value::as_array).cloned().unwrap_or_default()
+fn saved(server: &TestServer) -> Vec<Value> {
+    server.profile("demo").get(DEVICE_PROFILES).and_then(Value::as_array).cloned().unwrap_or_default()
 }
 
 #[actix_web::test]
 async fn a_saved_device_is_recognized() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let own = phone("one").to_string();
-    let matches = async |config: Value, profile: &str| run(&am, "DeviceMatchNode", config, profile).await;
+    let matches = async |config: Value, profile: &str| run(&server, "DeviceMatchNode", config, profile).await;
     assert_eq!(matches(json!({}), &own).await, "unknownDevice");
-    assert_eq!(run(&am, "DeviceSaveNode", json!({}), &own).await, "outcome");
-    let device = saved(&am).remove(0);
+    assert_eq!(run(&server, "DeviceSaveNode", json!({}), &own).await, "outcome");
+    let device = saved(&server).remove(0);
     assert_eq!((&device["id"], &device["alias"]), (&json!("one"), &json!("Pixel")));
     assert_eq!(device["metadata"], phone("one")["metadata"]);
 
@@ -58,9 +61,9 @@ async fn a_saved_device_is_recognized() {
         assert_eq!(matches(json!({"acceptableVariance": changes - 1}), &changed).await, "false", "{changed}");
         assert_eq!(matches(json!({"acceptableVariance": changes}), &changed).await, "true", "{changed}");
     }
-    let mut old = saved(&am);
+    let mut old = saved(&server);
     old[0]["lastSelectedDate"] = (old[0]["lastSelectedDate"].as_u64().expect("a time") - 2 * 86_400_000).into();
-    am.user("demo", json!({ DEVICE_PROFILES: old })).await;
+    server.store_user("demo", json!({ DEVICE_PROFILES: old })).await;
     assert_eq!(matches(json!({"expiration": 1}), &own).await, "false");
     assert_eq!(matches(json!({"expiration": 3}), &own).await, "true");
     assert_eq!(matches(json!({"useScript": true}), &own).await, "401", "scripts cannot compare devices");
@@ -68,38 +71,38 @@ async fn a_saved_device_is_recognized() {
 
 #[actix_web::test]
 async fn places_are_near_or_far() {
-    let am = Am::new().await;
-    run(&am, "DeviceSaveNode", json!({}), &phone("one").to_string()).await;
+    let server = TestServer::for_journeys().await;
+    run(&server, "DeviceSaveNode", json!({}), &phone("one").to_string()).await;
     // 18 km away.
     let away = with("/location", json!({"latitude": 51.3811, "longitude": -2.3590}));
     for (distance, outcome) in [("17.5", "false"), ("18.5", "true"), ("far", "401"), ("-1", "401")] {
-        assert_eq!(run(&am, "DeviceLocationMatchNode", json!({"distance": distance}), &away).await, outcome);
+        assert_eq!(run(&server, "DeviceLocationMatchNode", json!({"distance": distance}), &away).await, outcome);
         let fence = json!({"locations": ["0,0", "51.4545, -2.5879"], "distance": distance});
-        assert_eq!(run(&am, "DeviceGeoFencingNode", fence, &away).await, outcome);
+        assert_eq!(run(&server, "DeviceGeoFencingNode", fence, &away).await, outcome);
     }
     for nowhere in [json!({}), json!(null), json!({"latitude": 100, "longitude": 0}), json!({"latitude": "51"})] {
         let lost = with("/location", nowhere);
-        assert_eq!(run(&am, "DeviceLocationMatchNode", json!({}), &lost).await, "unknownDevice", "{lost}");
+        assert_eq!(run(&server, "DeviceLocationMatchNode", json!({}), &lost).await, "unknownDevice", "{lost}");
         let fence = json!({"locations": ["0,0"], "distance": "100000"});
-        assert_eq!(run(&am, "DeviceGeoFencingNode", fence, &lost).await, "false", "{lost}");
+        assert_eq!(run(&server, "DeviceGeoFencingNode", fence, &lost).await, "false", "{lost}");
     }
 }
 
 #[actix_web::test]
 async fn a_device_may_say_that_it_was_tampered_with() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     for (said, outcome) in [(json!(0.5), "true"), (json!(0.6), "false"), (json!("0"), "false"), (json!(null), "false")]
     {
         let profile = with("/metadata/platform/jailBreakScore", said);
         let config = json!({"score": "0.5"});
-        assert_eq!(run(&am, "DeviceTamperingVerificationNode", config, &profile).await, outcome, "{profile}");
+        assert_eq!(run(&server, "DeviceTamperingVerificationNode", config, &profile).await, outcome, "{profile}");
     }
 }
 
 /// Browsers without scripts send nothing about themselves.
 #[actix_web::test]
 async fn a_device_without_a_profile_is_unknown() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     for (node_type, outcome) in [
         ("DeviceSaveNode", "outcome"),
         ("DeviceMatchNode", "unknownDevice"),
@@ -107,30 +110,30 @@ async fn a_device_without_a_profile_is_unknown() {
         ("DeviceGeoFencingNode", "false"),
         ("DeviceTamperingVerificationNode", "false"),
     ] {
-        assert_eq!(run(&am, node_type, json!({}), "{}").await, outcome, "{node_type}");
+        assert_eq!(run(&server, node_type, json!({}), "{}").await, outcome, "{node_type}");
     }
-    assert!(saved(&am).is_empty());
+    assert!(saved(&server).is_empty());
 }
 
 #[actix_web::test]
 async fn profiles_are_few_and_small() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let long = format!("{{\"identifier\": \"{}\"}}", "x".repeat(300));
     let large = json!({"identifier": "one", "metadata": {"text": "x".repeat(3100)}}).to_string();
     let deep = format!("{{\"identifier\": \"one\", \"metadata\": {}1{}}}", "[".repeat(500), "]".repeat(500));
     for wrong in [&*long, &large, &deep, "[]", "{", "\"one\"", r#"{"identifier": 1}"#, r#"{"metadata": {}}"#] {
-        assert_eq!(run(&am, "DeviceSaveNode", json!({}), wrong).await, "401", "{wrong}");
+        assert_eq!(run(&server, "DeviceSaveNode", json!({}), wrong).await, "401", "{wrong}");
     }
     for name in ["one", "two", "three", "two"] {
-        run(&am, "DeviceSaveNode", json!({"maxSavedProfiles": 2}), &phone(name).to_string()).await;
+        run(&server, "DeviceSaveNode", json!({"maxSavedProfiles": 2}), &phone(name).to_string()).await;
     }
-    let names: Vec<_> = saved(&am).iter().map(|device| device["id"].clone()).collect();
+    let names: Vec<_> = saved(&server).iter().map(|device| device["id"].clone()).collect();
     assert_eq!(names, ["three", "two"]);
 
-    let listed = am.rig.get(&format!("{PLACE}?_queryFilter=true")).await;
+    let listed = server.admin_get(&format!("{PLACE}?_queryFilter=true")).await;
     assert_eq!(listed.json["resultCount"], 2, "{}", listed.text);
     let first = &listed.json["result"][0];
     assert_eq!((&first["identifier"], &first["alias"]), (&json!("three"), &json!("Pixel")));
-    assert_eq!(am.rig.admin("DELETE", &format!("{PLACE}/three")).go().await.status, 200);
-    assert_eq!(saved(&am).len(), 1);
+    assert_eq!(server.admin("DELETE", &format!("{PLACE}/three")).send().await.status, 200);
+    assert_eq!(saved(&server).len(), 1);
 }

@@ -1,8 +1,8 @@
 //! The directory servers are the tests' own, on loopback.
 
 use crate::support::{
-    journeys::{self, Am, named, token, types},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{self, named, token, types},
 };
 use quorate_app::{
     app::directory::mock_ldap::{Entry, Mood, Offers, PASSWORD, PEOPLE, SERVICE, StandIn, element},
@@ -22,13 +22,13 @@ fn says(text: &str) -> Value {
 }
 
 /// Stores the tree `Directory`, which says each outcome but `TRUE` and `FALSE`.
-async fn tree(am: &Am, servers: &[&StandIn], more: Value) {
+async fn tree(server: &TestServer, servers: &[&StandIn], more: Value) {
     let id = "LdapDecisionNode/Directory-decide";
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, id);
     let password = EncryptedAttribute { key: &key, attribute: "adminPassword" }
-        .encrypt(am.rig.app.keys(), SERVICE.1)
+        .encrypt(server.app.keys(), SERVICE.1)
         .expect("seals");
-    let servers: Vec<String> = servers.iter().map(|server| format!("127.0.0.1:{}", server.port)).collect();
+    let servers: Vec<String> = servers.iter().map(|ldap_server| format!("127.0.0.1:{}", ldap_server.port)).collect();
     let mut node = json!({"primaryServers": servers, "accountSearchBaseDn": [PEOPLE], "adminDn": SERVICE.0,
         "adminPassword-encrypted": password, "userProfileAttribute": "uid", "searchFilterAttributes": ["uid", "mail"]});
     node.as_object_mut().expect("an object").extend(more.as_object().cloned().expect("an object"));
@@ -39,62 +39,64 @@ async fn tree(am: &Am, servers: &[&StandIn], more: Value) {
         ("CANCELLED", "cancelled"),
         ("EXPIRED", "expired"),
     ];
-    am.tree(
-        "Directory",
-        &[
-            ("name", "UsernameCollectorNode", json!({}), &[("outcome", "password")]),
-            ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
-            ("decide", "LdapDecisionNode", node, &outcomes),
-            ("locked", "MessageNode", says("LOCKED"), ENDS),
-            ("cancelled", "MessageNode", says("CANCELLED"), ENDS),
-            ("expired", "MessageNode", says("EXPIRED"), ENDS),
-        ],
-    )
-    .await;
+    server
+        .tree(
+            "Directory",
+            &[
+                ("name", "UsernameCollectorNode", json!({}), &[("outcome", "password")]),
+                ("password", "PasswordCollectorNode", json!({}), &[("outcome", "decide")]),
+                ("decide", "LdapDecisionNode", node, &outcomes),
+                ("locked", "MessageNode", says("LOCKED"), ENDS),
+                ("cancelled", "MessageNode", says("CANCELLED"), ENDS),
+                ("expired", "MessageNode", says("EXPIRED"), ENDS),
+            ],
+        )
+        .await;
 }
 
-async fn sign_in(am: &Am, name: &str, password: &str) -> Reply {
-    am.headers(&named("Directory"), name, password).await
+async fn sign_in(server: &TestServer, name: &str, password: &str) -> Response {
+    server.login_with_headers(&named("Directory"), name, password).await
 }
 
 /// Stores a user without a password.
-async fn user(am: &Am, name: &str, more: Value) {
+async fn user(server: &TestServer, name: &str, more: Value) {
     let mut more = more;
     more["userpassword"] = Value::Null;
-    am.user(name, more).await;
+    server.store_user(name, more).await;
 }
 
 /// Returns the id of the user who has signed in.
-fn who(am: &Am, reply: &Reply) -> String {
-    let session = caller::session(&am.rig.app, &token(reply)).expect("a session");
+fn who(server: &TestServer, reply: &Response) -> String {
+    let session = caller::session(&server.app, &token(reply)).expect("a session");
     session.session.data.subject.id.to_string()
 }
 
 /// Returns the text that a step shows.
-fn text(reply: &Reply) -> &str {
+fn text(reply: &Response) -> &str {
     reply.json["callbacks"][0]["output"][0]["value"].as_str().unwrap_or(&reply.text)
 }
 
 #[actix_web::test]
 async fn people_of_a_directory_sign_in_as_users_of_the_realm() {
-    let (am, server) = (Am::new().await, StandIn::open(&[Entry::new("ada"), Entry::new("eve")]).await);
-    tree(&am, &[&server], json!({})).await;
-    user(&am, "ada", json!({})).await;
+    let (server, ldap_server) =
+        (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada"), Entry::new("eve")]).await);
+    tree(&server, &[&ldap_server], json!({})).await;
+    user(&server, "ada", json!({})).await;
     for name in ["ada", "ADA", "ada@example.com"] {
-        let reply = sign_in(&am, name, PASSWORD).await;
-        assert_eq!(who(&am, &reply), "ada", "{name}");
+        let reply = sign_in(&server, name, PASSWORD).await;
+        assert_eq!(who(&server, &reply), "ada", "{name}");
     }
     for (name, password) in [("ada", "wrong"), ("nobody", PASSWORD), ("*", PASSWORD), ("ada", journeys::PASSWORD)] {
-        assert_eq!(sign_in(&am, name, password).await.error(), (401, "Login failure"), "{name}");
+        assert_eq!(sign_in(&server, name, password).await.error(), (401, "Login failure"), "{name}");
     }
     // She has no profile, and the realm creates none.
-    let reply = sign_in(&am, "eve", PASSWORD).await;
+    let reply = sign_in(&server, "eve", PASSWORD).await;
     assert_eq!((reply.error().0, &reply.json["detail"]["errorCode"]), (401, &json!("100")), "{}", reply.text);
     // Users of the realm who are locked stay so, and are not locked out of the directory as well.
-    user(&am, "ada", json!({"inetUserStatus": ["Inactive"]})).await;
-    let logins = server.seen("bind uid=ada").len();
-    assert_eq!(text(&sign_in(&am, "ada", PASSWORD).await), "LOCKED");
-    assert_eq!(server.seen("bind uid=ada").len(), logins);
+    user(&server, "ada", json!({"inetUserStatus": ["Inactive"]})).await;
+    let logins = ldap_server.seen("bind uid=ada").len();
+    assert_eq!(text(&sign_in(&server, "ada", PASSWORD).await), "LOCKED");
+    assert_eq!(ldap_server.seen("bind uid=ada").len(), logins);
 }
 
 #[actix_web::test]
@@ -106,17 +108,17 @@ async fn each_outcome_is_reached() {
         Entry::new("windows").answering(49, "80090308: LdapErr: DSID-0, comment: X, data 532, v1\0", Vec::new()),
         Entry::new("new").answering(0, "", element(0x81, &[2])),
     ];
-    let (am, server) = (Am::new().await, StandIn::open(&people).await);
-    tree(&am, &[&server], json!({})).await;
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&people).await);
+    tree(&server, &[&ldap_server], json!({})).await;
     for (name, outcome) in [("locked", "LOCKED"), ("off", "LOCKED"), ("expired", "EXPIRED"), ("windows", "EXPIRED")] {
-        user(&am, name, json!({})).await;
-        assert_eq!(text(&sign_in(&am, name, PASSWORD).await), outcome, "{name}");
-        assert_eq!(sign_in(&am, name, "wrong").await.error(), (401, "Login failure"), "{name}");
+        user(&server, name, json!({})).await;
+        assert_eq!(text(&sign_in(&server, name, PASSWORD).await), outcome, "{name}");
+        assert_eq!(sign_in(&server, name, "wrong").await.error(), (401, "Login failure"), "{name}");
     }
-    user(&am, "new", json!({})).await;
-    let step = sign_in(&am, "new", PASSWORD).await;
+    user(&server, "new", json!({})).await;
+    let step = sign_in(&server, "new", PASSWORD).await;
     assert_eq!(text(&step), "YOU MUST CHANGE YOUR PASSWORD.");
-    let cancelled = am.answer(&step, &["".into(), "".into(), "".into(), 1.into()]).await;
+    let cancelled = server.submit(&step, &["".into(), "".into(), "".into(), 1.into()]).await;
     assert_eq!(text(&cancelled), "CANCELLED");
 }
 
@@ -127,12 +129,12 @@ async fn a_password_that_must_be_changed_is_changed_here() {
         Entry::new("ada").answering(0, "", element(0x81, &[2])),
         Entry::new("bob").answering(0, "", element(0xa0, &element(0x80, &[0x02, 0xa3, 0x00]))),
     ];
-    let (am, server) = (Am::new().await, StandIn::open(&people).await);
-    tree(&am, &[&server], json!({"mixedCaseForPasswordChangeMessages": true})).await;
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&people).await);
+    tree(&server, &[&ldap_server], json!({"mixedCaseForPasswordChangeMessages": true})).await;
     for name in ["ada", "bob"] {
-        user(&am, name, json!({})).await;
+        user(&server, name, json!({})).await;
     }
-    let mut step = sign_in(&am, "ada", PASSWORD).await;
+    let mut step = sign_in(&server, "ada", PASSWORD).await;
     let password = "PasswordCallback";
     assert_eq!(types(&step), ["TextOutputCallback", password, password, password, "ConfirmationCallback"]);
     for ([old, new, repeated], problem) in [
@@ -146,33 +148,33 @@ async fn a_password_that_must_be_changed_is_changed_here() {
     .into_iter()
     .zip(["do not match", "must differ", "at least 8", "old password is wrong", "too short"])
     {
-        step = am.answer(&step, &[old.into(), new.into(), repeated.into(), 0.into()]).await;
+        step = server.submit(&step, &[old.into(), new.into(), repeated.into(), 0.into()]).await;
         assert!(text(&step).contains(problem), "{problem}: {}", step.text);
     }
-    token(&am.answer(&step, &[PASSWORD.into(), new.into(), new.into(), 0.into()]).await);
-    assert_eq!(sign_in(&am, "ada", PASSWORD).await.status, 401);
-    token(&sign_in(&am, "ada", new).await);
+    token(&server.submit(&step, &[PASSWORD.into(), new.into(), new.into(), 0.into()]).await);
+    assert_eq!(sign_in(&server, "ada", PASSWORD).await.status, 401);
+    token(&sign_in(&server, "ada", new).await);
     // Whoever is only advised to change it signs in without that.
-    let step = sign_in(&am, "bob", PASSWORD).await;
+    let step = sign_in(&server, "bob", PASSWORD).await;
     assert_eq!(text(&step), "Your password expires in 2 day(s).");
-    token(&am.answer(&step, &["".into(), "".into(), "".into(), 1.into()]).await);
+    token(&server.submit(&step, &["".into(), "".into(), "".into(), 1.into()]).await);
 }
 
 /// Whoever gets a name in the directory does not become the user who has it here.
 #[actix_web::test]
 async fn a_name_in_the_directory_takes_over_nobody() {
     let names = ["amAdmin", "demo", "tied", "whole", "elsewhere", "boss", "clerk"];
-    let (am, server) = (Am::new().await, StandIn::open(&names.map(Entry::new)).await);
-    tree(&am, &[&server], json!({})).await;
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&names.map(Entry::new)).await);
+    tree(&server, &[&ldap_server], json!({})).await;
     let tied = |dn: &str| json!({ALIASES: ["google-1234", dn]});
-    am.user("tied", tied(&format!("UID=tied, {PEOPLE}"))).await;
-    am.user("whole", tied(PEOPLE)).await;
-    user(&am, "elsewhere", tied("ou=people,dc=example,dc=org")).await;
+    server.store_user("tied", tied(&format!("UID=tied, {PEOPLE}"))).await;
+    server.store_user("whole", tied(PEOPLE)).await;
+    user(&server, "elsewhere", tied("ou=people,dc=example,dc=org")).await;
     for name in ["boss", "clerk"] {
-        user(&am, name, json!({})).await;
+        user(&server, name, json!({})).await;
     }
-    am.rig.group("/realms/root", "bosses", &["boss"], &["RealmAdmin"]).await;
-    let logins = |name: &str| server.seen(&format!("bind uid={name},")).len();
+    server.create_group("/realms/root", "bosses", &["boss"], &["RealmAdmin"]).await;
+    let logins = |name: &str| ldap_server.seen(&format!("bind uid={name},")).len();
     for (name, may) in [
         ("amAdmin", false),
         ("demo", false),
@@ -182,16 +184,16 @@ async fn a_name_in_the_directory_takes_over_nobody() {
         ("boss", false),
         ("clerk", true),
     ] {
-        let reply = sign_in(&am, name, PASSWORD).await;
+        let reply = sign_in(&server, name, PASSWORD).await;
         assert_eq!(reply.status, if may { 200 } else { 401 }, "{name}: {}", reply.text);
         assert_eq!(logins(name), usize::from(may), "{name}");
     }
     // Not even an alias opens the administrator's account.
     let administrator = DocumentKey::new(&RealmPath::root(), Kind::User, "amadmin");
-    let mut body = am.rig.app.views().entry(&administrator).expect("a user").json().clone();
+    let mut body = server.app.views().entry(&administrator).expect("a user").json().clone();
     body[ALIASES] = json!([PEOPLE]);
-    am.put(Kind::User, "amadmin", &body).await;
-    assert_eq!(sign_in(&am, "amAdmin", PASSWORD).await.error(), (401, "Login failure"));
+    server.put(Kind::User, "amadmin", &body).await;
+    assert_eq!(sign_in(&server, "amAdmin", PASSWORD).await.error(), (401, "Login failure"));
 }
 
 #[actix_web::test]
@@ -199,16 +201,16 @@ async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
     let rich =
         || Entry::new("ada").with("memberOf", "cn=admins").with("inetUserStatus", "Active").with("title", "Countess");
     let people = [rich(), Entry::new("bob"), Entry::new("gate")];
-    let (am, server) = (Am::new().await, StandIn::open(&people).await);
-    tree(&am, &[&server], json!({})).await;
-    am.put(Kind::IdentityGateway, "gate", &json!({})).await;
-    am.settings(json!({"userprofile": {"dynamicProfileCreation": "ignore"}})).await;
-    assert_eq!(sign_in(&am, "ada", PASSWORD).await.status, 401, "sessions need a profile");
-    am.settings(json!({"userprofile": {"dynamicProfileCreation": "true"}})).await;
-    assert_eq!(sign_in(&am, "ada", "wrong").await.status, 401);
-    assert!(am.rig.app.document(&RealmPath::root(), Kind::User, "ada").is_none());
-    token(&sign_in(&am, "ada", PASSWORD).await);
-    let profile = am.profile("ada");
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&people).await);
+    tree(&server, &[&ldap_server], json!({})).await;
+    server.put(Kind::IdentityGateway, "gate", &json!({})).await;
+    server.authentication_settings(json!({"userprofile": {"dynamicProfileCreation": "ignore"}})).await;
+    assert_eq!(sign_in(&server, "ada", PASSWORD).await.status, 401, "sessions need a profile");
+    server.authentication_settings(json!({"userprofile": {"dynamicProfileCreation": "true"}})).await;
+    assert_eq!(sign_in(&server, "ada", "wrong").await.status, 401);
+    assert!(server.app.document(&RealmPath::root(), Kind::User, "ada").is_none());
+    token(&sign_in(&server, "ada", PASSWORD).await);
+    let profile = server.profile("ada");
     for (name, value) in [
         ("username", json!("ada")),
         ("mail", json!(["ada@example.com"])),
@@ -221,13 +223,13 @@ async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
     ] {
         assert_eq!(profile[name], value, "{name}");
     }
-    token(&sign_in(&am, "ada", PASSWORD).await);
+    token(&sign_in(&server, "ada", PASSWORD).await);
     // The settings may name other attributes, and none that give rights.
     let mapped =
         json!(["title|givenName", "memberOf", "uid|mail", "iplanet-am-user-alias-list|mail", "isMemberOf|mail"]);
-    tree(&am, &[&server], json!({"userCreationAttrs": mapped})).await;
-    token(&sign_in(&am, "bob", PASSWORD).await);
-    let profile = am.profile("bob");
+    tree(&server, &[&ldap_server], json!({"userCreationAttrs": mapped})).await;
+    token(&sign_in(&server, "bob", PASSWORD).await);
+    let profile = server.profile("bob");
     assert_eq!(
         (&profile["title"], &profile["uid"], &profile[ALIASES]),
         (&json!(["Ada"]), &json!(["bob"]), &json!([PEOPLE]))
@@ -237,97 +239,98 @@ async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
         (&Value::Null, &Value::Null, &Value::Null)
     );
     // An agent has this name.
-    assert_eq!(sign_in(&am, "gate", PASSWORD).await.error(), (401, "Login failure"));
+    assert_eq!(sign_in(&server, "gate", PASSWORD).await.error(), (401, "Login failure"));
 }
 
 #[actix_web::test]
 async fn a_directory_that_is_away_decides_nothing() {
-    let (am, server) = (Am::new().await, StandIn::open(&[Entry::new("ada")]).await);
-    tree(&am, &[&server], json!({})).await;
-    user(&am, "ada", json!({})).await;
-    server.close().await;
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada")]).await);
+    tree(&server, &[&ldap_server], json!({})).await;
+    user(&server, "ada", json!({})).await;
+    ldap_server.close().await;
     for _ in 0..7 {
-        let reply = sign_in(&am, "ada", PASSWORD).await;
+        let reply = sign_in(&server, "ada", PASSWORD).await;
         assert_eq!((reply.status, reply.header("Retry-After")), (503, Some("5")), "{}", reply.text);
     }
-    am.login().await;
+    server.login().await;
     // Settings that must be changed look like any failure, and the log tells the reason.
-    tree(&am, &[], json!({})).await;
-    assert_eq!(sign_in(&am, "ada", PASSWORD).await.error(), (401, "Login failure"));
-    tree(&am, &[&server], json!({"mtlsEnabled": true})).await;
-    assert_eq!(sign_in(&am, "ada", PASSWORD).await.error(), (401, "Login failure"));
+    tree(&server, &[], json!({})).await;
+    assert_eq!(sign_in(&server, "ada", PASSWORD).await.error(), (401, "Login failure"));
+    tree(&server, &[&ldap_server], json!({"mtlsEnabled": true})).await;
+    assert_eq!(sign_in(&server, "ada", PASSWORD).await.error(), (401, "Login failure"));
 }
 
 /// Stores the module `Directory`, and a chain that begins with it.
-async fn chain(am: &Am, server: &StandIn, criteria: [&str; 2]) {
+async fn chain(server: &TestServer, ldap_server: &StandIn, criteria: [&str; 2]) {
     let key = DocumentKey::new(&RealmPath::root(), Kind::AuthenticationModule, "ldap/Directory");
     let place = EncryptedAttribute { key: &key, attribute: "userBindPassword" };
-    let password = place.encrypt(am.rig.app.keys(), SERVICE.1).expect("seals");
-    let address = format!("am.example.com|127.0.0.1:{}", server.port);
+    let password = place.encrypt(server.app.keys(), SERVICE.1).expect("seals");
+    let address = format!("am.example.com|127.0.0.1:{}", ldap_server.port);
     let module = json!({"primaryLdapServer": [address], "authenticationLevel": 3,
         "userSearchStartDN": [PEOPLE], "userBindDN": SERVICE.0, "userBindPassword-encrypted": password,
         "userProfileRetrievalAttribute": "uid", "searchScope": "SUBTREE", "openam-auth-ldap-connection-mode": "LDAP"});
-    am.put(Kind::AuthenticationModule, "ldap/Directory", &module).await;
+    server.put(Kind::AuthenticationModule, "ldap/Directory", &module).await;
     let links =
         json!([{"module": "Directory", "criteria": criteria[0]}, {"module": "DataStore", "criteria": criteria[1]}]);
-    am.put(Kind::Chain, "both", &json!({ "authChainConfiguration": links })).await;
+    server.put(Kind::Chain, "both", &json!({ "authChainConfiguration": links })).await;
 }
 
 #[actix_web::test]
 async fn chains_ask_directories_too() {
-    let (am, server) = (Am::new().await, StandIn::open(&[Entry::new("ada")]).await);
-    user(&am, "ada", json!({})).await;
-    chain(&am, &server, ["SUFFICIENT", "SUFFICIENT"]).await;
-    let step = am.start("both").await;
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada")]).await);
+    user(&server, "ada", json!({})).await;
+    chain(&server, &ldap_server, ["SUFFICIENT", "SUFFICIENT"]).await;
+    let step = server.start_journey("both").await;
     assert_eq!(step.json["stage"], "LDAP1", "{}", step.text);
-    token(&am.answer(&step, &["ada".into(), PASSWORD.into()]).await);
-    let step = am.answer(&am.start("both").await, &["demo".into(), journeys::PASSWORD.into()]).await;
+    token(&server.submit(&step, &["ada".into(), PASSWORD.into()]).await);
+    let step = server.submit(&server.start_journey("both").await, &["demo".into(), journeys::PASSWORD.into()]).await;
     assert_eq!(step.json["stage"], "DataStore2", "{}", step.text);
-    token(&am.answer(&step, &["demo".into(), journeys::PASSWORD.into()]).await);
+    token(&server.submit(&step, &["demo".into(), journeys::PASSWORD.into()]).await);
     // While the directory is away, users of the realm sign in, and nobody else hears that a password is wrong.
-    server.close().await;
-    let step = am.answer(&am.start("both").await, &["ada".into(), PASSWORD.into()]).await;
+    ldap_server.close().await;
+    let step = server.submit(&server.start_journey("both").await, &["ada".into(), PASSWORD.into()]).await;
     assert_eq!(step.json["stage"], "DataStore2", "{}", step.text);
-    token(&am.answer(&step, &["demo".into(), journeys::PASSWORD.into()]).await);
-    let step = am.answer(&am.start("both").await, &["ada".into(), PASSWORD.into()]).await;
-    assert_eq!(am.answer(&step, &["ada".into(), PASSWORD.into()]).await.status, 503);
-    chain(&am, &server, ["REQUIRED", "SUFFICIENT"]).await;
-    assert_eq!(am.answer(&am.start("both").await, &["ada".into(), PASSWORD.into()]).await.status, 503);
+    token(&server.submit(&step, &["demo".into(), journeys::PASSWORD.into()]).await);
+    let step = server.submit(&server.start_journey("both").await, &["ada".into(), PASSWORD.into()]).await;
+    assert_eq!(server.submit(&step, &["ada".into(), PASSWORD.into()]).await.status, 503);
+    chain(&server, &ldap_server, ["REQUIRED", "SUFFICIENT"]).await;
+    assert_eq!(server.submit(&server.start_journey("both").await, &["ada".into(), PASSWORD.into()]).await.status, 503);
 }
 
 /// A module that cannot decide does not make the chain forget who has signed in.
 #[actix_web::test]
 async fn the_name_for_a_module_that_is_away_is_nobodys() {
-    let (am, server) = (Am::new().await, StandIn::with(Offers::Nothing, &[], &[("search", Mood::Closes)]).await);
-    chain(&am, &server, ["OPTIONAL", "REQUIRED"]).await;
+    let (server, ldap_server) =
+        (TestServer::for_journeys().await, StandIn::with(Offers::Nothing, &[], &[("search", Mood::Closes)]).await);
+    chain(&server, &ldap_server, ["OPTIONAL", "REQUIRED"]).await;
     let links =
         json!([{"module": "DataStore", "criteria": "REQUIRED"}, {"module": "Directory", "criteria": "OPTIONAL"}]);
-    am.put(Kind::Chain, "both", &json!({ "authChainConfiguration": links })).await;
-    let step = am.answer(&am.start("both").await, &["demo".into(), journeys::PASSWORD.into()]).await;
-    let reply = am.answer(&step, &["amAdmin".into(), "anything".into()]).await;
-    assert_eq!(who(&am, &reply), "demo");
+    server.put(Kind::Chain, "both", &json!({ "authChainConfiguration": links })).await;
+    let step = server.submit(&server.start_journey("both").await, &["demo".into(), journeys::PASSWORD.into()]).await;
+    let reply = server.submit(&step, &["amAdmin".into(), "anything".into()]).await;
+    assert_eq!(who(&server, &reply), "demo");
 }
 
 #[actix_web::test]
 async fn a_directory_can_be_the_data_store_of_a_realm() {
-    let (am, server) = (Am::new().await, StandIn::open(&[Entry::new("ada")]).await);
-    user(&am, "ada", json!({})).await;
-    chain(&am, &server, ["REQUIRED", "REQUIRED"]).await;
+    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada")]).await);
+    user(&server, "ada", json!({})).await;
+    chain(&server, &ldap_server, ["REQUIRED", "REQUIRED"]).await;
     let statuses = async || {
         let mut statuses = Vec::new();
         for (name, password) in
             [("ada", PASSWORD), ("demo", journeys::PASSWORD), ("amAdmin", quorate_app::testing::PASSWORD)]
         {
-            statuses.push(am.headers(&named("Example"), name, password).await.status);
+            statuses.push(server.login_with_headers(&named("Example"), name, password).await.status);
         }
         statuses
     };
     assert_eq!(statuses().await, [401, 200, 200]);
-    am.put(Kind::Service, "managedUsers", &json!({"passwordDirectory": "Misspelled"})).await;
+    server.put(Kind::Service, "managedUsers", &json!({"passwordDirectory": "Misspelled"})).await;
     assert_eq!(statuses().await, [401, 401, 200]);
-    am.put(Kind::Service, "managedUsers", &json!({"passwordDirectory": "Directory"})).await;
+    server.put(Kind::Service, "managedUsers", &json!({"passwordDirectory": "Directory"})).await;
     assert_eq!(statuses().await, [200, 401, 200]);
-    assert_eq!(am.headers(&named("Example"), "ada", "wrong").await.status, 401);
-    server.close().await;
+    assert_eq!(server.login_with_headers(&named("Example"), "ada", "wrong").await.status, 401);
+    ldap_server.close().await;
     assert_eq!(statuses().await, [503, 503, 200]);
 }

@@ -1,7 +1,7 @@
 use crate::support::{
-    journeys::{Am, PASSWORD, Plan, named, token, types},
-    provider::{FakeProvider, am},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{PASSWORD, Plan, named, token, types},
+    provider::{FakeProvider, setup},
 };
 use quorate_app::{identity::caller, state::attributes::ALIASES};
 use quorate_raft::Kind;
@@ -9,7 +9,7 @@ use reqwest::Url;
 use serde_json::{Value, json};
 
 /// The tree `Social`: signs in at a provider, or creates a user.
-async fn social(am: &Am, node_type: &str, config: Value) {
+async fn social(server: &TestServer, node_type: &str, config: Value) {
     let plan: [Plan<'_>; 2] = [
         (
             "there",
@@ -19,58 +19,58 @@ async fn social(am: &Am, node_type: &str, config: Value) {
         ),
         ("create", "CreateObjectNode", json!({}), &[("CREATED", "SUCCESS"), ("FAILURE", "FAILURE")]),
     ];
-    am.tree("Social", &plan).await;
+    server.tree("Social", &plan).await;
 }
 
 /// Returns the address of a redirect.
-fn address(step: &Reply) -> String {
+fn address(step: &Response) -> String {
     assert_eq!(types(step), ["RedirectCallback"], "{}", step.text);
     step.json["callbacks"][0]["output"][0]["value"].as_str().expect("an address").to_owned()
 }
 
 /// Comes back to a step with the parameters of `to`, as AM's SDKs do.
-async fn back(am: &Am, step: &Reply, to: &str) -> Reply {
+async fn back(server: &TestServer, step: &Response, to: &str) -> Response {
     let query = Url::parse(to).expect("an address").query().unwrap_or_default().to_owned();
-    am.ask(&format!("?{query}")).json(&step.json).await
+    server.authenticate(&format!("?{query}")).json(&step.json).send().await
 }
 
-fn name(am: &Am, reply: &Reply) -> String {
-    caller::session(&am.rig.app, &token(reply)).expect("a session").name().to_owned()
+fn name(server: &TestServer, reply: &Response) -> String {
+    caller::session(&server.app, &token(reply)).expect("a session").name().to_owned()
 }
 
 #[actix_web::test]
 async fn people_get_an_account_and_keep_it() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    there.join(&am, "", "there", json!({})).await;
-    social(&am, "SocialProviderHandlerNode", json!({})).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    there.join(&server, "", "there", json!({})).await;
+    social(&server, "SocialProviderHandlerNode", json!({})).await;
     let ann = json!({ "sub": "7", "email": "ann@example.com", "given_name": "Ann", "preferred_username": "ann" });
-    let step = am.start("Social").await;
+    let step = server.start_journey("Social").await;
     let to = there.sign_in(&address(&step), &ann);
-    assert_eq!(name(&am, &back(&am, &step, &to).await), "ann");
-    let profile = am.profile("ann");
+    assert_eq!(name(&server, &back(&server, &step, &to).await), "ann");
+    let profile = server.profile("ann");
     assert_eq!((&profile[ALIASES], &profile["givenName"]), (&json!(["there-7"]), &json!(["Ann"])));
-    assert_eq!(back(&am, &step, &to).await.status, 401, "each answer counts once");
+    assert_eq!(back(&server, &step, &to).await.status, 401, "each answer counts once");
     // The account is found by its id, whatever else has changed.
-    let step = am.start("Social").await;
+    let step = server.start_journey("Social").await;
     let to = there.sign_in(&address(&step), &json!({ "sub": "7", "preferred_username": "demo" }));
-    assert_eq!(name(&am, &back(&am, &step, &to).await), "ann");
+    assert_eq!(name(&server, &back(&server, &step, &to).await), "ann");
     // Ids are compared as they are: another letter case is somebody else.
-    am.user("kim", json!({ ALIASES: ["there-aB"] })).await;
+    server.store_user("kim", json!({ ALIASES: ["there-aB"] })).await;
     for (subject, expected) in [("aB", "kim"), ("ab", "new")] {
-        let step = am.start("Social").await;
+        let step = server.start_journey("Social").await;
         let to = there.sign_in(&address(&step), &json!({ "sub": subject, "preferred_username": "new" }));
-        assert_eq!(name(&am, &back(&am, &step, &to).await), expected);
+        assert_eq!(name(&server, &back(&server, &step, &to).await), expected);
     }
 }
 
 /// What a provider says about a name or an address leads into nobody's account.
 #[actix_web::test]
 async fn hearsay_opens_no_account() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    there.join(&am, "", "there", json!({})).await;
-    am.user("victim", json!({ "mail": ["victim@example.com"] })).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    there.join(&server, "", "there", json!({})).await;
+    server.store_user("victim", json!({ "mail": ["victim@example.com"] })).await;
     let rest: [Plan<'_>; 4] = [
         (
             "find",
@@ -88,7 +88,7 @@ async fn hearsay_opens_no_account() {
         let mut plan = vec![first];
         plan.extend(rest.iter().map(|(id, of, config, to)| (*id, *of, config.clone(), *to)));
         plan[1].3 = found;
-        am.tree(name, &plan).await;
+        server.tree(name, &plan).await;
     };
     tree("Patches", &[("true", "patch"), ("false", "FAILURE")]).await;
     tree("Succeeds", &[("true", "SUCCESS"), ("false", "FAILURE")]).await;
@@ -96,54 +96,55 @@ async fn hearsay_opens_no_account() {
     let claims =
         json!({ "sub": "666", "email": "victim@example.com", "preferred_username": "victim", "email_verified": true });
     let arrive = async |service: &str| {
-        let step = am.start(service).await;
-        back(&am, &step, &there.sign_in(&address(&step), &claims)).await
+        let step = server.start_journey(service).await;
+        back(&server, &step, &there.sign_in(&address(&step), &claims)).await
     };
     for service in ["Patches", "Succeeds"] {
         let reply = arrive(service).await;
         assert_eq!(reply.status, 401, "{service}: {}", reply.text);
-        assert_eq!(am.profile("victim").get(ALIASES), None, "{service}");
+        assert_eq!(server.profile("victim").get(ALIASES), None, "{service}");
     }
     // A realm can trust what its providers have verified, but not what they have not.
     let service = "/realm-config/services/SocialIdentityProviders";
-    assert_eq!(am.rig.send("PUT", service, json!({ "acceptVerifiedMail": true })).await.status, 201);
-    let step = am.start("Succeeds").await;
+    assert_eq!(server.admin_send("PUT", service, json!({ "acceptVerifiedMail": true })).await.status, 201);
+    let step = server.start_journey("Succeeds").await;
     let to = there.sign_in(&address(&step), &json!({ "sub": "666", "email": "victim@example.com" }));
-    assert_eq!(back(&am, &step, &to).await.status, 401);
-    assert_eq!(name(&am, &arrive("Succeeds").await), "victim");
-    assert_eq!(am.rig.send("PUT", service, json!({ "acceptVerifiedMail": false })).await.status, 200);
+    assert_eq!(back(&server, &step, &to).await.status, 401);
+    assert_eq!(name(&server, &arrive("Succeeds").await), "victim");
+    assert_eq!(server.admin_send("PUT", service, json!({ "acceptVerifiedMail": false })).await.status, 200);
     // Whoever also knows the password links the account, and needs no password from then on.
     let step = arrive("Asks").await;
     assert_eq!(types(&step), ["PasswordCallback"]);
-    assert_eq!(name(&am, &am.answer(&step, &[json!(PASSWORD)]).await), "victim");
-    assert_eq!(am.profile("victim")[ALIASES], json!(["there-666"]));
-    assert_eq!(name(&am, &arrive("Succeeds").await), "victim");
+    assert_eq!(name(&server, &server.submit(&step, &[json!(PASSWORD)]).await), "victim");
+    assert_eq!(server.profile("victim")[ALIASES], json!(["there-666"]));
+    assert_eq!(name(&server, &arrive("Succeeds").await), "victim");
 }
 
 #[actix_web::test]
 async fn an_account_belongs_to_one_user() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    there.join(&am, "", "there", json!({})).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    there.join(&server, "", "there", json!({})).await;
     let plan: [Plan<'_>; 3] = [
         ("there", "SocialProviderHandlerNode", json!({}), &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "name")]),
         ("name", "ValidatedUsernameNode", json!({}), &[("outcome", "create")]),
         ("create", "CreateObjectNode", json!({}), &[("CREATED", "SUCCESS"), ("FAILURE", "FAILURE")]),
     ];
-    am.tree("Named", &plan).await;
+    server.tree("Named", &plan).await;
     let arrive = async || {
-        let step = am.start("Named").await;
-        back(&am, &step, &there.sign_in(&address(&step), &json!({ "sub": "7" }))).await
+        let step = server.start_journey("Named").await;
+        back(&server, &step, &there.sign_in(&address(&step), &json!({ "sub": "7" }))).await
     };
     let (one, other) = (arrive().await, arrive().await);
     let (name_one, name_other) = ([json!("one")], [json!("other")]);
-    let (one, other) = futures_util::future::join(am.answer(&one, &name_one), am.answer(&other, &name_other)).await;
+    let (one, other) =
+        futures_util::future::join(server.submit(&one, &name_one), server.submit(&other, &name_other)).await;
     let mut status = [one.status, other.status];
     status.sort_unstable();
     assert_eq!(status, [200, 401], "of two journeys at the same time, one links the account");
     // Providers whose names could be confused.
-    there.join(&am, "", "there-too", json!({})).await;
-    am.user("kim", json!({ ALIASES: ["there-too-1"] })).await;
+    there.join(&server, "", "there-too", json!({})).await;
+    server.store_user("kim", json!({ ALIASES: ["there-too-1"] })).await;
     let pick =
         |provider: &'static str| [("first", "SetStateNode", json!({ "attributes": { "selectedIdp": provider } }))];
     for (provider, subject, status) in [("there", "too-1", 401), ("there-too", "1", 200)] {
@@ -157,36 +158,36 @@ async fn an_account_belongs_to_one_user() {
                 &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "FAILURE")],
             ),
         ];
-        am.tree("Picked", &plan).await;
-        let step = am.start("Picked").await;
+        server.tree("Picked", &plan).await;
+        let step = server.start_journey("Picked").await;
         let to = there.sign_in(&address(&step), &json!({ "sub": subject }));
-        assert_eq!(back(&am, &step, &to).await.status, status, "{provider} {subject}");
+        assert_eq!(back(&server, &step, &to).await.status, status, "{provider} {subject}");
     }
 }
 
 #[actix_web::test]
 async fn people_who_come_back_without_signing_in_go_on_elsewhere() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    there.join(&am, "", "there", json!({})).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    there.join(&server, "", "there", json!({})).await;
     for (node_type, message) in [
         ("SocialProviderHandlerNode", quorate_authn::journey::nodes::providers::NOT_SIGNED_IN),
         ("SocialProviderHandlerNodeV2", "Login failure"),
     ] {
-        social(&am, node_type, json!({})).await;
-        let step = am.start("Social").await;
+        social(&server, node_type, json!({})).await;
+        let step = server.start_journey("Social").await;
         let state = Url::parse(&address(&step)).expect("an address");
         let state = state.query_pairs().find(|(name, _)| name == "state").expect("a state").1.into_owned();
-        let reply = back(&am, &step, &format!("https://x.example?state={state}&error=access_denied")).await;
+        let reply = back(&server, &step, &format!("https://x.example?state={state}&error=access_denied")).await;
         assert_eq!((reply.status, reply.json["message"].as_str()), (401, Some(message)), "{node_type}");
     }
 }
 
 #[actix_web::test]
 async fn providers_are_offered_beside_the_local_login() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    let page = am
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    let page = server
         .page(&[
             ("name", "UsernameCollectorNode", json!({})),
             ("password", "PasswordCollectorNode", json!({})),
@@ -198,33 +199,37 @@ async fn providers_are_offered_beside_the_local_login() {
         ("decide", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
         ("there", "SocialProviderHandlerNode", json!({}), &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "FAILURE")]),
     ];
-    am.tree("Both", &plan).await;
-    assert_eq!(types(&am.start("Both").await), ["NameCallback", "PasswordCallback"], "nothing to choose from");
-    there.join(&am, "", "there", json!({ "uiConfig": { "buttonDisplayName": "There" } })).await;
-    there.join(&am, "", "gone", json!({ "enabled": false })).await;
-    let step = am.start("Both").await;
+    server.tree("Both", &plan).await;
+    assert_eq!(
+        types(&server.start_journey("Both").await),
+        ["NameCallback", "PasswordCallback"],
+        "nothing to choose from"
+    );
+    there.join(&server, "", "there", json!({ "uiConfig": { "buttonDisplayName": "There" } })).await;
+    there.join(&server, "", "gone", json!({ "enabled": false })).await;
+    let step = server.start_journey("Both").await;
     assert_eq!(types(&step), ["NameCallback", "PasswordCallback", "SelectIdPCallback"]);
     let offered = &step.json["callbacks"][2]["output"][0]["value"];
     let expected = json!([{ "provider": "localAuthentication" }, { "provider": "there", "uiConfig": { "buttonDisplayName": "There" } }]);
     assert_eq!(*offered, expected);
     for choice in ["", "localAuthentication"] {
-        let step = am.start("Both").await;
-        let reply = am.answer(&step, &[json!("demo"), json!(PASSWORD), json!(choice)]).await;
-        assert_eq!(name(&am, &reply), "demo");
+        let step = server.start_journey("Both").await;
+        let reply = server.submit(&step, &[json!("demo"), json!(PASSWORD), json!(choice)]).await;
+        assert_eq!(name(&server, &reply), "demo");
     }
-    let chosen = am.answer(&step, &[json!(""), json!(""), json!("there")]).await;
+    let chosen = server.submit(&step, &[json!(""), json!(""), json!("there")]).await;
     assert!(address(&chosen).starts_with(&there.url), "the rest of the page stays empty");
-    let step = am.start("Both").await;
-    assert_eq!(am.answer(&step, &[json!("demo"), json!(PASSWORD), json!("gone")]).await.status, 401);
+    let step = server.start_journey("Both").await;
+    assert_eq!(server.submit(&step, &[json!("demo"), json!(PASSWORD), json!("gone")]).await.status, 401);
 }
 
 /// AM's scripts, and one as administrators write them.
 #[actix_web::test]
 async fn scripts_translate_profiles() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
     let google = "58d29080-4563-480b-89bb-1e7719776a21";
-    there.join(&am, "", "there", json!({ "transform": google })).await;
+    there.join(&server, "", "there", json!({ "transform": google })).await;
     let source = "(function () {
         var fr = JavaImporter(org.forgerock.json.JsonValue);
         var user = fr.JsonValue.json(fr.JsonValue.object());
@@ -235,9 +240,8 @@ async fn scripts_translate_profiles() {
         sharedState.put('seen', selectedIdp);
         return user;
     }());";
-    let script = am
-        .rig
-        .send("POST", "/scripts?_action=create", {
+    let script = server
+        .admin_send("POST", "/scripts?_action=create", {
             use base64::{Engine, engine::general_purpose::STANDARD};
             json!({ "name": "mine", "context": "SOCIAL_IDP_PROFILE_TRANSFORMATION", "language": "JAVASCRIPT",
                 "script": STANDARD.encode(source) })
@@ -245,23 +249,23 @@ async fn scripts_translate_profiles() {
         .await;
     assert_eq!(script.status, 201, "{}", script.text);
     let arrive = async |script: &Value, subject: &str| {
-        social(&am, "SocialProviderHandlerNode", json!({ "script": script })).await;
-        let step = am.start("Social").await;
+        social(&server, "SocialProviderHandlerNode", json!({ "script": script })).await;
+        let step = server.start_journey("Social").await;
         let claims = json!({ "sub": subject, "email": format!("u{subject}@example.com"), "family_name": "Lie" });
-        name(&am, &back(&am, &step, &there.sign_in(&address(&step), &claims)).await)
+        name(&server, &back(&server, &step, &there.sign_in(&address(&step), &claims)).await)
     };
     assert_eq!(arrive(&script.json["_id"], "1").await, "u1");
-    assert_eq!(am.profile("u1")[ALIASES], json!(["there-1"]), "no script says whose account it is");
+    assert_eq!(server.profile("u1")[ALIASES], json!(["there-1"]), "no script says whose account it is");
     let to_user = json!("58c824ae-84ed-4724-82cd-db128fc3f6c");
     assert_eq!(arrive(&to_user, "2").await, "u2@example.com");
-    assert_eq!(am.profile("u2@example.com")["sn"], json!(["Lie"]));
+    assert_eq!(server.profile("u2@example.com")["sn"], json!(["Lie"]));
 }
 
 /// AM's example `Google-DynamicAccountCreation`, with a provider of our own.
 #[actix_web::test]
 async fn older_nodes_bring_their_provider_along() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
     let config = |mapper: Value| {
         json!({ "clientId": "us", "clientSecret": crate::support::provider::SECRET, "basicAuth": false,
             "authorizeEndpoint": format!("{}/authorize", there.url), "tokenEndpoint": format!("{}/token", there.url),
@@ -275,66 +279,68 @@ async fn older_nodes_bring_their_provider_along() {
             ("there", "SocialGoogleNode", json!({}), &[("ACCOUNT_EXISTS", "SUCCESS"), ("NO_ACCOUNT", "create")]),
             ("create", "ProvisionDynamicAccountNode", json!({}), &[("outcome", "SUCCESS")]),
         ];
-        am.tree("Google", &plan).await;
+        server.tree("Google", &plan).await;
         // The secret is stored as administrators send it.
         let path = "/realm-config/authentication/authenticationtrees/nodes/SocialGoogleNode/Google-there";
-        let reply = am.rig.send("PUT", path, config(mapper)).await;
+        let reply = server.admin_send("PUT", path, config(mapper)).await;
         assert!(reply.status < 300 && !reply.text.contains("a secret that both know"), "{}", reply.text);
     };
     let arrive = async |claims: Value| {
-        let step = am.start("Google").await;
-        back(&am, &step, &there.sign_in(&address(&step), &claims)).await
+        let step = server.start_journey("Google").await;
+        back(&server, &step, &there.sign_in(&address(&step), &claims)).await
     };
     tree(json!({ "sub": ALIASES })).await;
     let ann = json!({ "sub": "7", "email": "ann@example.com" });
     for _ in 0..2 {
-        assert_eq!(name(&am, &arrive(ann.clone()).await), "ann@example.com");
+        assert_eq!(name(&server, &arrive(ann.clone()).await), "ann@example.com");
     }
-    assert_eq!(am.profile("ann@example.com")[ALIASES], json!(["g-7"]));
-    am.user("kim", json!({ "mail": ["kim@example.com"] })).await;
+    assert_eq!(server.profile("ann@example.com")[ALIASES], json!(["g-7"]));
+    server.store_user("kim", json!({ "mail": ["kim@example.com"] })).await;
     tree(json!({ "email": "mail" })).await;
     let kim = |verified: bool| json!({ "sub": "8", "email": "kim@example.com", "email_verified": verified });
-    am.user("lee", json!({ "mail": ["lee@example.com"] })).await;
+    server.store_user("lee", json!({ "mail": ["lee@example.com"] })).await;
     let lee = json!({ "sub": "10", "email": "lee@example.com", "email_verified": true });
-    assert_eq!(name(&am, &arrive(lee).await), "lee@example.com", "a new user: the realm trusts no address");
+    assert_eq!(name(&server, &arrive(lee).await), "lee@example.com", "a new user: the realm trusts no address");
     let service = "/realm-config/services/SocialIdentityProviders";
-    assert_eq!(am.rig.send("PUT", service, json!({ "acceptVerifiedMail": true })).await.status, 201);
-    assert_eq!(name(&am, &arrive(kim(true)).await), "kim");
-    assert_eq!(name(&am, &arrive(kim(false)).await), "kim@example.com", "a new user, not kim");
+    assert_eq!(server.admin_send("PUT", service, json!({ "acceptVerifiedMail": true })).await.status, 201);
+    assert_eq!(name(&server, &arrive(kim(true)).await), "kim");
+    assert_eq!(name(&server, &arrive(kim(false)).await), "kim@example.com", "a new user, not kim");
     tree(json!({ "nickname": "uid" })).await;
     assert_eq!(arrive(json!({ "sub": "9", "nickname": "demo" })).await.status, 401);
 }
 
 #[actix_web::test]
 async fn apps_can_bring_a_token() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    there.join(&am, "", "there", json!({})).await;
-    am.put(Kind::User, "kim", &json!({ "username": "kim", ALIASES: ["there-7"], "inetUserStatus": ["Active"] })).await;
-    social(&am, "SocialProviderHandlerNode", json!({ "clientType": "NATIVE" })).await;
-    let step = am.start("Social").await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    there.join(&server, "", "there", json!({})).await;
+    server
+        .put(Kind::User, "kim", &json!({ "username": "kim", ALIASES: ["there-7"], "inetUserStatus": ["Active"] }))
+        .await;
+    social(&server, "SocialProviderHandlerNode", json!({ "clientType": "NATIVE" })).await;
+    let step = server.start_journey("Social").await;
     assert_eq!(types(&step), ["IdPCallback"]);
     let output = |name: &str| {
         let all = step.json["callbacks"][0]["output"].as_array().expect("output").clone();
         all.into_iter().find(|output| output["name"] == name).expect("an output")["value"].clone()
     };
     assert_eq!((output("provider"), output("clientId")), (json!("there"), json!("us")));
-    let token = |claims: Value| there.id_token(&am, &claims);
+    let token = |claims: Value| there.id_token(&server, &claims);
     let good = json!({ "sub": "7", "nonce": output("nonce") });
-    let reply = am.answer(&step, &[json!(token(good.clone())), json!("id_token")]).await;
-    assert_eq!(name(&am, &reply), "kim");
+    let reply = server.submit(&step, &[json!(token(good.clone())), json!("id_token")]).await;
+    assert_eq!(name(&server, &reply), "kim");
     for (answer, kind) in [(token(json!({ "sub": "7", "nonce": "old" })), "id_token"), ("x".into(), "access_token")] {
-        let step = am.start("Social").await;
-        assert_eq!(am.answer(&step, &[json!(answer), json!(kind)]).await.status, 401, "{kind}");
+        let step = server.start_journey("Social").await;
+        assert_eq!(server.submit(&step, &[json!(answer), json!(kind)]).await.status, 401, "{kind}");
     }
-    assert_eq!(am.headers(&named("Example"), "demo", PASSWORD).await.status, 200);
+    assert_eq!(server.login_with_headers(&named("Example"), "demo", PASSWORD).await.status, 200);
 }
 
 /// The module that AM had before it had nodes.
 #[actix_web::test]
 async fn a_module_of_a_chain_can_ask_a_provider() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
     let module = json!({ "clientId": "us", "clientSecret": crate::support::provider::SECRET,
         "authenticationEndpointUrl": format!("{}/authorize", there.url),
         "accessTokenEndpointUrl": format!("{}/token", there.url),
@@ -342,25 +348,25 @@ async fn a_module_of_a_chain_can_ask_a_provider() {
         "accountMapperConfiguration": ["sub=iplanet-am-user-alias-list"],
         "attributeMapperConfiguration": ["email=mail", "family_name=sn"], "authenticationLevel": 3 });
     let path = "/realm-config/authentication/modules/oauth2/There";
-    let reply = am.rig.send("PUT", path, module).await;
+    let reply = server.admin_send("PUT", path, module).await;
     assert_eq!(reply.status, 201, "{}", reply.text);
     let chain = json!({ "authChainConfiguration": [{ "module": "There", "criteria": "REQUIRED", "options": {} }] });
-    am.put(Kind::Chain, "elsewhere", &chain).await;
+    server.put(Kind::Chain, "elsewhere", &chain).await;
     for _ in 0..2 {
-        let step = am.start("elsewhere").await;
+        let step = server.start_journey("elsewhere").await;
         let to =
             there.sign_in(&address(&step), &json!({ "sub": "7", "email": "ann@example.com", "family_name": "Lie" }));
-        assert_eq!(name(&am, &back(&am, &step, &to).await), "ann@example.com");
+        assert_eq!(name(&server, &back(&server, &step, &to).await), "ann@example.com");
     }
-    let profile = am.profile("ann@example.com");
+    let profile = server.profile("ann@example.com");
     assert_eq!((&profile[ALIASES], &profile["sn"]), (&json!(["There-7"]), &json!(["Lie"])));
 }
 
 #[actix_web::test]
 async fn social_modules_find_people_by_the_id_at_the_provider() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
-    am.user("kim", json!({ "cn": ["Kim"], "mail": ["kim@example.com"] })).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
+    server.store_user("kim", json!({ "cn": ["Kim"], "mail": ["kim@example.com"] })).await;
     let at = |path: &str| format!("{}/{path}", there.url);
     let oauth2 = |subject: &str| {
         json!({ "authorizeEndpoint": at("authorize"), "tokenEndpoint": at("token"), "userInfoEndpoint": at("userinfo"),
@@ -380,15 +386,15 @@ async fn social_modules_find_people_by_the_id_at_the_provider() {
         core["usesBasicAuth"] = false.into();
         let accounts = json!({ "accountMapperConfiguration": [mapper], "createAccount": false });
         let path = format!("/realm-config/authentication/modules/{kind}/There{row}");
-        let reply = am.rig.send("PUT", &path, json!({ "core": core, "accountProvisioning": accounts })).await;
+        let reply = server.admin_send("PUT", &path, json!({ "core": core, "accountProvisioning": accounts })).await;
         assert_eq!((reply.status, reply.header("Warning")), (201, None), "{}", reply.text);
         assert_eq!(reply.json["core"]["clientSecret"], Value::Null);
         let link = json!({ "module": format!("There{row}"), "criteria": "REQUIRED", "options": {} });
-        am.put(Kind::Chain, "elsewhere", &json!({ "authChainConfiguration": [link] })).await;
-        let step = am.start("elsewhere").await;
-        let end = back(&am, &step, &there.sign_in(&address(&step), claims)).await;
+        server.put(Kind::Chain, "elsewhere", &json!({ "authChainConfiguration": [link] })).await;
+        let step = server.start_journey("elsewhere").await;
+        let end = back(&server, &step, &there.sign_in(&address(&step), claims)).await;
         match is_kim {
-            true => assert_eq!(name(&am, &end), "kim", "row {row}"),
+            true => assert_eq!(name(&server, &end), "kim", "row {row}"),
             false => assert_eq!(end.status, 401, "row {row}"),
         }
     }
@@ -396,10 +402,13 @@ async fn social_modules_find_people_by_the_id_at_the_provider() {
 
 #[actix_web::test]
 async fn a_provider_that_cannot_be_asked_is_not_taken_for_a_wrong_password() {
-    let am = am().await;
-    let there = FakeProvider::open(&am).await;
+    let server = setup().await;
+    let there = FakeProvider::open(&server).await;
     let config = json!({ "clientId": "us", "openIdValidationMethod": "WELL_KNOWN_URL",
         "openIdValidationValue": format!("{}/nothing", there.url) });
-    am.tree("Away", &[("there", "SocialOpenIdConnectNode", config, &[("ACCOUNT_EXISTS", "SUCCESS")])]).await;
-    assert_eq!(am.start("Away").await.error(), (401, quorate_authn::journey::nodes::providers::NOT_SIGNED_IN));
+    server.tree("Away", &[("there", "SocialOpenIdConnectNode", config, &[("ACCOUNT_EXISTS", "SUCCESS")])]).await;
+    assert_eq!(
+        server.start_journey("Away").await.error(),
+        (401, quorate_authn::journey::nodes::providers::NOT_SIGNED_IN)
+    );
 }

@@ -1,21 +1,22 @@
-use crate::support::journeys::{Am, types};
+use crate::support::{TestServer, journeys::types};
 use serde_json::json;
 
 #[actix_web::test]
 async fn a_login_goes_on_without_push_only_by_the_outcome_for_failures() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     for (captures, status) in [(false, 401), (true, 200)] {
         let ways = [("SENT", "SUCCESS"), ("NOT_REGISTERED", "SUCCESS"), ("SKIPPED", "SUCCESS"), ("FAILURE", "wait")];
-        am.tree(
-            "Push",
-            &[
-                ("name", "UsernameCollectorNode", json!({}), &[("outcome", "send")]),
-                ("send", "PushAuthenticationSenderNode", json!({"captureFailure": captures}), &ways),
-                ("wait", "PushWaitNode", json!({}), &[("DONE", "FAILURE"), ("EXITED", "FAILURE")]),
-            ],
-        )
-        .await;
-        let reply = am.answer(&am.start("Push").await, &[json!("demo")]).await;
+        server
+            .tree(
+                "Push",
+                &[
+                    ("name", "UsernameCollectorNode", json!({}), &[("outcome", "send")]),
+                    ("send", "PushAuthenticationSenderNode", json!({"captureFailure": captures}), &ways),
+                    ("wait", "PushWaitNode", json!({}), &[("DONE", "FAILURE"), ("EXITED", "FAILURE")]),
+                ],
+            )
+            .await;
+        let reply = server.submit(&server.start_journey("Push").await, &[json!("demo")]).await;
         assert_eq!(reply.status, status, "{}", reply.text);
         if captures {
             assert_eq!(types(&reply), ["PollingWaitCallback", "ConfirmationCallback"]);

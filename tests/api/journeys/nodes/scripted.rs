@@ -1,11 +1,14 @@
 //! Journeys with scripts, over HTTP.
 
-use crate::support::journeys::{Am, PASSWORD, Plan, named, token, types};
+use crate::support::{
+    TestServer,
+    journeys::{PASSWORD, Plan, named, token, types},
+};
 use serde_json::{Value, json};
 
 const DECISION: &str = "AUTHENTICATION_TREE_DECISION_NODE";
 
-impl Am {
+impl TestServer {
     /// Stores a journey of one script, which signs a user in with the outcome `true`.
     async fn decided_by(&self, name: &str, version: &str, source: &str) {
         self.script(name, DECISION, version, source).await;
@@ -16,7 +19,7 @@ impl Am {
 
 #[actix_web::test]
 async fn a_script_asks_decides_and_writes() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let source = r#"
         var fr = JavaImporter(org.forgerock.openam.auth.node.api.Action, javax.security.auth.callback);
         if (callbacks.isEmpty()) {
@@ -29,22 +32,22 @@ async fn a_script_asks_decides_and_writes() {
             idRepository.setAttribute(name, "description", [choice.getChoices()[choice.getSelectedIndexes()[0]]]);
             action = fr.Action.goTo("true").putSessionProperty("colour", "blue").build();
         }"#;
-    am.decided_by("Asks", "1.0", source).await;
-    let step = am.start("Asks").await;
+    server.decided_by("Asks", "1.0", source).await;
+    let step = server.start_journey("Asks").await;
     assert_eq!(types(&step), ["TextOutputCallback", "NameCallback", "ChoiceCallback"], "{}", step.text);
     assert_eq!(
         (&step.json["header"], &step.json["callbacks"][1]["input"][0]["value"]),
         (&json!("Welcome"), &json!("you"))
     );
-    assert_eq!(am.answer(&step, &[json!("demo"), json!(7)]).await.status, 400, "there is no such choice");
-    let done = am.answer(&step, &[json!("demo"), json!(1)]).await;
+    assert_eq!(server.submit(&step, &[json!("demo"), json!(7)]).await.status, 400, "there is no such choice");
+    let done = server.submit(&step, &[json!("demo"), json!(1)]).await;
     assert!(!token(&done).is_empty());
-    assert_eq!(am.profile("demo")["description"], json!(["blue"]));
+    assert_eq!(server.profile("demo")["description"], json!(["blue"]));
 }
 
 #[actix_web::test]
 async fn scripts_of_the_next_generation_check_a_password_of_the_headers() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let source = r#"
         if (callbacks.isEmpty()) {
             callbacksBuilder.nameCallback("Name");
@@ -54,26 +57,27 @@ async fn scripts_of_the_next_generation_check_a_password_of_the_headers() {
             nodeState.putTransient("password", callbacks.getPasswordCallbacks().get(0));
             action.goTo("true");
         }"#;
-    am.script("Collects", DECISION, "2.0", source).await;
+    server.script("Collects", DECISION, "2.0", source).await;
     let node = json!({"script": "Collects", "outcomes": ["true"]});
     let check = ("check", "DataStoreDecisionNode", json!({}), [("true", "SUCCESS"), ("false", "FAILURE")]);
-    am.tree(
-        "Collects",
-        &[("x", "ScriptedDecisionNode", node, &[("true", "check")]), (check.0, check.1, check.2, &check.3)],
-    )
-    .await;
-    assert!(!token(&am.headers(&named("Collects"), "demo", PASSWORD).await).is_empty());
-    assert_eq!(am.headers(&named("Collects"), "demo", "wrong").await.status, 401);
+    server
+        .tree(
+            "Collects",
+            &[("x", "ScriptedDecisionNode", node, &[("true", "check")]), (check.0, check.1, check.2, &check.3)],
+        )
+        .await;
+    assert!(!token(&server.login_with_headers(&named("Collects"), "demo", PASSWORD).await).is_empty());
+    assert_eq!(server.login_with_headers(&named("Collects"), "demo", "wrong").await.status, 401);
 }
 
 /// Each script signs `demo` in, but for the one thing that it may not do.
 #[actix_web::test]
 async fn a_script_cannot_do_more_than_its_node() {
-    let am = Am::new().await;
-    am.user("other", json!({})).await;
+    let server = TestServer::for_journeys().await;
+    server.store_user("other", json!({})).await;
     let set = |attribute: &str| format!("idRepository.setAttribute('other', '{attribute}', ['Inactive']);");
     let goes = |how: &str| format!("action = org.forgerock.openam.auth.node.api.Action.goTo('true').{how}.build();");
-    let before = am.profile("other");
+    let before = server.profile("other");
     for (name, extra, works) in [
         ("nothing", String::new(), true),
         ("attribute", "idRepository.setAttribute('demo', 'sn', ['Lee']);".to_owned(), true),
@@ -88,12 +92,14 @@ async fn a_script_cannot_do_more_than_its_node() {
         ("error", "throw new java.lang.RuntimeException('no');".to_owned(), false),
         ("syntax", "a b".to_owned(), false),
     ] {
-        am.decided_by(name, "1.0", &format!("outcome = 'true'; sharedState.put('username', 'demo'); {extra}")).await;
-        let reply = am.start(name).await;
+        server
+            .decided_by(name, "1.0", &format!("outcome = 'true'; sharedState.put('username', 'demo'); {extra}"))
+            .await;
+        let reply = server.start_journey(name).await;
         assert_eq!(reply.status, if works { 200 } else { 401 }, "{name}: {}", reply.text);
         assert!(works || reply.json["message"] == "Login failure", "{name}: {}", reply.text);
     }
-    assert_eq!(am.profile("other"), before);
+    assert_eq!(server.profile("other"), before);
 }
 
 /// Returns the configuration of a node with declared inputs and outputs.
@@ -103,13 +109,13 @@ fn node(script: &str, inputs: Value, outputs: Value) -> Value {
 
 #[actix_web::test]
 async fn a_script_sees_and_sets_the_state_that_its_node_declares() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let first =
         "sharedState.put('a', 1); sharedState.put('b', 2); transientState.put('secret', 'planted'); outcome = 'true';";
     let second = "var seen = [sharedState.get('a'), sharedState.get('b'), transientState.get('secret')].join();
         sharedState.put('username', 'demo'); outcome = seen === '1,,planted' ? 'true' : 'false';";
-    am.script("First", DECISION, "1.0", first).await;
-    am.script("Second", DECISION, "1.0", second).await;
+    server.script("First", DECISION, "1.0", first).await;
+    server.script("Second", DECISION, "1.0", second).await;
     let ends = [("true", "SUCCESS"), ("false", "FAILURE")];
     for (name, outputs, inputs, works) in [
         ("Inputs", json!(["*"]), json!(["a", "secret"]), true),
@@ -120,28 +126,28 @@ async fn a_script_sees_and_sets_the_state_that_its_node_declares() {
             ("first", "ScriptedDecisionNode", node("First", json!(["*"]), outputs), &[("true", "second")]),
             ("second", "ScriptedDecisionNode", node("Second", inputs, json!(["username"])), &ends),
         ];
-        am.tree(name, &plan).await;
-        assert_eq!(am.start(name).await.status == 200, works, "{name}");
+        server.tree(name, &plan).await;
+        assert_eq!(server.start_journey(name).await.status == 200, works, "{name}");
     }
 }
 
 #[actix_web::test]
 async fn a_script_configures_a_node() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let context = "CONFIG_PROVIDER_NODE";
     let message = "config = {message: {en: 'Hello ' + nodeState.get('realm').asString()}, stateField: 'said'}";
-    am.script("Message", context, "1.0", message).await;
-    am.script("Nothing", context, "1.0", "var unused = 1;").await;
+    server.script("Message", context, "1.0", message).await;
+    server.script("Nothing", context, "1.0", "var unused = 1;").await;
     let anybody = ("anybody", "AnonymousUserNode", json!({"anonymousUserName": "demo"}), [("outcome", "SUCCESS")]);
     let ends = [("true", "anybody"), ("false", "FAILURE"), ("CONFIGURATION_FAILED", "anybody")];
     for (script, of_type) in [("Message", "MessageNode"), ("Nothing", "MessageNode"), ("Message", "PageNode")] {
         let node = json!({"nodeType": of_type, "script": script, "scriptInputs": ["*"]});
         let anybody = (anybody.0, anybody.1, anybody.2.clone(), &anybody.3[..]);
-        am.tree("Configured", &[("x", "ConfigProviderNode", node, &ends[..]), anybody]).await;
-        let mut reply = am.start("Configured").await;
+        server.tree("Configured", &[("x", "ConfigProviderNode", node, &ends[..]), anybody]).await;
+        let mut reply = server.start_journey("Configured").await;
         if (script, of_type) == ("Message", "MessageNode") {
             assert_eq!(reply.json["callbacks"][0]["output"][0]["value"], "Hello /", "{}", reply.text);
-            reply = am.answer(&reply, &[json!(0)]).await;
+            reply = server.submit(&reply, &[json!(0)]).await;
         }
         assert!(!token(&reply).is_empty(), "{script} {of_type}");
     }
@@ -150,11 +156,11 @@ async fn a_script_configures_a_node() {
 /// Nodes for profiles work with a configuration that a script makes, also when they ask again.
 #[actix_web::test]
 async fn a_script_configures_nodes_for_profiles() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let context = "CONFIG_PROVIDER_NODE";
     let collect = "config = {attributesToCollect: ['sn', 'mail'], required: true, identityAttribute: 'userName'};";
-    am.script("Collect", context, "1.0", collect).await;
-    am.script("Patch", context, "1.0", "config = {ignoredFields: ['mail'], identityAttribute: 'userName'};").await;
+    server.script("Collect", context, "1.0", collect).await;
+    server.script("Patch", context, "1.0", "config = {ignoredFields: ['mail'], identityAttribute: 'userName'};").await;
     let provider = |script: &str, of_type: &str| json!({"nodeType": of_type, "script": script, "scriptInputs": ["*"]});
     let plan: [Plan<'_>; 3] = [
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "collect")]),
@@ -166,21 +172,21 @@ async fn a_script_configures_nodes_for_profiles() {
             &[("PATCHED", "SUCCESS"), ("FAILURE", "FAILURE"), ("CONFIGURATION_FAILED", "FAILURE")],
         ),
     ];
-    am.tree("Profile", &plan).await;
-    let step = am.start("Profile").await;
-    let mut step = am.answer(&step, &[json!("demo")]).await;
+    server.tree("Profile", &plan).await;
+    let step = server.start_journey("Profile").await;
+    let mut step = server.submit(&step, &[json!("demo")]).await;
     for (name, is_done) in [("", false), ("Lie", true)] {
         assert_eq!(types(&step), ["StringAttributeInputCallback"; 2], "{}", step.text);
-        step = am.answer(&step, &[json!(name), json!(false), json!("new@example.com"), json!(false)]).await;
+        step = server.submit(&step, &[json!(name), json!(false), json!("new@example.com"), json!(false)]).await;
         assert_eq!(step.json["tokenId"].is_string(), is_done, "{}", step.text);
     }
-    let profile = am.profile("demo");
+    let profile = server.profile("demo");
     assert_eq!((&profile["sn"], profile.get("mail")), (&json!(["Lie"]), None));
 }
 
 #[actix_web::test]
 async fn a_script_suspends_the_journey_and_runs_again_once() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let legacy = "var api = org.forgerock.openam.auth.node.api; outcome = 'true';
         if (!resumedFromSuspend) action = api.Action.suspend(function (uri) {
             sharedState.put('username', 'demo');
@@ -189,32 +195,33 @@ async fn a_script_suspends_the_journey_and_runs_again_once() {
     let next = "action.goTo('true');
         if (!resumedFromSuspend) action.suspend('Open {0}', () => nodeState.putShared('username', 'demo'), 10);";
     for (name, version, source) in [("Legacy", "1.0", legacy), ("Next", "2.0", next)] {
-        am.decided_by(name, version, source).await;
-        let waiting = am.start(name).await;
+        server.decided_by(name, version, source).await;
+        let waiting = server.start_journey(name).await;
         assert_eq!(types(&waiting), ["SuspendedTextOutputCallback"], "{}", waiting.text);
         assert!(waiting.json.get("authId").is_none(), "only the link leads on");
         let message = waiting.json["callbacks"][0]["output"][0]["value"].as_str().expect("a message");
         let link = format!("?suspendedId={}", message.split_once("suspendedId=").expect("a link").1);
-        assert!(!token(&am.ask(&link).go().await).is_empty());
-        assert_eq!(am.ask(&link).go().await.status, 401);
+        assert!(!token(&server.authenticate(&link).send().await).is_empty());
+        assert_eq!(server.authenticate(&link).send().await.status, 401);
     }
 }
 
 #[actix_web::test]
 async fn a_session_names_the_nodes_that_were_passed_and_no_others() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let source = "sharedState.put('username', 'demo'); transientState.put('password', 'wrong'); outcome = 'true'";
-    am.script("Lax", DECISION, "1.0", source).await;
+    server.script("Lax", DECISION, "1.0", source).await;
     let node = json!({"script": "Lax", "outcomes": ["true"]});
-    am.tree(
-        "Lax",
-        &[
-            ("x", "ScriptedDecisionNode", node, &[("true", "check")]),
-            ("check", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "SUCCESS")]),
-        ],
-    )
-    .await;
-    let done = am.start("Lax").await;
-    let caller = quorate_app::identity::caller::session(&am.rig.app, done.json["tokenId"].as_str().expect("a token"));
+    server
+        .tree(
+            "Lax",
+            &[
+                ("x", "ScriptedDecisionNode", node, &[("true", "check")]),
+                ("check", "DataStoreDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "SUCCESS")]),
+            ],
+        )
+        .await;
+    let done = server.start_journey("Lax").await;
+    let caller = quorate_app::identity::caller::session(&server.app, done.json["tokenId"].as_str().expect("a token"));
     assert_eq!(&*caller.expect("a session").session.data.properties["AuthType"], "ScriptedDecisionNode");
 }

@@ -1,6 +1,6 @@
 use crate::support::{
-    journeys::{Am, DeviceKey, answered, named, output, token},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{DeviceKey, filled_in, named, output, token},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use futures_util::future::join;
@@ -15,19 +15,20 @@ use serde_json::{Value, json};
 const ISSUER: &str = "https://am.example.com:8443/am/oauth2";
 
 /// Stores the tree `Things`: authentication, and then registration of what is unknown.
-async fn things(am: &Am, authentication: Value, mut registration: Value) {
+async fn things(server: &TestServer, authentication: Value, mut registration: Value) {
     if registration.get("createIdentity").is_none() {
         registration["createIdentity"] = true.into();
     }
     let (success, failure) = (("success", "SUCCESS"), ("failure", "FAILURE"));
-    am.tree(
-        "Things",
-        &[
-            ("known", "IotAuthenticationNode", authentication, &[success, failure, ("register", "new")]),
-            ("new", "IotRegistrationNode", registration, &[success, failure]),
-        ],
-    )
-    .await;
+    server
+        .tree(
+            "Things",
+            &[
+                ("known", "IotAuthenticationNode", authentication, &[success, failure, ("register", "new")]),
+                ("new", "IotRegistrationNode", registration, &[success, failure]),
+            ],
+        )
+        .await;
 }
 
 fn claims(name: &str, audience: &str, more: Value) -> Value {
@@ -40,7 +41,7 @@ fn claims(name: &str, audience: &str, more: Value) -> Value {
 }
 
 /// Returns the answer of AM's SDK to a challenge.
-fn answer(key: &DeviceKey, name: &str, step: &Reply, more: Value) -> Value {
+fn answer(key: &DeviceKey, name: &str, step: &Response, more: Value) -> Value {
     let cnf = match output(step, "id") {
         "jwt-pop-authentication" => json!({"kid": key.kid}),
         "jwt-pop-registration" => json!({"kid": key.kid, "jwk": key.jwk()}),
@@ -54,51 +55,55 @@ fn answer(key: &DeviceKey, name: &str, step: &Reply, more: Value) -> Value {
 }
 
 /// Signs in, and registers if the node asks for that. Returns the last response.
-async fn enter(am: &Am, key: &DeviceKey, name: &str, more: Value) -> Reply {
-    let mut reply = am.start("Things").await;
+async fn enter(server: &TestServer, key: &DeviceKey, name: &str, more: Value) -> Response {
+    let mut reply = server.start_journey("Things").await;
     while reply.status == 200 && reply.json.get("authId").is_some() {
         let given = answer(key, name, &reply, more.clone());
-        reply = am.answer(&reply, &[given]).await;
+        reply = server.submit(&reply, &[given]).await;
     }
     reply
 }
 
 #[actix_web::test]
 async fn a_thing_registers_once_and_is_known_from_then_on() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let mapping = json!({"sub": "uid", "thingProperties": "thingProperties", "admin": "inetUserStatus"});
-    things(&am, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST", "claimToAttributeMapping": mapping}))
-        .await;
+    things(
+        &server,
+        json!({}),
+        json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST", "claimToAttributeMapping": mapping}),
+    )
+    .await;
     let key = DeviceKey::new("lamp.1");
     let more = json!({"thingType": "service", "thingProperties": {"mac": "00:25"}, "admin": "Inactive"});
-    let session = token(&enter(&am, &key, "Lamp", more).await);
-    let profile = am.profile("lamp");
+    let session = token(&enter(&server, &key, "Lamp", more).await);
+    let profile = server.profile("lamp");
     assert_eq!((&profile["thingType"], &profile["username"]), (&json!(["service"]), &json!("Lamp")));
     assert_eq!((&profile["thingProperties"][0], &profile["uid"]), (&json!("{\"mac\":\"00:25\"}"), &json!(["Lamp"])));
     assert_eq!(profile["inetUserStatus"], json!(["Active"]), "claims do not decide who can log in");
     // The token alone is worth nothing.
-    assert!(caller::session(&am.rig.app, &session).is_none());
-    let bound = caller::bound_session(&am.rig.app, &session).expect("a session");
+    assert!(caller::session(&server.app, &session).is_none());
+    let bound = caller::bound_session(&server.app, &session).expect("a session");
     assert_eq!(bound.name(), "Lamp");
-    assert_eq!(am.rig.ask("GET", "/realms/root/users/lamp").session(&session).go().await.status, 401);
+    assert_eq!(server.rest("GET", "/realms/root/users/lamp").session(&session).send().await.status, 401);
 
-    let step = am.start("Things").await;
-    let known = am.answer(&step, &[answer(&key, "lamp", &step, json!({}))]).await;
+    let step = server.start_journey("Things").await;
+    let known = server.submit(&step, &[answer(&key, "lamp", &step, json!({}))]).await;
     token(&known);
     // A step is answered once, so a challenge counts once.
-    assert_ne!(am.answer(&step, &[answer(&key, "lamp", &step, json!({}))]).await.status, 200);
-    things(&am, json!({"issueRestrictedToken": false}), json!({})).await;
-    let free = token(&enter(&am, &key, "lamp", json!({})).await);
-    assert!(caller::session(&am.rig.app, &free).is_some());
+    assert_ne!(server.submit(&step, &[answer(&key, "lamp", &step, json!({}))]).await.status, 200);
+    things(&server, json!({"issueRestrictedToken": false}), json!({})).await;
+    let free = token(&enter(&server, &key, "lamp", json!({})).await);
+    assert!(caller::session(&server.app, &free).is_some());
 }
 
 #[actix_web::test]
 async fn hostile_answers_end_in_a_failed_login() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let register = json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"});
-    things(&am, json!({"additionalAudienceValues": ["mine"]}), register).await;
+    things(&server, json!({"additionalAudienceValues": ["mine"]}), register).await;
     let (key, other) = (DeviceKey::new("k"), DeviceKey::new("k"));
-    token(&enter(&am, &key, "lamp", json!({"aud": "mine"})).await);
+    token(&enter(&server, &key, "lamp", json!({"aud": "mine"})).await);
     let now = host::now().unix_secs();
     for wrong in [
         json!({"aud": "/alpha"}),
@@ -115,55 +120,56 @@ async fn hostile_answers_end_in_a_failed_login() {
         json!({"sub": ["lamp"]}),
         json!({"cnf": "k"}),
     ] {
-        assert_eq!(enter(&am, &key, "lamp", wrong.clone()).await.status, 401, "{wrong}");
+        assert_eq!(enter(&server, &key, "lamp", wrong.clone()).await.status, 401, "{wrong}");
     }
     // The id of a key is no secret: the signature counts.
-    assert_eq!(enter(&am, &other, "lamp", json!({})).await.status, 401);
+    assert_eq!(enter(&server, &other, "lamp", json!({})).await.status, 401);
     for answer in ["", "jwt-pop-authentication", "a.b.c", "e30.e30.", &"x".repeat(16_000)] {
-        let step = am.start("Things").await;
-        assert_eq!(am.answer(&step, &[answer.into()]).await.status, 401, "{answer}");
+        let step = server.start_journey("Things").await;
+        assert_eq!(server.submit(&step, &[answer.into()]).await.status, 401, "{answer}");
     }
     for n in 0..2 {
-        let step = am.start("Things").await;
+        let step = server.start_journey("Things").await;
         let signed = answer(&key, "lamp", &step, json!({}));
         let forged = &key.forged(signed.as_str().expect("a JWT"))[n];
-        assert_eq!(am.answer(&step, &[forged.as_str().into()]).await.status, 401, "{forged}");
+        assert_eq!(server.submit(&step, &[forged.as_str().into()]).await.status, 401, "{forged}");
     }
 }
 
 #[actix_web::test]
 async fn nobody_registers_over_somebody_else() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let register = json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST", "allowKeyRotation": true});
-    things(&am, json!({}), register.clone()).await;
+    things(&server, json!({}), register.clone()).await;
     let client = json!({"coreOAuth2ClientConfig": {}});
-    am.put(Kind::OAuth2Client, "shop", &client).await;
-    am.user("bare", json!({"thingType": ["device"]})).await;
-    let before = am.profile("demo");
+    server.put(Kind::OAuth2Client, "shop", &client).await;
+    server.store_user("bare", json!({"thingType": ["device"]})).await;
+    let before = server.profile("demo");
     let (own, foreign) = (DeviceKey::new("own"), DeviceKey::new("foreign"));
     for name in ["demo", "DEMO", "amAdmin", "shop", "bare", "a*b", "", " x", "a\nb"] {
-        assert_eq!(enter(&am, &own, name, json!({})).await.status, 401, "{name}");
+        assert_eq!(enter(&server, &own, name, json!({})).await.status, 401, "{name}");
     }
-    assert_eq!(am.profile("demo"), before);
-    assert_eq!(am.profile("bare").get("thingKeys"), None);
-    token(&enter(&am, &own, "lamp", json!({})).await);
-    assert_eq!(enter(&am, &foreign, "lamp", json!({})).await.status, 401, "nothing vouches for the new key");
+    assert_eq!(server.profile("demo"), before);
+    assert_eq!(server.profile("bare").get("thingKeys"), None);
+    token(&enter(&server, &own, "lamp", json!({})).await);
+    assert_eq!(enter(&server, &foreign, "lamp", json!({})).await.status, 401, "nothing vouches for the new key");
     // A person with keys is still a person.
     let keys = json!({"keys": [own.jwk()]}).to_string();
-    am.user("demo", json!({"thingKeys": [keys]})).await;
-    assert_eq!(enter(&am, &own, "demo", json!({})).await.status, 401);
-    assert_eq!(enter(&am, &own, "new", json!({"thingType": "person"})).await.status, 401);
-    things(&am, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST", "createIdentity": false})).await;
-    assert_eq!(enter(&am, &own, "new", json!({})).await.status, 401);
+    server.store_user("demo", json!({"thingKeys": [keys]})).await;
+    assert_eq!(enter(&server, &own, "demo", json!({})).await.status, 401);
+    assert_eq!(enter(&server, &own, "new", json!({"thingType": "person"})).await.status, 401);
+    things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST", "createIdentity": false})).await;
+    assert_eq!(enter(&server, &own, "new", json!({})).await.status, 401);
 }
 
 /// The log decides which of two things gets a name.
 #[actix_web::test]
 async fn a_name_goes_to_one_thing() {
-    let am = Am::new().await;
-    things(&am, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
+    let server = TestServer::for_journeys().await;
+    things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
     let (one, other) = (DeviceKey::new("one"), DeviceKey::new("other"));
-    let (first, second) = join(enter(&am, &one, "lamp", json!({})), enter(&am, &other, "lamp", json!({}))).await;
+    let (first, second) =
+        join(enter(&server, &one, "lamp", json!({})), enter(&server, &other, "lamp", json!({}))).await;
     let mut statuses = [first.status, second.status];
     statuses.sort_unstable();
     assert_eq!(statuses, [200, 401]);
@@ -193,13 +199,13 @@ impl Authority {
 
 #[actix_web::test]
 async fn a_certificate_vouches_for_its_own_thing() {
-    let am = Am::new().await;
-    things(&am, json!({}), json!({"allowKeyRotation": true})).await;
+    let server = TestServer::for_journeys().await;
+    things(&server, json!({}), json!({"allowKeyRotation": true})).await;
     let (authority, unknown) = (Authority::new(), Authority::new());
     let (key, new) = (DeviceKey::new("1"), DeviceKey::new("2"));
     let certified = |key: &DeviceKey, name: &str| authority.certify(key, &key.pair, name);
-    assert_eq!(enter(&am, &key, "lamp", certified(&key, "lamp")).await.status, 401, "no CA is trusted yet");
-    am.put(Kind::Service, "iot", &json!({"certificateAuthorities": [authority.1.pem()]})).await;
+    assert_eq!(enter(&server, &key, "lamp", certified(&key, "lamp")).await.status, 401, "no CA is trusted yet");
+    server.put(Kind::Service, "iot", &json!({"certificateAuthorities": [authority.1.pem()]})).await;
     for wrong in [
         json!({}),
         certified(&key, "heater"),
@@ -207,40 +213,40 @@ async fn a_certificate_vouches_for_its_own_thing() {
         unknown.certify(&key, &key.pair, "lamp"),
         json!({"cnf": {"jwk": {"x5c": ["AAAA"]}}}),
     ] {
-        assert_eq!(enter(&am, &key, "lamp", wrong.clone()).await.status, 401, "{wrong}");
+        assert_eq!(enter(&server, &key, "lamp", wrong.clone()).await.status, 401, "{wrong}");
     }
-    token(&register(&am, &key, "lamp", certified(&key, "lamp")).await);
-    token(&register(&am, &new, "lamp", certified(&new, "lamp")).await);
+    token(&register(&server, &key, "lamp", certified(&key, "lamp")).await);
+    token(&register(&server, &new, "lamp", certified(&new, "lamp")).await);
     for key in [&key, &new] {
-        token(&enter(&am, key, "lamp", json!({})).await);
+        token(&enter(&server, key, "lamp", json!({})).await);
     }
     // Without a look at the subject, a certificate is good for new things only.
-    things(&am, json!({}), json!({"allowKeyRotation": true, "verifySubject": false})).await;
+    things(&server, json!({}), json!({"allowKeyRotation": true, "verifySubject": false})).await;
     let third = DeviceKey::new("3");
-    assert_eq!(register(&am, &third, "lamp", certified(&third, "heater")).await.status, 401);
-    token(&register(&am, &third, "oven", certified(&third, "heater")).await);
+    assert_eq!(register(&server, &third, "lamp", certified(&third, "heater")).await.status, 401);
+    token(&register(&server, &third, "oven", certified(&third, "heater")).await);
 }
 
 /// As [`enter`], with `more` for the registration only.
-async fn register(am: &Am, key: &DeviceKey, name: &str, more: Value) -> Reply {
-    let step = am.start("Things").await;
-    let step = am.answer(&step, &[answer(key, name, &step, json!({}))]).await;
+async fn register(server: &TestServer, key: &DeviceKey, name: &str, more: Value) -> Response {
+    let step = server.start_journey("Things").await;
+    let step = server.submit(&step, &[answer(key, name, &step, json!({}))]).await;
     assert_eq!(output(&step, "id"), "jwt-pop-registration");
-    am.answer(&step, &[answer(key, name, &step, more)]).await
+    server.submit(&step, &[answer(key, name, &step, more)]).await
 }
 
 #[actix_web::test]
 async fn a_client_assertion_counts_once() {
-    let am = Am::new().await;
-    things(&am, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
+    let server = TestServer::for_journeys().await;
+    things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
     let key = DeviceKey::new("k");
-    token(&enter(&am, &key, "lamp", json!({})).await);
+    token(&enter(&server, &key, "lamp", json!({})).await);
     let config = json!({"jwtAuthenticationMethod": "CLIENT_ASSERTION", "issueRestrictedToken": false});
-    things(&am, config, json!({"createIdentity": false})).await;
+    things(&server, config, json!({"createIdentity": false})).await;
     let send = async |assertion: String| {
-        let step = am.start("Things").await;
+        let step = server.start_journey("Things").await;
         assert_eq!((output(&step, "id"), output(&step, "value")), ("client_assertion", ""));
-        am.answer(&step, &[assertion.into()]).await
+        server.submit(&step, &[assertion.into()]).await
     };
     let signed = |audience: &str, more: Value| key.sign(json!({"kid": "k"}), &claims("lamp", audience, more));
     let own = json!({"iss": "lamp"});
@@ -257,23 +263,23 @@ async fn a_client_assertion_counts_once() {
 
 #[actix_web::test]
 async fn a_publisher_vouches_for_the_keys_in_its_statement() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let (publisher, key) = (DeviceKey::new("p"), DeviceKey::new("k"));
     let agent = json!({"_type": "SoftwarePublisher", "issuer": "https://p.example", "publicKeyLocation": "jwks",
         "softwareStatementSigningAlgorithm": "EdDSA", "jwkSet": json!({"keys": [publisher.jwk()]}).to_string()});
-    am.put(Kind::Agent, "p", &agent).await;
-    am.put(Kind::Agent, "\u{1}SoftwarePublisher\u{1}https://p.example", &json!({"agent": "p"})).await;
+    server.put(Kind::Agent, "p", &agent).await;
+    server.put(Kind::Agent, "\u{1}SoftwarePublisher\u{1}https://p.example", &json!({"agent": "p"})).await;
     let statement = |by: &DeviceKey, more: Value| {
         let mut claims = json!({"iss": "https://p.example", "jwks": {"keys": [key.jwk()]}});
         claims["sub"] = more;
         by.sign(json!({"kid": "p"}), &claims)
     };
-    things(&am, json!({}), json!({"jwtRegistrationMethod": "POP_WITH_SOFTWARE_STATEMENT"})).await;
+    things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITH_SOFTWARE_STATEMENT"})).await;
     let send = async |by: &DeviceKey, name: &str, whole: String| {
-        let step = am.start("Things").await;
-        let step = am.answer(&step, &[answer(by, name, &step, json!({}))]).await;
+        let step = server.start_journey("Things").await;
+        let step = server.submit(&step, &[answer(by, name, &step, json!({}))]).await;
         assert_eq!(step.json["callbacks"].as_array().map(Vec::len), Some(2), "{}", step.text);
-        am.answer(&step, &[answer(by, name, &step, json!({})), whole.into()]).await
+        server.submit(&step, &[answer(by, name, &step, json!({})), whole.into()]).await
     };
     assert_eq!(send(&key, "lamp", statement(&key, Value::Null)).await.status, 401, "signed by the thing itself");
     assert_eq!(send(&DeviceKey::new("k"), "lamp", statement(&publisher, Value::Null)).await.status, 401);
@@ -281,29 +287,29 @@ async fn a_publisher_vouches_for_the_keys_in_its_statement() {
 
     let (success, failure) = (("success", "SUCCESS"), ("failure", "FAILURE"));
     let config = json!({"jwtRegistrationMethod": "SOFTWARE_STATEMENT_WITHOUT_POP", "createIdentity": true});
-    am.tree("Bare", &[("new", "IotRegistrationNode", config, &[success, failure])]).await;
-    let bare = async |whole: String| am.answer(&am.start("Bare").await, &[whole.into()]).await;
+    server.tree("Bare", &[("new", "IotRegistrationNode", config, &[success, failure])]).await;
+    let bare = async |whole: String| server.submit(&server.start_journey("Bare").await, &[whole.into()]).await;
     let session = token(&bare(statement(&publisher, Value::Null)).await);
-    let caller = caller::session(&am.rig.app, &session).expect("a session without a key");
+    let caller = caller::session(&server.app, &session).expect("a session without a key");
     assert_eq!(caller.name().len(), 36, "a name of its own: {}", caller.name());
     assert_eq!(bare(statement(&publisher, "lamp".into())).await.status, 401, "it proves no key of the lamp");
     token(&bare(statement(&publisher, "heater".into())).await);
-    assert_eq!(am.profile("heater")["thingType"], json!(["device"]));
+    assert_eq!(server.profile("heater")["thingType"], json!(["device"]));
 }
 
 /// Things live in their realm.
 #[actix_web::test]
 async fn a_thing_of_one_realm_is_none_of_another() {
-    let am = Am::new().await;
-    am.rig.realm("alpha").await;
-    things(&am, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
+    let server = TestServer::for_journeys().await;
+    server.create_realm("alpha").await;
+    things(&server, json!({}), json!({"jwtRegistrationMethod": "POP_WITHOUT_TRUST"})).await;
     let key = DeviceKey::new("k");
-    token(&enter(&am, &key, "lamp", json!({})).await);
+    token(&enter(&server, &key, "lamp", json!({})).await);
     let plan = [("known", "IotAuthenticationNode", json!({}), &[("success", "SUCCESS"), ("register", "FAILURE")][..])];
     let alpha = RealmPath::from("/alpha");
-    am.tree_with(&alpha, "Things", &plan, json!({})).await;
-    let step = am.at("/realms/root/realms/alpha", &named("Things")).go().await;
+    server.tree_with(&alpha, "Things", &plan, json!({})).await;
+    let step = server.authenticate_in("/realms/root/realms/alpha", &named("Things")).send().await;
     let given = answer(&key, "lamp", &step, json!({"aud": "/alpha"}));
-    let body = answered(&step, &[given]);
-    assert_eq!(am.at("/realms/root/realms/alpha", "").json(&body).await.status, 401);
+    let body = filled_in(&step, &[given]);
+    assert_eq!(server.authenticate_in("/realms/root/realms/alpha", "").json(&body).send().await.status, 401);
 }

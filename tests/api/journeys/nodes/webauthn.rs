@@ -1,6 +1,6 @@
 use crate::support::{
-    journeys::{Am, PASSWORD, Plan, answered, token, types},
-    rest::Reply,
+    Response, TestServer,
+    journeys::{PASSWORD, Plan, filled_in, token, types},
 };
 use base64::{
     Engine,
@@ -28,7 +28,7 @@ const OUTCOMES: [&str; 8] = [
 ];
 
 /// Stores the tree `Key` with a name and this node. Each outcome leads to a question that names it, and then to success.
-async fn tree(am: &Am, node_type: &str, config: Value) {
+async fn tree(server: &TestServer, node_type: &str, config: Value) {
     let ends: Vec<_> = OUTCOMES.map(|outcome| [(outcome, "SUCCESS")]).to_vec();
     let connections = OUTCOMES.map(|outcome| (outcome, outcome));
     let mut plan: Vec<Plan<'_>> = vec![
@@ -38,28 +38,28 @@ async fn tree(am: &Am, node_type: &str, config: Value) {
     for (outcome, ends) in OUTCOMES.into_iter().zip(&ends) {
         plan.push((outcome, "ChoiceCollectorNode", json!({"choices": [outcome], "prompt": outcome}), ends));
     }
-    am.tree("Key", &plan).await;
+    server.tree("Key", &plan).await;
 }
 
 /// Runs a node for `demo`.
-async fn start(am: &Am, node_type: &str, config: Value) -> Reply {
-    tree(am, node_type, config).await;
-    let step = am.start("Key").await;
-    am.answer(&step, &[json!("demo")]).await
+async fn start(server: &TestServer, node_type: &str, config: Value) -> Response {
+    tree(server, node_type, config).await;
+    let step = server.start_journey("Key").await;
+    server.submit(&step, &[json!("demo")]).await
 }
 
 /// Returns the outcome that a question names.
-fn outcome(reply: &Reply) -> &str {
+fn outcome(reply: &Response) -> &str {
     reply.json["callbacks"][0]["output"][0]["value"].as_str().unwrap_or_else(|| panic!("{}", reply.text))
 }
 
 /// Returns the question in a step whose callbacks are data.
-fn question(step: &Reply) -> &Value {
+fn question(step: &Response) -> &Value {
     assert_eq!(types(step)[..2], ["MetadataCallback", "HiddenValueCallback"], "{}", step.text);
     &step.json["callbacks"][0]["output"][0]["value"]
 }
 
-fn challenge(step: &Reply) -> Vec<u8> {
+fn challenge(step: &Response) -> Vec<u8> {
     let challenge = question(step)["challenge"].as_str().expect("a challenge");
     STANDARD.decode(challenge).expect("base64")
 }
@@ -90,23 +90,23 @@ fn signed(authenticator: &Authenticator, challenge: &[u8]) -> String {
 }
 
 /// Registers the credential for `demo`.
-async fn register(am: &Am, authenticator: &Authenticator) {
-    let step = start(am, REGISTRATION, json!({"asScript": false})).await;
-    let done = am.answer(&step, &[created(authenticator, &challenge(&step)).into()]).await;
+async fn register(server: &TestServer, authenticator: &Authenticator) {
+    let step = start(server, REGISTRATION, json!({"asScript": false})).await;
+    let done = server.submit(&step, &[created(authenticator, &challenge(&step)).into()]).await;
     assert_eq!(outcome(&done), "success");
 }
 
 /// Signs with `config`, and returns the outcome.
-async fn sign(am: &Am, authenticator: &Authenticator, config: Value) -> String {
-    let step = start(am, AUTHENTICATION, config).await;
-    outcome(&am.answer(&step, &[signed(authenticator, &challenge(&step)).into()]).await).to_owned()
+async fn sign(server: &TestServer, authenticator: &Authenticator, config: Value) -> String {
+    let step = start(server, AUTHENTICATION, config).await;
+    outcome(&server.submit(&step, &[signed(authenticator, &challenge(&step)).into()]).await).to_owned()
 }
 
 #[actix_web::test]
 async fn a_passkey_is_registered_and_signs_in() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let mut authenticator = authenticator();
-    let step = start(&am, REGISTRATION, json!({"asScript": false, "requiresResidentKey": true})).await;
+    let step = start(&server, REGISTRATION, json!({"asScript": false, "requiresResidentKey": true})).await;
     let asked = question(&step);
     for (name, value) in [
         ("_type", json!("WebAuthn")),
@@ -133,12 +133,12 @@ async fn a_passkey_is_registered_and_signs_in() {
     }
     let text = created(&authenticator, &challenge(&step)) + "::Laptop";
     let wrapped = json!({"authenticatorAttachment": "platform", "legacyData": text}).to_string();
-    assert_eq!(outcome(&am.answer(&step, &[wrapped.into()]).await), "success");
-    let device = am.profile("demo")[WEBAUTHN_DEVICES][0].clone();
+    assert_eq!(outcome(&server.submit(&step, &[wrapped.into()]).await), "success");
+    let device = server.profile("demo")[WEBAUTHN_DEVICES][0].clone();
     assert_eq!((&device["deviceName"], &device["credentialId"]), (&json!("Laptop"), &json!("Y3JlZGVudGlhbA")));
 
     authenticator.counter = 5;
-    let step = start(&am, AUTHENTICATION, json!({"asScript": false})).await;
+    let step = start(&server, AUTHENTICATION, json!({"asScript": false})).await;
     let asked = question(&step);
     let credential: Vec<i8> = authenticator.id.iter().map(|byte| byte.cast_signed()).collect();
     assert_eq!(asked["_allowCredentials"], json!([{"type": "public-key", "id": credential}]));
@@ -146,60 +146,60 @@ async fn a_passkey_is_registered_and_signs_in() {
         (&asked["_action"], &asked["userVerification"]),
         (&json!("webauthn_authentication"), &json!("preferred"))
     );
-    let step = am.answer(&step, &[signed(&authenticator, &challenge(&step)).into()]).await;
+    let step = server.submit(&step, &[signed(&authenticator, &challenge(&step)).into()]).await;
     assert_eq!(outcome(&step), "success");
-    assert!(!token(&am.answer(&step, &[json!(0)]).await).is_empty());
-    assert_eq!(am.profile("demo")[WEBAUTHN_DEVICES][0]["signCount"], 5);
+    assert!(!token(&server.submit(&step, &[json!(0)]).await).is_empty());
+    assert_eq!(server.profile("demo")[WEBAUTHN_DEVICES][0]["signCount"], 5);
 
     // The owner sees what it is called, and nobody its key or its recovery codes.
     let path = "/realms/root/users/demo/devices/2fa/webauthn";
-    let listed = am.rig.get(&format!("{path}?_queryFilter=true")).await;
+    let listed = server.admin_get(&format!("{path}?_queryFilter=true")).await;
     let shown = &listed.json["result"][0];
     assert_eq!((&shown["_id"], &shown["uuid"], &shown["deviceName"]), (&device["id"], &device["id"], &json!("Laptop")));
     assert!(["recovery", "\"key\"", "signCount"].iter().all(|hidden| !listed.text.contains(hidden)), "{}", listed.text);
-    am.user("other", json!({})).await;
-    let other = am.rig.session(&RealmPath::root(), Kind::User, "other").await;
-    assert_eq!(am.rig.ask("GET", &format!("{path}?_queryFilter=true")).session(&other).go().await.status, 403);
-    let profile = am.rig.get("/realms/root/users/demo").await;
+    server.store_user("other", json!({})).await;
+    let other = server.session(&RealmPath::root(), Kind::User, "other").await;
+    assert_eq!(server.rest("GET", &format!("{path}?_queryFilter=true")).session(&other).send().await.status, 403);
+    let profile = server.admin_get("/realms/root/users/demo").await;
     assert!(!profile.text.contains("_webauthn"), "{}", profile.text);
     let id = device["id"].as_str().expect("an id");
-    assert_eq!(am.rig.admin("DELETE", &format!("{path}/{id}")).go().await.status, 200);
-    assert_eq!(outcome(&start(&am, AUTHENTICATION, json!({"asScript": false})).await), "noDevice");
+    assert_eq!(server.admin("DELETE", &format!("{path}/{id}")).send().await.status, 200);
+    assert_eq!(outcome(&start(&server, AUTHENTICATION, json!({"asScript": false})).await), "noDevice");
 }
 
 /// A challenge belongs to one attempt, whatever the former answer was.
 #[actix_web::test]
 async fn an_answer_counts_once() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
-    register(&am, &authenticator).await;
+    register(&server, &authenticator).await;
     let config = json!({"asScript": false});
-    let step = start(&am, AUTHENTICATION, config.clone()).await;
+    let step = start(&server, AUTHENTICATION, config.clone()).await;
     let answer = signed(&authenticator, &challenge(&step));
-    assert_eq!(outcome(&am.answer(&step, &[answer.as_str().into()]).await), "success");
-    assert_eq!(am.answer(&step, &[answer.as_str().into()]).await.status, 401, "the step is used up");
-    let next = start(&am, AUTHENTICATION, config).await;
+    assert_eq!(outcome(&server.submit(&step, &[answer.as_str().into()]).await), "success");
+    assert_eq!(server.submit(&step, &[answer.as_str().into()]).await.status, 401, "the step is used up");
+    let next = start(&server, AUTHENTICATION, config).await;
     assert_ne!(challenge(&next), challenge(&step));
-    assert_eq!(outcome(&am.answer(&next, &[answer.into()]).await), "failure");
+    assert_eq!(outcome(&server.submit(&next, &[answer.into()]).await), "failure");
     // In a loop, too, each attempt has a challenge of its own.
     let again = [("failure", "key"), ("success", "SUCCESS")];
     let plan = [
         ("name", "UsernameCollectorNode", json!({}), &[("outcome", "key")][..]),
         ("key", AUTHENTICATION, json!({"asScript": false}), &again),
     ];
-    am.tree("Loop", &plan).await;
-    let first = am.answer(&am.start("Loop").await, &[json!("demo")]).await;
+    server.tree("Loop", &plan).await;
+    let first = server.submit(&server.start_journey("Loop").await, &[json!("demo")]).await;
     let late = signed(&authenticator, &challenge(&first));
-    let second = am.answer(&first, &[json!("nonsense")]).await;
-    let third = am.answer(&second, &[late.into()]).await;
+    let second = server.submit(&first, &[json!("nonsense")]).await;
+    let third = server.submit(&second, &[late.into()]).await;
     assert_ne!(challenge(&third), challenge(&second));
-    assert!(!token(&am.answer(&third, &[signed(&authenticator, &challenge(&third)).into()]).await).is_empty());
+    assert!(!token(&server.submit(&third, &[signed(&authenticator, &challenge(&third)).into()]).await).is_empty());
 }
 
 /// Which pages may ask, and with which relying party, by the settings of the node.
 #[actix_web::test]
 async fn only_known_pages_may_ask() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let (own, other) = ("am.example.com", "https://evil.example");
     let rows: &[(Value, &str, &str, bool)] = &[
         (json!({}), HOME, own, true),
@@ -216,13 +216,13 @@ async fn only_known_pages_may_ask() {
     for (config, origin, relying_party, is_accepted) in rows {
         let mut config = config.clone();
         config["asScript"] = false.into();
-        am.user("demo", json!({})).await;
-        tree(&am, REGISTRATION, config).await;
+        server.store_user("demo", json!({})).await;
+        tree(&server, REGISTRATION, config).await;
         // The header is what the caller wants it to be.
-        let answer = async |step: &Reply, value: &str| {
-            am.ask("").header("Origin", origin).json(&answered(step, &[value.into()])).await
+        let answer = async |step: &Response, value: &str| {
+            server.authenticate("").header("Origin", origin).json(&filled_in(step, &[value.into()])).send().await
         };
-        let step = answer(&am.start("Key").await, "demo").await;
+        let step = answer(&server.start_journey("Key").await, "demo").await;
         if *is_accepted {
             assert_eq!(question(&step)["_relyingPartyId"], *relying_party, "{origin}");
         }
@@ -235,20 +235,20 @@ async fn only_known_pages_may_ask() {
 /// With a resident key, nobody types a name: the device tells it.
 #[actix_web::test]
 async fn a_device_names_its_user() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
-    register(&am, &authenticator).await;
-    am.user("other", json!({})).await;
+    register(&server, &authenticator).await;
+    server.store_user("other", json!({})).await;
     let config = json!({"asScript": false, "requiresResidentKey": true});
     let ends = [("success", "SUCCESS"), ("failure", "FAILURE")];
-    am.tree("Nameless", &[("key", AUTHENTICATION, config.clone(), &ends)]).await;
+    server.tree("Nameless", &[("key", AUTHENTICATION, config.clone(), &ends)]).await;
     for (handle, status) in
         [("ZGVtbw", 200), ("ZGVtbw==", 200), ("b3RoZXI", 401), ("bm9ib2R5", 401), ("", 401), ("?", 401)]
     {
-        let step = am.start("Nameless").await;
+        let step = server.start_journey("Nameless").await;
         assert_eq!(question(&step)["_allowCredentials"], json!([]));
         let answer = format!("{}::{handle}", signed(&authenticator, &challenge(&step)));
-        let done = am.answer(&step, &[answer.into()]).await;
+        let done = server.submit(&step, &[answer.into()]).await;
         assert_eq!(done.status, status, "{handle}: {}", done.text);
     }
     // Somebody else has given a password before.
@@ -258,23 +258,23 @@ async fn a_device_names_its_user() {
         ("decide", "DataStoreDecisionNode", json!({}), &[("true", "key"), ("false", "FAILURE")]),
         ("key", AUTHENTICATION, config, &ends),
     ];
-    am.tree("Second", &plan).await;
+    server.tree("Second", &plan).await;
     for (name, status) in [("demo", 200), ("other", 401)] {
-        let step = am.answer(&am.start("Second").await, &[json!(name)]).await;
-        let step = am.answer(&step, &[json!(PASSWORD)]).await;
+        let step = server.submit(&server.start_journey("Second").await, &[json!(name)]).await;
+        let step = server.submit(&step, &[json!(PASSWORD)]).await;
         let answer = format!("{}::ZGVtbw", signed(&authenticator, &challenge(&step)));
-        assert_eq!(am.answer(&step, &[answer.into()]).await.status, status, "{name}");
+        assert_eq!(server.submit(&step, &[answer.into()]).await.status, status, "{name}");
     }
 }
 
 #[actix_web::test]
 async fn counters_tell_of_copies() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let mut authenticator = authenticator();
-    register(&am, &authenticator).await;
+    register(&server, &authenticator).await;
     let (ignores, detects) = (json!({"asScript": false}), json!({"asScript": false, "detectSignCountMismatch": true}));
     // Many authenticators do not count.
-    assert_eq!(sign(&am, &authenticator, detects.clone()).await, "success");
+    assert_eq!(sign(&server, &authenticator, detects.clone()).await, "success");
     for (counter, config, expected) in [
         (7, &detects, "success"),
         (7, &detects, "successSignCountMismatch"),
@@ -284,13 +284,13 @@ async fn counters_tell_of_copies() {
         (8, &detects, "success"),
     ] {
         authenticator.counter = counter;
-        assert_eq!(sign(&am, &authenticator, config.clone()).await, expected, "{counter}");
+        assert_eq!(sign(&server, &authenticator, config.clone()).await, expected, "{counter}");
     }
     // Of two answers at the same time with one counter, the log decides which was first.
     authenticator.counter = 9;
-    let (a, b) = (start(&am, AUTHENTICATION, detects.clone()).await, start(&am, AUTHENTICATION, detects).await);
+    let (a, b) = (start(&server, AUTHENTICATION, detects.clone()).await, start(&server, AUTHENTICATION, detects).await);
     let answers = [&a, &b].map(|step| [json!(signed(&authenticator, &challenge(step)))]);
-    let both = futures_util::future::join(am.answer(&a, &answers[0]), am.answer(&b, &answers[1])).await;
+    let both = futures_util::future::join(server.submit(&a, &answers[0]), server.submit(&b, &answers[1])).await;
     let mut outcomes = [outcome(&both.0), outcome(&both.1)];
     outcomes.sort_unstable();
     assert_eq!(outcomes, ["success", "successSignCountMismatch"]);
@@ -298,9 +298,9 @@ async fn counters_tell_of_copies() {
 
 #[actix_web::test]
 async fn clients_without_an_answer_go_their_own_way() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
-    register(&am, &authenticator).await;
+    register(&server, &authenticator).await;
     for node_type in [REGISTRATION, AUTHENTICATION] {
         for (answer, expected) in [
             (json!("unsupported"), "unsupported"),
@@ -309,48 +309,49 @@ async fn clients_without_an_answer_go_their_own_way() {
             (Value::Null, "failure"),
         ] {
             for as_script in [true, false] {
-                let step = start(&am, node_type, json!({"asScript": as_script})).await;
+                let step = start(&server, node_type, json!({"asScript": as_script})).await;
                 assert_eq!(
-                    outcome(&am.answer(&step, std::slice::from_ref(&answer)).await),
+                    outcome(&server.submit(&step, std::slice::from_ref(&answer)).await),
                     expected,
                     "{node_type} {answer}"
                 );
             }
         }
     }
-    let step = start(&am, AUTHENTICATION, json!({"asScript": false, "isRecoveryCodeAllowed": true})).await;
+    let step = start(&server, AUTHENTICATION, json!({"asScript": false, "isRecoveryCodeAllowed": true})).await;
     assert_eq!(types(&step)[2], "ConfirmationCallback");
     let signed = json!(signed(&authenticator, &challenge(&step)));
-    assert_eq!(outcome(&am.answer(&step, &[signed, json!(100)]).await), "success");
-    let step = start(&am, AUTHENTICATION, json!({"isRecoveryCodeAllowed": true})).await;
-    assert_eq!(outcome(&am.answer(&step, &[json!(""), json!(0)]).await), "recoveryCode");
+    assert_eq!(outcome(&server.submit(&step, &[signed, json!(100)]).await), "success");
+    let step = start(&server, AUTHENTICATION, json!({"isRecoveryCodeAllowed": true})).await;
+    assert_eq!(outcome(&server.submit(&step, &[json!(""), json!(0)]).await), "recoveryCode");
 }
 
 #[actix_web::test]
 async fn devices_are_limited_and_not_registered_twice() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let mut authenticator = authenticator();
-    register(&am, &authenticator).await;
+    register(&server, &authenticator).await;
     let config = json!({"asScript": false, "maxSavedDevices": 2, "excludeCredentials": true});
-    let step = start(&am, REGISTRATION, config.clone()).await;
+    let step = start(&server, REGISTRATION, config.clone()).await;
     assert_eq!(question(&step)["_excludeCredentials"].as_array().map(Vec::len), Some(1));
     let twice = created(&authenticator, &challenge(&step));
-    assert_eq!(outcome(&am.answer(&step, &[twice.into()]).await), "failure");
+    assert_eq!(outcome(&server.submit(&step, &[twice.into()]).await), "failure");
     // Two registrations that began before the limit was reached.
-    let steps = [start(&am, REGISTRATION, config.clone()).await, start(&am, REGISTRATION, config.clone()).await];
+    let steps =
+        [start(&server, REGISTRATION, config.clone()).await, start(&server, REGISTRATION, config.clone()).await];
     for (step, expected) in steps.iter().zip(["success", "exceedDeviceLimit"]) {
         authenticator.id.push(1);
         let answer = created(&authenticator, &challenge(step));
-        assert_eq!(outcome(&am.answer(step, &[answer.into()]).await), expected);
+        assert_eq!(outcome(&server.submit(step, &[answer.into()]).await), expected);
     }
-    assert_eq!(outcome(&start(&am, REGISTRATION, config).await), "exceedDeviceLimit");
-    assert_eq!(am.profile("demo")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(2));
+    assert_eq!(outcome(&start(&server, REGISTRATION, config).await), "exceedDeviceLimit");
+    assert_eq!(server.profile("demo")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(2));
 }
 
 /// Recovery codes of a passkey are shown once and replace it once.
 #[actix_web::test]
 async fn recovery_codes_replace_a_lost_passkey() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
     let ends = [("success", "codes"), ("failure", "FAILURE")];
     let plan = [
@@ -359,23 +360,23 @@ async fn recovery_codes_replace_a_lost_passkey() {
         ("codes", "RecoveryCodeDisplayNode", json!({}), &[("outcome", "recover")]),
         ("recover", "RecoveryCodeCollectorDecisionNode", json!({}), &[("true", "SUCCESS"), ("false", "FAILURE")]),
     ];
-    am.tree("Codes", &plan).await;
-    let step = am.answer(&am.start("Codes").await, &[json!("demo")]).await;
-    let step = am.answer(&step, &[created(&authenticator, &challenge(&step)).into()]).await;
+    server.tree("Codes", &plan).await;
+    let step = server.submit(&server.start_journey("Codes").await, &[json!("demo")]).await;
+    let step = server.submit(&step, &[created(&authenticator, &challenge(&step)).into()]).await;
     let codes = outcome(&step).lines().skip(1).map(str::to_owned).collect::<Vec<_>>();
     assert_eq!(codes.len(), 10);
-    assert!(!am.profile("demo").to_string().contains(&codes[0]), "hashed");
-    let step = am.answer(&step, &[]).await;
-    assert_eq!(am.answer(&step, &[json!(codes[0])]).await.status, 200);
-    assert_eq!(am.profile("demo")[WEBAUTHN_DEVICES][0]["recovery"].as_array().map(Vec::len), Some(9));
+    assert!(!server.profile("demo").to_string().contains(&codes[0]), "hashed");
+    let step = server.submit(&step, &[]).await;
+    assert_eq!(server.submit(&step, &[json!(codes[0])]).await.status, 200);
+    assert_eq!(server.profile("demo")[WEBAUTHN_DEVICES][0]["recovery"].as_array().map(Vec::len), Some(9));
 }
 
 /// The script contains the same question, and text of users stays text.
 #[actix_web::test]
 async fn scripts_ask_the_same() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let config = json!({"relyingPartyName": "</script><b>\"Quorate\" & Co\u{2028}", "excludeCredentials": true});
-    let step = start(&am, REGISTRATION, config.clone()).await;
+    let step = start(&server, REGISTRATION, config.clone()).await;
     assert_eq!(types(&step), ["TextOutputCallback", "TextOutputCallback", "HiddenValueCallback"]);
     let callbacks = &step.json["callbacks"];
     assert_eq!(
@@ -385,9 +386,9 @@ async fn scripts_ask_the_same() {
     assert_eq!(callbacks[0]["output"][1]["value"], "4");
     let script = callbacks[0]["output"][0]["value"].as_str().expect("a script");
     assert!(script.contains(r#"name: "\u003c/script>\u003cb>\"Quorate\" & Co\u2028""#), "{script}");
-    register(&am, &authenticator()).await;
+    register(&server, &authenticator()).await;
     for (node_type, list) in [(REGISTRATION, "excludeCredentials: [{"), (AUTHENTICATION, "allowCredentials: [{")] {
-        let step = start(&am, node_type, config.clone()).await;
+        let step = start(&server, node_type, config.clone()).await;
         let script = step.json["callbacks"][0]["output"][0]["value"].as_str().expect("a script");
         let (_, behind) = script.split_once(list).expect("credentials");
         // AM's SDKs search for the end of the list from behind.
@@ -398,7 +399,7 @@ async fn scripts_ask_the_same() {
 /// A device can be registered before its user exists.
 #[actix_web::test]
 async fn devices_are_stored_later() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let authenticator = authenticator();
     let config = json!({"asScript": false, "postponeDeviceProfileStorage": true, "maxSavedDevices": 1});
     let plan = [
@@ -413,26 +414,26 @@ async fn devices_are_stored_later() {
         ),
         ("codes", "RecoveryCodeDisplayNode", json!({}), &[("outcome", "SUCCESS")]),
     ];
-    am.tree("Later", &plan).await;
+    server.tree("Later", &plan).await;
     for (name, is_stored) in [("late", true), ("late", false), ("nobody", false)] {
-        let step = am.answer(&am.start("Later").await, &[json!(name)]).await;
-        let step = am.answer(&step, &[created(&authenticator, &challenge(&step)).into()]).await;
+        let step = server.submit(&server.start_journey("Later").await, &[json!(name)]).await;
+        let step = server.submit(&step, &[created(&authenticator, &challenge(&step)).into()]).await;
         assert_eq!(outcome(&step), "pause");
         if is_stored {
-            am.user(name, json!({})).await;
+            server.store_user(name, json!({})).await;
         }
-        let done = am.answer(&step, &[json!(0)]).await;
+        let done = server.submit(&step, &[json!(0)]).await;
         assert_eq!(done.status, if is_stored { 200 } else { 401 }, "{name}: {}", done.text);
         if is_stored {
             assert_eq!(outcome(&done).lines().count(), 11, "ten codes below a text");
         }
     }
-    assert_eq!(am.profile("late")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(1));
+    assert_eq!(server.profile("late")[WEBAUTHN_DEVICES].as_array().map(Vec::len), Some(1));
 }
 
 #[actix_web::test]
 async fn only_keys_of_trusted_manufacturers_register() {
-    let am = Am::new().await;
+    let server = TestServer::for_journeys().await;
     let [first, second, stranger] = [(); 3].map(|()| Manufacturer::new());
     let trusting = json!({"asScript": false, "trustStoreAlias": format!("{}{}", first.pem, second.pem)});
     let curious = json!({"asScript": false, "attestationPreference": "DIRECT", "trustStoreAlias": "trustalias"});
@@ -450,12 +451,12 @@ async fn only_keys_of_trusted_manufacturers_register() {
         let mut authenticator = authenticator();
         authenticator.id = format!("key {row}").into();
         authenticator.series = manufacturer.map(|manufacturer| manufacturer.series(|_| {}));
-        let step = start(&am, REGISTRATION, config.clone()).await;
+        let step = start(&server, REGISTRATION, config.clone()).await;
         assert_eq!(question(&step)["attestationPreference"], "direct");
-        let done = am.answer(&step, &[attested(&authenticator, &challenge(&step), format).into()]).await;
+        let done = server.submit(&step, &[attested(&authenticator, &challenge(&step), format).into()]).await;
         assert_eq!(outcome(&done), expected, "row {row}");
     }
     let broken = json!({"asScript": false, "trustStoreAlias": first.pem.replace("MII", "AAA")});
-    let step = start(&am, REGISTRATION, broken).await;
-    assert_eq!(am.answer(&step, &[created(&authenticator(), &challenge(&step)).into()]).await.status, 401);
+    let step = start(&server, REGISTRATION, broken).await;
+    assert_eq!(server.submit(&step, &[created(&authenticator(), &challenge(&step)).into()]).await.status, 401);
 }

@@ -83,7 +83,7 @@ async fn conditions_restrict_a_share_and_explain_tells_why() {
     let put = async |over: Value| {
         clinic.rest("mira", "PUT", &format!("policies/{}", id(&policy)), merged(policy.clone(), &over)).await.status
     };
-    let end = clinic.world.app.views().now().unix_secs() + 100;
+    let end = clinic.server.app.views().now().unix_secs() + 100;
     let only = |client: &str| {
         json!({"condition": {"type": "AND", "conditions": [{"type": "Expiration", "expirationDate": end},
             {"type": "ClientId", "clientIds": [client]}]}})
@@ -99,15 +99,15 @@ async fn conditions_restrict_a_share_and_explain_tells_why() {
         let question = json!({"application": "archive", "resources": [format!("uma://{}", clinic.id)],
             "subject": {"claims": {"sub": "tomas"}}, "environment": {"clientId": [client]}});
         let decided = clinic.rest("admin", "POST", "/policies?_action=evaluate", question.clone()).await;
-        assert_eq!(decided.json()[0]["actions"], actions, "{}", decided.body);
-        let told = clinic.rest("admin", "POST", "/policies?_action=explain", question).await.body;
+        assert_eq!(decided.json()[0]["actions"], actions, "{}", decided.text);
+        let told = clinic.rest("admin", "POST", "/policies?_action=explain", question).await.text;
         assert!(told.contains(id(&policy)) && told.contains("environment.clientId"), "{told}");
     }
     put(only("clinic")).await;
     clinic.share("tomas", "eve", &["read"]).await;
     let (rpt, passed) = (clinic.rpt("tomas").await, clinic.rpt("eve").await);
     assert_eq!([clinic.opens(&first).await, clinic.opens(&rpt).await], ["", "read"]);
-    clinic.world.wait(101).await;
+    clinic.server.advance_clock(101).await;
     assert_eq!([clinic.opens(&rpt).await, clinic.opens(&passed).await], ["", ""]);
     put(json!({})).await;
     assert_eq!([clinic.opens(&rpt).await, clinic.opens(&clinic.rpt("tomas").await).await], ["", "read"]);
@@ -117,7 +117,7 @@ async fn conditions_restrict_a_share_and_explain_tells_why() {
 async fn the_owner_answers_a_request_once() {
     let (clinic, office) = (Clinic::new().await, PostOffice::open().await);
     let mail = json!({"hostname": "127.0.0.1", "port": office.port, "sslState": "Non SSL", "from": "as@example.com"});
-    clinic.world.write("/alpha", Kind::Service, "email", mail).await;
+    clinic.server.write("/alpha", Kind::Service, "email", mail).await;
     let act = async |user: &str, request: &Value, action: &str, body: Value| {
         clinic.rest(user, "POST", &format!("uma/pendingrequests/{}?_action={action}", id(request)), body).await.status
     };
@@ -140,7 +140,7 @@ async fn the_owner_answers_a_request_once() {
 
     clinic.ask("eve", &["read"]).await;
     assert_eq!(act("mira", &clinic.pending().await[0], "deny", json!({})).await, 200);
-    assert_eq!(clinic.ask("eve", &["read"]).await.member("error"), "request_submitted");
+    assert_eq!(clinic.ask("eve", &["read"]).await.field("error"), "request_submitted");
     assert!(clinic.pending().await.is_empty());
     let history = clinic.query("mira", "uma/auditHistory", r#"requestingPartyId eq "eve""#).await;
     assert_eq!(
@@ -161,7 +161,7 @@ async fn resources_are_listed_and_labelled() {
     clinic.share("mira", "tomas", &["read"]).await;
     clinic.ask("eve", &["read"]).await;
     let create = |kind: &str| clinic.rest("mira", "POST", labels, json!({"name": "health", "type": kind}));
-    let label = create("USER").await.member("_id");
+    let label = create("USER").await.field("_id");
     assert_eq!((create("USER").await.status, create("SYSTEM").await.status), (409, 400));
     let labelled = clinic.rest("mira", "PUT", &format!("{sets}/{}", clinic.id), json!({"labels": [label]})).await;
     assert_eq!(labelled.json()["labels"], json!([label, "Archive/Imaging"]));
@@ -189,13 +189,13 @@ async fn g8_nothing_outlives_its_user() {
     clinic.ask("tomas", &["note"]).await;
     clinic.rest("mira", "POST", "oauth2/resources/labels", json!({"name": "n", "type": "STAR"})).await;
     assert_eq!(clinic.rest("admin", "DELETE", "/users/tomas", json!({})).await.status, 200);
-    let rows = clinic.world.app.rows(&"/alpha".into(), Kind::Settings);
+    let rows = clinic.server.app.rows(&"/alpha".into(), Kind::Settings);
     assert!(rows.iter().all(|row| !row.entry.json().to_string().contains("tomas")));
-    clinic.world.user("tomas").await;
-    clinic.sessions.insert("tomas", clinic.world.session("tomas").await);
+    clinic.server.alpha_user("tomas").await;
+    clinic.sessions.insert("tomas", clinic.server.alpha_session("tomas").await);
     assert_eq!(clinic.ask("tomas", &["read"]).await.status, 403);
     assert_eq!(clinic.rest("admin", "DELETE", "/users/mira", json!({})).await.status, 200);
-    assert!(clinic.world.app.rows(&"/alpha".into(), Kind::Settings).is_empty());
+    assert!(clinic.server.app.rows(&"/alpha".into(), Kind::Settings).is_empty());
 }
 
 #[actix_web::test]

@@ -7,18 +7,18 @@ use quorate_crypto::macaroon::Macaroon;
 #[actix_web::test]
 async fn only_a_realm_with_the_service_offers_uma() {
     let clinic = Clinic::new().await;
-    let metadata = |base: &str| clinic.send(TestRequest::get().uri(&format!("{base}/.well-known/uma2-configuration")));
+    let metadata = |base: &str| clinic.server.get(&format!("{base}/.well-known/uma2-configuration")).send();
     for base in [UMA, ALPHA] {
         let told = metadata(base).await;
-        assert_eq!(told.member("issuer"), ISSUER);
-        assert_eq!(told.member("permission_endpoint"), format!("https://am.example.com:8443{UMA}/permission_request"));
-        assert!(told.body.contains(GRANT));
+        assert_eq!(told.field("issuer"), ISSUER);
+        assert_eq!(told.field("permission_endpoint"), format!("https://am.example.com:8443{UMA}/permission_request"));
+        assert!(told.text.contains(GRANT));
     }
     assert_eq!(metadata("/am/uma/beta").await.status, 404);
-    assert!(!clinic.world.get("/am/oauth2/beta/.well-known/openid-configuration").await.body.contains(GRANT));
-    let grant = clinic.world.send(post("/am/oauth2/beta/access_token", &[("grant_type", GRANT)])).await;
-    assert_eq!(grant.error().1, "unsupported_grant_type");
-    clinic.world.cut_off(true);
+    assert!(!clinic.server.get("/am/oauth2/beta/.well-known/openid-configuration").send().await.text.contains(GRANT));
+    let grant = clinic.server.form_request("/am/oauth2/beta/access_token", &[("grant_type", GRANT)]).send().await;
+    assert_eq!(grant.oauth2_error().1, "unsupported_grant_type");
+    clinic.server.cut_off(true);
     assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.status, 503, "G7");
 }
 
@@ -41,17 +41,24 @@ async fn resources_are_registered_replaced_and_deleted() {
         json!({"resource_scopes": [], "description": "x".repeat(5000)}),
         knee(&[]),
     ] {
-        assert_eq!(clinic.protect("POST", "resource_set", body.clone()).await.error().1, "invalid_request", "{body}");
+        assert_eq!(
+            clinic.protect("POST", "resource_set", body.clone()).await.oauth2_error().1,
+            "invalid_request",
+            "{body}"
+        );
     }
     assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.json(), json!([clinic.id]));
-    assert_eq!(clinic.protect("PATCH", &path, json!({})).await.error().1, "unsupported_method_type");
+    assert_eq!(clinic.protect("PATCH", &path, json!({})).await.oauth2_error().1, "unsupported_method_type");
     for (method, status) in [("PUT", 200), ("PUT", 412), ("DELETE", 412)] {
-        let request = with_json(method, &format!("{UMA}/{path}"), &knee(&["read"]))
-            .insert_header(("If-Match", read.header("etag")));
-        assert_eq!(clinic.send(with_bearer(request, &clinic.pat)).await.status, status);
+        let request = clinic
+            .server
+            .request(method, &format!("{UMA}/{path}"))
+            .json(&knee(&["read"]))
+            .header("If-Match", read.header_text("etag"));
+        assert_eq!(request.bearer(&clinic.pat).send().await.status, status);
     }
     let ticket = json!([{"resource_id": clinic.id, "resource_scopes": ["note"]}]);
-    assert_eq!(clinic.protect("POST", "permission_request", ticket).await.error().1, "invalid_scope");
+    assert_eq!(clinic.protect("POST", "permission_request", ticket).await.oauth2_error().1, "invalid_scope");
     for status in [204, 404] {
         assert_eq!(clinic.protect("DELETE", &path, json!({})).await.status, status);
     }
@@ -64,19 +71,19 @@ async fn a_pat_is_for_one_owner_and_one_server_and_an_rpt_is_no_access_token() {
     let mut clinic = Clinic::new().await;
     let (rpt, path) = (clinic.rpt("mira").await, format!("resource_set/{}", clinic.id));
     assert_eq!(clinic.opens(&rpt).await, "note read");
-    assert!(!clinic.world.is_active("clinic", &rpt).await);
+    assert!(!clinic.server.is_active("clinic", &rpt).await);
     for (owner, server) in [("eve", "Archive"), ("mira", "lab")] {
-        clinic.pat = clinic.tokens(owner, server, "uma_protection").await.member("access_token");
+        clinic.pat = clinic.tokens(owner, server, "uma_protection").await.field("access_token");
         for method in ["GET", "PUT", "DELETE"] {
             assert_eq!(clinic.protect(method, &path, knee(&[])).await.status, 404);
         }
         assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.json(), json!([]));
         let ticket = json!({"resource_id": clinic.id, "resource_scopes": ["read"]});
-        assert_eq!(clinic.protect("POST", "permission_request", ticket).await.error().1, "invalid_resource_id");
+        assert_eq!(clinic.protect("POST", "permission_request", ticket).await.oauth2_error().1, "invalid_resource_id");
         assert_eq!(clinic.opens(&rpt).await, "");
     }
-    let of_client = clinic.world.token("Archive", "uma_protection").await;
-    let without_scope = clinic.tokens("mira", "Archive", "read").await.member("access_token");
+    let of_client = clinic.server.token("Archive", "uma_protection").await;
+    let without_scope = clinic.tokens("mira", "Archive", "read").await.field("access_token");
     for (token, status) in [(of_client, 401), (rpt, 401), (without_scope, 403)] {
         clinic.pat = token;
         assert_eq!(clinic.protect("GET", &path, json!({})).await.status, status);
@@ -86,25 +93,25 @@ async fn a_pat_is_for_one_owner_and_one_server_and_an_rpt_is_no_access_token() {
 #[actix_web::test]
 async fn g4_a_ticket_counts_once_and_needs_the_clients_own_id_token() {
     let clinic = Clinic::new().await;
-    let of_other = clinic.tokens("mira", "other", "openid").await.member("id_token");
-    let access = clinic.tokens("mira", "clinic", "openid").await.member("access_token");
+    let of_other = clinic.tokens("mira", "other", "openid").await.field("id_token");
+    let access = clinic.tokens("mira", "clinic", "openid").await.field("access_token");
     let mut ticket = clinic.ticket(&["read"]).await;
     for proof in ["", &of_other, &access] {
         let reply = clinic.grant("clinic", &ticket, &[("claim_token", proof), ("claim_token_format", ID_TOKEN)]).await;
-        assert_eq!((reply.status, &*reply.member("error")), (403, "need_info"));
-        assert_eq!(clinic.redeem("mira", &ticket, "").await.error(), error(400, "invalid_grant", INVALID_GRANT));
-        ticket = reply.member("ticket");
+        assert_eq!((reply.status, &*reply.field("error")), (403, "need_info"));
+        assert_eq!(clinic.redeem("mira", &ticket, "").await.oauth2_error(), error(400, "invalid_grant", INVALID_GRANT));
+        ticket = reply.field("ticket");
     }
-    assert_eq!(clinic.grant("other", &ticket, &[]).await.error().1, "invalid_grant");
+    assert_eq!(clinic.grant("other", &ticket, &[]).await.oauth2_error().1, "invalid_grant");
     let reply = clinic.redeem("mira", &ticket, "").await;
-    let rpt = reply.member("access_token");
+    let rpt = reply.field("access_token");
     assert_eq!(reply.json(), json!({"access_token": rpt, "token_type": "Bearer", "expires_in": 3600}));
     assert_eq!(clinic.opens(&rpt).await, "read");
-    assert_eq!(clinic.redeem("mira", &ticket, "").await.error().1, "invalid_grant");
+    assert_eq!(clinic.redeem("mira", &ticket, "").await.oauth2_error().1, "invalid_grant");
     assert_eq!(clinic.opens(&rpt).await, "", "the replay revokes it");
     let late = clinic.ticket(&["read"]).await;
-    clinic.world.wait(121).await;
-    assert_eq!(clinic.redeem("mira", &late, "").await.error().1, "invalid_grant");
+    clinic.server.advance_clock(121).await;
+    assert_eq!(clinic.redeem("mira", &late, "").await.oauth2_error().1, "invalid_grant");
 }
 
 #[actix_web::test]
@@ -121,12 +128,12 @@ async fn the_realm_says_when_a_part_is_enough() {
         for (case, of_ticket, requested) in cases {
             let reply = clinic.redeem("tomas", &clinic.ticket(of_ticket).await, requested).await;
             match case == accepted {
-                true => assert_eq!(clinic.opens(&reply.member("access_token")).await, "read"),
-                false => assert_eq!((&*reply.member("error"), reply.json().get("ticket")), ("request_denied", None)),
+                true => assert_eq!(clinic.opens(&reply.field("access_token")).await, "read"),
+                false => assert_eq!((&*reply.field("error"), reply.json().get("ticket")), ("request_denied", None)),
             }
         }
     }
-    assert_eq!(clinic.redeem("tomas", &clinic.ticket(&["read"]).await, "fly").await.error().1, "invalid_scope");
+    assert_eq!(clinic.redeem("tomas", &clinic.ticket(&["read"]).await, "fly").await.oauth2_error().1, "invalid_scope");
     clinic.set(json!({"grantResourceOwnerImplicitConsent": false})).await;
     assert_eq!(clinic.ask("mira", &["read"]).await.status, 403);
 }
@@ -135,14 +142,14 @@ async fn the_realm_says_when_a_part_is_enough() {
 async fn caveats_narrow_rpts_and_pats() {
     let mut clinic = Clinic::new().await;
     let provider = json!({"coreOAuth2Config": {"macaroonTokensEnabled": true}});
-    clinic.world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+    clinic.server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     let narrowed = |token: String| {
         let mut macaroon = Macaroon::parse(&token).expect("a macaroon");
         macaroon.add_first_party(br#"{"scope": "read"}"#);
         macaroon.encode().expect("small")
     };
     assert_eq!(clinic.opens(&narrowed(clinic.rpt("mira").await)).await, "read");
-    clinic.pat = narrowed(clinic.tokens("mira", "Archive", "uma_protection").await.member("access_token"));
+    clinic.pat = narrowed(clinic.tokens("mira", "Archive", "uma_protection").await.field("access_token"));
     assert_eq!(clinic.protect("GET", "resource_set", json!({})).await.status, 403);
 }
 
@@ -151,17 +158,17 @@ async fn g3_a_shorter_lifetime_of_tokens_brings_no_revoked_rpt_back() {
     let clinic = Clinic::new().await;
     let set_lifetime = async |seconds: u64| {
         let provider = json!({"coreOAuth2Config": {"accessTokenLifetime": seconds}});
-        clinic.world.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
+        clinic.server.write("/alpha", Kind::Service, provider::PROVIDER, provider).await;
     };
     set_lifetime(1_000_000).await;
     let ticket = clinic.ticket(&["read"]).await;
     let reply = clinic.redeem("mira", &ticket, "").await;
-    let rpt = reply.member("access_token");
+    let rpt = reply.field("access_token");
     assert_eq!(reply.json()["expires_in"], 86_400);
     set_lifetime(60).await;
     assert_eq!(clinic.opens(&rpt).await, "read");
-    assert_eq!(clinic.redeem("mira", &ticket, "").await.error().1, "invalid_grant");
-    clinic.world.wait(1800).await;
+    assert_eq!(clinic.redeem("mira", &ticket, "").await.oauth2_error().1, "invalid_grant");
+    clinic.server.advance_clock(1800).await;
     assert_eq!(clinic.opens(&rpt).await, "");
 }
 
@@ -170,11 +177,11 @@ async fn g3_a_shorter_lifetime_of_tokens_brings_no_revoked_rpt_back() {
 async fn an_rpt_ends_with_the_token_that_was_exchanged_for_its_claims() {
     const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
     let clinic = Clinic::new().await;
-    let world = &clinic.world;
-    world.client("/alpha", "portal", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["clinic"]}})).await;
-    world.client("/alpha", "clinic", json!({"advancedOAuth2ClientConfig": {"grantTypes": [GRANT, EXCHANGE]}})).await;
+    let server = &clinic.server;
+    server.client("/alpha", "portal", json!({"advancedOAuth2ClientConfig": {"mayActClients": ["clinic"]}})).await;
+    server.client("/alpha", "clinic", json!({"advancedOAuth2ClientConfig": {"grantTypes": [GRANT, EXCHANGE]}})).await;
     clinic.share("mira", "tomas", &["read"]).await;
-    let first = clinic.tokens("tomas", "portal", "read").await.member("access_token");
+    let first = clinic.tokens("tomas", "portal", "read").await.field("access_token");
     let exchange = [
         ("grant_type", EXCHANGE),
         ("client_id", "clinic"),
@@ -183,10 +190,12 @@ async fn an_rpt_ends_with_the_token_that_was_exchanged_for_its_claims() {
         ("subject_token_type", "urn:ietf:params:oauth:token-type:access_token"),
         ("requested_token_type", "urn:ietf:params:oauth:token-type:id_token"),
     ];
-    let proof = world.post("access_token", &exchange).await.member("access_token");
+    let proof = server.post_endpoint("access_token", &exchange).await.field("access_token");
     let claims = [("claim_token", &*proof), ("claim_token_format", ID_TOKEN)];
-    let rpt = clinic.grant("clinic", &clinic.ticket(&["read"]).await, &claims).await.member("access_token");
+    let rpt = clinic.grant("clinic", &clinic.ticket(&["read"]).await, &claims).await.field("access_token");
     assert_eq!(clinic.opens(&rpt).await, "read");
-    world.post("token/revoke", &[("token", &first), ("client_id", "portal"), ("client_secret", SECRET)]).await;
+    server
+        .post_endpoint("token/revoke", &[("token", &first), ("client_id", "portal"), ("client_secret", SECRET)])
+        .await;
     assert_eq!(clinic.opens(&rpt).await, "");
 }

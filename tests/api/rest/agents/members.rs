@@ -1,6 +1,6 @@
 //! Queries compute single members of an agent. They must equal the members of the complete agent.
 
-use super::{AGENTS, CLIENTS, consumer, rig};
+use super::{AGENTS, CLIENTS, consumer, setup};
 use quorate_crest::scan::Rows;
 use quorate_raft::RealmPath;
 use quorate_rest::agents::{TYPES, members::OfType};
@@ -9,13 +9,13 @@ use std::collections::BTreeSet;
 
 #[actix_web::test]
 async fn a_member_alone_is_what_it_is_among_the_others() {
-    let rig = rig().await;
+    let server = setup().await;
     let group = json!({"coreOAuth2ClientConfig": {"clientName": ["of the group"], "status": "Inactive"}});
-    assert_eq!(rig.send("PUT", &format!("{AGENTS}/groups/OAuth2Client/g"), group).await.status, 201);
+    assert_eq!(server.admin_send("PUT", &format!("{AGENTS}/groups/OAuth2Client/g"), group).await.status, 201);
     let heir = json!({"coreOAuth2ClientConfig": {"agentgroup": "g", "clientName": {"inherited": true},
         "scopes": ["own"]}});
     for (id, body) in [("consumer", consumer()), ("heir", heir), ("bare", json!({}))] {
-        let created = rig.send("PUT", &format!("{CLIENTS}/{id}"), body).await;
+        let created = server.admin_send("PUT", &format!("{CLIENTS}/{id}"), body).await;
         assert_eq!(created.status, 201, "{id}: {}", created.text);
     }
     for agent_type in TYPES {
@@ -26,14 +26,14 @@ async fn a_member_alone_is_what_it_is_among_the_others() {
             _ => json!({}),
         };
         let path = format!("{AGENTS}/{}/of-{}", agent_type.id, agent_type.id);
-        let created = rig.send("PUT", &path, notes).await;
+        let created = server.admin_send("PUT", &path, notes).await;
         assert_eq!(created.status, 201, "{}: {}", agent_type.id, created.text);
     }
     let alpha = RealmPath::from("/alpha");
     let mut seen = BTreeSet::new();
     for agent_type in TYPES {
-        let of_type = OfType { agent_type, views: rig.app.views().clone() };
-        let rows = rig.app.rows(&alpha, agent_type.kind);
+        let of_type = OfType { agent_type, views: server.app.views().clone() };
+        let rows = server.app.rows(&alpha, agent_type.kind);
         let all: Vec<_> = rows.iter().collect();
         for row in all.iter().filter(|row| of_type.has(row)) {
             let item = of_type.item(row);
@@ -59,7 +59,7 @@ async fn a_member_alone_is_what_it_is_among_the_others() {
         ("advancedOAuth2ClientConfig%2FisConsentImplied+eq+true", "consumer"),
         ("!(coreOAuth2ClientConfig%2Fagentgroup+eq+'g')+and+_id+co+'e'", "bare consumer of-OAuth2Client"),
     ] {
-        let listed = rig.get(&format!("{CLIENTS}?_queryFilter={filter}")).await.json;
+        let listed = server.admin_get(&format!("{CLIENTS}?_queryFilter={filter}")).await.json;
         let ids: Vec<&str> =
             listed["result"].as_array().into_iter().flatten().filter_map(|i| i["_id"].as_str()).collect();
         assert_eq!(ids.join(" "), found, "{filter}: {listed}");

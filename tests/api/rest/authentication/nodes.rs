@@ -1,4 +1,4 @@
-use super::{NODES, act, rig, stored, without};
+use super::{NODES, act, setup, stored, without};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use quorate_rest::authentication::{NODES as FAMILY, catalogue};
 use serde_json::{Value, json};
@@ -8,8 +8,8 @@ const ID: &str = "7b1a4a1e-6a5c-4a0a-9a3f-2f1d3c4b5a69";
 /// All requests for nodes.
 #[actix_web::test]
 async fn the_calls_of_the_table() {
-    let rig = rig().await;
-    let types = act(&rig, NODES, "getAllTypes").await.json;
+    let server = setup().await;
+    let types = act(&server, NODES, "getAllTypes").await.json;
     let page = types["result"].as_array().expect("a list").iter().find(|t| t["_id"] == "PageNode").expect("is listed");
     assert_eq!(
         without(page.clone(), &["help"]),
@@ -17,41 +17,43 @@ async fn the_calls_of_the_table() {
             "metadata": {"tags": ["utilities"]}})
     );
     assert!(page["help"].as_str().is_some_and(|help| !help.is_empty()));
-    assert_eq!(act(&rig, NODES, "getCreatableTypes").await.json, types);
-    let all = act(&rig, NODES, "nextdescendents").await.json;
+    assert_eq!(act(&server, NODES, "getCreatableTypes").await.json, types);
+    let all = act(&server, NODES, "nextdescendents").await.json;
     assert_eq!(all["result"].as_array().map(Vec::len), Some(11), "those of the shipped trees");
     assert_eq!(all["result"][0].get("_rev"), None);
 
     let of_type = format!("{NODES}/ZeroPageLoginNode");
     assert_eq!(
-        act(&rig, &of_type, "getType").await.json,
+        act(&server, &of_type, "getType").await.json,
         json!({"_id": "ZeroPageLoginNode", "name": "Zero Page Login Collector", "collection": true})
     );
-    let schema = act(&rig, &of_type, "schema").await.json;
+    let schema = act(&server, &of_type, "schema").await.json;
     assert_eq!(schema["properties"]["allowWithoutReferer"]["type"], "boolean");
-    let schema = act(&rig, &format!("{NODES}/PageNode"), "schema").await.json;
+    let schema = act(&server, &format!("{NODES}/PageNode"), "schema").await.json;
     assert_eq!(schema["properties"]["nodes"]["type"], "array");
     let outcomes = json!([{"id": "true", "displayName": "Has Credentials"},
         {"id": "false", "displayName": "No Credentials"}]);
-    assert_eq!(act(&rig, &of_type, "listOutcomes").await.json, outcomes);
-    let listed = rig.get(&format!("{of_type}?_queryFilter=true")).await.json;
+    assert_eq!(act(&server, &of_type, "listOutcomes").await.json, outcomes);
+    let listed = server.admin_get(&format!("{of_type}?_queryFilter=true")).await.json;
     assert_eq!(listed["resultCount"], 3);
-    let filtered = rig.get(&format!("{of_type}?_queryFilter=_id+eq+'x'")).await;
+    let filtered = server.admin_get(&format!("{of_type}?_queryFilter=_id+eq+'x'")).await;
     assert_eq!(filtered.error().0, 501);
 
-    let posted = rig.send("POST", &format!("{of_type}?_action=create"), json!({"usernameHeader": "X-User"})).await;
+    let posted =
+        server.admin_send("POST", &format!("{of_type}?_action=create"), json!({"usernameHeader": "X-User"})).await;
     assert_eq!(posted.status, 201, "{}", posted.text);
     let id = posted.json["_id"].as_str().expect("an id");
     assert!(uuid::Uuid::try_parse(id).is_ok());
     assert!(posted.header("Location").is_some_and(|location| location.ends_with(&format!("ZeroPageLoginNode/{id}"))));
-    let named = rig.send("POST", &format!("{of_type}?_action=create"), json!({"_id": ID})).await;
+    let named = server.admin_send("POST", &format!("{of_type}?_action=create"), json!({"_id": ID})).await;
     assert_eq!((named.status, &named.json["_id"]), (201, &json!(ID)));
-    let again = rig.send("POST", &format!("{of_type}?_action=create"), json!({"_id": ID})).await;
+    let again = server.admin_send("POST", &format!("{of_type}?_action=create"), json!({"_id": ID})).await;
     assert_eq!(again.error(), (409, "Unable to save config: Service already exists"));
 
     let path = format!("{of_type}/{ID}");
     let body = json!({"passwordHeader": "X-Pass", "_id": "other", "_rev": "7", "_type": {"_id": "x"}, "_outcomes": []});
-    let updated = rig.admin("PUT", &path).header("Accept-API-Version", "protocol=2.1,resource=1.0").json(&body).await;
+    let updated =
+        server.admin("PUT", &path).header("Accept-API-Version", "protocol=2.1,resource=1.0").json(&body).send().await;
     assert_eq!(updated.status, 200, "{}", updated.text);
     assert_eq!(
         without(updated.json.clone(), &["_rev"]),
@@ -60,23 +62,26 @@ async fn the_calls_of_the_table() {
             "_type": {"_id": "ZeroPageLoginNode", "name": "Zero Page Login Collector", "collection": true}})
     );
     assert_eq!(
-        stored(&rig, Kind::Node, &format!("ZeroPageLoginNode/{ID}")),
+        stored(&server, Kind::Node, &format!("ZeroPageLoginNode/{ID}")),
         Some(json!({"usernameHeader": "X-OpenAM-Username", "passwordHeader": "X-Pass", "allowWithoutReferer": true,
             "referrerWhiteList": []})),
         "with defaults, and without what is the server's"
     );
-    assert_eq!(rig.get(&path).await.json, updated.json);
-    let deleted = rig.admin("DELETE", &path).go().await;
+    assert_eq!(server.admin_get(&path).await.json, updated.json);
+    let deleted = server.admin("DELETE", &path).send().await;
     assert_eq!((deleted.status, deleted.json), (200, updated.json));
-    assert_eq!(rig.get(&path).await.error(), (404, "Not Found"));
-    assert_eq!(rig.admin("DELETE", &path).go().await.error(), (404, "Not Found"));
-    let created = rig.send("PUT", &path, json!({})).await;
+    assert_eq!(server.admin_get(&path).await.error(), (404, "Not Found"));
+    assert_eq!(server.admin("DELETE", &path).send().await.error(), (404, "Not Found"));
+    let created = server.admin_send("PUT", &path, json!({})).await;
     assert_eq!(created.status, 201);
     assert_eq!(
-        rig.get("/realms/root/realms/alpha/realm-config/authentication/authenticationtrees/nodes").await.status,
+        server
+            .admin_get("/realms/root/realms/alpha/realm-config/authentication/authenticationtrees/nodes")
+            .await
+            .status,
         400
     );
-    assert_eq!(act(&rig, NODES, "nosuch").await.error(), (501, "Action not supported: nosuch"));
+    assert_eq!(act(&server, NODES, "nosuch").await.error(), (501, "Action not supported: nosuch"));
 }
 
 /// Defaults and outcomes of every node type.
@@ -366,31 +371,31 @@ async fn the_catalogue_row_by_row() {
             decision,
         ),
     ];
-    let rig = rig().await;
+    let server = setup().await;
     let known: Vec<&str> = catalogue::types().map(|known| known.id).collect();
     assert_eq!(known, rows.iter().map(|row| row.0).collect::<Vec<_>>());
     for (of_type, defaults, outcomes) in rows {
         let path = format!("{NODES}/{of_type}");
-        let template = act(&rig, &path, "template").await;
+        let template = act(&server, &path, "template").await;
         assert_eq!((template.status, &template.json), (200, &defaults), "{of_type}");
-        let listed = act(&rig, &path, "listOutcomes").await.json;
+        let listed = act(&server, &path, "listOutcomes").await.json;
         let ids: Vec<&str> =
             listed.as_array().expect("a list").iter().map(|o| o["id"].as_str().expect("an id")).collect();
         assert_eq!(ids, outcomes, "{of_type}");
-        let created = rig.send("PUT", &format!("{path}/{ID}"), json!({})).await;
+        let created = server.admin_send("PUT", &format!("{path}/{ID}"), json!({})).await;
         assert_eq!(created.status, 201, "{of_type}: {}", created.text);
         let shown = without(created.json.clone(), &["_id", "_rev", "_type", "_outcomes"]);
         assert_eq!(shown, defaults, "{of_type}");
         assert_eq!(created.json["_outcomes"], listed, "{of_type}");
-        assert_eq!(rig.send("PUT", &format!("{path}/{ID}"), created.json).await.status, 200, "{of_type}");
+        assert_eq!(server.admin_send("PUT", &format!("{path}/{ID}"), created.json).await.status, 200, "{of_type}");
     }
 }
 
 /// Outcomes that depend on the configuration.
 #[actix_web::test]
 async fn outcomes_follow_the_configuration() {
-    let rig = rig().await;
-    rig.send("PUT", &format!("{NODES}/DataStoreDecisionNode/{ID}"), json!({})).await;
+    let server = setup().await;
+    server.admin_send("PUT", &format!("{NODES}/DataStoreDecisionNode/{ID}"), json!({})).await;
     let child = |of_type: &str, id: &str| json!({"_id": id, "nodeType": of_type, "displayName": "x"});
     let zero = child("UsernameCollectorNode", "cfcd2084-95d5-35ef-a6e7-dff9f98764da");
     for (of_type, config, outcomes) in [
@@ -437,7 +442,7 @@ async fn outcomes_follow_the_configuration() {
         ("PageNode", json!({"nodes": [child("DataStoreDecisionNode", ID), zero]}), json!(["outcome"])),
         ("PageNode", json!({"nodes": [zero, child("DataStoreDecisionNode", ID)]}), json!(["true", "false"])),
     ] {
-        let reply = rig.send("POST", &format!("{NODES}/{of_type}?_action=listOutcomes"), config).await;
+        let reply = server.admin_send("POST", &format!("{NODES}/{of_type}?_action=listOutcomes"), config).await;
         let listed = reply.json.as_array().unwrap_or_else(|| panic!("{of_type}: {}", reply.text));
         let ids: Value = listed.iter().map(|outcome| outcome["id"].clone()).collect();
         assert_eq!(ids, outcomes, "{of_type}");
@@ -446,7 +451,7 @@ async fn outcomes_follow_the_configuration() {
 
 #[actix_web::test]
 async fn what_a_node_does_not_have_is_refused() {
-    let rig = rig().await;
+    let server = setup().await;
     let invalid = |label: &str| format!("Data validation failed for the attribute, {label}");
     let child = |of_type: &str| json!([{"_id": "x", "nodeType": of_type, "displayName": "x"}]);
     for (of_type, config, message) in [
@@ -471,52 +476,56 @@ async fn what_a_node_does_not_have_is_refused() {
         ("PersistentCookieDecisionNode", json!({"hmacSigningKey": ""}), invalid("HMAC Signing Key")),
         ("UsernameCollectorNode", json!({"isAdmin": true}), "Invalid attribute specified.".into()),
     ] {
-        let reply = rig.send("PUT", &format!("{NODES}/{of_type}/{ID}"), config.clone()).await;
+        let reply = server.admin_send("PUT", &format!("{NODES}/{of_type}/{ID}"), config.clone()).await;
         assert_eq!(reply.error(), (400, message.as_str()), "{of_type} {config}");
-        assert_eq!(stored(&rig, Kind::Node, &format!("{of_type}/{ID}")), None);
+        assert_eq!(stored(&server, Kind::Node, &format!("{of_type}/{ID}")), None);
     }
     for id in ["%20x", "a%0Ab", "a%2Fb"] {
-        let reply = rig.send("PUT", &format!("{NODES}/UsernameCollectorNode/{id}"), json!({})).await;
+        let reply = server.admin_send("PUT", &format!("{NODES}/UsernameCollectorNode/{id}"), json!({})).await;
         assert_eq!(reply.status, 400, "{id}: {}", reply.text);
     }
-    let twice = rig.admin("PUT", &format!("{NODES}/AccountLockoutNode/{ID}"));
-    let twice = twice.raw("application/json", "{\"lockAction\":\"LOCK\",\"lockAction\":\"UNLOCK\"}").await;
+    let twice = server.admin("PUT", &format!("{NODES}/AccountLockoutNode/{ID}"));
+    let twice = twice.content("application/json", "{\"lockAction\":\"LOCK\",\"lockAction\":\"UNLOCK\"}").send().await;
     assert_eq!(twice.status, 400);
 }
 
 /// Passwords are shown as `null`, and sending `null` keeps them.
 #[actix_web::test]
 async fn secrets_are_sealed_and_kept() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{NODES}/PersistentCookieDecisionNode/{ID}");
     let id = format!("PersistentCookieDecisionNode/{ID}");
     let key = DocumentKey::new(&RealmPath::from("/alpha"), Kind::Node, &id);
-    let revealed = |rig: &crate::support::rest::Rig| {
-        let document = stored(rig, Kind::Node, &id).expect("stored");
+    let revealed = |server: &crate::support::TestServer| {
+        let document = stored(server, Kind::Node, &id).expect("stored");
         assert!(!document.to_string().contains("a-key"), "{document}");
         let document = document.as_object().cloned().expect("an object");
-        let secret =
-            quorate_crypto::encrypted_attribute::decrypt_attribute(rig.app.keys(), &key, &document, "hmacSigningKey")
-                .expect("opens");
+        let secret = quorate_crypto::encrypted_attribute::decrypt_attribute(
+            server.app.keys(),
+            &key,
+            &document,
+            "hmacSigningKey",
+        )
+        .expect("opens");
         secret.map(|secret| secret.to_string())
     };
-    let created = rig.send("PUT", &path, json!({"hmacSigningKey": "a-key-of-cookies"})).await;
+    let created = server.admin_send("PUT", &path, json!({"hmacSigningKey": "a-key-of-cookies"})).await;
     assert_eq!((created.status, &created.json["hmacSigningKey"]), (201, &Value::Null));
     assert!(!created.text.contains("encrypted"), "{}", created.text);
-    assert_eq!(revealed(&rig).as_deref(), Some("a-key-of-cookies"));
+    assert_eq!(revealed(&server).as_deref(), Some("a-key-of-cookies"));
     for body in [json!({"hmacSigningKey": null, "enforceClientIp": true}), json!({})] {
-        assert_eq!(rig.send("PUT", &path, body).await.status, 200);
-        assert_eq!(revealed(&rig).as_deref(), Some("a-key-of-cookies"));
+        assert_eq!(server.admin_send("PUT", &path, body).await.status, 200);
+        assert_eq!(revealed(&server).as_deref(), Some("a-key-of-cookies"));
     }
     let forged = json!({"hmacSigningKey-encrypted": "AAAA"});
-    assert_eq!(rig.send("PUT", &path, forged).await.status, 200);
-    assert_eq!(revealed(&rig).as_deref(), Some("a-key-of-cookies"), "nobody writes what is sealed");
-    assert_eq!(rig.send("PUT", &path, json!({"hmacSigningKey": "a-key-that-is-new"})).await.status, 200);
-    assert_eq!(revealed(&rig).as_deref(), Some("a-key-that-is-new"));
+    assert_eq!(server.admin_send("PUT", &path, forged).await.status, 200);
+    assert_eq!(revealed(&server).as_deref(), Some("a-key-of-cookies"), "nobody writes what is sealed");
+    assert_eq!(server.admin_send("PUT", &path, json!({"hmacSigningKey": "a-key-that-is-new"})).await.status, 200);
+    assert_eq!(revealed(&server).as_deref(), Some("a-key-that-is-new"));
     for listing in [
-        act(&rig, NODES, "nextdescendents").await.text,
-        rig.get(&format!("{NODES}?_queryFilter=true")).await.text,
-        rig.get(&format!("{NODES}/PersistentCookieDecisionNode?_queryFilter=true")).await.text,
+        act(&server, NODES, "nextdescendents").await.text,
+        server.admin_get(&format!("{NODES}?_queryFilter=true")).await.text,
+        server.admin_get(&format!("{NODES}/PersistentCookieDecisionNode?_queryFilter=true")).await.text,
     ] {
         assert!(!listing.contains("encrypted") && !listing.contains("a-key"), "{listing}");
     }
@@ -525,21 +534,21 @@ async fn secrets_are_sealed_and_kept() {
 /// An unknown type is 404, but its nodes can be imported.
 #[actix_web::test]
 async fn unknown_types_are_kept_as_they_come() {
-    let rig = rig().await;
+    let server = setup().await;
     let of_type = format!("{NODES}/com.example.WeatherNode");
     let path = format!("{of_type}/{ID}");
     let nowhere = format!("Resource 'com.example.WeatherNode/{ID}' not found");
-    assert_eq!(rig.get(&path).await.error(), (404, nowhere.as_str()));
-    assert_eq!(rig.admin("DELETE", &path).go().await.error(), (404, nowhere.as_str()));
+    assert_eq!(server.admin_get(&path).await.error(), (404, nowhere.as_str()));
+    assert_eq!(server.admin("DELETE", &path).send().await.error(), (404, nowhere.as_str()));
     for action in ["schema", "template", "getType", "listOutcomes"] {
-        let reply = act(&rig, &of_type, action).await;
+        let reply = act(&server, &of_type, action).await;
         assert_eq!(reply.error(), (404, "Resource 'com.example.WeatherNode' not found"), "{action}");
     }
-    let unqueried = rig.get(&format!("{of_type}?_queryFilter=true")).await;
+    let unqueried = server.admin_get(&format!("{of_type}?_queryFilter=true")).await;
     assert_eq!(unqueried.error(), (404, "Resource 'com.example.WeatherNode' not found"));
     let config = json!({"city": "Graz", "limits": {"rain": [1, 2.5, null], "apiKey": "k-deep"}, "clientSecret": "k-top",
         "servers": [{"password": "k-list"}], "password": null, "nothing": null});
-    let created = rig.send("PUT", &path, config).await;
+    let created = server.admin_send("PUT", &path, config).await;
     assert_eq!(created.status, 201, "{}", created.text);
     assert_eq!(
         without(created.json.clone(), &["_rev"]),
@@ -547,42 +556,42 @@ async fn unknown_types_are_kept_as_they_come() {
             "servers": [{"password": null}], "nothing": null, "_outcomes": [],
             "_type": {"_id": "com.example.WeatherNode", "name": "com.example.WeatherNode", "collection": true}})
     );
-    let document = || stored(&rig, Kind::Node, &format!("com.example.WeatherNode/{ID}")).expect("stored");
+    let document = || stored(&server, Kind::Node, &format!("com.example.WeatherNode/{ID}")).expect("stored");
     assert!(!document().to_string().contains("k-"), "{}", document());
     let sealed =
         |document: &Value| (document["clientSecret-encrypted"].clone(), document["limits"]["apiKey-encrypted"].clone());
     let before = sealed(&document());
     assert!(before.0.is_string() && before.1.is_string());
-    let kept = rig.send("PUT", &path, created.json).await;
+    let kept = server.admin_send("PUT", &path, created.json).await;
     assert_eq!(kept.status, 200, "{}", kept.text);
     assert_eq!(sealed(&document()), before, "null keeps what is sealed");
-    assert_eq!(rig.get(&format!("{of_type}?_queryFilter=true")).await.json["resultCount"], 1);
-    assert_eq!(rig.admin("DELETE", &path).go().await.status, 200);
+    assert_eq!(server.admin_get(&format!("{of_type}?_queryFilter=true")).await.json["resultCount"], 1);
+    assert_eq!(server.admin("DELETE", &path).send().await.status, 200);
 
     // Number of attributes and size are limited.
     let wide: Value = (0..201).map(|n| (n.to_string(), json!(n))).collect();
     for body in [wide, json!({"text": "x".repeat(65 << 10)})] {
-        assert_eq!(rig.send("PUT", &path, body).await.status, 400);
+        assert_eq!(server.admin_send("PUT", &path, body).await.status, 400);
     }
     for name in ["..", ".", "a%20b", "%3Cscript%3E"] {
-        let reply = rig.send("PUT", &format!("{NODES}/{name}/{ID}"), json!({})).await;
+        let reply = server.admin_send("PUT", &format!("{NODES}/{name}/{ID}"), json!({})).await;
         assert!(reply.status == 404 || reply.status == 400, "{name}: {}", reply.status);
     }
-    let deep = rig.get(&format!("{NODES}/PageNode/{ID}/more")).await;
+    let deep = server.admin_get(&format!("{NODES}/PageNode/{ID}/more")).await;
     assert_eq!(deep.error(), (404, format!("Resource 'PageNode/{ID}/more' not found").as_str()));
     assert_eq!(FAMILY.kind, Kind::Node);
 }
 
 #[actix_web::test]
 async fn two_editors_of_a_node_do_not_both_win() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{NODES}/AccountLockoutNode/{ID}");
-    let tag = rig.send("PUT", &path, json!({})).await.header("ETag").expect("a tag").to_owned();
-    let edit = || rig.admin("PUT", &path).header("If-Match", &tag);
-    assert_eq!(edit().json(&json!({"lockAction": "UNLOCK"})).await.status, 200);
-    assert_eq!(edit().json(&json!({"lockAction": "LOCK"})).await.status, 412);
-    assert_eq!(rig.get(&path).await.json["lockAction"], "UNLOCK");
-    assert_eq!(rig.admin("DELETE", &path).header("If-Match", &tag).go().await.status, 412);
-    let only = rig.admin("PUT", &path).header("If-None-Match", "*").json(&json!({})).await;
+    let tag = server.admin_send("PUT", &path, json!({})).await.header("ETag").expect("a tag").to_owned();
+    let edit = || server.admin("PUT", &path).header("If-Match", &tag);
+    assert_eq!(edit().json(&json!({"lockAction": "UNLOCK"})).send().await.status, 200);
+    assert_eq!(edit().json(&json!({"lockAction": "LOCK"})).send().await.status, 412);
+    assert_eq!(server.admin_get(&path).await.json["lockAction"], "UNLOCK");
+    assert_eq!(server.admin("DELETE", &path).header("If-Match", &tag).send().await.status, 412);
+    let only = server.admin("PUT", &path).header("If-None-Match", "*").json(&json!({})).send().await;
     assert_eq!(only.error(), (412, "Unable to save config: Service already exists"));
 }

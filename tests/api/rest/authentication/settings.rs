@@ -1,4 +1,4 @@
-use super::{BASE, act, rig, stored, without};
+use super::{BASE, act, setup, stored, without};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use quorate_rest::authentication::settings::{SETTINGS, effective};
 use serde_json::{Value, json};
@@ -28,94 +28,94 @@ fn recorded() -> Value {
 
 #[actix_web::test]
 async fn a_new_realm_has_the_recorded_settings() {
-    let rig = rig().await;
-    let read = rig.admin("GET", BASE).header("Accept-API-Version", "protocol=1.0,resource=2.0").go().await;
+    let server = setup().await;
+    let read = server.admin("GET", BASE).header("Accept-API-Version", "protocol=1.0,resource=2.0").send().await;
     assert_eq!(read.status, 200, "{}", read.text);
     assert_eq!(read.header("Content-API-Version"), Some("resource=2.0"));
     assert_eq!(read.json, recorded());
-    let first = rig.admin("GET", BASE).header("Accept-API-Version", "resource=1.0").go().await;
+    let first = server.admin("GET", BASE).header("Accept-API-Version", "resource=1.0").send().await;
     assert_eq!(first.header("Content-API-Version"), Some("resource=1.0"));
     assert!(first.text.starts_with("{\"_id\":\"\",\"_rev\":\""), "{}", first.text);
-    assert_eq!(stored(&rig, Kind::Service, SETTINGS), None, "nothing was said");
+    assert_eq!(stored(&server, Kind::Service, SETTINGS), None, "nothing was said");
 }
 
 #[actix_web::test]
 async fn a_put_changes_what_it_names() {
-    let rig = rig().await;
+    let server = setup().await;
     let said = json!({"core": {"orgConfig": "AgentLogin"}, "accountlockout": {"loginFailureLockoutMode": true},
         "userprofile": {"dynamicProfileCreation": "ignore"}, "_id": "", "_rev": "0", "_type": {"_id": "x"}});
-    let updated = rig.send("PUT", BASE, said).await;
+    let updated = server.admin_send("PUT", BASE, said).await;
     assert_eq!(updated.status, 200, "{}", updated.text);
     let mut expected = recorded();
     expected["core"]["orgConfig"] = json!("AgentLogin");
     expected["accountlockout"]["loginFailureLockoutMode"] = json!(true);
     expected["userprofile"]["dynamicProfileCreation"] = json!("ignore");
     assert_eq!(without(updated.json.clone(), &["_rev"]), expected);
-    assert_eq!(rig.get(BASE).await.json, updated.json);
+    assert_eq!(server.admin_get(BASE).await.json, updated.json);
     assert_eq!(
-        stored(&rig, Kind::Service, SETTINGS),
+        stored(&server, Kind::Service, SETTINGS),
         Some(json!({"core": {"orgConfig": "AgentLogin"}, "accountlockout": {"loginFailureLockoutMode": true},
             "userprofile": {"dynamicProfileCreation": "ignore"}})),
         "what was never said is not stored"
     );
-    let again = rig.send("PUT", BASE, json!({"trees": {"authenticationSessionsMaxDuration": "15"}})).await;
+    let again = server.admin_send("PUT", BASE, json!({"trees": {"authenticationSessionsMaxDuration": "15"}})).await;
     assert_eq!(again.json["trees"]["authenticationSessionsMaxDuration"], 15);
     assert_eq!(again.json["core"]["orgConfig"], "AgentLogin", "what is left out stays");
-    let whole = rig.send("PUT", BASE, again.json.clone()).await;
+    let whole = server.admin_send("PUT", BASE, again.json.clone()).await;
     assert_eq!(whole.status, 200, "what was read can be written: {}", whole.text);
     let (root, other) = (RealmPath::root(), RealmPath::from("/alpha"));
-    assert_eq!(effective(&rig.app, &root)["core"]["orgConfig"], "ldapService");
-    assert_eq!(effective(&rig.app, &other)["core"]["orgConfig"], "AgentLogin");
+    assert_eq!(effective(&server.app, &root)["core"]["orgConfig"], "ldapService");
+    assert_eq!(effective(&server.app, &other)["core"]["orgConfig"], "AgentLogin");
 }
 
 /// Includes operations that a singleton does not support.
 #[actix_web::test]
 async fn revisions_and_verbs() {
-    let rig = rig().await;
+    let server = setup().await;
     let put = |tag: &str, level: u32| {
         let body = json!({"general": {"defaultAuthLevel": level}});
-        let ask = rig.admin("PUT", BASE).header("If-Match", tag);
-        async move { ask.json(&body).await }
+        let request = server.admin("PUT", BASE).header("If-Match", tag);
+        async move { request.json(&body).send().await }
     };
-    let unwritten = rig.get(BASE).await;
+    let unwritten = server.admin_get(BASE).await;
     let tag = unwritten.header("ETag").expect("a tag").to_owned();
     let first = put(&tag, 1).await;
     assert_eq!(first.status, 200, "{}", first.text);
     assert_eq!(put(&tag, 2).await.status, 412);
     assert_eq!(put("*", 3).await.status, 200);
-    assert_eq!(rig.get(BASE).await.json["general"]["defaultAuthLevel"], 3);
-    let deleted = rig.admin("DELETE", BASE).go().await;
+    assert_eq!(server.admin_get(BASE).await.json["general"]["defaultAuthLevel"], 3);
+    let deleted = server.admin("DELETE", BASE).send().await;
     assert_eq!(deleted.error(), (400, "The singleton resource cannot be deleted"));
-    let queried = rig.get(&format!("{BASE}?_queryFilter=true")).await;
+    let queried = server.admin_get(&format!("{BASE}?_queryFilter=true")).await;
     assert_eq!(queried.error(), (400, "The singleton resource cannot be queried"));
-    let created = rig.send("POST", &format!("{BASE}?_action=create"), json!({})).await;
+    let created = server.admin_send("POST", &format!("{BASE}?_action=create"), json!({})).await;
     assert_eq!(created.error(), (400, "The singleton resource cannot be created"));
 }
 
 #[actix_web::test]
 async fn actions_describe_the_settings() {
-    let rig = rig().await;
-    let template = act(&rig, BASE, "template").await.json;
+    let server = setup().await;
+    let template = act(&server, BASE, "template").await.json;
     let mut expected = without(recorded(), &["_id", "_type"]);
     if let Some(security) = expected["security"].as_object_mut() {
         security.remove("sharedSecret");
     }
     assert_eq!(template, expected);
-    let schema = act(&rig, BASE, "schema").await.json;
+    let schema = act(&server, BASE, "schema").await.json;
     let lockout = &schema["properties"]["accountlockout"]["properties"];
     assert_eq!(lockout["loginFailureCount"]["type"], "integer");
     assert_eq!(schema["properties"]["security"]["properties"]["sharedSecret"]["format"], "password");
-    assert_eq!(act(&rig, BASE, "getType").await.json, json!({"_id": "EMPTY", "name": "Core", "collection": false}));
-    assert_eq!(act(&rig, BASE, "nosuch").await.error(), (501, "Action not supported: nosuch"));
+    assert_eq!(act(&server, BASE, "getType").await.json, json!({"_id": "EMPTY", "name": "Core", "collection": false}));
+    assert_eq!(act(&server, BASE, "nosuch").await.error(), (501, "Action not supported: nosuch"));
 }
 
 #[actix_web::test]
 async fn what_a_setting_does_not_have_is_refused() {
-    let rig = rig().await;
-    let before = rig.get(BASE).await.json;
+    let server = setup().await;
+    let before = server.admin_get(BASE).await.json;
     let refused = |body: Value| {
-        let rig = &rig;
-        async move { rig.send("PUT", BASE, body).await }
+        let server = &server;
+        async move { server.admin_send("PUT", BASE, body).await }
     };
     for (group, attribute, value, label) in [
         ("core", "orgConfig", json!(7), "Organization Authentication Configuration"),
@@ -142,25 +142,26 @@ async fn what_a_setting_does_not_have_is_refused() {
         assert_eq!(refused(body).await.error(), (400, "Invalid attribute specified."));
     }
     assert_eq!(refused(json!({"core": []})).await.error().0, 400);
-    assert_eq!(rig.get(BASE).await.json, before);
+    assert_eq!(server.admin_get(BASE).await.json, before);
 }
 
 /// G5: secrets are stored encrypted and never returned.
 #[actix_web::test]
 async fn the_shared_secret_is_sealed_and_never_shown() {
-    let rig = rig().await;
-    let written = rig.send("PUT", BASE, json!({"security": {"sharedSecret": "a very shared one"}})).await;
+    let server = setup().await;
+    let written = server.admin_send("PUT", BASE, json!({"security": {"sharedSecret": "a very shared one"}})).await;
     assert_eq!((written.status, &written.json["security"]["sharedSecret"]), (200, &Value::Null));
-    let document = stored(&rig, Kind::Service, SETTINGS).expect("a document");
+    let document = stored(&server, Kind::Service, SETTINGS).expect("a document");
     assert!(!document.to_string().contains("a very shared one"), "{document}");
-    let kept = rig.send("PUT", BASE, json!({"security": {"sharedSecret": null, "zeroPageLoginEnabled": true}})).await;
+    let kept =
+        server.admin_send("PUT", BASE, json!({"security": {"sharedSecret": null, "zeroPageLoginEnabled": true}})).await;
     assert_eq!(kept.status, 200, "{}", kept.text);
     assert!(!kept.text.contains("encrypted"), "{}", kept.text);
-    let document = stored(&rig, Kind::Service, SETTINGS).expect("a document");
+    let document = stored(&server, Kind::Service, SETTINGS).expect("a document");
     let key = |realm: &str| DocumentKey::new(&RealmPath::from(realm), Kind::Service, SETTINGS);
     let security = document["security"].as_object().expect("a group");
     let reveal = |key: &DocumentKey, name: &str| {
-        quorate_crypto::encrypted_attribute::decrypt_attribute(rig.app.keys(), key, security, name)
+        quorate_crypto::encrypted_attribute::decrypt_attribute(server.app.keys(), key, security, name)
     };
     let revealed = reveal(&key("/alpha"), "sharedSecret").expect("opens").expect("is there");
     assert_eq!(revealed.as_str(), "a very shared one");
@@ -171,18 +172,18 @@ async fn the_shared_secret_is_sealed_and_never_shown() {
 /// Attributes that a realm does not set take the global defaults.
 #[actix_web::test]
 async fn global_defaults_are_below_every_realm() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = "/global-config/authentication";
-    let read = rig.get(path).await;
+    let read = server.admin_get(path).await;
     let expected = json!({"defaults": without(recorded(), &["_id", "_type"]), "_id": "",
         "_type": {"_id": "EMPTY", "name": "Core", "collection": false}});
     assert_eq!(without(read.json, &["_rev"]), expected);
     let said = json!({"defaults": {"general": {"defaultAuthLevel": 7, "locale": "de_DE"}}});
-    assert_eq!(rig.send("PUT", path, said).await.status, 200);
-    assert_eq!(rig.send("PUT", BASE, json!({"general": {"locale": "fr_FR"}})).await.status, 200);
-    let general = rig.get(BASE).await.json["general"].clone();
+    assert_eq!(server.admin_send("PUT", path, said).await.status, 200);
+    assert_eq!(server.admin_send("PUT", BASE, json!({"general": {"locale": "fr_FR"}})).await.status, 200);
+    let general = server.admin_get(BASE).await.json["general"].clone();
     assert_eq!((&general["defaultAuthLevel"], &general["locale"]), (&json!(7), &json!("fr_FR")));
     for body in [json!({"general": {}}), json!({"defaults": {"nosuch": {}}}), json!({"defaults": 1})] {
-        assert_eq!(rig.send("PUT", path, body).await.status, 400);
+        assert_eq!(server.admin_send("PUT", path, body).await.status, 400);
     }
 }

@@ -1,4 +1,4 @@
-use super::{TREES, act, rig, stored, without};
+use super::{TREES, act, setup, stored, without};
 use quorate_raft::Kind;
 use quorate_rest::authentication::trees::{FAILURE, SUCCESS};
 use serde_json::{Value, json};
@@ -20,10 +20,10 @@ fn login() -> Value {
 /// All requests for trees.
 #[actix_web::test]
 async fn a_tree_lives_and_dies() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{TREES}/Login");
-    let all = rig.get(&format!("{TREES}?_queryFilter=true")).await;
-    let names = |reply: &crate::support::rest::Reply| -> Vec<String> {
+    let all = server.admin_get(&format!("{TREES}?_queryFilter=true")).await;
+    let names = |reply: &crate::support::Response| -> Vec<String> {
         let listed = reply.json["result"].as_array().expect("a list");
         listed.iter().map(|tree| tree["_id"].as_str().expect("an id").to_owned()).collect()
     };
@@ -33,11 +33,12 @@ async fn a_tree_lives_and_dies() {
         json!({"resultCount": 3, "pagedResultsCookie": null, "totalPagedResultsPolicy": "NONE",
             "totalPagedResults": -1, "remainingPagedResults": -1})
     );
-    let counted = rig.get(&format!("{TREES}?_queryFilter=true&_pageSize=0&_totalPagedResultsPolicy=EXACT")).await;
+    let counted =
+        server.admin_get(&format!("{TREES}?_queryFilter=true&_pageSize=0&_totalPagedResultsPolicy=EXACT")).await;
     assert_eq!((counted.status, &counted.json["totalPagedResults"]), (200, &json!(3)));
-    assert_eq!(rig.get(&path).await.error(), (404, "Not Found"));
+    assert_eq!(server.admin_get(&path).await.error(), (404, "Not Found"));
 
-    let created = super::put(&rig, &path, "protocol=2.1,resource=1.0", login()).await;
+    let created = super::put(&server, &path, "protocol=2.1,resource=1.0", login()).await;
     assert_eq!(created.status, 201, "{}", created.text);
     assert_eq!(created.header("Content-API-Version"), Some("resource=1.0"));
     let location = "https://am.example.com:8443/am/json/realms/root/realms/alpha/realm-config/authentication/\
@@ -46,15 +47,15 @@ async fn a_tree_lives_and_dies() {
     let mut expected = login();
     expected["_id"] = json!("Login");
     assert_eq!(without(created.json.clone(), &["_rev"]), expected);
-    assert_eq!(rig.get(&path).await.json, created.json);
-    assert_eq!(stored(&rig, Kind::Tree, "Login"), Some(login()), "as whoever runs it reads it");
-    let forced = rig.admin("PUT", &path).header("If-None-Match", "*").json(&login()).await;
+    assert_eq!(server.admin_get(&path).await.json, created.json);
+    assert_eq!(stored(&server, Kind::Tree, "Login"), Some(login()), "as whoever runs it reads it");
+    let forced = server.admin("PUT", &path).header("If-None-Match", "*").json(&login()).send().await;
     assert_eq!(forced.error(), (412, "Unable to save config: Service already exists"));
-    let posted = rig.send("POST", &format!("{TREES}?_action=create"), created.json.clone()).await;
+    let posted = server.admin_send("POST", &format!("{TREES}?_action=create"), created.json.clone()).await;
     assert_eq!(posted.error(), (409, "Unable to save config: Service already exists"));
 
     let minimal = json!({"entryNodeId": SUCCESS, "nodes": {}});
-    let replaced = rig.send("PUT", &path, minimal).await;
+    let replaced = server.admin_send("PUT", &path, minimal).await;
     assert_eq!(replaced.status, 200, "{}", replaced.text);
     assert_eq!(
         without(replaced.json, &["_id", "_rev"]),
@@ -64,38 +65,38 @@ async fn a_tree_lives_and_dies() {
             FAILURE: {"x": 0, "y": 0}}}),
         "it is replaced, not merged"
     );
-    let last = rig.send("PUT", &path, login()).await;
-    let deleted = rig.admin("DELETE", &path).go().await;
+    let last = server.admin_send("PUT", &path, login()).await;
+    let deleted = server.admin("DELETE", &path).send().await;
     assert_eq!((deleted.status, &deleted.json), (200, &last.json));
-    assert_eq!(rig.admin("DELETE", &path).go().await.error(), (404, "Not Found"));
-    let any = rig.admin("PUT", &path).header("If-Match", "*").json(&login()).await;
+    assert_eq!(server.admin("DELETE", &path).send().await.error(), (404, "Not Found"));
+    let any = server.admin("PUT", &path).header("If-Match", "*").json(&login()).send().await;
     assert_eq!(any.error(), (404, "Not Found"));
 }
 
 #[actix_web::test]
 async fn actions_describe_trees() {
-    let rig = rig().await;
-    let schema = act(&rig, TREES, "schema").await.json;
+    let server = setup().await;
+    let schema = act(&server, TREES, "schema").await.json;
     assert_eq!(schema["properties"]["entryNodeId"]["required"], true);
     assert_eq!(schema["properties"]["enabled"]["type"], "boolean");
-    assert_eq!(act(&rig, TREES, "template").await.json["enabled"], true);
-    let of_type = act(&rig, TREES, "getType").await.json;
+    assert_eq!(act(&server, TREES, "template").await.json["enabled"], true);
+    let of_type = act(&server, TREES, "getType").await.json;
     assert_eq!((&of_type["_id"], &of_type["collection"]), (&json!("trees"), &json!(true)));
-    assert_eq!(act(&rig, TREES, "getAllTypes").await.json, json!({"result": [of_type]}));
-    let all = act(&rig, TREES, "nextdescendents").await.json;
+    assert_eq!(act(&server, TREES, "getAllTypes").await.json, json!({"result": [of_type]}));
+    let all = act(&server, TREES, "nextdescendents").await.json;
     assert_eq!(all["result"].as_array().map(Vec::len), Some(3));
     assert_eq!(all["result"][0].get("_rev"), None);
-    assert_eq!(act(&rig, TREES, "nosuch").await.error(), (501, "Action not supported: nosuch"));
-    let filtered = rig.get(&format!("{TREES}?_queryFilter=_id+eq+'x'")).await;
+    assert_eq!(act(&server, TREES, "nosuch").await.error(), (501, "Action not supported: nosuch"));
+    let filtered = server.admin_get(&format!("{TREES}?_queryFilter=_id+eq+'x'")).await;
     assert_eq!(filtered.error(), (501, "Query not supported: /_id eq \"x\""));
 }
 
 /// Invalid values of each attribute.
 #[actix_web::test]
 async fn what_is_no_tree_is_refused() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{TREES}/Login");
-    let created = rig.send("PUT", &path, login()).await.json;
+    let created = server.admin_send("PUT", &path, login()).await.json;
     let missing = "Node with ID entryNodeId must exist in the tree.";
     let nodes = "Data validation failed for the attribute, Nodes";
     let with = |pointer: &str, value: Value| {
@@ -140,10 +141,10 @@ async fn what_is_no_tree_is_refused() {
             "Data validation failed for the attribute, Tree Timeout",
         ),
     ] {
-        let reply = rig.send("PUT", &path, tree.clone()).await;
+        let reply = server.admin_send("PUT", &path, tree.clone()).await;
         assert_eq!(reply.error(), (400, message), "{tree}");
     }
-    let unknown = rig.send("PUT", &path, json!({"entryNodeId": SUCCESS, "nodes": {}, "isAdmin": true})).await;
+    let unknown = server.admin_send("PUT", &path, json!({"entryNodeId": SUCCESS, "nodes": {}, "isAdmin": true})).await;
     assert_eq!(unknown.error(), (400, "Invalid attribute specified."));
     assert_eq!(
         unknown.json["detail"]["validAttributes"],
@@ -164,20 +165,20 @@ async fn what_is_no_tree_is_refused() {
             "uiConfig"
         ])
     );
-    assert_eq!(rig.get(&path).await.json, created, "nothing of that changed anything");
+    assert_eq!(server.admin_get(&path).await.json, created, "nothing of that changed anything");
 }
 
 /// Connections and the entry may lead to static ids. A tree may contain loops.
 #[actix_web::test]
 async fn connections_lead_anywhere_in_the_tree() {
-    let rig = rig().await;
+    let server = setup().await;
     let node = |target: &str| {
         json!({"displayName": "x", "nodeType": "RetryLimitDecisionNode", "version": "1.0",
         "connections": {"Retry": target, "Reject": FAILURE}})
     };
     let tree = json!({"entryNodeId": "a", "nodes": {"a": node("b"), "b": node("a")}, "treeTimeout": 10,
         "maximumSessionTime": 60, "maximumIdleTime": 5, "identityResource": null, "enabled": false});
-    let created = rig.send("PUT", &format!("{TREES}/loop"), tree).await;
+    let created = server.admin_send("PUT", &format!("{TREES}/loop"), tree).await;
     assert_eq!(created.status, 201, "{}", created.text);
     assert_eq!((&created.json["treeTimeout"], &created.json["enabled"]), (&json!(10), &json!(false)));
     assert_eq!(created.json["nodes"]["a"]["version"], "1.0");
@@ -187,24 +188,24 @@ async fn connections_lead_anywhere_in_the_tree() {
 /// Of two clients that read the same tree, only one can write it.
 #[actix_web::test]
 async fn two_editors_do_not_both_win() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{TREES}/Login");
-    let tag = rig.send("PUT", &path, login()).await.header("ETag").expect("a tag").to_owned();
+    let tag = server.admin_send("PUT", &path, login()).await.header("ETag").expect("a tag").to_owned();
     let edit = |text: &str| {
         let mut tree = login();
         tree["description"] = json!(text);
-        let ask = rig.admin("PUT", &path).header("If-Match", &tag);
-        async move { ask.json(&tree).await }
+        let request = server.admin("PUT", &path).header("If-Match", &tag);
+        async move { request.json(&tree).send().await }
     };
     assert_eq!(edit("first").await.status, 200);
     let late = edit("second").await;
     let stale = "The resource with ID 'Login' could not be updated because it does not have the required version";
     assert_eq!(late.error(), (412, stale));
-    assert_eq!(rig.get(&path).await.json["description"], "first");
-    assert_eq!(rig.admin("DELETE", &path).header("If-Match", &tag).go().await.error(), (412, stale));
+    assert_eq!(server.admin_get(&path).await.json["description"], "first");
+    assert_eq!(server.admin("DELETE", &path).header("If-Match", &tag).send().await.error(), (412, stale));
     let racing = futures_util::future::join(
-        rig.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(&login()),
-        rig.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(&login()),
+        server.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(&login()).send(),
+        server.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(&login()).send(),
     )
     .await;
     let mut statuses = [racing.0.status, racing.1.status];
@@ -215,13 +216,13 @@ async fn two_editors_do_not_both_win() {
 /// Limits on the size of a tree.
 #[actix_web::test]
 async fn huge_trees_are_refused() {
-    let rig = rig().await;
+    let server = setup().await;
     let path = format!("{TREES}/huge");
     let node = |connections: Value| json!({"displayName": "x", "nodeType": "PageNode", "connections": connections});
     let nodes = |count: usize| -> Value { (0..count).map(|n| (n.to_string(), node(json!({})))).collect() };
     let put = |tree: Value| {
-        let (rig, path) = (&rig, &path);
-        async move { rig.send("PUT", path, tree).await.status }
+        let (server, path) = (&server, &path);
+        async move { server.admin_send("PUT", path, tree).await.status }
     };
     assert_eq!(put(json!({"entryNodeId": "0", "nodes": nodes(501)})).await, 400);
     assert_eq!(put(json!({"entryNodeId": "0", "nodes": nodes(500)})).await, 201);
@@ -232,17 +233,17 @@ async fn huge_trees_are_refused() {
     let large = json!({"entryNodeId": SUCCESS, "nodes": {}, "uiConfig": {"a": "x".repeat(600 << 10)}});
     assert_eq!(put(large).await, 400);
     for name in ["%20x", "a%0Ab", "."] {
-        let status = rig.send("PUT", &format!("{TREES}/{name}"), login()).await.status;
+        let status = server.admin_send("PUT", &format!("{TREES}/{name}"), login()).await.status;
         assert!(status == 400 || status == 404, "{name}: {status}");
     }
     let twice = "{\"entryNodeId\":\"0\",\"nodes\":{},\"nodes\":{\"0\":{}}}";
-    assert_eq!(rig.admin("PUT", &path).raw("application/json", twice).await.status, 400);
+    assert_eq!(server.admin("PUT", &path).content("application/json", twice).send().await.status, 400);
 }
 
 /// Trees of a new realm.
 #[actix_web::test]
 async fn a_new_realm_has_its_trees() {
-    let rig = rig().await;
+    let server = setup().await;
     let (zero, one, two, three, four, five) = (
         "cfcd2084-95d5-35ef-a6e7-dff9f98764da",
         "c4ca4238-a0b9-3382-8dcc-509a6f75849b",
@@ -253,7 +254,7 @@ async fn a_new_realm_has_its_trees() {
     );
     let connections = |tree: &Value, id: &str| tree["nodes"][id]["connections"].clone();
     for base in [TREES, "/realms/root/realm-config/authentication/authenticationtrees/trees"] {
-        let example = rig.get(&format!("{base}/Example")).await.json;
+        let example = server.admin_get(&format!("{base}/Example")).await.json;
         assert_eq!(example["entryNodeId"], three);
         assert_eq!(example["nodes"].as_object().map(serde_json::Map::len), Some(4));
         assert_eq!(connections(&example, three), json!({"true": two, "false": zero}));
@@ -263,11 +264,11 @@ async fn a_new_realm_has_its_trees() {
         assert_eq!(example["nodes"][three]["displayName"], "Zero Page Login Collector");
         assert_eq!((&example["nodes"][three]["x"], &example["uiConfig"]), (&json!(0), &json!({})));
         assert_eq!((&example["description"], &example["enabled"]), (&json!("null"), &json!(true)));
-        let agent = rig.get(&format!("{base}/Agent")).await.json;
+        let agent = server.admin_get(&format!("{base}/Agent")).await.json;
         assert_eq!(agent["entryNodeId"], five);
         assert_eq!(connections(&agent, five), json!({"true": four, "false": FAILURE}));
         assert_eq!(connections(&agent, four), json!({"true": SUCCESS, "false": FAILURE}));
-        let login = rig.get(&format!("{base}/AgentLogin")).await.json;
+        let login = server.admin_get(&format!("{base}/AgentLogin")).await.json;
         let entry = login["entryNodeId"].as_str().expect("an entry");
         let decision = connections(&login, entry)["true"].as_str().expect("a node").to_owned();
         assert_eq!(login["nodes"][&decision]["nodeType"], "AgentDataStoreDecisionNode");
@@ -278,16 +279,16 @@ async fn a_new_realm_has_its_trees() {
         for tree in [&example, &agent, &login] {
             for (id, node) in tree["nodes"].as_object().expect("nodes") {
                 let of_type = node["nodeType"].as_str().expect("a type");
-                let instance = rig.get(&format!("{nodes}/{of_type}/{id}")).await;
+                let instance = server.admin_get(&format!("{nodes}/{of_type}/{id}")).await;
                 assert_eq!(instance.status, 200, "{of_type}/{id}");
                 let outcomes = instance.json["_outcomes"].as_array().expect("outcomes").len();
                 assert_eq!(Some(outcomes), node["connections"].as_object().map(serde_json::Map::len), "{of_type}");
             }
         }
-        let children = rig.get(&format!("{nodes}/PageNode/{page}")).await.json["nodes"].clone();
+        let children = server.admin_get(&format!("{nodes}/PageNode/{page}")).await.json["nodes"].clone();
         for child in children.as_array().expect("children") {
             let (of_type, id) = (child["nodeType"].as_str().expect("a type"), child["_id"].as_str().expect("an id"));
-            assert_eq!(rig.get(&format!("{nodes}/{of_type}/{id}")).await.status, 200);
+            assert_eq!(server.admin_get(&format!("{nodes}/{of_type}/{id}")).await.status, 200);
         }
     }
 }
@@ -295,10 +296,10 @@ async fn a_new_realm_has_its_trees() {
 /// Trees with nodes that do not run here are kept, and whoever writes one learns it.
 #[actix_web::test]
 async fn what_does_not_run_is_said() {
-    let rig = rig().await;
+    let server = setup().await;
     let node = |of_type: &str| format!("{}/nodes/{of_type}/{ENTRY}", TREES.trim_end_matches("/trees"));
     let created = async |path: &str, body: Value| {
-        let reply = super::put(&rig, path, "resource=1.0", body).await;
+        let reply = super::put(&server, path, "resource=1.0", body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
         reply.header("Warning").map(str::to_owned)
     };
@@ -341,7 +342,7 @@ async fn what_does_not_run_is_said() {
     ] {
         let path = format!("{TREES}/With{of_type}");
         created(&path, tree(of_type)).await;
-        let checked = rig.send("POST", &format!("{path}?_action=check"), json!({})).await;
+        let checked = server.admin_send("POST", &format!("{path}?_action=check"), json!({})).await;
         let told = checked.json["result"].as_array().and_then(|all| all.iter().find(|node| node["_id"] == id));
         let told = told.expect(&checked.text);
         assert_eq!((told["verdict"].as_str(), told["reason"].as_str()), (Some(verdict), reason), "{of_type}");

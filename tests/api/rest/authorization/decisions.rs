@@ -1,14 +1,13 @@
 //! Policy evaluation over HTTP: AM's behaviour, typical API-to-API scenarios, and extensions.
 
-use super::{ALPHA, Service, policy, set, with};
-use crate::support::rest::Reply;
+use super::{ALPHA, PolicyRealm, policy, set, with};
+use crate::support::Response;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
     app::rules::RuleSettings,
     audit::{self, Audit},
 };
 use quorate_crest::revision::AT_LEAST_HEADER;
-use quorate_rest::{Csrf, Scope, authorization::routes};
 use serde_json::{Value, json};
 
 const MAX: i64 = i64::MAX;
@@ -18,8 +17,8 @@ fn jwt(payload: &Value) -> String {
     format!("{}.{}.c2ln", part(&json!({"alg": "RS256"})), part(payload))
 }
 
-impl Service {
-    async fn evaluate(&self, body: &Value) -> Reply {
+impl PolicyRealm {
+    async fn evaluate(&self, body: &Value) -> Response {
         self.send("POST", "policies?_action=evaluate", body).await
     }
 
@@ -48,7 +47,7 @@ fn ask(resources: &[&str], subject: &Value) -> Value {
 
 #[actix_web::test]
 async fn evaluation_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service
         .policy(&with(
             policy("r"),
@@ -94,7 +93,7 @@ async fn evaluation_as_in_am() {
 /// Errors of the evaluation.
 #[actix_web::test]
 async fn evaluation_errors_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let subject = || claims("c1");
     let unknown = "Unable to retrieve application under realm /alpha.";
@@ -126,9 +125,9 @@ async fn evaluation_errors_as_in_am() {
     assert_eq!(service.evaluate(&ask(&["api://w/r"], &ended)).await.status, 200);
     let two = json!({"ssoToken": "no such", "claims": {"sub": "x", "subject": "c1"}});
     assert_eq!(service.evaluate(&ask(&["api://w/r"], &two)).await.error(), (400, "Invalid value subject"));
-    service.rig.alone.later.store(48 * 3600 * 1000, std::sync::atomic::Ordering::Relaxed);
-    service.rig.app.propose(quorate_raft::Command::Tick).await.expect("decided");
-    let admin = service.rig.session(&quorate_raft::RealmPath::root(), quorate_raft::Kind::User, "amadmin").await;
+    service.server.alone.later.store(48 * 3600 * 1000, std::sync::atomic::Ordering::Relaxed);
+    service.server.app.propose(quorate_raft::Command::Tick).await.expect("decided");
+    let admin = service.server.session(&quorate_raft::RealmPath::root(), quorate_raft::Kind::User, "amadmin").await;
     let late =
         service.session_as(Some(&admin), "POST", "policies?_action=evaluate", &ask(&["api://w/r"], &ended)).await;
     assert_eq!(late.error(), (400, "Invalid value subject"));
@@ -137,7 +136,7 @@ async fn evaluation_errors_as_in_am() {
 /// Subjects with a session, and conditions that read the session.
 #[actix_web::test]
 async fn sessions_and_their_facts() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let mona = service.user("mona").await;
     let anyone = |name: &str| with(policy(name), "subject", json!({"type": "AuthenticatedUsers"}));
     let token = json!({"ssoToken": mona});
@@ -187,32 +186,30 @@ async fn sessions_and_their_facts() {
 /// Without an address in the request: the current address for the caller, the address at login for other subjects.
 #[actix_web::test]
 async fn addresses_come_from_the_connection() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.user("mona").await;
     let near = json!({"type": "IPv4", "startIp": "198.51.100.1", "endIp": "198.51.100.9"});
     let anyone = with(policy("r"), "subject", json!({"type": "AuthenticatedUsers"}));
     service.policy(&with(anyone, "condition", near)).await;
-    let table = || routes(quorate_rest::routes());
     let (near, far) = ("198.51.100.5", "203.0.113.5");
     let own = with(ask(&["api://w/r"], &Value::Null), "subject", Value::Null);
     for (address, actions) in
         [(near, json!({"GRANT": true})), (far, json!({})), ("::ffff:198.51.100.5", json!({"GRANT": true}))]
     {
-        let request = service.rig.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
-        let rows = request.at(table()).from(address).json(&own).await.json;
+        let request = service.server.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
+        let rows = request.peer_ip(address).json(&own).send().await.json;
         assert_eq!(rows[0]["actions"], actions, "{address}");
         // A header that any client could send is ignored. The address in `environment` is used.
-        let request = service.rig.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
-        let forwarded = request.at(table()).from(far).header("X-Forwarded-For", address).json(&own).await.json;
+        let request = service.server.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
+        let forwarded = request.peer_ip(far).header("X-Forwarded-For", address).json(&own).send().await.json;
         assert_eq!(forwarded[0]["actions"], json!({}), "{address}");
     }
     let told = with(own, "environment", json!({"requestIp": [near]}));
     assert_eq!(service.actions(&told).await, json!({"GRANT": true}));
     for (address, actions) in [(near, json!({"GRANT": true})), (far, json!({}))] {
-        let with_login = table().plain(Scope::Realm, "authenticate", Csrf::Checked, quorate_rest::authenticate::handle);
-        let login = service.rig.ask("POST", &format!("{ALPHA}/authenticate")).at(with_login).from(address);
+        let login = service.server.rest("POST", &format!("{ALPHA}/authenticate")).peer_ip(address);
         let login = login.header("X-OpenAM-Username", "mona").header("X-OpenAM-Password", "correct horse");
-        let login = login.header("Accept-API-Version", "resource=2.1").go().await;
+        let login = login.header("Accept-API-Version", "resource=2.1").send().await;
         let subject = json!({"ssoToken": login.json["tokenId"]});
         assert_eq!(service.actions(&ask(&["api://w/r"], &subject)).await, actions, "{address}: {}", login.text);
     }
@@ -221,7 +218,7 @@ async fn addresses_come_from_the_connection() {
 /// Combination of several policies.
 #[actix_web::test]
 async fn merging_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&with(policy("r"), "actionValues", json!({"GRANT": true, "AUDIT": true}))).await;
     let granted = json!({"GRANT": true, "AUDIT": true});
     let second = |name: &str, member: &str, value: Value| with(with(policy("r"), "name", json!(name)), member, value);
@@ -257,7 +254,7 @@ async fn merging_as_in_am() {
 /// The example in AM's documentation.
 #[actix_web::test]
 async fn trees_as_in_am() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let page = |name: &str, resource: &str, actions: Value| {
         json!({"name": name, "resources": [resource], "resourceTypeUuid": super::URL, "actionValues": actions,
             "subject": {"type": "NOT", "subject": {"type": "NONE"}}})
@@ -291,7 +288,7 @@ async fn trees_as_in_am() {
 /// Evaluation of one policy with different subjects and conditions.
 #[actix_web::test]
 async fn acceptance_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let mona = service.user("mona").await;
     let body = |subject: Value| ask(&["api://w/r"], &subject);
@@ -344,7 +341,7 @@ async fn acceptance_as_in_am() {
 /// the evaluation that the provider's script requests with the session of a gateway agent.
 #[actix_web::test]
 async fn the_api_to_api_walk_through() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let gateway = service.agent("policy-gateway").await;
     let provider = "scopeDrivenAPI2Client";
     let of_type =
@@ -369,9 +366,9 @@ async fn the_api_to_api_walk_through() {
         })
     };
     let ask = |body: Value| {
-        let request = service.rig.ask("POST", &format!("{ALPHA}/policies?_action=evaluate"));
+        let request = service.server.rest("POST", &format!("{ALPHA}/policies?_action=evaluate"));
         let request = request.header("Accept-API-Version", "resource=2.0, protocol=1.0").session(&gateway);
-        async move { request.at(routes(quorate_rest::routes())).json(&body).await }
+        async move { request.json(&body).send().await }
     };
     // The client itself, and the user of the second scenario.
     for who in ["scopeDrivenAPI1Client", user] {
@@ -387,7 +384,7 @@ async fn the_api_to_api_walk_through() {
 /// attributes that tell the token exchange what to issue.
 #[actix_web::test]
 async fn the_delegation_policy() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let scopes = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
     assert_eq!(
         service.send("POST", "applications?_action=create", &set("resource_policies", &[scopes])).await.status,
@@ -435,7 +432,7 @@ async fn the_delegation_policy() {
 /// Extension: `explain` returns the reasons.
 #[actix_web::test]
 async fn explanations_name_the_reasons() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let explained = |subject: Value| {
         let service = &service;
@@ -460,7 +457,7 @@ async fn explanations_name_the_reasons() {
 /// Extension: `whatif` evaluates a change before it is saved, and writes nothing.
 #[actix_web::test]
 async fn what_if_decides_over_the_body() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let question = || ask(&["api://w/r", "api://w/s"], &claims("c1"));
     let tried = |body: Value| {
@@ -513,15 +510,15 @@ async fn what_if_decides_over_the_body() {
 /// G2: a decision reflects all earlier writes. A request can demand a state that is not older than a given write.
 #[actix_web::test]
 async fn decisions_are_as_new_as_asked() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let body = ask(&["api://w/r"], &claims("c1"));
     let written = service.send("PUT", "policies/r", &policy("r")).await;
     let revision = written.header(quorate_crest::REVISION_HEADER).expect("a revision").to_owned();
     let asked = |revision: &str| {
-        let request = service.rig.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
-        let request = request.at(routes(quorate_rest::routes())).header(AT_LEAST_HEADER, revision);
+        let request = service.server.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
+        let request = request.header(AT_LEAST_HEADER, revision);
         let body = body.clone();
-        async move { request.json(&body).await }
+        async move { request.json(&body).send().await }
     };
     assert_eq!(asked(&revision).await.json[0]["actions"], json!({"GRANT": true}));
     let deleted = service.send("DELETE", "policies/r", &Value::Null).await;
@@ -535,7 +532,7 @@ async fn decisions_are_as_new_as_asked() {
         assert_eq!(asked(wrong).await.error(), (400, message), "{wrong:?}");
     }
     // G7: without quorum, there is no decision.
-    service.rig.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+    service.server.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
     assert_eq!(asked(&later).await.status, 503);
 }
 
@@ -544,7 +541,7 @@ async fn decisions_are_as_new_as_asked() {
 async fn decisions_are_recorded() {
     let (told, heard) = std::sync::mpsc::channel();
     let record = Audit::to(audit::AuditSettings::default(), move |event| drop(told.send(event))).expect("a thread");
-    let service = Service::recorded(record).await;
+    let service = PolicyRealm::recorded(record).await;
     service.policy(&policy("r")).await;
     let denied = with(with(policy("r"), "name", json!("s")), "subject", json!({"type": "AuthenticatedUsers"}));
     service.policy(&denied).await;
@@ -579,14 +576,14 @@ async fn decisions_are_recorded() {
     let last = heard.recv().expect("an event");
     assert_eq!(last.policy_names(), ["r"]);
     assert_ne!(last.version, first.version);
-    assert!(service.rig.app.audit().settle(std::time::Duration::from_secs(10)));
+    assert!(service.server.app.audit().settle(std::time::Duration::from_secs(10)));
     assert!(heard.try_recv().is_err());
 }
 
 /// Malicious requests are refused or answered quickly, and grant nothing.
 #[actix_web::test]
 async fn hostile_questions() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let many: Vec<String> = (0..10_001).map(|n| format!("api://w/{n}")).collect();
     let body = json!({"resources": many, "application": "w", "subject": claims("c1")});
@@ -609,8 +606,8 @@ async fn hostile_questions() {
         assert_eq!(service.actions(&ask(&[resource], &claims("c1"))).await, json!({}), "{resource}");
     }
     for raw in ["[]", "{\"resources\":[\"a\"],\"resources\":[\"b\"]}", "{\"resources\":[\"\\u0000\"]}"] {
-        let request = service.rig.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
-        let reply = request.at(routes(quorate_rest::routes())).raw("application/json", raw).await;
+        let request = service.server.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
+        let reply = request.content("application/json", raw).send().await;
         assert_eq!(reply.status, 400, "{raw}");
     }
     // A filter that causes exponential backtracking in other engines.
@@ -627,7 +624,7 @@ async fn strict_decisions_have_no_faults() {
     let fault = || with(policy("level"), "condition", json!({"type": "AuthLevel", "authLevel": 1}));
     let fault = || with(fault(), "resources", json!(["api://w/r"]));
     for (strict, status) in [(false, 200), (true, 500)] {
-        let service = Service::ruled(&RuleSettings { strict, ..RuleSettings::default() }).await;
+        let service = PolicyRealm::ruled(RuleSettings { strict, ..RuleSettings::default() }).await;
         service.policy(&policy("r")).await;
         assert_eq!(service.evaluate(&ask(&["api://w/r"], &claims("c1"))).await.status, 200, "no fault");
         service.policy(&fault()).await;
@@ -652,7 +649,7 @@ async fn strict_decisions_have_no_faults() {
 /// The rate of dry runs is limited per caller, that of decisions is not.
 #[actix_web::test]
 async fn dry_runs_are_bounded() {
-    let service = Service::ruled(&RuleSettings { dry_runs_per_minute: 3, ..RuleSettings::default() }).await;
+    let service = PolicyRealm::ruled(RuleSettings { dry_runs_per_minute: 3, ..RuleSettings::default() }).await;
     service.policy(&policy("r")).await;
     let body = ask(&["api://w/r"], &claims("c1"));
     let user = service.user("mona").await;

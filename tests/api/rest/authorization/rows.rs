@@ -1,15 +1,14 @@
 //! Special cases of the policy service that no other test covers.
 
-use super::{ALPHA, Service, policy, set, with};
+use super::{ALPHA, PolicyRealm, policy, set, with};
 use futures_util::future::join_all;
-use quorate_rest::authorization::routes;
 use serde_json::{Value, json};
 
 /// Names are unique, ignoring letter case. The log decides which of several concurrent writers gets a name, including
 /// released ones.
 #[actix_web::test]
 async fn a_name_of_a_resource_type_is_given_once() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let named = |name: &str| json!({"name": name, "patterns": ["api://x/*"], "actions": {"GRANT": true}});
     let create = async |name: &'static str| service.send("POST", "resourcetypes?_action=create", &named(name)).await;
     let replies = join_all(["One", "one", "ONE", "oNe"].map(|name| create(name))).await;
@@ -52,7 +51,7 @@ async fn a_name_of_a_resource_type_is_given_once() {
 /// The name of a resource type that version 1.0 generates is reserved too.
 #[actix_web::test]
 async fn a_generated_resource_type_holds_its_name() {
-    let service = Service::new().await;
+    let service = PolicyRealm::new().await;
     let body = json!({"name": "old", "realm": "/alpha", "applicationType": "iPlanetAMWebAgentService",
         "actions": {"READ": true}, "resources": ["api://old/*"]});
     let reply = service.versioned("protocol=1.0,resource=1.0", "POST", "applications?_action=create", &body).await;
@@ -65,7 +64,7 @@ async fn a_generated_resource_type_holds_its_name() {
 /// Error texts for a create or update without a body. Other resources use the framework's text.
 #[actix_web::test]
 async fn an_empty_body_has_the_words_of_policies() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let own = "JSON string is invalid. No JSON body provided..";
     let framework = "The request could not be processed because it did not contain any JSON content";
@@ -78,14 +77,14 @@ async fn an_empty_body_has_the_words_of_policies() {
         ("POST", "resourcetypes?_action=create", framework),
     ] {
         for blank in ["", " \n"] {
-            let ask = service.rig.admin(method, &format!("{ALPHA}/{path}")).at(routes(quorate_rest::routes()));
-            let reply = ask.raw("application/json", blank).await;
+            let request = service.server.admin(method, &format!("{ALPHA}/{path}"));
+            let reply = request.content("application/json", blank).send().await;
             assert_eq!(reply.error(), (400, message), "{method} {path}");
         }
     }
     // An action without a body has an empty one.
-    let ask = service.rig.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
-    let reply = ask.at(routes(quorate_rest::routes())).raw("application/json", "").await;
+    let request = service.server.admin("POST", &format!("{ALPHA}/policies?_action=evaluate"));
+    let reply = request.content("application/json", "").send().await;
     assert_eq!(reply.error(), (400, "Invalid value resources"));
     assert_eq!(service.get("policies/r").await.json["actionValues"], json!({"GRANT": true}), "nothing was changed");
 }
@@ -93,7 +92,7 @@ async fn an_empty_body_has_the_words_of_policies() {
 /// A collection can be queried but not read. A query with an unknown `_queryId` lists everything, except for policies.
 #[actix_web::test]
 async fn a_collection_is_not_read() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     for path in ["policies", "applications", "resourcetypes", "conditiontypes", "subjecttypes", "decisioncombiners"] {
         let text = format!("The resource collection {path} cannot be read");
         assert_eq!(service.get(path).await.error(), (400, text.as_str()));
@@ -106,19 +105,19 @@ async fn a_collection_is_not_read() {
 /// An update with an outdated revision fails. An update without a revision succeeds.
 #[actix_web::test]
 async fn an_update_is_not_lost_to_who_insists() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.policy(&policy("r")).await;
     let of_type = json!({"name": "W", "patterns": ["api://w/*"], "actions": {"GRANT": true, "AUDIT": true}});
     for (path, body) in
         [("policies/r", policy("r")), ("applications/w", set("w", &["W"])), ("resourcetypes/W", of_type)]
     {
         let put = |tag: Option<String>, description: &str| {
-            let ask = service.rig.admin("PUT", &format!("{ALPHA}/{path}")).at(routes(quorate_rest::routes()));
+            let request = service.server.admin("PUT", &format!("{ALPHA}/{path}"));
             let body = with(body.clone(), "description", json!(description));
             async move {
                 match tag {
-                    Some(tag) => ask.header("If-Match", &tag).json(&body).await,
-                    None => ask.json(&body).await,
+                    Some(tag) => request.header("If-Match", &tag).json(&body).send().await,
+                    None => request.json(&body).send().await,
                 }
             }
         };
@@ -131,8 +130,8 @@ async fn an_update_is_not_lost_to_who_insists() {
         let kept = service.get(path).await;
         let winner = if one.status == 200 { "one" } else { "other" };
         assert_eq!(kept.json["description"], winner);
-        let deleted = service.rig.admin("DELETE", &format!("{ALPHA}/{path}")).at(routes(quorate_rest::routes()));
-        assert_eq!(deleted.header("If-Match", &read).go().await.status, 412);
+        let deleted = service.server.admin("DELETE", &format!("{ALPHA}/{path}"));
+        assert_eq!(deleted.header("If-Match", &read).send().await.status, 412);
         assert_eq!(put(Some("*".to_owned()), "any").await.status, 200);
         assert_eq!(put(None, "none").await.status, 200);
         assert_eq!(service.get(path).await.json["description"], "none");
@@ -140,8 +139,8 @@ async fn an_update_is_not_lost_to_who_insists() {
     // Of several concurrent creations of the same policy, one succeeds.
     let body = policy("new");
     let create = || {
-        let ask = service.rig.admin("PUT", &format!("{ALPHA}/policies/new")).at(routes(quorate_rest::routes()));
-        ask.header("If-None-Match", "*").json(&body)
+        let request = service.server.admin("PUT", &format!("{ALPHA}/policies/new"));
+        request.header("If-None-Match", "*").json(&body).send()
     };
     let replies = join_all([create(), create(), create()]).await;
     let mut statuses: Vec<u16> = replies.iter().map(|reply| reply.status).collect();
@@ -152,7 +151,7 @@ async fn an_update_is_not_lost_to_who_insists() {
 /// Unexpected behaviour of AM's API that no other test covers.
 #[actix_web::test]
 async fn traps_of_rest() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     assert_eq!(service.send("POST", "applications?_action=create", &set("v", &["W"])).await.status, 201);
     service.policy(&policy("r")).await;
     // The name of a policy is unique in the realm, not only in its set.
@@ -194,7 +193,7 @@ async fn traps_of_rest() {
 /// Error messages for conditions.
 #[actix_web::test]
 async fn condition_messages_as_in_am() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let ip = |start: &str, end: &str| json!({"type": "IPv4", "startIp": start, "endIp": end});
     for (condition, message) in [
         (json!({"type": "AND", "conditions": []}), "Property value 'conditions' should be defined."),

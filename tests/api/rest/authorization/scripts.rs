@@ -1,16 +1,16 @@
 //! Policies whose conditions are scripts.
 
-use super::{ALPHA, Service, policy, with};
+use super::{ALPHA, PolicyRealm, policy, with};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 
 const OFFICE: &str = "5d0c6a0e-3f1b-4a55-9c3e-2b7d1f0a9e01";
 const OTHER: &str = "5d0c6a0e-3f1b-4a55-9c3e-2b7d1f0a9e02";
 
-impl Service {
+impl PolicyRealm {
     async fn script(&self, id: &str, context: &str, source: &str) {
         let body = json!({"name": id, "script": STANDARD.encode(source), "language": "JAVASCRIPT", "context": context});
-        let reply = self.rig.send("PUT", &format!("{ALPHA}/scripts/{id}"), body).await;
+        let reply = self.server.admin_send("PUT", &format!("{ALPHA}/scripts/{id}"), body).await;
         assert!(reply.status < 300, "{}", reply.text);
     }
 
@@ -38,7 +38,7 @@ fn c1() -> Value {
 
 #[actix_web::test]
 async fn a_script_decides_wherever_a_decision_is_asked_for() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let source =
         "authorized = environment.get('place').contains('office') && resourceURI === 'api://w/r' && username === 'x';
         if (authorized) { responseAttributes.put('floor', ['3']); ttl = 1900000000000 }
@@ -61,7 +61,7 @@ async fn a_script_decides_wherever_a_decision_is_asked_for() {
 
 #[actix_web::test]
 async fn a_script_knows_the_user_and_the_session() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let mona = service.user("mona").await;
     let source = "authorized = identity.getAttribute('mail').iterator().next() == 'mona@example.com'
         && session.getProperty('UserToken') == 'mona' && username.indexOf('id=mona,ou=user,o=alpha') === 0";
@@ -74,7 +74,7 @@ async fn a_script_knows_the_user_and_the_session() {
 /// Also under `NOT`, which turns "not met" into "met".
 #[actix_web::test]
 async fn a_script_that_fails_grants_nothing() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.script(OFFICE, "POLICY_CONDITION", "authorized = true; nothing.x").await;
     service.script(OTHER, "OIDC_CLAIMS", "authorized = true").await;
     for (n, id) in [OFFICE, OTHER, "5d0c6a0e-3f1b-4a55-9c3e-2b7d1f0a9e03"].into_iter().enumerate() {
@@ -88,7 +88,7 @@ async fn a_script_that_fails_grants_nothing() {
 
 #[actix_web::test]
 async fn equal_scripts_run_once_and_different_ones_follow_each_other() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     let source = "authorized = true; responseAttributes.put('run', [String(java.util.UUID.randomUUID())])";
     service.script(OFFICE, "POLICY_CONDITION", source).await;
     let second = "authorized = true; responseAttributes.put('second', ['yes'])";
@@ -103,7 +103,7 @@ async fn equal_scripts_run_once_and_different_ones_follow_each_other() {
 
 #[actix_web::test]
 async fn a_question_for_too_many_scripts_has_no_answer() {
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.script(OFFICE, "POLICY_CONDITION", "authorized = true").await;
     service.policy(&with(scripted("all", OFFICE), "resources", json!(["api://w/*"]))).await;
     let resources: Vec<String> = (0..1001).map(|n| format!("api://w/{n}")).collect();
@@ -119,7 +119,7 @@ async fn scripts_ask_the_policies_of_their_realm() {
         scripts::{http::depth, run::Runner},
     };
     const CONTEXT: &str = "OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER_NEXT_GEN";
-    let service = Service::with_w().await;
+    let service = PolicyRealm::with_w().await;
     service.script(OFFICE, "POLICY_CONDITION", "authorized = environment.get('place').contains('office')").await;
     service.policy(&scripted("r", OFFICE)).await;
     let source = "var c1 = {claims: {sub: 'x', subject: 'c1'}};
@@ -132,7 +132,7 @@ async fn scripts_ask_the_policies_of_their_realm() {
     service.script(OTHER, CONTEXT, source).await;
     let (http, realm) =
         (actix_web::test::TestRequest::default().to_http_request(), quorate_raft::RealmPath::from("/alpha"));
-    let runner = Runner { app: &service.rig.app, realm: &realm, http: &http, policies: Some(for_scripts::evaluate) };
+    let runner = Runner { app: &service.server.app, realm: &realm, http: &http, policies: Some(for_scripts::evaluate) };
     let expected = json!({"office": "true", "home": "false", "nobody": "Invalid value subject", "tree": "api://w/r"});
     assert_eq!(runner.run(&[CONTEXT], OTHER, serde_json::Map::new()).await, Ok(expected));
     assert_eq!(depth(&http), 0);

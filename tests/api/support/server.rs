@@ -1,0 +1,154 @@
+//! The server's real HTTP application, in process, on an in-memory cluster of one node.
+
+use super::request::{Application, Request};
+use actix_web::{
+    body::BoxBody,
+    dev::{Service, ServiceResponse},
+    test::init_service,
+};
+use quorate::server::http::{self, Status};
+use quorate_app::{
+    app::{AppState, login_limits::Guard, put, rules::RuleSettings, site::SiteSettings},
+    audit::{Audit, TopicSettings},
+    scripts::http::HttpClient,
+    state::principal::ADMINISTRATOR_ID,
+    testing::{self, Alone},
+};
+use quorate_base::telemetry::Metrics;
+use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
+use quorate_rest::Routes;
+use serde_json::Value;
+use std::{
+    path::Path,
+    rc::Rc,
+    sync::{Arc, atomic::Ordering, mpsc::Receiver},
+    time::Duration,
+};
+
+/// Settings in which a server differs from the default.
+pub(crate) struct Options {
+    pub site: SiteSettings,
+    pub login_limits: Guard,
+    pub rules: RuleSettings,
+    pub audit: Option<Audit>,
+    /// Serves `/metrics`.
+    pub metrics: Option<Metrics>,
+    /// Creates the HTTP client of scripts.
+    pub script_client: Option<fn(&AppState) -> HttpClient>,
+    /// Adds resources to the server's REST routes, for tests of the framework.
+    pub extra_routes: fn(Routes) -> Routes,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            site: testing::front(),
+            login_limits: Guard::default(),
+            rules: RuleSettings::default(),
+            audit: None,
+            metrics: None,
+            script_client: None,
+            extra_routes: |routes| routes,
+        }
+    }
+}
+
+/// A bootstrapped server.
+pub(crate) struct TestServer {
+    pub app: AppState,
+    pub alone: Arc<Alone>,
+    /// Session token of the administrator.
+    pub admin: String,
+    application: Application,
+    audit_events: Option<Receiver<Value>>,
+}
+
+impl TestServer {
+    pub async fn new() -> Self {
+        Self::with(Options::default()).await
+    }
+
+    pub async fn with_site(site: SiteSettings) -> Self {
+        Self::with(Options { site, ..Options::default() }).await
+    }
+
+    pub async fn with_audit(audit: Audit) -> Self {
+        Self::with(Options { audit: Some(audit), ..Options::default() }).await
+    }
+
+    /// Starts a server whose [`audit_events`](Self::audit_events) are captured, from the end of its setup.
+    pub async fn capturing_audit(settings: TopicSettings) -> Self {
+        let (audit, events) = Audit::recording(settings);
+        let server = Self { audit_events: Some(events), ..Self::with_audit(audit).await };
+        server.audit_events();
+        server
+    }
+
+    pub async fn with(options: Options) -> Self {
+        let Options { site, login_limits, rules, audit, metrics, script_client, extra_routes } = options;
+        let audit = audit.unwrap_or_else(testing::audit);
+        let (app, alone) = testing::app_of(audit, &rules, login_limits, site, quorate_rest::built_in).await;
+        let admin = testing::session(&app, &RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
+
+        let status = Status::new(app.clone(), Path::new("/nonexistent"), testing::health);
+        let mut service = http::service_with(extra_routes(http::rest_routes()), app.clone(), status, metrics);
+        if let Some(client) = script_client {
+            service = service.app_data(client(&app));
+        }
+        let service = init_service(service).await;
+        let application: Application = Rc::new(move |request| {
+            let response = service.call(request.to_request());
+            Box::pin(async move {
+                let response: ServiceResponse<BoxBody> = response.await.expect("a response").map_into_boxed_body();
+                response
+            })
+        });
+        Self { app, alone, admin, application, audit_events: None }
+    }
+
+    /// Creates a request without headers. `uri` starts at the root of the host.
+    pub fn request(&self, method: impl AsRef<str>, uri: &str) -> Request {
+        Request::new(self.application.clone(), method.as_ref(), uri)
+    }
+
+    pub fn get(&self, uri: &str) -> Request {
+        self.request("GET", uri)
+    }
+
+    pub fn post(&self, uri: &str) -> Request {
+        self.request("POST", uri)
+    }
+
+    /// Stores a document, without the validation of the REST API.
+    pub async fn write(&self, realm: &str, kind: Kind, id: &str, body: Value) {
+        let key = DocumentKey::new(&realm.into(), kind, id);
+        self.app.write(vec![put(key, Precondition::Any, &body, Vec::new(), false)]).await.expect("writes");
+    }
+
+    /// Stores a document of the top-level realm.
+    pub async fn put(&self, kind: Kind, id: &str, body: &Value) {
+        self.write("/", kind, id, body.clone()).await;
+    }
+
+    /// Creates a session of the subject with this document.
+    pub async fn session(&self, realm: &RealmPath, kind: Kind, id: &str) -> String {
+        testing::session(&self.app, realm, kind, id).await
+    }
+
+    /// Advances log time.
+    pub async fn advance_clock(&self, seconds: u64) {
+        self.alone.later.fetch_add(seconds * 1000, Ordering::Relaxed);
+        self.app.propose(Command::Tick).await.expect("ticks");
+    }
+
+    /// Takes the quorum away, or restores it.
+    pub fn cut_off(&self, is_cut_off: bool) {
+        self.alone.cut_off.store(is_cut_off, Ordering::Relaxed);
+    }
+
+    /// Returns the audit events recorded since the last call.
+    pub fn audit_events(&self) -> Vec<Value> {
+        assert!(self.app.audit().settle(Duration::from_secs(10)), "all is written");
+        self.audit_events.as_ref().expect("a server that captures audit events").try_iter().collect()
+    }
+}
