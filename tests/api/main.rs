@@ -12,5 +12,6 @@ mod microservices;
 mod oauth2;
 mod release_tokens;
 mod rest;
+mod routes;
 mod script_requests;
 mod support;

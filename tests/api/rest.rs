@@ -31,7 +31,7 @@ use crate::support::{Options, Response, TestServer};
 use actix_web::HttpResponse;
 use quorate_raft::Kind;
 use quorate_rest::Routes;
-use quorate_rest::{Csrf, Scope, routes};
+use quorate_rest::{Csrf, Scope};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
 
@@ -338,29 +338,4 @@ async fn plain_handlers_share_the_table() {
     assert_eq!(reply.error(), (404, "Realm \"/nosuch\" not found"));
     let reply = server.rest("POST", "/own").content("x/y", &"x".repeat((1 << 20) + 1)).send().await;
     assert_eq!(reply.error(), (413, "Request Entity Too Large: limits.json_bytes is the limit"));
-}
-
-/// Every endpoint needs a test that names its last path element. This test fails for a new endpoint without one.
-#[test]
-fn every_route_has_a_test() {
-    fn sources(dir: &std::path::Path, found: &mut String) {
-        for entry in std::fs::read_dir(dir).expect("a directory").map(|entry| entry.expect("an entry").path()) {
-            if entry.is_dir() {
-                sources(&entry, found);
-            } else {
-                found.push_str(&std::fs::read_to_string(&entry).expect("text"));
-            }
-        }
-    }
-    let mut tests = String::new();
-    sources(&std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/api/rest"), &mut tests);
-    let is_word = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
-    for path in routes().paths() {
-        let name = path.rsplit('/').next().expect("a name");
-        let is_named = tests.match_indices(name).any(|(at, _)| {
-            let (before, after) = (tests[..at].chars().next_back(), tests[at + name.len()..].chars().next());
-            before.is_some_and(|c| c == '/' || c == '"') && !after.is_some_and(is_word)
-        });
-        assert!(is_named, "no test asks for {path}");
-    }
 }

@@ -63,6 +63,9 @@ const MAX_REQUEST_ID: usize = 256;
 /// Path of the metadata.
 pub const WELL_KNOWN: &str = "/.well-known/authzen-configuration";
 
+/// Paths of the endpoints below `access/v1`.
+pub const ENDPOINTS: [&str; 2] = ["evaluation", "evaluations"];
+
 /// Order of evaluation: when a request with several evaluations stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Semantic {
@@ -325,11 +328,11 @@ pub fn realm(app: &AppState, levels: Option<&str>) -> Result<RealmPath, Failure>
 }
 
 pub async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload) -> Result<Value, Failure> {
-    let several = match request.match_info().query("api") {
-        "evaluation" => false,
-        "evaluations" => true,
-        _ => return Err(Failure::new(404, "Not Found")),
-    };
+    let api = request.match_info().query("api");
+    if !ENDPOINTS.contains(&api) {
+        return Err(Failure::new(404, "Not Found"));
+    }
+    let several = api == "evaluations";
     if request.method() != Method::POST {
         return Err(Failure::new(405, "Method Not Allowed"));
     }

@@ -53,14 +53,13 @@ pub enum Service {
     Exchange,
 }
 
+/// Paths of the services below a realm.
+pub const ENDPOINTS: [(&str, Service); 3] =
+    [("access_token", Service::Authentication), ("introspect", Service::Validation), ("tokensts", Service::Exchange)];
+
 impl Service {
     fn parse(path: &str) -> Option<Self> {
-        match path {
-            "access_token" => Some(Self::Authentication),
-            "introspect" => Some(Self::Validation),
-            "tokensts" => Some(Self::Exchange),
-            _ => None,
-        }
+        ENDPOINTS.into_iter().find_map(|(known, service)| (known == path).then_some(service))
     }
 }
 

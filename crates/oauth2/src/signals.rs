@@ -55,7 +55,7 @@ const POLL: &str = "poll";
 const EVENTS: &str = "events";
 
 /// Endpoints, and the methods that they allow.
-const ENDPOINTS: [(&str, &str); 6] = [
+pub const ENDPOINTS: [(&str, &str); 6] = [
     (METADATA, "GET, HEAD"),
     (STREAM, "GET, POST, PUT, PATCH, DELETE"),
     (STATUS, "GET, POST"),

@@ -58,6 +58,9 @@ const RESOURCES: &str = "resource_set";
 const PERMISSIONS: &str = "permission_request";
 const GATHERING: &str = "claims_gathering";
 
+/// Paths of the endpoints below a realm.
+pub const ENDPOINTS: [&str; 4] = [METADATA, RESOURCES, PERMISSIONS, GATHERING];
+
 /// Adds the routes. The caller provides the scope `{context}`. The second path is the one that clients derive from the
 /// issuer (Grant §2), so this comes before the OAuth 2.0 endpoints.
 pub fn configure(config: &mut web::ServiceConfig) {
@@ -70,7 +73,7 @@ pub fn configure(config: &mut web::ServiceConfig) {
 fn endpoint(path: &str) -> Option<(&str, Option<&str>)> {
     match path.split_once('/') {
         Some((RESOURCES, id)) => Some((RESOURCES, Some(id).filter(|id| !id.is_empty()))),
-        _ => [METADATA, RESOURCES, PERMISSIONS, GATHERING].contains(&path).then_some((path, None)),
+        _ => ENDPOINTS.contains(&path).then_some((path, None)),
     }
 }
 

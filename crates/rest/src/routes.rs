@@ -158,9 +158,10 @@ impl Routes {
         self.table.iter().filter_map(|route| route.template.first().map(String::as_str))
     }
 
-    /// Returns the paths of all endpoints in the order of their registration, to test that each has a test.
-    pub fn paths(&self) -> impl Iterator<Item = String> {
-        self.table.iter().map(|route| route.template.join("/"))
+    /// Describes all endpoints, in the order of their registration. Those of realms get the path of the top-level realm.
+    pub fn endpoints(&self) -> Vec<Endpoint> {
+        let prefix = |route: &Route| if route.scope == Scope::Realm { "/realms/root" } else { "" };
+        self.table.iter().map(|route| route.describe(prefix(route), Part::All)).collect()
     }
 
     /// Returns the endpoint with the longest template that is a prefix of `path`.

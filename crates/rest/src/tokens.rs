@@ -34,10 +34,14 @@ const MAX_LISTED: usize = 10_000;
 /// Members that only administrators see in lists.
 const IDENTIFYING: [&str; 4] = ["id", "parent", "auditTrackingId", "authGrantId"];
 
+/// Returns the endpoints, relative to the context path.
+pub fn routes() -> Routes {
+    Routes::default().resource(Scope::Global, "frrest/oauth2/token", Tokens)
+}
+
 /// Mounts the endpoint in the scope of the context path.
 pub fn configure(config: &mut web::ServiceConfig) {
-    let table = Routes::default().resource(Scope::Global, "frrest/oauth2/token", Tokens);
-    let scope = web::scope("/frrest").configure(|config| mount(table, config));
+    let scope = web::scope("/frrest").configure(|config| mount(routes(), config));
     config.service(scope.wrap_fn(|mut request, service| {
         // Callers of this age send no header against CSRF. Pages of other sites cannot set that of the session either.
         let app = request.app_data::<web::Data<AppState>>();

@@ -8,7 +8,6 @@ mod scripts;
 use crate::support::{Options, Response, TestServer};
 use quorate_app::audit::Audit;
 use quorate_raft::{Kind, RealmPath};
-use quorate_rest::authorization::routes;
 use serde_json::{Value, json};
 
 const ALPHA: &str = "/realms/root/realms/alpha";
@@ -127,30 +126,6 @@ pub(super) fn with(mut body: Value, member: &str, value: Value) -> Value {
         value => body[member] = value,
     }
     body
-}
-
-/// Every endpoint needs a test that names it. This test fails for a new endpoint without one.
-#[test]
-fn every_route_has_a_test() {
-    let tested = [
-        ("resourcetypes", "resource_types_as_in_am"),
-        ("applications", "policy_sets_as_in_am"),
-        ("policies", "policies_as_in_am"),
-        ("applicationtypes", "catalogues_as_in_am"),
-        ("conditiontypes", "catalogues_as_in_am"),
-        ("subjecttypes", "catalogues_as_in_am"),
-        ("decisioncombiners", "catalogues_as_in_am"),
-        ("subjectattributes", "subject_attributes_as_in_am"),
-    ];
-    let routes = routes(quorate_rest::Routes::default());
-    let paths: Vec<String> = routes.paths().collect();
-    let expected: Vec<&str> = tested.iter().map(|(path, _)| *path).collect();
-    assert_eq!(paths, expected);
-    let source = include_str!("authorization.rs");
-    for (path, test) in tested {
-        assert!(source.contains(&format!("async fn {test}()")), "{path}: {test}");
-        assert!(source.contains(&format!("\"{path}")), "{path} is asked for");
-    }
 }
 
 /// Every realm, including the top-level one, has its own copies of the built-in objects.

@@ -116,8 +116,8 @@ async fn descriptors_are_about_what_is_registered() {
     assert_eq!(whole.status, 200, "{}", whole.text);
     quorate_crest::openapi::testing::check(&whole.json);
     let paths = |document: &Value| document["paths"].as_object().expect("paths").keys().cloned().collect::<Vec<_>>();
-    for path in quorate_rest::routes().paths() {
-        let ends = |known: &String| known.strip_suffix("/{id}").unwrap_or(known).ends_with(&format!("/{path}"));
+    for path in quorate_rest::routes().endpoints().into_iter().map(|endpoint| endpoint.path) {
+        let ends = |known: &String| known.strip_suffix("/{id}").unwrap_or(known).ends_with(&path);
         assert!(paths(&whole.json).iter().any(ends), "{path}");
     }
     assert_eq!(whole.json["servers"][0]["url"], "https://am.example.com:8443/am/json");

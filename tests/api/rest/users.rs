@@ -101,10 +101,11 @@ async fn users_are_found() {
     }
     let server = &server;
     let found = |query: &'static str| async move {
-        let json = server.admin_get(&format!("{USERS}?{query}")).await.json;
-        let ids: Vec<&str> =
-            json["result"].as_array().into_iter().flatten().filter_map(|u| u["_id"].as_str()).collect();
-        (ids.join(" "), json["remainingPagedResults"].as_i64())
+        let response = server.admin_get(&format!("{USERS}?{query}")).await;
+        assert_eq!(response.status, 200, "{query}: {}", response.text);
+        let users = response.json["result"].as_array().expect("a result");
+        let ids: Vec<&str> = users.iter().map(|user| user["_id"].as_str().expect("an id")).collect();
+        (ids.join(" "), response.json["remainingPagedResults"].as_i64())
     };
     assert_eq!(found("_queryFilter=true").await, ("albert alice bob".into(), Some(0)));
     assert_eq!(found("_queryId=*").await, ("albert alice bob".into(), Some(0)));
@@ -113,7 +114,11 @@ async fn users_are_found() {
     assert_eq!(found("_queryFilter=_id+co+%22al%22+or+MAIL+co+%22al%22").await.0, "albert alice bob");
     assert_eq!(found("_queryFilter=mail+sw+'a@'").await.0, "alice");
     assert_eq!(found("_queryFilter=true&_sortKeys=-mail&_pageSize=2").await, ("albert bob".into(), Some(1)));
-    assert_eq!(found("_queryFilter=userpassword+pr").await.0, "", "nobody can probe for verifiers");
+    assert_eq!(
+        found("_queryFilter=userpassword+pr").await,
+        (String::new(), Some(0)),
+        "filters do not see password hashes"
+    );
     let expression = server.admin_get(&format!("{USERS}?_queryExpression=x")).await;
     assert_eq!(expression.status, 501);
 }

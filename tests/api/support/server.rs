@@ -2,9 +2,8 @@
 
 use super::request::{Application, Request};
 use actix_web::{
-    body::BoxBody,
-    dev::{Service, ServiceResponse},
-    test::init_service,
+    dev::{ResourceMap, Service},
+    test::{TestRequest, init_service},
 };
 use quorate::server::http::{self, Status};
 use quorate_app::{
@@ -96,12 +95,9 @@ impl TestServer {
             service = service.app_data(client(&app));
         }
         let service = init_service(service).await;
-        let application: Application = Rc::new(move |request| {
+        let application: Application = Rc::new(move |request: TestRequest| {
             let response = service.call(request.to_request());
-            Box::pin(async move {
-                let response: ServiceResponse<BoxBody> = response.await.expect("a response").map_into_boxed_body();
-                response
-            })
+            Box::pin(async move { response.await.expect("a response").map_into_boxed_body() })
         });
         Self { app, alone, admin, application, audit_events: None }
     }
@@ -117,6 +113,11 @@ impl TestServer {
 
     pub fn post(&self, uri: &str) -> Request {
         self.request("POST", uri)
+    }
+
+    /// Returns actix's map of everything that the application mounts.
+    pub async fn resource_map(&self) -> ResourceMap {
+        (self.application)(TestRequest::default()).await.request().resource_map().clone()
     }
 
     /// Stores a document, without the validation of the REST API.

@@ -30,12 +30,18 @@ use serde_json::{Value, json};
 /// First element of the paths.
 const PATH: &str = "environment";
 
+/// Returns the endpoints, relative to the root of the host.
+pub fn table() -> Routes {
+    routes(Routes::default(), Scope::Global, PATH).resource(Scope::Global, "environment/startup", Startup).resource(
+        Scope::Global,
+        "environment/count",
+        Count,
+    )
+}
+
 /// Mounts the endpoints at the root of the host.
 pub fn configure(config: &mut web::ServiceConfig) {
-    let table = routes(Routes::default(), Scope::Global, PATH)
-        .resource(Scope::Global, "environment/startup", Startup)
-        .resource(Scope::Global, "environment/count", Count);
-    config.service(web::scope("/environment").wrap(from_fn(adapted)).configure(|config| mount(table, config)));
+    config.service(web::scope("/environment").wrap(from_fn(adapted)).configure(|config| mount(table(), config)));
 }
 
 /// Returns the URL of a query for a GET of a collection; `None` for other requests. Nothing waits for a restart, so

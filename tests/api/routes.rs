@@ -1,0 +1,112 @@
+//! Walks every route that the server mounts, and checks that it is closed unless it is listed as an exception.
+//!
+//! `inventory` derives the requests from actix's resource map and from the endpoint tables behind it. The exceptions
+//! are in `routes/anonymous.txt` and `routes/unprivileged.txt`; an entry that no response matches fails the test, too.
+
+mod exceptions;
+mod inventory;
+mod resource_map;
+
+use crate::support::{Options, Response, TestServer, oauth2::CALLBACK};
+use actix_web::{
+    App,
+    test::{TestRequest, call_service, init_service},
+};
+use exceptions::Exceptions;
+use inventory::{CLIENT, OTHER_USER, Probe};
+use quorate::server::http;
+use quorate_base::telemetry::Metrics;
+use quorate_oauth2::settings::grant_type::GrantType;
+use quorate_raft::{Kind, RealmPath};
+use serde_json::json;
+use std::{collections::BTreeMap, sync::LazyLock};
+
+/// Starts a server whose optional services are enabled, so that no route is closed merely because it is off.
+async fn setup() -> TestServer {
+    static METRICS: LazyLock<Metrics> = LazyLock::new(|| Metrics::install("test").expect("the only recorder"));
+    let server = TestServer::with(Options { metrics: Some(METRICS.clone()), ..Options::default() }).await;
+    let grant_types = GrantType::ALL.map(GrantType::name);
+    let provider = json!({"advancedOAuth2Config": {"grantTypes": grant_types},
+        "coreOIDCConfig": {"oidcDiscoveryEndpointEnabled": true}});
+    server.put(Kind::Service, "oauth-oidc", &provider).await;
+    server.put(Kind::Service, "uma", &json!({"generalSettings": {}})).await;
+    server.put(Kind::Service, "microservices", &json!({})).await;
+    let client = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"]},
+        "advancedOAuth2ClientConfig": {"grantTypes": grant_types},
+        "coreUmaClientConfig": {"claimsRedirectionUris": [CALLBACK]}});
+    server.client("/", CLIENT, client).await;
+    server.create_user("", OTHER_USER).await;
+    server
+}
+
+/// The results of a walk.
+struct Walk {
+    exceptions: Exceptions,
+    failures: Vec<String>,
+    /// For each path, whether any request reached a handler.
+    reached: BTreeMap<String, bool>,
+}
+
+impl Walk {
+    fn new(exceptions: Exceptions) -> Self {
+        Self { exceptions, failures: Vec::new(), reached: BTreeMap::new() }
+    }
+
+    fn check(&mut self, probe: &Probe, response: &Response) {
+        // For a method without a route, actix responds with 405 or an empty 404, and the REST framework with 501.
+        let is_unsupported = matches!((response.status, response.text.as_str()), (405 | 501, _) | (404, ""));
+        let is_handled = matches!(response.status, 401 | 403) || self.exceptions.allows(probe, response);
+        *self.reached.entry(probe.route.clone()).or_default() |= is_handled;
+        if !is_handled && (probe.is_declared || !is_unsupported) {
+            let detail: String = exceptions::detail(response).chars().take(160).collect();
+            self.failures.push(format!("open: {} {} {} {detail:?}", probe.method, probe.target, response.status));
+        }
+    }
+
+    fn finish(mut self) {
+        let unreached = self.reached.iter().filter(|(_, is_reached)| !**is_reached);
+        self.failures.extend(unreached.map(|(route, _)| format!("no request reached a handler: {route}")));
+        self.failures.extend(self.exceptions.unused().map(|entry| format!("stale exception: {entry}")));
+        self.failures.dedup();
+        assert!(self.failures.is_empty(), "see tests/api/routes/*.txt:\n{}", self.failures.join("\n"));
+    }
+}
+
+#[actix_web::test]
+async fn every_route_rejects_requests_without_credentials_unless_it_is_listed() {
+    let server = setup().await;
+    let mut walk = Walk::new(Exceptions::read("anonymous.txt"));
+    for probe in inventory::probes(&server).await {
+        walk.check(&probe, &probe.request(&server).send().await);
+    }
+    walk.finish();
+}
+
+#[actix_web::test]
+async fn every_rest_route_rejects_a_user_without_privileges_unless_it_is_listed() {
+    let server = setup().await;
+    server.create_user("", "nobody").await;
+    let sign_in = async || server.session(&RealmPath::root(), Kind::User, "nobody").await;
+    let mut session = sign_in().await;
+    let mut walk = Walk::new(Exceptions::read("unprivileged.txt").or(Exceptions::read("anonymous.txt")));
+    for probe in inventory::probes(&server).await.iter().filter(|probe| probe.is_rest) {
+        let response = probe.request(&server).session(&session).send().await;
+        walk.check(probe, &response);
+        // A session that has ended would make every later route look closed.
+        if probe.target.ends_with("_action=logout") {
+            session = sign_in().await;
+        }
+    }
+    assert_eq!(server.rest("GET", "/users/nobody").session(&session).send().await.status, 200);
+    walk.finish();
+}
+
+/// The management port has no route of its own, so the walk covers it.
+#[actix_web::test]
+async fn the_management_port_serves_only_walked_routes() {
+    let management = init_service(App::new().configure(http::management)).await;
+    let response = call_service(&management, TestRequest::default().to_request()).await;
+    let own = resource_map::patterns(response.request().resource_map());
+    let walked = resource_map::patterns(&setup().await.resource_map().await);
+    assert!(!own.is_empty() && own.iter().all(|pattern| walked.contains(pattern)), "{own:?}");
+}
