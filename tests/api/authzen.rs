@@ -1,13 +1,12 @@
 //! Tests of the specification's rules, over HTTP.
 
 use crate::support::{Response, TestServer};
-use quorate_crest::{Object, revision};
-use quorate_oauth2::{
-    authzen::{Evaluation, MAX_EVALUATIONS, WELL_KNOWN},
-    settings::client::EVALUATE,
-};
+use quorate_crest::revision;
+use quorate_oauth2::settings::client::EVALUATE;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
+
+const WELL_KNOWN: &str = "/.well-known/authzen-configuration";
 
 /// Creates realm `alpha` with policy set `docs`: users in sales may read everything, mona may write one document.
 async fn setup() -> TestServer {
@@ -61,22 +60,6 @@ async fn ask(server: &TestServer, api: &str, body: Value) -> Response {
 
 fn alice() -> Value {
     json!({"type": "user", "id": "alice", "properties": {"department": "Sales"}})
-}
-
-/// Conditions can use the properties of resource and action; nothing is dropped silently.
-#[test]
-fn properties_are_circumstances() {
-    let asked = json!({"subject": alice(), "action": {"name": "read", "properties": {"method": "GET"}},
-        "resource": {"type": "docs", "id": "1", "properties": {"owner": "mona", "size": 7}},
-        "context": {"resource.owner": "alice", "time": "late"}});
-    let (asked, none) = (asked.as_object().expect("an object"), Object::new());
-    let evaluation = Evaluation::of(asked, &none).expect("well-formed");
-    let seen = |name: &str| evaluation.environment.get(name).and_then(|values| values.first()).map(String::as_str);
-    assert_eq!((seen("resource.owner"), seen("resource.size")), (Some("mona"), Some("7")));
-    assert_eq!((seen("action.method"), seen("time")), (Some("GET"), Some("late")));
-    let mut wrong = asked.clone();
-    wrong["resource"]["properties"] = json!("mona");
-    assert_eq!(Evaluation::of(&wrong, &none).err().map(|failure| failure.status), Some(400));
 }
 
 /// A denial holds for every JSON form of the value that it is about.
@@ -217,7 +200,7 @@ async fn several_evaluations() {
     none["evaluations"] = json!([]);
     assert_eq!(ask(&server, "evaluations", none).await.json["decision"], true);
     // Errors in the request itself are reported before any evaluation.
-    let many = json!(vec![resource("1"); MAX_EVALUATIONS + 1]);
+    let many = json!(vec![resource("1"); 1001]);
     for (body, message) in [
         (with_defaults("some", three), "options.evaluations_semantic is none of the three"),
         (with_defaults("execute_all", json!({})), "evaluations must be an array"),

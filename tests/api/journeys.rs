@@ -15,7 +15,6 @@ mod consent;
 mod foreign_credentials;
 pub(crate) mod nodes;
 pub(crate) mod objects;
-pub(crate) mod outbox;
 mod people;
 pub(crate) mod persistent;
 pub(crate) mod providers;
@@ -52,22 +51,6 @@ async fn outcome_of(server: &TestServer, node_type: &str, config: Value, good: &
     server.tree("One", &[("name", "UsernameCollectorNode", json!({}), &to), ("node", node_type, config, &ends)]).await;
     let step = server.start_journey("One").await;
     server.submit(&step, &[json!("demo")]).await
-}
-
-/// The engine supports every node type in the list, and none is listed twice.
-#[test]
-fn all_types_are_known() {
-    let mut seen = std::collections::BTreeSet::new();
-    for node_type in quorate_authn::journey::nodes::TYPES {
-        assert!(seen.insert(node_type), "{node_type}");
-        let config = quorate_authn::journey::nodes::NodeConfig::parse(
-            node_type,
-            &json!({"script": "x", "tree": "x", "nothing": null}),
-        );
-        assert!(!matches!(config, quorate_authn::journey::nodes::NodeConfig::Unusable(_)), "{node_type}: {config:?}");
-    }
-    let broken = quorate_authn::journey::nodes::NodeConfig::parse("PageNode", &json!({"nodes": 7}));
-    assert!(matches!(broken, quorate_authn::journey::nodes::NodeConfig::Unusable(_)));
 }
 
 #[actix_web::test]

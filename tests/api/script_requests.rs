@@ -12,7 +12,7 @@ use quorate_app::{
     scripts::{
         NoResult, Runner,
         http::{
-            Failure, HttpClient, MAX_REQUEST, MAX_RESPONSE, Origin, Request, Response,
+            Failure, HttpClient, Origin, Request, Response,
             home::{Application, Home},
             outgoing::{Outgoing, OutgoingSettings},
             send,
@@ -40,6 +40,9 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
+/// Documented limits of a script's request and response, in bytes.
+const MAX_REQUEST: usize = 256 << 10;
+const MAX_RESPONSE: usize = 1 << 20;
 const ALPHA: &str = "/realms/root/realms/alpha";
 const SCRIPT: &str = "5d0c6a0e-3f1b-4a55-9c3e-2b7d1f0a9e11";
 const OK: &str = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi";

@@ -56,7 +56,7 @@ const MAX_VALUES: usize = 4096;
 pub struct NoProfile(String);
 
 impl NoProfile {
-    pub fn of(cause: impl Into<String>) -> Self {
+    fn of(cause: impl Into<String>) -> Self {
         Self(cause.into())
     }
 }

@@ -63,3 +63,32 @@ fn unmapped(verb: &Verb) -> Error {
     };
     Error::new(403, format!("No privilege mapping for requested action {name}"))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Rights needed by actions.
+    #[test]
+    fn an_action_needs_what_the_table_says() {
+        let of = |endpoint, name: &str| required_right(endpoint, &Verb::Action(name.to_owned(), Default::default()));
+        for name in ["evaluate", "evaluateTree"] {
+            assert_eq!(of(Endpoint::Policies, name), Some(Right::Evaluate));
+            assert_eq!(of(Endpoint::Applications, name), None);
+        }
+        for name in ["copy", "move", "clone", "test"] {
+            assert_eq!(of(Endpoint::Configuration, name), Some(Right::Modify));
+        }
+        for name in ["schema", "validate", "template", "getAllTypes", "getCreatableTypes", "getType", "nextdescendents"]
+        {
+            assert_eq!(of(Endpoint::Agents, name), Some(Right::Read), "{name}");
+        }
+        assert_eq!(of(Endpoint::SessionProperties, "setProperty"), Some(Right::Modify));
+        for name in ["", "nosuch", "Evaluate", "delete"] {
+            assert_eq!(of(Endpoint::Policies, name), None, "{name}");
+        }
+        assert_eq!(required_right(Endpoint::Realms, &Verb::Read(None)), Some(Right::Read));
+        assert_eq!(required_right(Endpoint::Realms, &Verb::Create(Default::default())), Some(Right::Modify));
+        assert_eq!(required_right(Endpoint::Realms, &Verb::Put(Default::default())), Some(Right::Modify));
+    }
+}

@@ -57,18 +57,18 @@ use quorate_raft::RealmPath;
 use serde_json::{Value, json};
 
 /// Largest number of evaluations in one request.
-pub const MAX_EVALUATIONS: usize = 1000;
+const MAX_EVALUATIONS: usize = 1000;
 /// Longest request id that is echoed, bytes.
 const MAX_REQUEST_ID: usize = 256;
 /// Path of the metadata.
-pub const WELL_KNOWN: &str = "/.well-known/authzen-configuration";
+const WELL_KNOWN: &str = "/.well-known/authzen-configuration";
 
 /// Paths of the endpoints below `access/v1`.
 pub const ENDPOINTS: [&str; 2] = ["evaluation", "evaluations"];
 
 /// Order of evaluation: when a request with several evaluations stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Semantic {
+enum Semantic {
     /// All evaluations are made.
     ExecuteAll,
     /// Stops after the first denial.
@@ -103,8 +103,8 @@ impl Semantic {
 
 /// Error of a request or of one evaluation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
-    pub status: u16,
+struct Failure {
+    status: u16,
     message: String,
     retry_after: Option<u32>,
 }
@@ -137,7 +137,7 @@ impl From<Unavailable> for Failure {
 }
 
 /// One valid evaluation request.
-pub struct Evaluation<'b> {
+struct Evaluation<'b> {
     subject_type: &'b str,
     subject_id: &'b str,
     /// Properties of the subject.
@@ -145,12 +145,12 @@ pub struct Evaluation<'b> {
     action: &'b str,
     set: &'b str,
     resource: &'b str,
-    pub environment: Environment,
+    environment: Environment,
 }
 
 impl<'b> Evaluation<'b> {
     /// Parses an evaluation. Missing members are taken from `defaults`.
-    pub fn of(own: &'b Object, defaults: &'b Object) -> Result<Self, Failure> {
+    fn of(own: &'b Object, defaults: &'b Object) -> Result<Self, Failure> {
         let member = |name: &str| own.get(name).or_else(|| defaults.get(name)).filter(|value| !value.is_null());
         let entity = |name: &'static str| {
             let value = member(name).ok_or_else(|| Failure::bad(format!("{name} is missing")))?;
@@ -253,12 +253,7 @@ fn properties(member: &str, prefix: &str, value: Option<&Value>) -> Result<Prope
 }
 
 /// Handles a request to the Access Evaluations API.
-pub async fn evaluations(
-    app: &AppState,
-    http: &HttpRequest,
-    realm: &RealmPath,
-    body: &Object,
-) -> Result<Value, Failure> {
+async fn evaluations(app: &AppState, http: &HttpRequest, realm: &RealmPath, body: &Object) -> Result<Value, Failure> {
     let all = match body.get("evaluations") {
         None | Some(Value::Null) => return single(app, http, realm, body).await,
         Some(Value::Array(all)) if all.is_empty() => return single(app, http, realm, body).await,
@@ -316,7 +311,7 @@ async fn authorize(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> 
 }
 
 /// Returns the realm that a path names, if it exists. The caller has passed the read barrier.
-pub fn realm(app: &AppState, levels: Option<&str>) -> Result<RealmPath, Failure> {
+fn realm(app: &AppState, levels: Option<&str>) -> Result<RealmPath, Failure> {
     let named = match levels {
         None => Some(RealmPath::root()),
         Some(levels) => match realms::address(&format!("realms/{levels}"), |_| false) {
@@ -327,7 +322,7 @@ pub fn realm(app: &AppState, levels: Option<&str>) -> Result<RealmPath, Failure>
     named.ok_or_else(|| Failure::new(404, "Not Found"))
 }
 
-pub async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload) -> Result<Value, Failure> {
+async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload) -> Result<Value, Failure> {
     let api = request.match_info().query("api");
     if !ENDPOINTS.contains(&api) {
         return Err(Failure::new(404, "Not Found"));
@@ -353,7 +348,7 @@ pub async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload
 }
 
 /// Echoes the request id of the caller, unless it is too long, and sets the standard headers.
-pub fn identified(request: &HttpRequest, mut response: HttpResponseBuilder) -> HttpResponseBuilder {
+fn identified(request: &HttpRequest, mut response: HttpResponseBuilder) -> HttpResponseBuilder {
     if let Some(id) = request.headers().get("X-Request-ID").filter(|id| id.len() <= MAX_REQUEST_ID) {
         response.insert_header(("X-Request-ID", id.clone()));
     }
@@ -425,4 +420,25 @@ pub fn configure_root(config: &mut web::ServiceConfig) {
     config
         .service(web::resource("/access/v1/{api}").to(serve))
         .service(web::resource(format!("{WELL_KNOWN}{{pdp:(/.*)?}}")).route(reading().to(metadata)));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Conditions can use the properties of resource and action; nothing is dropped silently.
+    #[test]
+    fn properties_become_the_environment() {
+        let asked = json!({"subject": {"type": "user", "id": "alice", "properties": {"department": "Sales"}}, "action": {"name": "read", "properties": {"method": "GET"}},
+            "resource": {"type": "docs", "id": "1", "properties": {"owner": "mona", "size": 7}},
+            "context": {"resource.owner": "alice", "time": "late"}});
+        let (asked, none) = (asked.as_object().expect("an object"), Object::new());
+        let evaluation = Evaluation::of(asked, &none).expect("well-formed");
+        let seen = |name: &str| evaluation.environment.get(name).and_then(|values| values.first()).map(String::as_str);
+        assert_eq!((seen("resource.owner"), seen("resource.size")), (Some("mona"), Some("7")));
+        assert_eq!((seen("action.method"), seen("time")), (Some("GET"), Some("late")));
+        let mut wrong = asked.clone();
+        wrong["resource"]["properties"] = json!("mona");
+        assert_eq!(Evaluation::of(&wrong, &none).err().map(|failure| failure.status), Some(400));
+    }
 }

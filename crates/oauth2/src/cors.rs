@@ -58,9 +58,9 @@ pub const ENABLED_BY_DEFAULT: bool = true;
 pub const CONFIGURATION: &str = "configuration";
 
 /// Longest accepted origin, bytes.
-pub const MAX_ORIGIN_BYTES: usize = 512;
+const MAX_ORIGIN_BYTES: usize = 512;
 /// Largest number of headers in a preflight.
-pub const MAX_HEADERS: usize = 64;
+const MAX_HEADERS: usize = 64;
 /// Largest number of realms whose client origins are cached per thread.
 const MAX_REALMS: usize = 64;
 
@@ -75,7 +75,7 @@ const OF_CLIENTS: (&[&str], &[&str], &[&str], u64) = (
 
 /// Normalizes an origin as browsers do: lower case, without the scheme's default port. Returns `None` if `text` is not
 /// an origin.
-pub fn origin(text: &str) -> Option<String> {
+pub(crate) fn origin(text: &str) -> Option<String> {
     let (scheme, rest) = text.split_once("://")?;
     let is_scheme = scheme.bytes().next().is_some_and(|b| b.is_ascii_alphabetic())
         && scheme.bytes().all(|b| b.is_ascii_alphanumeric() || b"+-.".contains(&b));
@@ -106,7 +106,7 @@ pub fn is_reckless(stored: &serde_json::Map<String, Value>) -> bool {
 
 /// Parsed CORS configuration.
 #[derive(Debug, Default)]
-pub struct Configuration {
+struct Configuration {
     enabled: bool,
     origins: BTreeSet<String>,
     any_origin: bool,
@@ -115,7 +115,7 @@ pub struct Configuration {
     headers: Vec<String>,
     exposed: Vec<String>,
     max_age: u64,
-    pub credentials: bool,
+    credentials: bool,
 }
 
 impl Configuration {
@@ -123,7 +123,7 @@ impl Configuration {
         entry.typed(Self::read)
     }
 
-    pub fn read(body: &Value) -> Self {
+    fn read(body: &Value) -> Self {
         let list = |name: &str| -> Vec<String> {
             let values = body.get(name).and_then(Value::as_array);
             values.into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
@@ -306,11 +306,11 @@ fn wants(headers: &HeaderMap) -> Option<(&str, Vec<String>)> {
 }
 
 /// Adds names to the header `Vary`.
-pub fn vary(headers: &mut HeaderMap, names: &'static str) {
+fn vary(headers: &mut HeaderMap, names: &'static str) {
     headers.append(header::VARY, HeaderValue::from_static(names));
 }
 
-pub fn put(headers: &mut HeaderMap, name: HeaderName, values: &[String]) {
+fn put(headers: &mut HeaderMap, name: HeaderName, values: &[String]) {
     if let (false, Ok(value)) = (values.is_empty(), HeaderValue::from_str(&values.join(", "))) {
         headers.insert(name, value);
     }
@@ -385,4 +385,40 @@ pub async fn answer<B: MessageBody + 'static>(
 /// Whether the response may depend on the origin.
 fn sent_or_configured(app: &AppState, request: &HttpRequest) -> bool {
     request.headers().contains_key(header::ORIGIN) || configurations(app).is_some_and(|all| !all.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_origin_is_a_scheme_a_host_and_perhaps_a_port() {
+        for (text, spelled) in [
+            ("https://a.example", Some("https://a.example")),
+            ("HTTPS://A.example:443", Some("https://a.example")),
+            ("http://a.example:80", Some("http://a.example")),
+            ("http://a.example:443", Some("http://a.example:443")),
+            ("http://[::1]:8080", Some("http://[::1]:8080")),
+            ("capacitor://localhost", Some("capacitor://localhost")),
+            ("https://", None),
+            ("://a", None),
+            ("https://a/b", None),
+            ("https://a?b", None),
+            ("https://u@a", None),
+            ("https://a b", None),
+            ("https://*", None),
+            ("1x://a", None),
+            ("null", None),
+        ] {
+            assert_eq!(origin(text).as_deref(), spelled, "{text}");
+        }
+        assert_eq!(origin(&format!("https://{}", "a".repeat(MAX_ORIGIN_BYTES))), None);
+    }
+
+    #[test]
+    fn a_stored_configuration_for_all_origins_allows_no_credentials() {
+        let both = serde_json::json!({"enabled": true, "acceptedOrigins": ["*"], "allowCredentials": true});
+        assert!(is_reckless(both.as_object().expect("an object")));
+        assert!(!Configuration::read(&both).credentials);
+    }
 }

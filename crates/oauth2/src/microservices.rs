@@ -89,7 +89,7 @@ async fn serve(app: web::Data<AppState>, http: HttpRequest, payload: web::Payloa
     answered.unwrap_or_else(|error| error.response(None))
 }
 
-pub async fn answer(app: &AppState, http: &HttpRequest, payload: web::Payload) -> Result<HttpResponse> {
+async fn answer(app: &AppState, http: &HttpRequest, payload: web::Payload) -> Result<HttpResponse> {
     let path = http.match_info().query("tail");
     let addressed = realms::address(path, |rest| Service::parse(rest).is_some());
     let addressed = addressed.ok_or(Error::of(Code::NotFound))?;

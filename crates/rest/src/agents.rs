@@ -21,7 +21,7 @@ mod effects;
 pub mod flat;
 mod groups;
 mod lists;
-pub mod members;
+mod members;
 pub mod opaque;
 mod secret;
 mod streams;

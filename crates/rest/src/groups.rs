@@ -12,8 +12,8 @@
 //!
 //! [`quorate_app::state::groups`] describes a group's document and its effect.
 
-pub mod content;
-pub mod roster;
+mod content;
+pub(crate) mod roster;
 
 use crate::users::{not_found, of_its_version, success};
 use content::{Changes, Listed, Stored, refused, shown};
@@ -37,7 +37,7 @@ use std::sync::Arc;
 /// The resource `groups`.
 pub struct Groups;
 
-pub fn key(realm: &RealmPath, id: &str) -> DocumentKey {
+fn key(realm: &RealmPath, id: &str) -> DocumentKey {
     DocumentKey::new(realm, Kind::Group, &user_id(id))
 }
 
@@ -108,7 +108,7 @@ pub(super) fn leaving(call: &Call<'_>, user: &DocumentKey) -> Vec<Vec<Write>> {
 ///
 /// # Errors
 /// 400 for an unknown group, 403 for a group with privileges that the caller does not have.
-pub async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) -> Result<(), Error> {
+pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) -> Result<(), Error> {
     let mut retries = call.app.retries(&(call.realm, Kind::Group));
     loop {
         retries.next().await?;

@@ -45,7 +45,7 @@ const MAX_PATH_BYTES: usize = 512;
 
 /// First path elements of endpoints below `/json` and `/oauth2`. A realm with such a name could not be addressed by the
 /// short forms.
-pub const RESERVED: &[&str] = &[
+const RESERVED: &[&str] = &[
     "access_token",
     "agents",
     "applications",
@@ -107,7 +107,7 @@ struct Fields {
     aliases: Vec<String>,
 }
 
-pub fn id_of(path: &str) -> String {
+fn id_of(path: &str) -> String {
     URL_SAFE_NO_PAD.encode(path)
 }
 
@@ -523,4 +523,17 @@ fn schema() -> Value {
             "aliases": {"title": "Aliases", "type": "array", "items": {"type": "string"}, "required": true},
         },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A realm with such a name could not be addressed.
+    #[test]
+    fn every_endpoint_is_a_reserved_name() {
+        let routes = crate::routes();
+        let missing: Vec<&str> = routes.first_elements().filter(|first| !RESERVED.contains(first)).collect();
+        assert_eq!(missing, Vec::<&str>::new());
+    }
 }

@@ -47,14 +47,14 @@ use std::{collections::BTreeMap, sync::Arc};
 pub struct Sessions;
 
 /// Maximum length of a property's value, in bytes.
-pub const MAX_VALUE_BYTES: usize = 4096;
+const MAX_VALUE_BYTES: usize = 4096;
 
 /// Prefix of every handle. The hash of the session's token follows: it identifies the session but cannot be used as a
 /// token.
 const HANDLE: &str = "shandle:";
 
 /// Returns the handle of a session.
-pub fn handle(TokenHash(hash): &TokenHash) -> String {
+fn handle(TokenHash(hash): &TokenHash) -> String {
     format!("{HANDLE}{}", URL_SAFE_NO_PAD.encode(hash))
 }
 
@@ -124,7 +124,7 @@ fn life_end(session: &Session) -> Stamp {
 }
 
 /// Returns the session in AM's format.
-pub fn info(call: &Call<'_>, owner: &Caller, session: &Session) -> Value {
+fn info(call: &Call<'_>, owner: &Caller, session: &Session) -> Value {
     let settings = SessionSettings::of(call.app, owner.realm());
     let shown: BTreeMap<&str, String> = settings
         .shown

@@ -60,7 +60,7 @@ fn marker() -> Value {
     json!({"_id": STORE_TYPE, "name": "Keystore", "collection": true})
 }
 
-pub fn ring_key() -> DocumentKey {
+fn ring_key() -> DocumentKey {
     DocumentKey::new(&RealmPath::root(), Kind::Keys, RING)
 }
 

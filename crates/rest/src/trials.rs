@@ -191,3 +191,20 @@ pub fn admit(trial: &TrialState, endpoint: &str, request: &HttpRequest) -> Resul
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_of_trials() {
+        assert_eq!(asked("/global-config/trials"), Some(TrialRequest::Begin));
+        assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::One("a")));
+        assert_eq!(
+            asked("/global-config/trials/a/realms/root/users/b"),
+            Some(TrialRequest::Within("a", "/realms/root/users/b"))
+        );
+        assert_eq!(asked("/global-config/trialsome"), None);
+        assert_eq!(asked("/global-config/realms"), None);
+    }
+}

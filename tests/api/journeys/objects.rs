@@ -6,10 +6,9 @@ use quorate_authn::{
     journey::{
         context::{Incoming, JourneyContext},
         objects::{
-            COLLECTED, collect, collected, find, is_users,
+            find,
             write::{Draft, Written, create, patch},
         },
-        state::NodeState,
     },
     settings::AuthenticationSettings,
 };
@@ -27,42 +26,6 @@ async fn on_scene<T>(server: &TestServer, test: impl AsyncFnOnce(&JourneyContext
 
 fn draft(values: Value) -> Draft {
     Draft { values: values.as_object().cloned().expect("an object"), terms: None, accounts: Vec::new() }
-}
-
-#[test]
-fn exports_name_users_in_several_ways() {
-    for (resource, are_users) in [
-        ("managed/user", true),
-        ("managed/alpha_user", true),
-        ("managed/bravo_user", true),
-        ("managed/alpha_role", false),
-        ("managed/user/x", false),
-        ("internal/user", false),
-        ("user", false),
-        ("", false),
-    ] {
-        assert_eq!(is_users(resource), are_users, "{resource}");
-    }
-}
-
-#[test]
-fn collected_values_are_one_object() {
-    let mut state = NodeState::default();
-    collect(&mut state, false, "mail", json!("a@example.com"));
-    collect(&mut state, false, "preferences/updates", json!(true));
-    collect(&mut state, false, "preferences/marketing", json!(false));
-    collect(&mut state, true, "password", json!("secret"));
-    let all = json!({"mail": "a@example.com", "preferences": {"updates": true, "marketing": false},
-        "password": "secret"});
-    assert_eq!(Value::Object(state.members(COLLECTED)), all);
-    assert_eq!(collected(&state, "/preferences/updates"), Some(json!(true)));
-    assert_eq!((collected(&state, "preferences/none"), collected(&state, "sn")), (None, None));
-    assert!(!serde_json::to_string(&state).expect("JSON").contains("secret"), "the client does not get it");
-    // A secret from an earlier request is not lost when another one follows.
-    state.pause(&quorate_authn::journey::state::Inputs::All);
-    collect(&mut state, true, "pin", json!("1234"));
-    state.pause(&quorate_authn::journey::state::Inputs::All);
-    assert_eq!((collected(&state, "password"), collected(&state, "pin")), (Some(json!("secret")), Some(json!("1234"))));
 }
 
 #[actix_web::test]

@@ -1,17 +1,8 @@
 use crate::support::TestServer;
-use quorate_app::{
-    app::{WriteError, delete, put},
-    state::privileges::Privileges,
-};
-use quorate_crest::{Error, Object};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
-use quorate_rest::groups::{
-    content::{self, Changes, Stored},
-    key,
-    roster::{MAX_ENTRY, Roster, cost, parts, write},
-};
+use quorate_app::app::{WriteError, delete, put};
+use quorate_crest::Object;
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
 use serde_json::{Value, json};
-use std::sync::Arc;
 
 const ALPHA: &str = "/realms/root/realms/alpha";
 const GROUPS: &str = "/realms/root/realms/alpha/groups";
@@ -136,23 +127,6 @@ async fn every_mistake_is_told_and_changes_nothing() {
         assert_eq!(error(&server, "PUT", &format!("{GROUPS}/x"), body.clone()).await, expected, "{body}");
         assert_eq!(server.admin_get(&format!("{GROUPS}/x")).await.status, 404, "{body}");
     }
-    assert_eq!(content::check_count(content::MAX_MEMBERS), Ok(()));
-    let many: Vec<String> = (0..=content::MAX_MEMBERS).map(|n| format!("u{n}")).collect();
-    let full = Stored {
-        key: key(&"/alpha".into(), "x"),
-        revision: Seq(0),
-        privileges: Privileges::NONE,
-        roster: Roster::default(),
-        body: Object::new(),
-    };
-    let refusal = Changes::of(
-        server.app.views(),
-        &Object::from_iter([("uniqueMember".into(), json!(many))]),
-        &Object::new(),
-        &full,
-    )
-    .err();
-    assert_eq!(refusal, Some(Error::bad_request("A group cannot have more than 250000 members")));
     server.create_group(ALPHA, "x", &["ann"], &[]).await;
     let empty = error(&server, "PUT", &format!("{GROUPS}/x"), json!({})).await;
     assert_eq!(empty, (400, "Illegal arguments: One or more required arguments is null or empty".into()));
@@ -294,7 +268,7 @@ async fn membership_has_two_ends() {
     assert_eq!(groups_of(&server, "ann"), "", "a namesake is another one");
 }
 
-/// The log decides: a user who is being deleted cannot join a group, and leaves groups joined meanwhile.
+/// The log decides: a member cannot be deleted without leaving its groups.
 #[actix_web::test]
 async fn a_member_exists_as_long_as_it_is_one() {
     let server = setup().await;
@@ -302,30 +276,10 @@ async fn a_member_exists_as_long_as_it_is_one() {
     let user = DocumentKey::new(&"/alpha".into(), Kind::User, "ann");
     let refused = server.app.write(vec![delete(user.clone(), Precondition::Present)]).await;
     assert!(matches!(refused, Err(WriteError::Refused(Refusal::Referenced { .. }))));
-    let nobody = write(&key(&"/alpha".into(), "b"), Precondition::Absent, Object::new(), &["nobody".into()]);
-    assert!(matches!(server.app.write(vec![nobody]).await, Err(WriteError::Refused(Refusal::Dangling(_)))));
-    assert_eq!(groups_of(&server, "nobody"), "", "a refused write leaves no trace");
     // Deleting a realm deletes its users and groups.
     assert_eq!(server.admin("DELETE", "/global-config/realms/L2FscGhh").send().await.status, 200);
     assert_eq!(groups_of(&server, "ann"), "");
     assert!(server.app.rows(&"/alpha".into(), Kind::User).is_empty());
-}
-
-/// Writes that do not fit into one log entry are split; others stay together.
-#[test]
-fn entries_are_bounded() {
-    let alpha = RealmPath::from("/alpha");
-    let with = |n: usize, members: usize| {
-        let members: Vec<Arc<str>> = (0..members).map(|m| Arc::from(format!("user{m:06}"))).collect();
-        write(&key(&alpha, &format!("g{n}")), Precondition::Present, Object::new(), &members)
-    };
-    let small: Vec<Write> = (0..200).map(|n| with(n, 10)).collect();
-    assert_eq!(parts(small.chunks(1).map(<[Write]>::to_vec)), [small]);
-    let large: Vec<Write> = (0..8).map(|n| with(n, 10_000)).collect();
-    let torn = parts(large.chunks(1).map(<[Write]>::to_vec));
-    assert!(torn.len() > 2 && torn.iter().all(|part| part.iter().map(cost).sum::<usize>() <= MAX_ENTRY));
-    assert_eq!(torn.concat(), large);
-    assert!(parts(Vec::new()).is_empty());
 }
 
 /// Concurrent writes of one group do not fail.

@@ -2,7 +2,6 @@
 
 use crate::support::TestServer;
 use quorate_app::state::privileges::{Endpoint, Privilege, Privileges, Right};
-use quorate_crest::{Verb, permissions::required_right};
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
@@ -11,101 +10,6 @@ const ALPHA: &str = "/realms/root/realms/alpha";
 const BETA: &str = "/realms/root/realms/alpha/realms/beta";
 const GAMMA: &str = "/realms/root/realms/gamma";
 const DENIED: (u16, &str) = (403, "The user has insufficient privileges");
-
-#[test]
-fn there_are_the_22_of_the_reference() {
-    let names: Vec<&str> = Privilege::ALL.into_iter().map(Privilege::name).collect();
-    assert_eq!(
-        names.join(" "),
-        "RealmAdmin PolicyAdmin RealmReadAccess AgentAdmin FederationAdmin LogAdmin LogRead LogWrite \
-         EntitlementRestAccess PrivilegeRestReadAccess PrivilegeRestAccess ApplicationReadAccess \
-         ApplicationModifyAccess ResourceTypeReadAccess ResourceTypeModifyAccess ApplicationTypesReadAccess \
-         ConditionTypesReadAccess SubjectTypesReadAccess DecisionCombinersReadAccess SubjectAttributesReadAccess \
-         SessionPropertyModifyAccess CacheAdmin"
-    );
-    for privilege in Privilege::ALL {
-        assert_eq!(Privilege::parse(privilege.name()), Some(privilege));
-        assert!(Privileges::ALL.has(privilege));
-        let one = Privileges::from_iter([privilege]);
-        assert!(one.has(privilege) && !Privileges::NONE.has(privilege) && one.without(one).is_empty());
-        assert_eq!(one.implied() == Privileges::ALL, privilege == Privilege::RealmAdmin);
-    }
-    assert_eq!(Privilege::parse("realmadmin"), None);
-}
-
-/// All rights that each privilege grants. Everything else is denied, for every endpoint and right.
-#[test]
-fn each_privilege_grants_its_row_and_nothing_else() {
-    use Endpoint::*;
-    let catalogues = "ApplicationTypes:r ConditionTypes:r SubjectTypes:r DecisionCombiners:r SubjectAttributes:r";
-    let rows = [
-        (Privilege::RealmAdmin, "*"),
-        (Privilege::PolicyAdmin, "Policies:rmx Applications:rm ResourceTypes:rm SessionProperties:rm Realms:r +"),
-        (Privilege::RealmReadAccess, "Realms:r"),
-        (Privilege::AgentAdmin, "Agents:rm"),
-        (Privilege::FederationAdmin, ""),
-        (Privilege::LogAdmin, ""),
-        (Privilege::LogRead, ""),
-        (Privilege::LogWrite, ""),
-        (Privilege::EntitlementRestAccess, "Policies:e +"),
-        (Privilege::PrivilegeRestReadAccess, "Policies:r +"),
-        (Privilege::PrivilegeRestAccess, "Policies:rm +"),
-        (Privilege::ApplicationReadAccess, "Applications:r +"),
-        (Privilege::ApplicationModifyAccess, "Applications:rm +"),
-        (Privilege::ResourceTypeReadAccess, "ResourceTypes:r +"),
-        (Privilege::ResourceTypeModifyAccess, "ResourceTypes:rm +"),
-        (Privilege::ApplicationTypesReadAccess, "+"),
-        (Privilege::ConditionTypesReadAccess, "+"),
-        (Privilege::SubjectTypesReadAccess, "+"),
-        (Privilege::DecisionCombinersReadAccess, "+"),
-        (Privilege::SubjectAttributesReadAccess, "+"),
-        (Privilege::SessionPropertyModifyAccess, "SessionProperties:rm"),
-        (Privilege::CacheAdmin, ""),
-    ];
-    assert_eq!(rows.map(|(privilege, _)| privilege), Privilege::ALL);
-    for (privilege, row) in rows {
-        let row = row.replace('+', catalogues);
-        let held = Privileges::from_iter([privilege]);
-        for endpoint in Endpoint::ALL {
-            let of_row = row.split(' ').find_map(|cell| cell.strip_prefix(&format!("{endpoint:?}:")));
-            for (right, letter) in
-                [(Right::Read, 'r'), (Right::Modify, 'm'), (Right::Evaluate, 'e'), (Right::Explain, 'x')]
-            {
-                let expected = row == "*" || of_row.is_some_and(|rights| rights.contains(letter));
-                assert_eq!(held.grant(endpoint, right), expected, "{privilege:?} {endpoint:?} {right:?}");
-                assert!(!Privileges::NONE.grant(endpoint, right));
-            }
-        }
-    }
-    // Endpoints that cannot be delegated.
-    for endpoint in [Configuration, Users] {
-        let all_others = Privileges::ALL.without(Privileges::from_iter([Privilege::RealmAdmin]));
-        assert!(!all_others.grant(endpoint, Right::Read) && !all_others.grant(endpoint, Right::Modify));
-    }
-}
-
-/// Rights needed by actions.
-#[test]
-fn an_action_needs_what_the_table_says() {
-    let of = |endpoint, name: &str| required_right(endpoint, &Verb::Action(name.to_owned(), Default::default()));
-    for name in ["evaluate", "evaluateTree"] {
-        assert_eq!(of(Endpoint::Policies, name), Some(Right::Evaluate));
-        assert_eq!(of(Endpoint::Applications, name), None);
-    }
-    for name in ["copy", "move", "clone", "test"] {
-        assert_eq!(of(Endpoint::Configuration, name), Some(Right::Modify));
-    }
-    for name in ["schema", "validate", "template", "getAllTypes", "getCreatableTypes", "getType", "nextdescendents"] {
-        assert_eq!(of(Endpoint::Agents, name), Some(Right::Read), "{name}");
-    }
-    assert_eq!(of(Endpoint::SessionProperties, "setProperty"), Some(Right::Modify));
-    for name in ["", "nosuch", "Evaluate", "delete"] {
-        assert_eq!(of(Endpoint::Policies, name), None, "{name}");
-    }
-    assert_eq!(required_right(Endpoint::Realms, &Verb::Read(None)), Some(Right::Read));
-    assert_eq!(required_right(Endpoint::Realms, &Verb::Create(Default::default())), Some(Right::Modify));
-    assert_eq!(required_right(Endpoint::Realms, &Verb::Put(Default::default())), Some(Right::Modify));
-}
 
 /// Cluster with the realms `/alpha`, `/alpha/beta` and `/gamma`, and the user `ann` in `/alpha`.
 async fn setup() -> TestServer {

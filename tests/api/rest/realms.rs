@@ -197,15 +197,6 @@ async fn templates_and_schemas_help_to_create() {
     assert_eq!(unknown.error(), (501, "Action not supported: nosuch"));
 }
 
-/// A realm with such a name could not be addressed.
-#[test]
-fn every_endpoint_is_a_reserved_name() {
-    let routes = quorate_rest::routes();
-    let missing: Vec<&str> =
-        routes.first_elements().filter(|first| !quorate_rest::realms::RESERVED.contains(first)).collect();
-    assert_eq!(missing, Vec::<&str>::new());
-}
-
 /// An alias is unique. Of two realms that request it at the same time, the log decides which one gets it.
 #[actix_web::test]
 async fn an_alias_names_one_realm_whoever_asks_when() {
@@ -284,7 +275,7 @@ async fn delegated_administrators_have_what_is_below() {
         assert_eq!(read("Lw").await.status, 403, "the top");
     }
     assert_eq!(server.rest("GET", "/global-config/realms?_queryFilter=true").session(&other).send().await.status, 403);
-    let sub = format!("/{}", quorate_rest::realms::id_of("/alpha/sub"));
+    let sub = "/L2FscGhhL3N1Yg".to_owned(); // `/alpha/sub` in base64url
     assert_eq!(send(&boss, "PUT", &sub, json!({"active": false})).await.status, 200);
     assert_eq!(send(&boss, "PUT", &sub, json!({"aliases": ["am.example.com"]})).await.status, 403);
     for (method, tail) in [("PUT", "/L2FscGhh"), ("DELETE", "/L2FscGhh"), ("PUT", "/L2dhbW1h"), ("DELETE", "/L2dhbW1h")]

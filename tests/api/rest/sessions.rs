@@ -10,7 +10,6 @@ use quorate_app::{
     state::actors::sessions::{PIECE, SessionSelection},
 };
 use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
-use quorate_rest::sessions::MAX_VALUE_BYTES;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::atomic::Ordering};
 
@@ -338,7 +337,7 @@ async fn properties_are_those_that_the_realm_allows() {
     for body in [json!({}), json!({"tokenId": token}), json!({"colour": 7}), json!({"colour": null})] {
         assert_eq!(update(&token, body.clone()).await.status, 400, "{body}");
     }
-    let long = json!({"colour": "x".repeat(MAX_VALUE_BYTES + 1)});
+    let long = json!({"colour": "x".repeat(4097)});
     assert_eq!(update(&token, long).await.status, 400);
     let stranger = update(&other, json!({"colour": "blue", "tokenId": token})).await;
     assert_eq!(stranger.error(), (403, "The user has insufficient privileges"));

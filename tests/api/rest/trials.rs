@@ -1,19 +1,6 @@
 use crate::support::TestServer;
 use quorate_app::app::trial::{ENDED, PATH};
-use quorate_rest::trials::{TrialRequest, asked};
 use serde_json::{Value, json};
-
-#[test]
-fn paths_of_trials() {
-    assert_eq!(asked("/global-config/trials"), Some(TrialRequest::Begin));
-    assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::One("a")));
-    assert_eq!(
-        asked("/global-config/trials/a/realms/root/users/b"),
-        Some(TrialRequest::Within("a", "/realms/root/users/b"))
-    );
-    assert_eq!(asked("/global-config/trialsome"), None);
-    assert_eq!(asked("/global-config/realms"), None);
-}
 
 async fn begin(server: &TestServer) -> String {
     let begun = server.admin_send("POST", "/global-config/trials?_action=create", json!({})).await;

@@ -38,10 +38,10 @@ use tokio::time::timeout_at;
 use url::Url;
 
 /// Maximum size of a request body, in bytes.
-pub const MAX_REQUEST: usize = 256 << 10;
+const MAX_REQUEST: usize = 256 << 10;
 
 /// Maximum size of a response body, in bytes.
-pub const MAX_RESPONSE: usize = 1 << 20;
+const MAX_RESPONSE: usize = 1 << 20;
 
 /// Maximum size of all headers that a script sets, in bytes.
 const MAX_HEADERS: usize = 32 << 10;
@@ -184,7 +184,7 @@ pub async fn send(origin: &Origin<'_>, request: Request, deadline: Instant) -> R
     })
 }
 
-pub async fn answer(origin: &Origin<'_>, request: Request) -> Result<Response, Failure> {
+async fn answer(origin: &Origin<'_>, request: Request) -> Result<Response, Failure> {
     let (request, url) = check(request)?;
     let HttpClient { outgoing, home } = origin.http.as_ref().ok_or(Failure::NoClient)?;
     match BaseUrl::path_here(origin.app, origin.realm, &url) {
@@ -250,6 +250,6 @@ fn is_settable(name: &str) -> bool {
 }
 
 /// Converts a header or a body to text, as scripts know no bytes.
-pub fn text(bytes: &[u8]) -> String {
+fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }

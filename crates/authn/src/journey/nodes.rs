@@ -474,3 +474,22 @@ nodes! {
     "ScriptedDecisionNode" => ScriptedDecision: scripted::ScriptedDecision,
     "ConfigProviderNode" => Configured: configured::Configured,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    /// The engine supports every node type in the list, and none is listed twice.
+    #[test]
+    fn all_types_are_known() {
+        let mut seen = std::collections::BTreeSet::new();
+        for node_type in TYPES {
+            assert!(seen.insert(node_type), "{node_type}");
+            let config = NodeConfig::parse(node_type, &json!({"script": "x", "tree": "x", "nothing": null}));
+            assert!(!matches!(config, NodeConfig::Unusable(_)), "{node_type}: {config:?}");
+        }
+        let broken = NodeConfig::parse("PageNode", &json!({"nodes": 7}));
+        assert!(matches!(broken, NodeConfig::Unusable(_)));
+    }
+}

@@ -31,7 +31,7 @@ const PREFIX: &str = "mail:";
 const ROUND: Span = Span::from_secs(5);
 
 /// Time after which a mail is dropped.
-pub const GIVE_UP_AFTER: Span = Span::from_secs(15 * 60);
+const GIVE_UP_AFTER: Span = Span::from_secs(15 * 60);
 
 /// Maximum number of attempts that the leader makes at the same time.
 const MAX_ATTEMPTS: usize = 8;
@@ -90,7 +90,7 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
 }
 
 /// Makes one attempt for each mail that is due at `now`. Skips the other mails of a realm whose server is away.
-pub async fn retry(app: &AppState, now: Stamp) {
+async fn retry(app: &AppState, now: Stamp) {
     let stored: Vec<_> = {
         let all = app.views().journeys.pin();
         let mails = all.iter().filter(|(_, record)| record.state.starts_with(PREFIX.as_bytes()));
@@ -182,3 +182,6 @@ impl Mail {
         app.mailer().send_claimed(&settings.server, &letter, claim).await
     }
 }
+
+#[cfg(test)]
+mod tests;

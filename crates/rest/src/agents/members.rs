@@ -31,9 +31,9 @@ pub struct Agents(pub &'static AgentType);
 /// Searchable view of the agents of one type. Attributes can have defaults or inherited values, so a filter computes
 /// the value of each member that it tests, and no others.
 #[derive(Clone)]
-pub struct OfType {
-    pub agent_type: &'static AgentType,
-    pub views: Arc<Views>,
+pub(super) struct OfType {
+    pub(super) agent_type: &'static AgentType,
+    pub(super) views: Arc<Views>,
 }
 
 impl Rows for OfType {
@@ -392,3 +392,6 @@ impl Resource for Agents {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

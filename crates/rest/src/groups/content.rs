@@ -286,3 +286,27 @@ pub fn schema() -> Value {
     properties.insert(PRIVILEGES.into(), json!({"type": "object", "properties": flags}));
     json!({"type": "object", "properties": properties})
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_app::testing;
+
+    #[actix_web::test]
+    async fn the_number_of_members_is_limited() {
+        let (app, _) = testing::app().await;
+        assert_eq!(check_count(MAX_MEMBERS), Ok(()));
+        let many: Vec<String> = (0..=MAX_MEMBERS).map(|n| format!("u{n}")).collect();
+        let full = Stored {
+            key: DocumentKey::new(&"/alpha".into(), Kind::Group, "x"),
+            revision: Seq(0),
+            privileges: Privileges::NONE,
+            roster: Roster::default(),
+            body: Object::new(),
+        };
+        let refusal =
+            Changes::of(app.views(), &Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full)
+                .err();
+        assert_eq!(refusal, Some(Error::bad_request("A group cannot have more than 250000 members")));
+    }
+}

@@ -16,7 +16,7 @@ use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Size to which a log entry is filled, in bytes. It is well below the log's own limit (`MAX_PROPOSAL_BYTES`).
-pub const MAX_ENTRY: usize = 1 << 20;
+const MAX_ENTRY: usize = 1 << 20;
 
 /// Size to which a document is filled with members, in bytes. One new member rewrites two documents.
 const DOCUMENT_BYTES: usize = 128 << 10;
@@ -143,7 +143,7 @@ impl GroupChange {
 }
 
 /// Returns the write that stores a document with these members. It refers to the members, so they must exist.
-pub fn write(key: &DocumentKey, when: Precondition, mut body: Object, members: &[Arc<str>]) -> Write {
+fn write(key: &DocumentKey, when: Precondition, mut body: Object, members: &[Arc<str>]) -> Write {
     body.insert(MEMBERS.into(), members.iter().map(|id| Value::from(&**id)).collect());
     let references =
         members.iter().map(|id| DocumentKey { realm: key.realm.clone(), kind: Kind::User, id: id.clone() });
@@ -155,7 +155,7 @@ fn reference_cost(realm: &RealmPath, id: &str) -> usize {
 }
 
 /// Estimates the size of a write in the log, in bytes.
-pub fn cost(write: &Write) -> usize {
+fn cost(write: &Write) -> usize {
     let content = match &write.change {
         Change::Put { body, references, .. } => {
             body.len() + references.iter().map(|key| reference_cost(&key.realm, &key.id)).sum::<usize>()
@@ -167,7 +167,7 @@ pub fn cost(write: &Write) -> usize {
 
 /// Packs bundles of writes into log entries, keeping their order. Each entry fits the limit, unless a single bundle
 /// exceeds it.
-pub fn parts(bundles: impl IntoIterator<Item = Vec<Write>>) -> Vec<Vec<Write>> {
+fn parts(bundles: impl IntoIterator<Item = Vec<Write>>) -> Vec<Vec<Write>> {
     let mut parts: Vec<Vec<Write>> = Vec::new();
     let mut room = 0;
     for bundle in bundles {
@@ -193,4 +193,38 @@ pub async fn store_all(call: &Call<'_>, bundles: Vec<Vec<Write>>) -> Result<(), 
         call.write_all(part).await?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::groups::key;
+    use quorate_app::testing;
+    use quorate_raft::Refusal;
+
+    /// Writes that do not fit into one log entry are split; others stay together.
+    #[test]
+    fn entries_are_bounded() {
+        let alpha = RealmPath::from("/alpha");
+        let with = |n: usize, members: usize| {
+            let members: Vec<Arc<str>> = (0..members).map(|m| Arc::from(format!("user{m:06}"))).collect();
+            write(&key(&alpha, &format!("g{n}")), Precondition::Present, Object::new(), &members)
+        };
+        let small: Vec<Write> = (0..200).map(|n| with(n, 10)).collect();
+        assert_eq!(parts(small.chunks(1).map(<[Write]>::to_vec)), [small]);
+        let large: Vec<Write> = (0..8).map(|n| with(n, 10_000)).collect();
+        let torn = parts(large.chunks(1).map(<[Write]>::to_vec));
+        assert!(torn.len() > 2 && torn.iter().all(|part| part.iter().map(cost).sum::<usize>() <= MAX_ENTRY));
+        assert_eq!(torn.concat(), large);
+        assert!(parts(Vec::new()).is_empty());
+    }
+
+    /// The log decides: a user who is being deleted cannot join a group.
+    #[actix_web::test]
+    async fn a_member_must_exist() {
+        let ((app, _), root) = (testing::app().await, RealmPath::root());
+        let dangling = write(&key(&root, "b"), Precondition::Absent, Object::new(), &["nobody".into()]);
+        assert!(matches!(app.write(vec![dangling]).await, Err(WriteError::Refused(Refusal::Dangling(_)))));
+        assert_eq!(app.views().groups_of(&root, "nobody").join(" "), "", "a rejected write leaves no trace");
+    }
 }
