@@ -182,14 +182,14 @@ mod tests {
 
     #[actix_web::test]
     async fn a_request_waits_for_a_majority_and_not_for_ever() {
-        let ((app, alone), dir) = (testing::app().await, tempdir().expect("a directory"));
+        let ((app, consensus), dir) = (testing::app().await, tempdir().expect("a directory"));
         let before = verifier(&app);
         let request = Request::new("another horse").expect("hashes");
         request.leave(dir.path()).expect("left");
-        alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+        consensus.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
         look(&app, dir.path()).await;
         assert!(path(dir.path()).exists(), "it is tried again");
-        alone.cut_off.store(false, std::sync::atomic::Ordering::Relaxed);
+        consensus.cut_off.store(false, std::sync::atomic::Ordering::Relaxed);
         for text in [
             json!({"verifier": request.verifier, "until": 1}).to_string(),
             json!({"verifier": "another horse", "until": u64::MAX}).to_string(),

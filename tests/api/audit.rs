@@ -235,7 +235,7 @@ async fn sessions_that_time_out_are_told_apart_from_those_that_are_ended() {
     server.session(&root, Kind::User, "amadmin").await;
     server.audit_events();
     // Half an hour later, both sessions exceed the idle timeout: the test administrator's and this one.
-    server.alone.later.store(1801 * 1000, std::sync::atomic::Ordering::Relaxed);
+    server.consensus.clock_offset_ms.store(1801 * 1000, std::sync::atomic::Ordering::Relaxed);
     server.app.propose(quorate_raft::Command::Tick).await.expect("ticks");
     let events = server.audit_events();
     assert_eq!(names(&events), ["AM-SESSION-IDLE_TIMED_OUT"; 2]);

@@ -301,7 +301,7 @@ async fn transport() {
         let answer = call(&server, method, path, &headers, body).await;
         assert_eq!(answer.status, status, "{method} {path} {headers:?} {body}: {}", answer.text);
     }
-    server.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+    server.consensus.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
     let cut_off = call(&server, "POST", path, &[admin, json], &body).await;
     assert_eq!((cut_off.status, header(&cut_off, "Retry-After").as_deref()), (503, Some("1")));
 }

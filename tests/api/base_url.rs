@@ -3,7 +3,7 @@ use actix_web::{HttpRequest, test::TestRequest};
 use quorate_app::{
     app::{AppState, login_limits::Guard},
     identity::base_url::{BaseUrl, RealmForm, SERVICE, is_fixed_value},
-    testing::{self, front},
+    testing::{self, site_settings},
 };
 use quorate_base::text::network::Network;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
@@ -24,10 +24,9 @@ async fn app() -> AppState {
     let front = quorate_app::app::site::SiteSettings {
         base_url_from_request: true,
         valid_hosts: vec!["am.internal".into(), "2001:db8::1".into()],
-        ..front()
+        ..site_settings()
     };
-    let (app, _) =
-        testing::app_guarded_front(Guard { trusted_proxies: vec![trusted], ..Guard::default() }, front).await;
+    let (app, _) = testing::app_with(Guard { trusted_proxies: vec![trusted], ..Guard::default() }, front).await;
     let realm = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": ["alpha.example.com"]});
     store(&app, DocumentKey::new(&RealmPath::root(), Kind::Realm, "/alpha"), &realm).await;
     app
@@ -183,7 +182,7 @@ async fn a_fixed_value_is_the_realms_own_name() {
 /// With the setting off, requests have no influence, whatever the realm configures.
 #[actix_web::test]
 async fn without_leave_no_request_is_looked_at() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     let root = RealmPath::root();
     let key = DocumentKey::new(&root, Kind::Service, SERVICE);
     for source in ["REQUEST_VALUES", "X_FORWARDED_HEADERS", "FORWARDED_HEADER"] {

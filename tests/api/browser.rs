@@ -2,10 +2,10 @@
 
 use crate::support::{
     TestServer,
-    browser::{Browser, LOGIN, Page, attribute, unescaped},
+    browser::{Browser, LOGIN, Page, attribute},
     journeys::{PASSWORD, Plan},
 };
-use quorate_app::{app::mail::mock_smtp::Arrived, identity::caller};
+use quorate_app::{app::mail::mock_smtp::ReceivedMail, identity::caller};
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
 use std::{
@@ -21,7 +21,7 @@ mod self_service;
 pub(crate) mod social_login;
 
 /// Returns the link to this server in a mail.
-fn link_in(letter: &Arrived) -> String {
+fn link_in(letter: &ReceivedMail) -> String {
     let (_, link) = letter.text.split_once("href=\"https://am.example.com:8443").expect("a link");
     link.split('"').next().expect("an address").replace("&#38;", "&")
 }
@@ -116,7 +116,7 @@ async fn pages_speak_the_language_of_their_reader() {
 async fn without_quorum_the_page_comes_back_by_itself() {
     let server = TestServer::for_journeys().await;
     let browser = Browser::new(&server);
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     let page = browser.open(LOGIN).await;
     assert_eq!((page.status, page.header("refresh").expect("a header")), (503, "5"));
     assert!(page.headers.contains_key("retry-after"));
@@ -185,6 +185,6 @@ async fn only_administrators_see_the_draft_of_a_look() {
         let page = browser.open(&address).await;
         assert_eq!((page.status, page.says("New Name"), browser.open(&logo).await.status), (403, false, 404));
     }
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     assert_eq!(administrator.open(&logo).await.status, 503);
 }

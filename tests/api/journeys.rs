@@ -571,7 +571,7 @@ async fn waiting_takes_its_time() {
     }
     assert_eq!(server.submit(&step, &[]).await.error(), (401, "Login failure"), "too often");
     let step = server.start_journey("Wait").await;
-    server.alone.later.store(6000, Ordering::Relaxed);
+    server.consensus.clock_offset_ms.store(6000, Ordering::Relaxed);
     server.app.propose(quorate_raft::Command::Tick).await.expect("ticks");
     assert!(!token(&server.submit(&step, &[]).await).is_empty());
 }

@@ -101,9 +101,9 @@ async fn strangers_and_users_administer_nothing() {
             // Singletons and lists have no instances, so the request goes to them directly.
             let whole = ["oauth-oidc", "agents", "services", "rest"].iter().any(|end| path.ends_with(end));
             let path = format!("{path}{}", if whole { tail.trim_start_matches("/x") } else { tail });
-            let stranger = server.rest(method, &path).json(&json!({})).send().await;
+            let stranger = server.rest(method, &path).json(json!({})).send().await;
             assert_eq!(stranger.error(), (401, "Access Denied"), "{method} {path}");
-            let user = server.rest(method, &path).session(&demo).json(&json!({})).send().await;
+            let user = server.rest(method, &path).session(&demo).json(json!({})).send().await;
             let says = match (method, path.ends_with("/users/x")) {
                 ("PATCH", true) => "Only admin can patch user values",
                 _ => "The user has insufficient privileges",
@@ -121,7 +121,7 @@ async fn a_cookie_alone_changes_nothing() {
     let forged = server
         .rest_unversioned("POST", "/realms/root/users?_action=create")
         .header("Cookie", &cookie)
-        .json(&user("demo"))
+        .json(user("demo"))
         .send()
         .await;
     assert_eq!(forged.error(), (403, "Forbidden"));
@@ -129,7 +129,7 @@ async fn a_cookie_alone_changes_nothing() {
         server.rest_unversioned("GET", "/realms/root/users?_queryFilter=true").header("Cookie", &cookie).send().await;
     assert_eq!((reading.status, &reading.json["resultCount"]), (200, &json!(1)));
     let meant = server.rest_unversioned("POST", "/realms/root/users?_action=create").header("Cookie", &cookie);
-    assert_eq!(meant.header("X-Requested-With", "curl").json(&user("demo")).send().await.status, 201);
+    assert_eq!(meant.header("X-Requested-With", "curl").json(user("demo")).send().await.status, 201);
 }
 
 #[actix_web::test]
@@ -167,7 +167,7 @@ async fn preconditions_decide_as_in_the_table() {
         if let Some((name, value)) = condition {
             request = request.header(name, &value);
         }
-        async { request.json(&user("demo")).send().await }
+        async { request.json(user("demo")).send().await }
     };
     let (v2, v1) = ("protocol=2.0", "protocol=1.0");
     let any = || Some(("If-Match", "*".to_owned()));
@@ -214,7 +214,7 @@ async fn preconditions_decide_as_in_the_table() {
 async fn without_quorum_there_is_no_answer_but_503() {
     let server = TestServer::new().await;
     server.create_realm("alpha").await;
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     for (method, path) in [
         ("GET", "/realms/root/users/amadmin"),
         ("GET", "/realms/root/realms/alpha/users?_queryFilter=true"),
@@ -225,13 +225,13 @@ async fn without_quorum_there_is_no_answer_but_503() {
         ("GET", "/realms/root/realm-config/agents/OAuth2Client/x"),
         ("GET", "/realms/root/realms/alpha/serverinfo/*"),
     ] {
-        let reply = server.admin(method, path).json(&user("demo")).send().await;
+        let reply = server.admin(method, path).json(user("demo")).send().await;
         assert_eq!(reply.error(), (503, "Service Unavailable"), "{method} {path}");
         assert_eq!((reply.header("Retry-After"), &reply.json["reason"]), (Some("1"), &json!("Service Unavailable")));
     }
     assert_eq!(server.rest("GET", "/realms/root/users/x").send().await.status, 503, "not even 401");
     assert_eq!(server.rest("GET", "/serverinfo/*").send().await.status, 200);
-    server.alone.cut_off.store(false, Ordering::Relaxed);
+    server.consensus.cut_off.store(false, Ordering::Relaxed);
     assert_eq!(server.admin_get("/realms/root/users/demo").await.status, 404);
 }
 

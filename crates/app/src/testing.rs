@@ -53,21 +53,21 @@ use tokio_rustls::TlsAcceptor;
 /// Password of the administrator in tests.
 pub const PASSWORD: &str = "changeit-please";
 
-/// Log of a cluster of one.
-pub struct Alone {
+/// Consensus of a cluster with one node, with a clock and a quorum that tests control.
+pub struct TestConsensus {
     pub actors: Arc<Actors>,
     log: Solo,
     /// Milliseconds added to the clock, so that tests can advance time.
-    pub later: AtomicU64,
+    pub clock_offset_ms: AtomicU64,
     /// While set, nothing is decided, as without quorum.
     pub cut_off: AtomicBool,
     /// Command that another node has acknowledged. The views show it only after the next entry or barrier.
     pub missed: tokio::sync::Mutex<Option<Command>>,
 }
 
-impl Alone {
+impl TestConsensus {
     async fn decide(&self, command: Command) -> Result<Outcome, Unavailable> {
-        self.log.decide(command, Stamp(host::now().0 + self.later.load(Ordering::Relaxed))).await
+        self.log.decide(command, Stamp(host::now().0 + self.clock_offset_ms.load(Ordering::Relaxed))).await
     }
 
     async fn catch_up(&self) -> Result<(), Unavailable> {
@@ -81,7 +81,7 @@ impl Alone {
     }
 }
 
-impl Consensus for Alone {
+impl Consensus for TestConsensus {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Outcome, Unavailable>> {
         async move {
             self.catch_up().await?;
@@ -95,8 +95,8 @@ impl Consensus for Alone {
     }
 }
 
-/// External appearance in tests.
-pub fn front() -> SiteSettings {
+/// Site settings for tests.
+pub fn site_settings() -> SiteSettings {
     SiteSettings {
         context_path: "/am".into(),
         cookie_name: "iPlanetDirectoryPro".into(),
@@ -111,55 +111,55 @@ pub fn front() -> SiteSettings {
 }
 
 /// Creates an app on a cluster of one that is set up, with its log.
-pub async fn app() -> (AppState, Arc<Alone>) {
-    app_guarded(Guard::default()).await
+pub async fn app() -> (AppState, Arc<TestConsensus>) {
+    app_with_limits(Guard::default()).await
 }
 
 /// Like [`app`], with other limits for failed attempts.
-pub async fn app_guarded(guard: Guard) -> (AppState, Arc<Alone>) {
-    app_guarded_front(guard, front()).await
+pub async fn app_with_limits(limits: Guard) -> (AppState, Arc<TestConsensus>) {
+    app_with(limits, site_settings()).await
 }
 
-/// Like [`app_guarded`], with another external appearance.
-pub async fn app_guarded_front(guard: Guard, front: SiteSettings) -> (AppState, Arc<Alone>) {
-    app_of(audit(), &Default::default(), guard, front, |_| Vec::new()).await
+/// Like [`app_with_limits`], with other site settings.
+pub async fn app_with(limits: Guard, site: SiteSettings) -> (AppState, Arc<TestConsensus>) {
+    app_of(audit(), &Default::default(), limits, site, |_| Vec::new()).await
 }
 
 /// Creates an app whose top-level realm starts with the `built_in` objects.
 pub async fn app_of(
     audit: Audit,
     decisions: &rules::RuleSettings,
-    guard: Guard,
-    front: SiteSettings,
+    limits: Guard,
+    site: SiteSettings,
     built_in: fn(&RealmPath) -> Vec<Write>,
-) -> (AppState, Arc<Alone>) {
+) -> (AppState, Arc<TestConsensus>) {
     let views = Arc::new(Views::default());
     let actors = Arc::new(Actors::start(&[Arbiter::current()], views.clone()).expect("one arbiter"));
-    let alone = Arc::new(Alone {
+    let consensus = Arc::new(TestConsensus {
         actors: actors.clone(),
         log: Solo::new(actors.clone(), Seq(0), Clock::default()),
-        later: AtomicU64::new(0),
+        clock_offset_ms: AtomicU64::new(0),
         cut_off: AtomicBool::new(false),
         missed: Default::default(),
     });
     let app = AppState::new(Parts {
-        consensus: alone.clone(),
+        consensus: consensus.clone(),
         actors,
         views,
         passwords: Passwords::start(1, Encoded::Plain).expect("threads"),
         keys: KeyRing::new(&[7; 32]).expect("a key"),
         audit,
         rules: Rules::new(decisions),
-        guard,
-        front,
+        guard: limits,
+        front: site,
         audit_process: host::random_id(),
         audit_counter: AtomicU64::new(0),
         lines: Lines::default(),
         trials: Default::default(),
         scripts: Engine::new(Launch::Thread),
         web_client: WebClient::new(RootCertStore::empty(), Reach::Anywhere, ""),
-        mailer: Mailer::new(post(), RootCertStore::empty()),
-        directories: Directories::new(directories(), RootCertStore::empty()),
+        mailer: Mailer::new(mailer_settings(), RootCertStore::empty()),
+        directories: Directories::new(directory_settings(), RootCertStore::empty()),
     });
     // Generating an RSA key takes as long as a whole test, so all tests share the first key ring.
     static KEYS: OnceLock<serde_json::Value> = OnceLock::new();
@@ -168,17 +168,17 @@ pub async fn app_of(
     app.write(vec![put(ring, Precondition::Absent, keys, Vec::new(), false)]).await.expect("is written");
     let settings = ClusterSettings { base_url: "https://am.example.com:8443".into(), context_path: "/am".into() };
     bootstrap::run(&app, &settings, PASSWORD, built_in).await.expect("sets up");
-    (app, alone)
+    (app, consensus)
 }
 
 /// Settings for mail in tests: to servers on loopback, and nowhere else.
-pub fn post() -> mail::MailerSettings {
+pub fn mailer_settings() -> mail::MailerSettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
     mail::MailerSettings { allowed_hosts, public_hosts: false, ..Default::default() }
 }
 
 /// Settings for directories in tests: servers on loopback, and no others.
-pub fn directories() -> directory::DirectorySettings {
+pub fn directory_settings() -> directory::DirectorySettings {
     let allowed_hosts = vec!["127.0.0.1".parse().expect("a host")];
     directory::DirectorySettings { allowed_hosts, public_hosts: false, ..Default::default() }
 }

@@ -142,7 +142,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_password_proves_its_owner_and_nobody_else() {
-        let (app, alone) = testing::app().await;
+        let (app, consensus) = testing::app().await;
         let verifier = app.passwords().hash("secret of the agent").await.expect("hashes");
         let key = DocumentKey::new(&RealmPath::root(), Kind::IdentityGateway, "gate");
         let write = put(key, Precondition::Any, &json!({ "_verifier": verifier }), Vec::new(), false);
@@ -159,7 +159,7 @@ mod tests {
         ] {
             assert_eq!(verdict(&app, who, name, password).await, Ok(right), "{who:?} {name}");
         }
-        alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+        consensus.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
         let cut_off = verdict(&app, Identities::Users, "amadmin", testing::PASSWORD).await;
         assert_eq!(cut_off, Err(Stopped::Unavailable(Unavailable::NoQuorum)));
     }

@@ -2,7 +2,7 @@
 
 use super::{Browser, attribute};
 use crate::support::TestServer;
-use quorate_app::{app::site::SiteSettings, testing::front};
+use quorate_app::{app::site::SiteSettings, testing::site_settings};
 
 #[actix_web::test]
 async fn administrators_get_the_console_and_others_their_account() {
@@ -30,7 +30,7 @@ async fn administrators_get_the_console_and_others_their_account() {
 
 #[actix_web::test]
 async fn the_console_can_be_switched_off() {
-    let server = TestServer::with_site(SiteSettings { console: false, ..front() }).await;
+    let server = TestServer::with_site(SiteSettings { console: false, ..site_settings() }).await;
     let browser = Browser::new(&server);
     browser.cookies.borrow_mut().insert("iPlanetDirectoryPro".into(), server.admin.clone());
     assert_eq!(browser.open("/am/console").await.leads_to(), "/am/account");

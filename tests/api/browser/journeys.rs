@@ -4,7 +4,7 @@ use super::{Browser, LOGIN, link_in, page_tree};
 use crate::support::{TestServer, journeys::PASSWORD};
 use actix_web::{body::to_bytes, test::TestRequest};
 use quorate::web::login::page::Step;
-use quorate_app::app::mail::mock_smtp::PostOffice;
+use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_authn::journey::{
     auth_id,
     callback::{self, AttributeType, Callback, Message, PhonePrompt, Validation, answers, filled},
@@ -338,8 +338,8 @@ async fn people_register_on_a_page() {
 
 #[actix_web::test]
 async fn links_in_mails_lead_on_but_only_by_their_button() {
-    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
-    server.use_smtp(&office).await;
+    let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
+    server.use_smtp(&smtp).await;
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     server
         .tree(
@@ -358,7 +358,7 @@ async fn links_in_mails_lead_on_but_only_by_their_button() {
     page.assert_says("<h1>Check your mail</h1>");
     assert!(page.fields.is_empty(), "there is nothing to answer");
 
-    let letter = office.letter(1).await;
+    let letter = smtp.message(1).await;
     let link = link_in(&letter);
     // Scanners of mails open links, too.
     for _ in 0..3 {

@@ -5,16 +5,16 @@ use crate::support::{
     TestServer,
     journeys::{PASSWORD, named},
 };
-use quorate_app::app::mail::mock_smtp::PostOffice;
+use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_migrate::transfer::frodo;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 const JOURNEYS: &str = include_str!("../../../deploy/journeys/self-service.json");
 
-async fn setup() -> (TestServer, PostOffice) {
-    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
-    server.use_smtp(&office).await;
+async fn setup() -> (TestServer, MockSmtpServer) {
+    let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
+    server.use_smtp(&smtp).await;
     let journeys: Value = serde_json::from_str(JOURNEYS).expect("JSON");
     let read = frodo::read(journeys.as_object().expect("an object"), "/", &[]).expect("an export");
     assert_eq!(read.left, []);
@@ -25,12 +25,12 @@ async fn setup() -> (TestServer, PostOffice) {
         };
         server.put(kind, &id, &item.body.into()).await;
     }
-    (server, office)
+    (server, smtp)
 }
 
 /// Follows the link in letter `n`, in a browser of its own.
-async fn followed<'a>(server: &'a TestServer, office: &PostOffice, n: usize) -> (Browser<'a>, Page) {
-    let letter = office.letter(n).await;
+async fn followed<'a>(server: &'a TestServer, smtp: &MockSmtpServer, n: usize) -> (Browser<'a>, Page) {
+    let letter = smtp.message(n).await;
     let link = link_in(&letter);
     let browser = Browser::new(server);
     let page = browser.open(&link).await;
@@ -41,7 +41,7 @@ async fn followed<'a>(server: &'a TestServer, office: &PostOffice, n: usize) -> 
 
 #[actix_web::test]
 async fn an_account_begins_with_a_proved_address() {
-    let (server, office) = setup().await;
+    let (server, smtp) = setup().await;
     let register = async |name: &str| {
         let browser = Browser::new(&server);
         let page = browser.open(&format!("{LOGIN}?service=Registration")).await;
@@ -59,7 +59,7 @@ async fn an_account_begins_with_a_proved_address() {
     register("nora").await;
     let users = || server.app.document(&quorate_raft::RealmPath::root(), Kind::User, "nora");
     assert!(users().is_none(), "nobody has followed the link yet");
-    let (browser, done) = followed(&server, &office, 1).await;
+    let (browser, done) = followed(&server, &smtp, 1).await;
     assert_eq!((browser.user().as_deref(), done.leads_to()), (Some("nora"), "/am/console"), "{}", done.shown());
     assert_eq!(server.profile("nora")["mail"], json!(["nora@example.com"]));
     let again = server.login_with_headers(&named("Example"), "nora", PASSWORD).await;
@@ -68,7 +68,7 @@ async fn an_account_begins_with_a_proved_address() {
 
 #[actix_web::test]
 async fn who_owns_the_mailbox_gets_back_in() {
-    let (server, office) = setup().await;
+    let (server, smtp) = setup().await;
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     let ask = async |service: &str, address: &str| {
         let browser = Browser::new(&server);
@@ -77,13 +77,13 @@ async fn who_owns_the_mailbox_gets_back_in() {
     };
     ask("ForgottenUsername", "nobody@example.com").await;
     ask("ForgottenUsername", "demo@example.com").await;
-    assert!(office.letter(1).await.text.contains("<b>demo</b>"));
-    let (browser, page) = followed(&server, &office, 1).await;
+    assert!(smtp.message(1).await.text.contains("<b>demo</b>"));
+    let (browser, page) = followed(&server, &smtp, 1).await;
     browser.fill(&page, &[("IDToken1", PASSWORD)]).await;
     assert_eq!(browser.user().as_deref(), Some("demo"));
 
     ask("ForgottenPassword", "demo@example.com").await;
-    let (phone, page) = followed(&server, &office, 2).await;
+    let (phone, page) = followed(&server, &smtp, 2).await;
     page.assert_says("<h1>Set a new password</h1>");
     let page = phone.fill(&page, &[("IDToken1", "short")]).await;
     page.assert_says("<h1>Set a new password</h1>");
@@ -91,5 +91,5 @@ async fn who_owns_the_mailbox_gets_back_in() {
     let done = phone.fill(&page, &[("IDToken1", "a new password")]).await;
     assert_eq!(phone.user().as_deref(), Some("demo"), "{}", done.shown());
     assert_eq!(browser.user(), None, "whoever had the old password is out");
-    assert_eq!(office.letters().len(), 2);
+    assert_eq!(smtp.messages().len(), 2);
 }

@@ -86,7 +86,7 @@ async fn the_state_is_nobodys_to_read_or_to_change() {
         let message = format!("Failed to parse JWT, {why}");
         assert_eq!(told(text.to_owned()).await.error(), (400, message.as_str()));
     }
-    let number = server.authenticate("").json(&json!({"authId": 7})).send().await;
+    let number = server.authenticate("").json(json!({"authId": 7})).send().await;
     assert_eq!(number.error().0, 400);
 }
 
@@ -121,10 +121,10 @@ async fn a_step_is_submitted_once() {
 async fn a_journey_ends_with_its_time() {
     let server = TestServer::for_journeys().await;
     let step = server.start_journey("Example").await;
-    server.alone.later.store(301_000, Ordering::Relaxed);
+    server.consensus.clock_offset_ms.store(301_000, Ordering::Relaxed);
     let late = server.submit(&step, &[json!("demo")]).await;
     assert_eq!((late.error(), &late.json["detail"]["errorCode"]), ((401, "Session has timed out"), &json!("110")));
-    server.alone.later.store(0, Ordering::Relaxed);
+    server.consensus.clock_offset_ms.store(0, Ordering::Relaxed);
     let late = server.submit(&step, &[json!("demo")]).await;
     assert_eq!(late.error(), (401, "Session has timed out"), "log time has passed it");
 }

@@ -251,9 +251,9 @@ async fn a_failed_journey_confirms_nothing() {
     assert!(!is_paid(&server.pay(&again, "pay", &[&id]).await));
     // Without quorum the response is 503; with quorum the request succeeds again (G7).
     let id = server.required(&again, "pay").await;
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     assert_eq!(server.confirming(&again, &id).await.status, 503);
-    server.alone.cut_off.store(false, Ordering::Relaxed);
+    server.consensus.cut_off.store(false, Ordering::Relaxed);
     assert_eq!(server.confirm(&again, &id, "demo", PASSWORD).await.status, 200);
     assert!(is_paid(&server.pay(&again, "pay", &[&id]).await));
 }
@@ -461,7 +461,7 @@ async fn confirmations_are_bounded_and_end() {
     let id = server.required(&owner, "a").await;
     assert_eq!(server.confirm(&owner, &id, "demo", PASSWORD).await.status, 200);
     let late = server.required(&owner, "b").await;
-    server.alone.later.fetch_add(180_000, Ordering::Relaxed);
+    server.consensus.clock_offset_ms.fetch_add(180_000, Ordering::Relaxed);
     assert!(!is_paid(&server.pay(&owner, "a", &[&id]).await), "log time has ended it");
     unreadable(&server.confirming(&owner, &late).await);
 }

@@ -185,7 +185,7 @@ async fn a_cookie_ends() {
     let server = remembering().await;
     plant(&server, &RealmPath::root(), json!({"idleTimeout": 2}), json!({"idleTimeout": 2, "maxLife": 3})).await;
     let an_hour = async || {
-        server.alone.later.fetch_add(3_600_000, Ordering::Relaxed);
+        server.consensus.clock_offset_ms.fetch_add(3_600_000, Ordering::Relaxed);
         // Log time advances with the next entry.
         server.app.propose(Command::Tick).await.expect("decided");
     };

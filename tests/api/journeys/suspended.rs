@@ -5,7 +5,7 @@ use crate::support::{
     journeys::{PASSWORD, named, token, types},
 };
 use futures_util::future::join_all;
-use quorate_app::app::mail::mock_smtp::{Arrived, PostOffice};
+use quorate_app::app::mail::mock_smtp::{MockSmtpServer, ReceivedMail};
 use quorate_authn::{
     journey::{nodes::mail::SUSPENDED, suspended::key},
     mail::limits::Kind,
@@ -19,15 +19,15 @@ use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
 
 /// Returns the id in the link of a mail.
-fn id(letter: &Arrived) -> String {
+fn id(letter: &ReceivedMail) -> String {
     let (_, link) = letter.text.split_once("/am/UI/Login?realm=%2F&#38;suspendedId=").expect("a link");
     link.split('"').next().expect("an id").to_owned()
 }
 
 /// Deployment whose user `demo` has an address, and the tree `Reset`: name, mail, password.
-async fn setup(config: Value) -> (TestServer, PostOffice) {
-    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
-    server.use_smtp(&office).await;
+async fn setup(config: Value) -> (TestServer, MockSmtpServer) {
+    let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
+    server.use_smtp(&smtp).await;
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     let mut suspend = json!({"objectLookup": true, "emailTemplateName": "resetPassword"});
     suspend.as_object_mut().expect("an object").extend(config.as_object().cloned().expect("an object"));
@@ -42,7 +42,7 @@ async fn setup(config: Value) -> (TestServer, PostOffice) {
             ],
         )
         .await;
-    (server, office)
+    (server, smtp)
 }
 
 /// Starts the journey for this name.
@@ -62,12 +62,12 @@ fn assert_over(reply: &Response) {
 
 #[actix_web::test]
 async fn a_journey_goes_on_from_its_link_once() {
-    let (server, office) = setup(json!({})).await;
+    let (server, smtp) = setup(json!({})).await;
     let waiting = ask(&server, "demo").await;
     let callback = json!({"type": "SuspendedTextOutputCallback",
         "output": [{"name": "message", "value": SUSPENDED}, {"name": "messageType", "value": "0"}]});
     assert_eq!((waiting.status, &waiting.json), (200, &json!({"callbacks": [callback]})));
-    let letter = office.letter(1).await;
+    let letter = smtp.message(1).await;
     assert_eq!(letter.to, ["TO:<demo@example.com>"]);
     assert!(letter.head.contains("Subject: Reset your password"), "{}", letter.head);
     let id = id(&letter);
@@ -83,7 +83,7 @@ async fn a_journey_goes_on_from_its_link_once() {
 
 #[actix_web::test]
 async fn nobody_learns_who_has_an_account() {
-    let (server, office) = setup(json!({})).await;
+    let (server, smtp) = setup(json!({})).await;
     server.store_user("silent", json!({})).await;
     server.store_user("odd", json!({"mail": ["no address"]})).await;
     let known = ask(&server, "demo").await;
@@ -95,29 +95,29 @@ async fn nobody_learns_who_has_an_account() {
         assert_eq!(ask(&server, "demo").await.text, known.text);
     }
     server.app.mailer().settle(std::time::Duration::from_secs(5)).await;
-    assert_eq!(office.letters().len(), Kind::Link.most() as usize);
+    assert_eq!(smtp.messages().len(), Kind::Link.most() as usize);
 }
 
 #[actix_web::test]
 async fn links_expire() {
     for (config, minutes) in [(json!({}), 7), (json!({"suspendDuration": 90}), 90)] {
-        let (server, office) = setup(config).await;
+        let (server, smtp) = setup(config).await;
         let trees = json!({"suspendedAuthenticationTimeout": 7, "authenticationSessionsMaxDuration": 3});
         server.authentication_settings(json!({"trees": trees})).await;
         let forward = async |minutes: u64| {
-            server.alone.later.store(minutes * 60_000, Ordering::Relaxed);
+            server.consensus.clock_offset_ms.store(minutes * 60_000, Ordering::Relaxed);
             server.app.propose(Command::Tick).await.expect("decided");
         };
         ask(&server, "demo").await;
         ask(&server, "demo").await;
-        office.letter(2).await;
+        smtp.message(2).await;
         forward(minutes - 1).await;
         // The time of the journey begins anew.
-        let step = follow(&server, &id(&office.letter(1).await)).await;
+        let step = follow(&server, &id(&smtp.message(1).await)).await;
         assert_eq!(types(&step), ["PasswordCallback"], "{}", step.text);
         forward(minutes + 1).await;
         token(&server.submit(&step, &[PASSWORD.into()]).await);
-        assert_over(&follow(&server, &id(&office.letter(2).await)).await);
+        assert_over(&follow(&server, &id(&smtp.message(2).await)).await);
         forward(minutes + 3).await;
         assert!(server.app.views().journeys.is_empty(), "nothing is left");
     }
@@ -125,10 +125,10 @@ async fn links_expire() {
 
 #[actix_web::test]
 async fn only_the_link_leads_to_the_state() {
-    let (server, office) = setup(json!({})).await;
+    let (server, smtp) = setup(json!({})).await;
     server.create_realm("alpha").await;
     ask(&server, "demo").await;
-    let id = id(&office.letter(1).await);
+    let id = id(&smtp.message(1).await);
     let hash = Presented::parse(HandleKind::Journey, &id).expect("an id").hash;
     let stored = server.app.views().suspended_journey(&hash).expect("waits");
     let text = String::from_utf8_lossy(&stored.state);
@@ -143,12 +143,12 @@ async fn only_the_link_leads_to_the_state() {
 /// The link may be opened by somebody else than who has started the journey.
 #[actix_web::test]
 async fn the_session_that_started_a_journey_stays_behind() {
-    let (server, office) = setup(json!({})).await;
+    let (server, smtp) = setup(json!({})).await;
     server.store_user("other", json!({})).await;
     let other = server.login_with_headers(&named("Example"), "other", PASSWORD).await;
     let step = server.authenticate(&named("Reset")).session(&token(&other)).send().await;
     server.submit(&step, &["demo".into()]).await;
-    let step = follow(&server, &id(&office.letter(1).await)).await;
+    let step = follow(&server, &id(&smtp.message(1).await)).await;
     token(&server.submit(&step, &[PASSWORD.into()]).await);
     assert!(quorate_app::identity::caller::session(&server.app, &token(&other)).is_some(), "it goes on");
 }
@@ -165,7 +165,7 @@ async fn without_a_mail_server_it_fails_for_everybody() {
 /// Registration: the address is what somebody typed, and no account has it.
 #[actix_web::test]
 async fn collected_addresses_get_links_too() {
-    let (server, office) = setup(json!({})).await;
+    let (server, smtp) = setup(json!({})).await;
     let typed = json!({"mail": "new@example.com", "givenName": "Buy <b>now</b>"});
     server
         .tree(
@@ -178,7 +178,7 @@ async fn collected_addresses_get_links_too() {
         .await;
     let waiting = server.start_journey("Register").await;
     assert_eq!(types(&waiting), ["SuspendedTextOutputCallback"], "{}", waiting.text);
-    let letter = office.letter(1).await;
+    let letter = smtp.message(1).await;
     assert_eq!(letter.to, ["TO:<new@example.com>"]);
     assert!(!letter.text.contains("Buy "), "strangers do not write our mails: {}", letter.text);
 }
@@ -186,7 +186,7 @@ async fn collected_addresses_get_links_too() {
 /// AM's journey for forgotten passwords. The link proves who owns one mailbox, so it leads to this user's password only.
 #[actix_web::test]
 async fn forgotten_passwords_are_replaced() {
-    let (server, office) = setup(json!({})).await;
+    let (server, smtp) = setup(json!({})).await;
     server.store_user("victim", json!({"mail": ["victim@example.com"]})).await;
     let collect = |name: &str| json!({"attributesToCollect": [name], "identityAttribute": "mail", "required": true});
     let mail = json!({"emailTemplateName": "resetPassword", "objectLookup": true, "identityAttribute": "mail"});
@@ -221,12 +221,12 @@ async fn forgotten_passwords_are_replaced() {
     let waiting = ask("Demo@example.com").await;
     assert_eq!(types(&waiting), ["SuspendedTextOutputCallback"], "{}", waiting.text);
     assert_eq!(ask("nobody@example.com").await.text, waiting.text);
-    let step = follow(&server, &id(&office.letter(1).await)).await;
+    let step = follow(&server, &id(&smtp.message(1).await)).await;
     let step = server.submit(&step, &["victim@example.com".into(), false.into()]).await;
     let reply = server.submit(&step, &["a new password".into()]).await;
     assert_eq!(quorate_app::identity::caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
     assert_eq!(server.login_with_headers(&named("Example"), "demo", "a new password").await.status, 200);
     assert_eq!(server.login_with_headers(&named("Example"), "victim", PASSWORD).await.status, 200, "as before");
     server.app.mailer().settle(std::time::Duration::from_secs(5)).await;
-    assert_eq!(office.letters().len(), 1);
+    assert_eq!(smtp.messages().len(), 1);
 }

@@ -6,7 +6,7 @@ use crate::support::{
     journeys::{PASSWORD, Plan, token, types},
 };
 use quorate_app::{
-    app::mail::mock_smtp::PostOffice,
+    app::mail::mock_smtp::MockSmtpServer,
     identity::caller::{self, Caller},
 };
 use serde_json::{Value, json};
@@ -17,14 +17,14 @@ const SENDER: &str = "OneTimePasswordSmtpSenderNode";
 const COLLECTOR: &str = "OneTimePasswordCollectorDecisionNode";
 
 /// Returns a deployment with the users `mallory` and `erin`, its mail server, and the configuration of a sender.
-async fn deployment() -> (TestServer, PostOffice, Value) {
-    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
+async fn deployment() -> (TestServer, MockSmtpServer, Value) {
+    let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     for name in ["mallory", "erin"] {
         server.store_user(name, json!({"mail": [format!("{name}@example.com")]})).await;
     }
-    let sender = json!({"hostName": "127.0.0.1", "hostPort": office.port, "sslOption": "NON_SSL",
+    let sender = json!({"hostName": "127.0.0.1", "hostPort": smtp.port, "sslOption": "NON_SSL",
         "fromEmailAddress": "us@example.com"});
-    (server, office, sender)
+    (server, smtp, sender)
 }
 
 /// Answers one step after the other, each with one value.
@@ -36,8 +36,8 @@ async fn answer(server: &TestServer, mut step: Response, values: &[&str]) -> Res
 }
 
 /// Returns the code in the `n`th message, which must be for `user`.
-async fn code(office: &PostOffice, n: usize, user: &str) -> String {
-    let message = office.letter(n).await;
+async fn code(smtp: &MockSmtpServer, n: usize, user: &str) -> String {
+    let message = smtp.message(n).await;
     assert_eq!(message.to, [format!("TO:<{user}@example.com>")]);
     message.text.trim().to_owned()
 }
@@ -54,7 +54,7 @@ async fn scripted(server: &TestServer, name: &str, source: &str) -> Value {
 
 #[actix_web::test]
 async fn a_code_goes_to_the_user_who_was_named_last() {
-    let (server, office, sender) = deployment().await;
+    let (server, smtp, sender) = deployment().await;
     let source = r#"
         if (callbacks.isEmpty()) callbacksBuilder.nameCallback("Name");
         else { nodeState.putShared("username", callbacks.getNameCallbacks().get(0)); action.goTo("true"); }"#;
@@ -74,14 +74,14 @@ async fn a_code_goes_to_the_user_who_was_named_last() {
         ];
         server.tree("Code", &plan).await;
         let step = answer(&server, server.start_journey("Code").await, &["mallory", "wrong", "erin"]).await;
-        let done = answer(&server, step, &[&code(&office, 2 * n + 2, "erin").await]).await;
+        let done = answer(&server, step, &[&code(&smtp, 2 * n + 2, "erin").await]).await;
         assert_eq!(session(&server, &done).name(), "erin", "{node_type}");
     }
 }
 
 #[actix_web::test]
 async fn a_code_counts_only_for_the_user_who_received_it() {
-    let (server, office, sender) = deployment().await;
+    let (server, smtp, sender) = deployment().await;
     // The second name is typed before the code is checked, or after it was accepted.
     for (n, (after_sending, after_code, after_name)) in
         [("other", "SUCCESS", "ask"), ("ask", "other", "SUCCESS")].into_iter().enumerate()
@@ -96,7 +96,7 @@ async fn a_code_counts_only_for_the_user_who_received_it() {
         server.tree("Code", &plan).await;
         for (m, (second, status)) in [("erin", 401), ("Mallory", 200)].into_iter().enumerate() {
             let step = answer(&server, server.start_journey("Code").await, &["mallory"]).await;
-            let code = code(&office, 2 * n + m + 1, "mallory").await;
+            let code = code(&smtp, 2 * n + m + 1, "mallory").await;
             let values = if after_sending == "other" { [second, &code] } else { [&code, second] };
             assert_eq!(answer(&server, step, &values).await.status, status, "{values:?}");
         }
@@ -105,7 +105,7 @@ async fn a_code_counts_only_for_the_user_who_received_it() {
 
 #[actix_web::test]
 async fn an_address_that_was_typed_for_one_user_is_not_used_for_the_next() {
-    let (server, office, sender) = deployment().await;
+    let (server, smtp, sender) = deployment().await;
     let plan: [Plan<'_>; 6] = [
         ("name", NAME, json!({}), &[("outcome", "mail")]),
         ("mail", "AttributeCollectorNode", json!({"attributesToCollect": ["mail"]}), &[("outcome", "other")]),
@@ -121,7 +121,7 @@ async fn an_address_that_was_typed_for_one_user_is_not_used_for_the_next() {
             .enumerate()
     {
         answer(&server, server.start_journey("Code").await, &[first, "typed@example.com", second]).await;
-        code(&office, n + 1, recipient).await;
+        code(&smtp, n + 1, recipient).await;
     }
 }
 
@@ -131,7 +131,7 @@ fn mail_collector() -> Value {
 
 #[actix_web::test]
 async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
-    let (server, office, sender) = deployment().await;
+    let (server, smtp, sender) = deployment().await;
     let store = async |after_mail: &str, after_name: &str, after_sending: &str| {
         let plan: [Plan<'_>; 5] = [
             ("mail", "AttributeCollectorNode", mail_collector(), &[("outcome", after_mail)]),
@@ -145,20 +145,20 @@ async fn an_address_that_was_typed_before_the_name_gets_no_code_of_that_user() {
     store("name", "make", "ask").await;
     for (n, (name, recipient)) in [("erin", "erin"), ("newcomer", "typed")].into_iter().enumerate() {
         answer(&server, server.start_journey("Code").await, &["typed@example.com", name]).await;
-        code(&office, n + 1, recipient).await;
+        code(&smtp, n + 1, recipient).await;
     }
     // The code is sent before the name is known.
     store("make", "ask", "name").await;
     for (n, (address, status)) in [("typed", 401), ("erin", 200)].into_iter().enumerate() {
         let step =
             answer(&server, server.start_journey("Code").await, &[&format!("{address}@example.com"), "erin"]).await;
-        assert_eq!(answer(&server, step, &[&code(&office, n + 3, address).await]).await.status, status, "{address}");
+        assert_eq!(answer(&server, step, &[&code(&smtp, n + 3, address).await]).await.status, status, "{address}");
     }
 }
 
 #[actix_web::test]
 async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() {
-    let (server, office, sender) = deployment().await;
+    let (server, smtp, sender) = deployment().await;
     let login = ("InnerTreeEvaluatorNode", json!({"tree": "Example"}));
     for (n, ((node_type, config), typed, recipient)) in [
         ((NAME, json!({})), &["newcomer"][..], "second"),
@@ -178,7 +178,7 @@ async fn a_corrected_address_gets_the_next_code_unless_the_user_is_unverified() 
         server.tree("Code", &plan).await;
         let step = answer(&server, server.start_journey("Code").await, typed).await;
         answer(&server, step, &["first@example.com", "wrong", "second@example.com"]).await;
-        code(&office, 2 * n + 2, recipient).await;
+        code(&smtp, 2 * n + 2, recipient).await;
     }
 }
 
@@ -283,8 +283,8 @@ async fn a_journey_that_starts_over_leaves_level_and_properties_behind() {
 
 #[actix_web::test]
 async fn a_link_counts_only_for_the_user_who_received_it() {
-    let (server, office, _) = deployment().await;
-    server.use_smtp(&office).await;
+    let (server, smtp, _) = deployment().await;
+    server.use_smtp(&smtp).await;
     let by_mail = json!({"identityAttribute": "mail"});
     let mail = json!({"attributesToCollect": ["mail"]});
     let plan: [Plan<'_>; 5] = [
@@ -297,7 +297,7 @@ async fn a_link_counts_only_for_the_user_who_received_it() {
     server.tree("Link", &plan).await;
     for (n, (second, status)) in [("erin@example.com", 401), ("mallory@example.com", 200)].into_iter().enumerate() {
         answer(&server, server.start_journey("Link").await, &["mallory@example.com"]).await;
-        let text = office.letter(n + 1).await.text;
+        let text = smtp.message(n + 1).await.text;
         let id: String = text.split_once("suspendedId=").expect("a link").1.chars().take(28).collect();
         let step = server.authenticate(&format!("?suspendedId={id}")).send().await;
         assert_eq!(answer(&server, step, &[second]).await.status, status, "{second}");

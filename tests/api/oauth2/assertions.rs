@@ -151,7 +151,7 @@ pub(super) async fn publish(sets: Vec<String>) -> (String, Arc<AtomicUsize>) {
 async fn published_keys_are_fetched_when_a_key_is_unknown() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
-        site: SiteSettings { compat, ..testing::front() },
+        site: SiteSettings { compat, ..testing::site_settings() },
         ..Options::default()
     })
     .await;
@@ -235,7 +235,7 @@ async fn a_trusted_issuer_speaks_for_users() {
 async fn a_script_says_which_issuers_are_trusted() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
-        site: SiteSettings { compat, ..testing::front() },
+        site: SiteSettings { compat, ..testing::site_settings() },
         ..Options::default()
     })
     .await;

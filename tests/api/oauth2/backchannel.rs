@@ -32,7 +32,7 @@ pub(super) const BEARER: &str = "8d67dc78-7faa-4d41-aabd-67707b374255";
 
 /// Returns an appearance that lets notifications go to loopback.
 pub(super) fn trial_front() -> SiteSettings {
-    let mut front = testing::front();
+    let mut front = testing::site_settings();
     front.compat.backchannel_to_loopback = true;
     front
 }

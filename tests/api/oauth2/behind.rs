@@ -14,7 +14,7 @@ async fn miss(server: &TestServer, change: Value) {
     let key = DocumentKey::new(&"/alpha".into(), Kind::OAuth2Client, "c");
     let changed = merged(server.app.views().entry(&key).expect("the client").json().clone(), &change);
     let write = app::put(key, Precondition::Any, &changed, Vec::new(), false);
-    *server.alone.missed.lock().await = Some(Command::WriteDocuments(WriteDocuments(vec![write])));
+    *server.consensus.missed.lock().await = Some(Command::WriteDocuments(WriteDocuments(vec![write])));
 }
 
 fn harmless(name: &str) -> Value {

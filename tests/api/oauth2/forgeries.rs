@@ -195,7 +195,7 @@ async fn with_keys_at(server: &TestServer, url: &str) -> u16 {
 async fn published_keys_count_only_in_a_set_of_bounded_size() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
-        site: SiteSettings { compat, ..testing::front() },
+        site: SiteSettings { compat, ..testing::site_settings() },
         ..Options::default()
     })
     .await;

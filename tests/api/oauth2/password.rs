@@ -70,7 +70,7 @@ async fn another_chain_than_the_usual_one_needs_a_switch() {
     strict.write("/", Kind::Service, provider::PROVIDER, json!({ "advancedOAuth2Config": provider })).await;
     assert_eq!((by(&strict, "Example").await.status, by(&strict, "ldapService").await.status), (200, 400));
 
-    let mut front = testing::front();
+    let mut front = testing::site_settings();
     front.compat.auth_chain_any = true;
     let lax = prepared(TestServer::for_oauth2_with(Options { site: front, ..Options::default() }).await).await;
     assert_eq!(by(&lax, "Example").await.status, 200);

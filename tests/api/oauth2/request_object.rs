@@ -202,7 +202,7 @@ async fn a_signed_request_can_be_encrypted_for_this_server() {
 async fn a_signed_request_is_fetched_from_where_the_client_has_registered_it() {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
     let server = TestServer::for_oauth2_with(Options {
-        site: SiteSettings { compat, ..testing::front() },
+        site: SiteSettings { compat, ..testing::site_settings() },
         ..Options::default()
     })
     .await;

@@ -32,7 +32,7 @@ async fn world_with(front: SiteSettings) -> TestServer {
 }
 
 async fn setup() -> TestServer {
-    world_with(testing::front()).await
+    world_with(testing::site_settings()).await
 }
 
 /// A receiver with one stream.
@@ -354,7 +354,7 @@ async fn a_cursor_can_be_read_again_and_who_fell_behind_is_told() {
 
 #[actix_web::test]
 async fn a_push_is_repeated_until_it_is_taken_and_holds_up_only_its_subject() {
-    let mut front = testing::front();
+    let mut front = testing::site_settings();
     front.compat.backchannel_to_loopback = true;
     let server = world_with(front).await;
     // The test answers each request.

@@ -76,7 +76,7 @@ async fn what_is_not_presented_properly_is_invalid() {
 
 #[actix_web::test]
 async fn a_switch_allows_the_token_in_the_query() {
-    let mut front = testing::front();
+    let mut front = testing::site_settings();
     front.compat.tokeninfo_query_token = true;
     let server = TestServer::for_oauth2_with(Options { site: front, ..Options::default() }).await;
     server.client("/alpha", "c", json!({})).await;

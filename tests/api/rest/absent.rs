@@ -34,7 +34,7 @@ async fn what_is_not_here_is_empty() {
         "/global-config/authentication/modules".into(),
     ] {
         let below = server.rest_unversioned("POST", &format!("{path}?_action=nextdescendents")).session(&server.admin);
-        let below = below.header("Accept-API-Version", "protocol=2.1,resource=2.0").json(&json!({})).send().await;
+        let below = below.header("Accept-API-Version", "protocol=2.1,resource=2.0").json(json!({})).send().await;
         assert_eq!((below.status, &below.json), (200, &json!({"result": []})), "{path}: {}", below.text);
     }
     let no_service = server.admin_get(&format!("{root}/services/SocialIdentityProviders")).await;

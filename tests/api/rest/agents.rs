@@ -386,7 +386,7 @@ async fn redirects_that_could_not_be_used_are_refused() {
     assert_eq!(put(&server, "app", core("redirectionUris", json!(["com.example.app:/cb"]))).await.status, 201);
 
     let compat = Compat { redirect_schemes_without_dot: true, ..Compat::default() };
-    let server = TestServer::with_site(SiteSettings { compat, ..testing::front() }).await;
+    let server = TestServer::with_site(SiteSettings { compat, ..testing::site_settings() }).await;
     server.create_realm("alpha").await;
     assert_eq!(put(&server, "app", native).await.status, 201);
 }
@@ -424,7 +424,7 @@ async fn names_are_shared_with_other_agents_and_users() {
     assert_eq!((created.status, created.header("Location")), (201, Some(location)));
     assert_eq!(server.admin_get(&format!("{CLIENTS}/a%2Fb")).await.json["_id"], "a/b");
     let only =
-        server.admin("PUT", &format!("{CLIENTS}/api1")).header("If-None-Match", "*").json(&json!({})).send().await;
+        server.admin("PUT", &format!("{CLIENTS}/api1")).header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(only.error(), (412, "Unable to save config: Service already exists"));
 }
 

@@ -60,7 +60,7 @@ async fn bodies_are_read_as_in_am() {
     let server = TestServer::for_journeys().await;
     let example = named("Example");
     for reply in
-        [server.authenticate(&example).send().await, server.authenticate(&example).json(&json!({})).send().await]
+        [server.authenticate(&example).send().await, server.authenticate(&example).json(json!({})).send().await]
     {
         assert_eq!(types(&reply), ["NameCallback"], "starts");
     }
@@ -75,7 +75,7 @@ async fn bodies_are_read_as_in_am() {
     whole.as_object_mut().expect("an object").remove("authId");
     assert!(!token(&server.authenticate("").json(&whole).send().await).is_empty());
     let number = "Incorrect number of callbacks found in JSON response";
-    assert_eq!(failed(&server.authenticate("").json(&json!({"callbacks": []})).send().await), (400, number));
+    assert_eq!(failed(&server.authenticate("").json(json!({"callbacks": []})).send().await), (400, number));
     let mut other = whole.clone();
     other["callbacks"].as_array_mut().expect("callbacks").reverse();
     let kind = "Required callback not found in JSON response";
@@ -320,7 +320,7 @@ async fn failures_look_as_in_am() {
     let reply = server.authenticate_in("/realms/root/realms/alpha", "").send().await;
     assert_eq!(failed(&reply), (400, "Org is inactive"));
 
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     assert_eq!(server.start_journey("Example").await.status, 503, "G7");
 }
 

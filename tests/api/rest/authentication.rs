@@ -71,13 +71,13 @@ async fn strangers_and_users_configure_nothing() {
         "/realms/root/scripts/01e1a3c0-038b-4c16-956a-6c9d89328cff",
     ] {
         for method in ["GET", "PUT", "DELETE", "PATCH"] {
-            let stranger = server.rest(method, path).json(&json!({})).send().await;
+            let stranger = server.rest(method, path).json(json!({})).send().await;
             assert_eq!(stranger.error(), (401, "Access Denied"), "{method} {path}");
-            let user = server.rest(method, path).session(&demo).json(&json!({})).send().await;
+            let user = server.rest(method, path).session(&demo).json(json!({})).send().await;
             assert_eq!(user.error(), (403, "The user has insufficient privileges"), "{method} {path}");
         }
         let cookie = format!("iPlanetDirectoryPro={}", server.admin);
-        let forged = server.rest_unversioned("PUT", path).header("Cookie", &cookie).json(&json!({})).send().await;
+        let forged = server.rest_unversioned("PUT", path).header("Cookie", &cookie).json(json!({})).send().await;
         assert_eq!(forged.error(), (403, "Forbidden"), "{path}");
         assert_eq!(server.admin_get(path).await.status, if path.ends_with("Node/x") { 404 } else { 200 }, "{path}");
     }
@@ -88,13 +88,13 @@ async fn strangers_and_users_configure_nothing() {
 async fn without_quorum_there_is_503() {
     let server = setup().await;
     let tree = server.admin_get(&format!("{TREES}/Example")).await.json;
-    server.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+    server.consensus.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
     let path = format!("{NODES}/PageNode/x");
     for (method, path) in [("GET", BASE), ("PUT", BASE), ("GET", &path), ("PUT", &path)] {
-        let reply = server.admin(method, path).json(&json!({})).send().await;
+        let reply = server.admin(method, path).json(json!({})).send().await;
         assert_eq!(reply.error(), (503, "Service Unavailable"), "{method} {path}");
     }
     assert_eq!(server.admin_send("PUT", &format!("{TREES}/Example"), json!({})).await.status, 503);
-    server.alone.cut_off.store(false, std::sync::atomic::Ordering::Relaxed);
+    server.consensus.cut_off.store(false, std::sync::atomic::Ordering::Relaxed);
     assert_eq!(server.admin_get(&format!("{TREES}/Example")).await.json, tree);
 }

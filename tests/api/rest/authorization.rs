@@ -258,9 +258,9 @@ async fn rules_shared_as_in_am() {
     assert!(service.get("conditiontypes/AND").await.json["_rev"].is_string());
     // A request with an outdated revision fails.
     let stale = service.server.admin("PUT", &format!("{ALPHA}/applications/w"));
-    assert_eq!(stale.header("If-Match", "\"1\"").json(&set("w", &["W"])).send().await.status, 412);
+    assert_eq!(stale.header("If-Match", "\"1\"").json(set("w", &["W"])).send().await.status, 412);
     let fresh = service.server.admin("PUT", &format!("{ALPHA}/applications/w"));
-    assert_eq!(fresh.header("If-Match", &date).json(&set("w", &["W"])).send().await.status, 200);
+    assert_eq!(fresh.header("If-Match", &date).json(set("w", &["W"])).send().await.status, 200);
 }
 
 /// Extension: the response to a write contains its position in the log; that to a read does not.

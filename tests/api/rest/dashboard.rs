@@ -56,8 +56,8 @@ async fn instances_are_configuration() {
     let demo = server.session(&RealmPath::root(), Kind::User, "demo").await;
     for (method, tail) in [("GET", "?_queryFilter=true"), ("PUT", "/x"), ("GET", "/x"), ("DELETE", "/x")] {
         let path = format!("{INSTANCES}{tail}");
-        assert_eq!(server.rest(method, &path).json(&json!({})).send().await.status, 401);
-        assert_eq!(server.rest(method, &path).session(&demo).json(&json!({})).send().await.status, 403);
+        assert_eq!(server.rest(method, &path).json(json!({})).send().await.status, 401);
+        assert_eq!(server.rest(method, &path).session(&demo).json(json!({})).send().await.status, 403);
     }
     for login in ["javascript:alert(1)", "//evil.example/", "/a b", "https://u@evil.example/", "data:text/html,x"] {
         let refused = server.admin_send("PUT", &format!("{INSTANCES}/x"), json!({"login": login})).await;

@@ -30,7 +30,7 @@ fn groups_of(server: &TestServer, user: &str) -> String {
 async fn a_group_lives_and_dies() {
     let server = setup().await;
     let create =
-        server.admin("PUT", &format!("{GROUPS}/Ops")).header("If-None-Match", "*").json(&json!({})).send().await;
+        server.admin("PUT", &format!("{GROUPS}/Ops")).header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(create.status, 201, "{}", create.text);
     let none: Object =
         quorate_app::state::privileges::Privilege::ALL.iter().map(|p| (p.name().to_owned(), false.into())).collect();
@@ -42,8 +42,7 @@ async fn a_group_lives_and_dies() {
     });
     assert_eq!(create.json, expected);
     assert_eq!(server.admin_get(&format!("{GROUPS}/OPS")).await.json, expected, "names ignore case");
-    let again =
-        server.admin("PUT", &format!("{GROUPS}/ops")).header("If-None-Match", "*").json(&json!({})).send().await;
+    let again = server.admin("PUT", &format!("{GROUPS}/ops")).header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(again.error(), (412, "Resource already exists"));
     let posted = error(&server, "POST", &format!("{GROUPS}?_action=create"), json!({"username": "ops"})).await;
     assert_eq!(posted, (409, "Resource already exists".into()));
@@ -83,7 +82,7 @@ async fn a_group_lives_and_dies() {
     assert_eq!(old["uniqueMember"], names);
     assert!(old.get("members").is_none() && old.get("privileges").is_none());
     let back = versioned("PUT", &format!("{GROUPS}/ops"), "resource=3.0")
-        .json(&json!({"uniquemember": [names[1]]}))
+        .json(json!({"uniquemember": [names[1]]}))
         .send()
         .await;
     assert_eq!(back.json["uniqueMember"], json!([names[1]]), "{}", back.text);
@@ -131,10 +130,10 @@ async fn every_mistake_is_told_and_changes_nothing() {
     let empty = error(&server, "PUT", &format!("{GROUPS}/x"), json!({})).await;
     assert_eq!(empty, (400, "Illegal arguments: One or more required arguments is null or empty".into()));
     let absent =
-        server.admin("PUT", &format!("{GROUPS}/y")).header("If-Match", "*").json(&json!({"cn": "y"})).send().await;
+        server.admin("PUT", &format!("{GROUPS}/y")).header("If-Match", "*").json(json!({"cn": "y"})).send().await;
     assert_eq!(absent.error(), (404, "Could not find the resource [ y ] to update"));
     let stale =
-        server.admin("PUT", &format!("{GROUPS}/x")).header("If-Match", "\"1\"").json(&json!({"cn": "y"})).send().await;
+        server.admin("PUT", &format!("{GROUPS}/x")).header("If-Match", "\"1\"").json(json!({"cn": "y"})).send().await;
     assert_eq!(stale.status, 412);
     let action = error(&server, "POST", &format!("{GROUPS}/x?_action=y"), json!({})).await;
     assert_eq!(action, (501, "y not supported for resource instances".into()));
@@ -181,7 +180,7 @@ async fn all_authenticated_users_are_a_group_of_their_own() {
         (&json!("allauthenticatedusers"), &json!(false))
     );
     let given =
-        server.admin("PUT", &path).header("If-Match", "*").json(&json!({"privileges": {"LogRead": true}})).send().await;
+        server.admin("PUT", &path).header("If-Match", "*").json(json!({"privileges": {"LogRead": true}})).send().await;
     assert_eq!((given.status, &given.json["privileges"]["LogRead"]), (200, &json!(true)), "{}", given.text);
     let more = server.admin_send("PUT", &path, json!({"privileges": {"LogWrite": true}})).await;
     assert_eq!(
@@ -189,7 +188,7 @@ async fn all_authenticated_users_are_a_group_of_their_own() {
         (&json!(true), &json!(true))
     );
     assert_eq!(server.admin_get(&path).await.json, more.json);
-    let stale = server.admin("PUT", &path).header("If-Match", "\"1\"").json(&json!({"privileges": {}})).send().await;
+    let stale = server.admin("PUT", &path).header("If-Match", "\"1\"").json(json!({"privileges": {}})).send().await;
     assert_eq!(stale.status, 412);
     for body in [json!({"members": {"uniqueMember": ["ann"]}}), json!({"username": "x"})] {
         assert_eq!(server.admin_send("PUT", &path, body).await.status, 400);
@@ -255,7 +254,7 @@ async fn membership_has_two_ends() {
     assert_eq!(server.rest("GET", &path).session(&own).send().await.status, 200);
     assert_eq!(server.rest("GET", &path).session(&other).send().await.error(), (403, "User, Bob, not authorized."));
     assert_eq!(server.rest("GET", &path).send().await.error(), (401, "Access Denied"));
-    assert_eq!(server.rest("POST", &update).session(&own).json(&json!({"groups": ["a"]})).send().await.status, 403);
+    assert_eq!(server.rest("POST", &update).session(&own).json(json!({"groups": ["a"]})).send().await.status, 403);
 
     let deleted = server.admin("DELETE", &format!("{ALPHA}/users/ann")).send().await;
     assert_eq!(deleted.status, 200, "{}", deleted.text);

@@ -159,16 +159,13 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
         (404, "Realm cannot be read: not an id")
     );
     let put_new =
-        server.admin("PUT", &format!("{REALMS}/L3g")).header("If-None-Match", "*").json(&realm("x", "/")).send().await;
+        server.admin("PUT", &format!("{REALMS}/L3g")).header("If-None-Match", "*").json(realm("x", "/")).send().await;
     assert_eq!(put_new.error(), (501, "Cannot provide ID for Realm resource"));
     let server = &server;
     let query = |q: &'static str| async move { server.admin_get(&format!("{REALMS}?{q}")).await };
     assert_eq!(query("_queryFilter=name+eq+'x'").await.error(), (501, "Query not supported: /name eq \"x\""));
     assert_eq!(query("_queryFilter=true&_pageSize=1").await.error(), (501, "Query paging not currently supported"));
-    assert_eq!(
-        server.admin("PATCH", &item).json(&json!([])).send().await.error(),
-        (501, "Operation is not supported.")
-    );
+    assert_eq!(server.admin("PATCH", &item).json(json!([])).send().await.error(), (501, "Operation is not supported."));
     let stale = server.admin("DELETE", &item).header("If-Match", "\"1\"").send().await;
     assert_eq!(stale.status, 412);
 }
@@ -220,7 +217,7 @@ async fn an_alias_names_one_realm_whoever_asks_when() {
     let id = |name: &str| if name == "a" { "L2E" } else { "L2I" };
     let put = |name: &str, aliases: Value| {
         let request = server.admin("PUT", &format!("/global-config/realms/{}", id(name)));
-        async move { request.json(&json!({"aliases": aliases})).send().await.status }
+        async move { request.json(json!({"aliases": aliases})).send().await.status }
     };
     assert_eq!(put(lost, json!(["shop.example"])).await, 409);
     // An alias becomes free when it is removed, or when its realm is deleted.
@@ -290,7 +287,7 @@ async fn a_put_without_a_condition_creates_the_realm_that_it_describes() {
     let (server, path) = (TestServer::new().await, "/global-config/realms/L2FscGhh");
     let realm = |name: &str| json!({"_id": "L2FscGhh", "name": name, "parentPath": "/", "active": true, "aliases": []});
     assert_eq!(server.admin_send("PUT", path, realm("beta")).await.status, 404);
-    assert_eq!(server.admin("PUT", path).header("If-Match", "*").json(&realm("alpha")).send().await.status, 404);
+    assert_eq!(server.admin("PUT", path).header("If-Match", "*").json(realm("alpha")).send().await.status, 404);
     assert_eq!(server.admin_send("PUT", path, realm("alpha")).await.status, 200);
     assert_eq!(server.admin_get(path).await.json["name"], "alpha");
 }

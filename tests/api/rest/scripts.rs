@@ -86,7 +86,7 @@ async fn a_script_lives_and_dies() {
     let deleted = server.admin("DELETE", &path).send().await;
     assert_eq!((deleted.status, deleted.json), (200, json!({"_id": ID})));
     assert_eq!(server.admin("DELETE", &path).send().await.error(), (404, missing.as_str()));
-    assert_eq!(server.admin("PATCH", &format!("{BASE}/{id}")).json(&json!([])).send().await.status, 501);
+    assert_eq!(server.admin("PATCH", &format!("{BASE}/{id}")).json(json!([])).send().await.status, 501);
     let unknown = server.admin_send("POST", &format!("{BASE}?_action=createGlobal"), json!({})).await;
     assert_eq!(unknown.error(), (501, "Action createGlobal not implemented for this resource"));
 }
@@ -133,7 +133,7 @@ async fn the_errors_of_the_table() {
     let renamed = put(&server, ID, script("Library Script", "1")).await;
     assert_eq!(renamed.error(), (409, "Script with name Library Script already exist in realm /alpha"));
     let only =
-        server.admin("PUT", &format!("{BASE}/{ID}")).header("If-None-Match", "*").json(&script("n", "1")).send().await;
+        server.admin("PUT", &format!("{BASE}/{ID}")).header("If-None-Match", "*").json(script("n", "1")).send().await;
     assert_eq!(only.error().0, 412);
     // Names are unique per realm.
     let root = server.admin_send("PUT", &format!("/scripts/{other}"), script("My script", "1")).await;

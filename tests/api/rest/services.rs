@@ -52,10 +52,10 @@ async fn a_provider_lives_and_dies() {
     let deleted = server.admin("DELETE", PROVIDER).send().await;
     assert_eq!((deleted.status, &deleted.json["coreOAuth2Config"]["accessTokenLifetime"]), (200, &json!(600)));
     assert_eq!(server.admin("DELETE", PROVIDER).send().await.error(), (404, "Not Found"));
-    let any = server.admin("PUT", PROVIDER).header("If-Match", "*").json(&json!({})).send().await;
+    let any = server.admin("PUT", PROVIDER).header("If-Match", "*").json(json!({})).send().await;
     assert_eq!(any.error(), (404, "Not Found"));
     assert_eq!(server.admin_send("PUT", PROVIDER, json!({})).await.status, 201, "PUT creates it, too");
-    let only = server.admin("PUT", PROVIDER).header("If-None-Match", "*").json(&json!({})).send().await;
+    let only = server.admin("PUT", PROVIDER).header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(only.status, 412);
     assert_eq!(
         server.admin_get(&format!("{PROVIDER}?_queryFilter=true")).await.error(),
@@ -395,10 +395,10 @@ async fn nobody_else_configures_anything() {
     for path in of_realm.into_iter().chain(of_cluster.map(str::to_owned)) {
         for (method, tail) in [("GET", "?_queryFilter=true"), ("POST", "?_action=getType"), ("PUT", "")] {
             let path = format!("{path}{tail}");
-            let stranger = server.rest(method, &path).json(&json!({})).send().await;
+            let stranger = server.rest(method, &path).json(json!({})).send().await;
             assert_eq!(stranger.error(), (401, "Access Denied"), "{method} {path}");
             for session in [&demo, &agent] {
-                let refused = server.rest(method, &path).session(session).json(&json!({})).send().await;
+                let refused = server.rest(method, &path).session(session).json(json!({})).send().await;
                 assert_eq!(refused.error(), (403, "The user has insufficient privileges"), "{method} {path}");
             }
         }

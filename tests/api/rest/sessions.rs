@@ -54,12 +54,12 @@ async fn login(server: &TestServer, name: &str) -> String {
 /// Creates a request for an action in `/alpha` with this version.
 fn act<'r>(server: &'r TestServer, version: &str, action: &str) -> Request {
     let path = format!("/realms/root/realms/alpha/sessions{action}");
-    server.rest_unversioned("POST", &path).header("Accept-API-Version", &format!("resource={version}"))
+    server.rest_unversioned("POST", &path).header("Accept-API-Version", format!("resource={version}"))
 }
 
 /// Sends an action with a token in the body.
 async fn on(server: &TestServer, version: &str, action: &str, token: &str) -> Response {
-    act(server, version, &format!("?_action={action}")).json(&json!({"tokenId": token})).send().await
+    act(server, version, &format!("?_action={action}")).json(json!({"tokenId": token})).send().await
 }
 
 fn find<'r>(server: &'r TestServer, token: &str, filter: &str) -> Request {
@@ -69,7 +69,7 @@ fn find<'r>(server: &'r TestServer, token: &str, filter: &str) -> Request {
 }
 
 async fn later(server: &TestServer, seconds: u64) {
-    server.alone.later.fetch_add(seconds * 1000, Ordering::Relaxed);
+    server.consensus.clock_offset_ms.fetch_add(seconds * 1000, Ordering::Relaxed);
     server.app.propose(Command::Tick).await.expect("ticks");
 }
 
@@ -94,7 +94,7 @@ async fn the_collection_has_versions_actions_and_queries_and_nothing_else() {
     for (method, tail) in [("POST", "?_action=create"), ("PUT", "/x"), ("PATCH", "/x"), ("DELETE", "/x"), ("GET", "/x")]
     {
         let path = format!("/realms/root/realms/alpha/sessions{tail}");
-        let reply = server.admin(method, &path).json(&json!({})).send().await;
+        let reply = server.admin(method, &path).json(json!({})).send().await;
         assert_eq!(reply.error(), (501, "Operation is not supported."), "{method} {tail}");
     }
 }
@@ -104,12 +104,12 @@ async fn the_collection_has_versions_actions_and_queries_and_nothing_else() {
 async fn an_old_cookie_beside_the_new_one_does_no_harm() {
     let server = setup().await;
     let (former, token) = (login(&server, "other").await, login(&server, "demo").await);
-    act(&server, "4.0", "?_action=logout").session(&former).json(&json!({})).send().await;
+    act(&server, "4.0", "?_action=logout").session(&former).json(json!({})).send().await;
     let cookie = |token: &str| format!("iPlanetDirectoryPro={token}");
     for cookies in [[cookie(&former), cookie(&token)], [cookie(&token), cookie(&former)], [cookie("x"), cookie(&token)]]
     {
         let asked = act(&server, "4.0", "?_action=getSessionInfo").header("Cookie", &cookies.join("; "));
-        let reply = asked.json(&json!({})).send().await;
+        let reply = asked.json(json!({})).send().await;
         assert_eq!((reply.status, &reply.json["username"]), (200, &json!("demo")), "{}", reply.text);
     }
 }
@@ -127,7 +127,7 @@ async fn validate_tells_anyone_who_has_a_token_that_it_lives() {
     for version in ["1.2", "2.1"] {
         let path =
             if version == "1.2" { format!("?_action=validate&tokenId={token}") } else { "?_action=validate".into() };
-        assert_eq!(act(&server, version, &path).json(&json!({"tokenId": token})).send().await.json, old, "{version}");
+        assert_eq!(act(&server, version, &path).json(json!({"tokenId": token})).send().await.json, old, "{version}");
     }
     let cookie = |value: &str| format!("iPlanetDirectoryPro={value}");
     let escaped = token.replace('-', "%2D").replace('_', "%5F");
@@ -144,7 +144,7 @@ async fn validate_tells_anyone_who_has_a_token_that_it_lives() {
         assert_eq!((reply.status, &reply.json), (200, &json!({"valid": false})), "{nobody}");
     }
     assert_eq!(act(&server, "4.0", "?_action=validate").send().await.json, json!({"valid": false}));
-    let wrong = act(&server, "4.0", "?_action=validate").json(&json!({"tokenId": 7})).send().await;
+    let wrong = act(&server, "4.0", "?_action=validate").json(json!({"tokenId": 7})).send().await;
     assert_eq!(wrong.error(), (400, "tokenId must be a string"));
 }
 
@@ -185,7 +185,7 @@ async fn get_session_info_has_the_recorded_layout() {
     assert_eq!(on(&server, "4.0", "getSessionInfo", "nosuch").await.error(), (401, "Access Denied"));
     assert_eq!(act(&server, "4.0", "?_action=getSessionInfo").send().await.error(), (401, "Access Denied"));
     let both =
-        act(&server, "4.0", "?_action=getSessionInfo").session(&token).json(&json!({"tokenId": "nosuch"})).send().await;
+        act(&server, "4.0", "?_action=getSessionInfo").session(&token).json(json!({"tokenId": "nosuch"})).send().await;
     assert_eq!((both.status, both.json), (200, dead));
 }
 
@@ -250,7 +250,7 @@ async fn logout_is_final_and_takes_the_cookie_back() {
     // Ending another session keeps the caller's own cookie. A realm can disable the header that clears the site's data.
     store(&server, Kind::Service, "authentication", json!({"security": {"addClearSiteDataHeader": false}})).await;
     let (token, other) = (login(&server, "demo").await, login(&server, "other").await);
-    let ended = act(&server, "4.0", "?_action=logout").session(&other).json(&json!({"tokenId": token})).send().await;
+    let ended = act(&server, "4.0", "?_action=logout").session(&other).json(json!({"tokenId": token})).send().await;
     assert_eq!((ended.status, ended.header("Set-Cookie")), (200, None));
     assert_eq!(on(&server, "4.0", "validate", &token).await.json, json!({"valid": false}));
     let ended = act(&server, "4.0", "?_action=logout").session(&other).send().await;
@@ -277,14 +277,13 @@ async fn a_handle_ends_a_session_and_is_no_token() {
     let done = act(&server, "4.0", path).session(&server.admin).json(&body).send().await;
     assert_eq!(done.json, json!({"result": {(handle.as_str()): true, "shandle:nosuch": false, "x": false}}));
     assert_eq!(on(&server, "4.0", "validate", &token).await.json, json!({"valid": false}));
-    let again =
-        act(&server, "4.0", path).session(&server.admin).json(&json!({"sessionHandles": [handle]})).send().await;
+    let again = act(&server, "4.0", path).session(&server.admin).json(json!({"sessionHandles": [handle]})).send().await;
     assert_eq!(again.json, json!({"result": {(handle.as_str()): false}}));
     for wrong in [json!({}), json!({"sessionHandles": "x"}), json!({"sessionHandles": [1]})] {
         assert_eq!(act(&server, "4.0", path).session(&server.admin).json(&wrong).send().await.status, 400, "{wrong}");
     }
     let many: Vec<String> = (0..1001).map(|n| n.to_string()).collect();
-    let many = act(&server, "4.0", path).session(&server.admin).json(&json!({"sessionHandles": many})).send().await;
+    let many = act(&server, "4.0", path).session(&server.admin).json(json!({"sessionHandles": many})).send().await;
     assert_eq!(many.status, 400);
 }
 
@@ -294,7 +293,7 @@ async fn logout_by_user_ends_all_sessions_of_that_user() {
     let tokens = [login(&server, "demo").await, login(&server, "demo").await];
     let other = login(&server, "other").await;
     let by = async |asking: &str, name: &str| {
-        act(&server, "5.1", "?_action=logoutByUser").session(asking).json(&json!({"username": name})).send().await
+        act(&server, "5.1", "?_action=logoutByUser").session(asking).json(json!({"username": name})).send().await
     };
     assert_eq!(by(&other, "demo").await.error(), (403, "The user has insufficient privileges"));
     assert_eq!(by(&server.admin, "Demo").await.json, json!({"result": true}));
@@ -305,10 +304,7 @@ async fn logout_by_user_ends_all_sessions_of_that_user() {
     assert_eq!(by(&other, "other").await.json, json!({"result": true}), "oneself");
     assert_eq!(on(&server, "5.1", "validate", &other).await.json["valid"], false);
     assert_eq!(by(&server.admin, "").await.status, 400);
-    assert_eq!(
-        act(&server, "5.1", "?_action=logoutByUser").json(&json!({"username": "demo"})).send().await.status,
-        401
-    );
+    assert_eq!(act(&server, "5.1", "?_action=logoutByUser").json(json!({"username": "demo"})).send().await.status, 401);
 }
 
 /// Properties must be allowed by the realm and not be protected; owners and administrators may change them.
@@ -373,7 +369,7 @@ async fn version_1_asks_one_question_at_a_time() {
     assert_eq!(in_path.json, json!({"active": true}));
     for carried in [
         act(&server, "1.2", "?_action=isActive").session(&token),
-        act(&server, "1.2", "?_action=isActive").header("Cookie", &format!("iPlanetDirectoryPro={token}")),
+        act(&server, "1.2", "?_action=isActive").header("Cookie", format!("iPlanetDirectoryPro={token}")),
     ] {
         assert_eq!(carried.send().await.json, json!({"active": true}));
     }
@@ -456,11 +452,7 @@ async fn a_query_names_a_realm_and_finds_only_what_it_may() {
         let found = ask(filter).await;
         assert_eq!((found.status, &found.json["resultCount"]), (200, &json!(count)), "{filter}: {}", found.text);
     }
-    act(&server, "4.0", "?_action=updateSessionProperties")
-        .session(&first)
-        .json(&json!({"colour": "red"}))
-        .send()
-        .await;
+    act(&server, "4.0", "?_action=updateSessionProperties").session(&first).json(json!({"colour": "red"})).send().await;
     let red = ask(r#"realm eq "/alpha" and colour eq "red""#).await;
     assert_eq!((&red.json["resultCount"], &red.json["result"][0]["properties"]["colour"]), (&json!(1), &json!("red")));
 
@@ -501,7 +493,7 @@ async fn a_query_names_a_realm_and_finds_only_what_it_may() {
     assert_eq!(ask(r#"username eq "third" and realm eq "/alpha""#).await.json["resultCount"], 0);
     let changed = act(&server, "4.0", "?_action=updateSessionProperties")
         .session(&kept_by_client)
-        .json(&json!({"colour": "x"}))
+        .json(json!({"colour": "x"}))
         .send()
         .await;
     assert_eq!(changed.status, 501);
@@ -534,12 +526,12 @@ async fn the_owner_finds_sessions_of_one_user_by_themselves() {
 async fn without_quorum_no_session_is_known_or_ended() {
     let server = setup().await;
     let token = login(&server, "demo").await;
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     for action in ["validate", "getSessionInfo", "refresh", "logout"] {
         let reply = on(&server, "4.0", action, &token).await;
         assert_eq!((reply.status, reply.header("Retry-After").is_some()), (503, true), "{action}");
     }
-    server.alone.cut_off.store(false, Ordering::Relaxed);
+    server.consensus.cut_off.store(false, Ordering::Relaxed);
     assert_eq!(on(&server, "4.0", "validate", &token).await.json["valid"], true);
 }
 
@@ -578,7 +570,7 @@ async fn privileges_reach_as_far_as_they_say() {
     let admins = &root.json["result"][0]["sessionHandle"];
     assert!(admins.is_string(), "{}", root.text);
     let ended = act(&server, "4.0", "?_action=logoutByHandle").session(&boss);
-    let ended = ended.json(&json!({"sessionHandles": [handle, admins]})).send().await;
+    let ended = ended.json(json!({"sessionHandles": [handle, admins]})).send().await;
     let (handle, admins) = (handle.as_str().unwrap_or_default(), admins.as_str().unwrap_or_default());
     assert_eq!(ended.json, json!({"result": {(handle): true, (admins): false}}));
     assert_eq!(

@@ -97,9 +97,9 @@ async fn the_check_of_origin_can_be_switched_off() {
     set(&server, json!({"csrfFilterEnabled": false})).await;
     assert_eq!(forged().await.status, 200);
     // Without quorum, the server cannot confirm that the check is disabled.
-    server.alone.cut_off.store(true, Ordering::Relaxed);
+    server.consensus.cut_off.store(true, Ordering::Relaxed);
     assert_eq!(forged().await.status, 503);
-    server.alone.cut_off.store(false, Ordering::Relaxed);
+    server.consensus.cut_off.store(false, Ordering::Relaxed);
     set(&server, json!({"csrfFilterEnabled": true})).await;
     assert_eq!(forged().await.error(), (403, "Forbidden"));
 }
@@ -223,7 +223,7 @@ async fn a_host_is_a_realm() {
 /// The check of hosts is disabled by default. If enabled, a host must be our own, configured, or an alias.
 #[actix_web::test]
 async fn hosts_that_are_not_ours_are_refused_where_that_is_configured() {
-    let front = SiteSettings { valid_hosts: vec!["am.internal".into()], ..testing::front() };
+    let front = SiteSettings { valid_hosts: vec!["am.internal".into()], ..testing::site_settings() };
     let server = TestServer::with_site(front).await;
     realm_with_alias_at(&server, "am.internal", "alpha", "alpha.example.com").await;
     for (host, realm) in [("am.internal:8080", "/"), ("AM.example.com", "/"), ("alpha.example.com", "/alpha")] {
@@ -246,7 +246,7 @@ async fn realm_with_alias_at(server: &TestServer, host: &str, name: &str, alias:
 /// Transaction ids of callers are only used where they are trusted.
 #[actix_web::test]
 async fn transaction_ids_of_callers_count_where_they_are_trusted() {
-    let front = SiteSettings { trust_transaction_ids: true, ..testing::front() };
+    let front = SiteSettings { trust_transaction_ids: true, ..testing::site_settings() };
     let server = TestServer::with_site(front).await;
     let echoed = |id: &'static str| {
         let request = server.rest("GET", "/serverinfo/*").header("X-ForgeRock-TransactionId", id);
@@ -280,7 +280,7 @@ async fn plain_endpoints_have_the_configured_version() {
     assert_eq!((authenticate(None).await, attributes().await.status), ((200, "resource=1.2".to_owned()), 200));
     assert_eq!(authenticate(Some("resource=2.0")).await, (200, "resource=2.0".to_owned()));
     let refused = server.admin("PUT", PATH).header("Accept-API-Version", "protocol=2.1,resource=1.0");
-    assert_eq!(refused.json(&json!({"defaultVersion": "None"})).send().await.status, 200);
+    assert_eq!(refused.json(json!({"defaultVersion": "None"})).send().await.status, 200);
     let none = (400, "No requested version specified and behavior set to NONE.");
     assert_eq!((authenticate(None).await.0, attributes().await.error()), (400, none));
     assert_eq!(authenticate(Some("resource=2.1")).await, newest);

@@ -240,7 +240,7 @@ async fn a_planned_rotation_publishes_waits_signs_and_retires() {
     let new = begun.json["aliases"][1].clone();
     assert_eq!(begun.json["aliases"], json!(["es256test", new]));
     let later = async |seconds: u64| {
-        server.alone.later.fetch_add(seconds * 1000, std::sync::atomic::Ordering::Relaxed);
+        server.consensus.clock_offset_ms.fetch_add(seconds * 1000, std::sync::atomic::Ordering::Relaxed);
         server.app.propose(quorate_raft::Command::Tick).await.expect("ticks");
         quorate_rest::stores::advance(&server.app).await.expect("advances");
     };

@@ -180,7 +180,7 @@ async fn every_mistake_is_told_in_the_words_of_the_reference() {
         server.admin_send("PUT", &format!("{USERS}/new"), json!({"username": "other", "userpassword": secret})).await;
     assert_eq!(other.error(), (400, "id in path does not match id in request body"));
     let absent =
-        server.admin("PUT", &format!("{USERS}/x")).header("If-Match", "*").json(&json!({"sn": "y"})).send().await;
+        server.admin("PUT", &format!("{USERS}/x")).header("If-Match", "*").json(json!({"sn": "y"})).send().await;
     assert_eq!(absent.error(), (404, "Could not find the resource [ x ] to update"));
     let action = server.admin_send("POST", &format!("{USERS}/demo?_action=x"), json!({})).await;
     assert_eq!(action.error(), (501, "x not supported for resource instances"));
@@ -388,7 +388,7 @@ async fn users_write_what_is_theirs() {
     assert_eq!(put(None, all.json).await.0, 200, "what was read can be written");
     let own = "Cannot update user password via PUT. Use POST with _action=changePassword or _action=forgotPassword.";
     assert_eq!(put(Some("correct horse"), json!({"userpassword": "another horse"})).await, (400, own.into()));
-    let other = server.rest("PUT", &format!("{USERS}/other")).session(&session).json(&mail()).send().await;
+    let other = server.rest("PUT", &format!("{USERS}/other")).session(&session).json(mail()).send().await;
     assert_eq!(other.error(), (403, "The user has insufficient privileges"), "not even whether there is one");
     assert_eq!(server.admin_get(&path).await.json["inetUserStatus"], json!(["Active"]));
 
@@ -428,7 +428,7 @@ async fn versions_differ_as_told() {
         ("schema", "resource=4.1", 200),
         ("idFromSession", "resource=2.0", 200),
     ] {
-        let reply = ask("POST", &format!("?_action={action}"), version).json(&json!({})).send().await;
+        let reply = ask("POST", &format!("?_action={action}"), version).json(json!({})).send().await;
         assert_eq!(reply.status, expected, "{action} {version}: {}", reply.text);
     }
 }
@@ -606,7 +606,7 @@ async fn patching_is_for_administrators_and_two_members() {
         |operation: &str, field: &str, value: Value| json!([{"operation": operation, "field": field, "value": value}]);
     let session = server.session(&alpha(), Kind::User, "demo").await;
     let own =
-        server.rest("PATCH", &path).session(&session).json(&one("replace", "/userPassword", json!("x"))).send().await;
+        server.rest("PATCH", &path).session(&session).json(one("replace", "/userPassword", json!("x"))).send().await;
     assert_eq!(own.error(), (403, "Only admin can patch user values"));
     let reply = patch(one("replace", "/mail", json!("a@b"))).await;
     assert_eq!(reply.error(), (400, "For the object type user, field \"mail\" cannot be altered by PATCH"));
@@ -642,7 +642,7 @@ async fn patching_is_for_administrators_and_two_members() {
     server.admin_send("PUT", &path, json!({"inetUserStatus": "Inactive"})).await;
     assert_eq!(patch(one("replace", "/userPassword", json!("third horse"))).await.error(), (403, "Forbidden"));
     let old = server.admin("PATCH", &path).header("Accept-API-Version", "resource=2.0");
-    assert_eq!(old.json(&one("replace", "/userPassword", json!("third horse"))).send().await.status, 501);
+    assert_eq!(old.json(one("replace", "/userPassword", json!("third horse"))).send().await.status, 501);
 }
 
 /// A user without a password cannot sign in until one is set.

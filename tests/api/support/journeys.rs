@@ -6,7 +6,7 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::app::{mail::mock_smtp::PostOffice, site::SiteSettings};
+use quorate_app::app::{mail::mock_smtp::MockSmtpServer, site::SiteSettings};
 use quorate_app::testing;
 use quorate_authn::journey::model::{FAILURE, SUCCESS};
 use quorate_raft::{Kind, RealmPath};
@@ -69,7 +69,7 @@ pub(crate) fn output<'r>(step: &'r Response, name: &str) -> &'r str {
 impl TestServer {
     /// Starts a server with user `demo` and tree `Example` in the top-level realm.
     pub async fn for_journeys() -> Self {
-        Self::for_journeys_with(testing::front()).await
+        Self::for_journeys_with(testing::site_settings()).await
     }
 
     /// Like [`for_journeys`](Self::for_journeys), with other site settings.
@@ -198,7 +198,7 @@ impl TestServer {
     }
 
     /// Lets the top-level realm send its mail through `smtp`.
-    pub async fn use_smtp(&self, smtp: &PostOffice) {
+    pub async fn use_smtp(&self, smtp: &MockSmtpServer) {
         let service = json!({"hostname": "127.0.0.1", "port": smtp.port, "sslState": "Non SSL",
             "from": "us@example.com"});
         self.put(Kind::Service, "email", &service).await;
@@ -221,7 +221,7 @@ impl TestServer {
 
     /// Submits a step with `values` in its inputs.
     pub async fn submit(&self, step: &Response, values: &[Value]) -> Response {
-        self.authenticate("").json(&filled_in(step, values)).send().await
+        self.authenticate("").json(filled_in(step, values)).send().await
     }
 
     /// Sends name and password in headers.

@@ -29,7 +29,7 @@ pub(crate) const SECRET: &str = "a secret that both know, long enough";
 /// Returns a deployment that may call servers on this machine.
 pub(crate) async fn setup() -> TestServer {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    TestServer::for_journeys_with(SiteSettings { compat, ..testing::front() }).await
+    TestServer::for_journeys_with(SiteSettings { compat, ..testing::site_settings() }).await
 }
 
 /// The provider's record of somebody who has signed in.

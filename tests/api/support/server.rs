@@ -11,7 +11,7 @@ use quorate_app::{
     audit::{Audit, TopicSettings},
     scripts::http::HttpClient,
     state::principal::ADMINISTRATOR_ID,
-    testing::{self, Alone},
+    testing::{self, TestConsensus},
 };
 use quorate_base::telemetry::Metrics;
 use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
@@ -41,7 +41,7 @@ pub(crate) struct Options {
 impl Default for Options {
     fn default() -> Self {
         Self {
-            site: testing::front(),
+            site: testing::site_settings(),
             login_limits: Guard::default(),
             rules: RuleSettings::default(),
             audit: None,
@@ -55,7 +55,7 @@ impl Default for Options {
 /// A bootstrapped server.
 pub(crate) struct TestServer {
     pub app: AppState,
-    pub alone: Arc<Alone>,
+    pub consensus: Arc<TestConsensus>,
     /// Session token of the administrator.
     pub admin: String,
     application: Application,
@@ -86,7 +86,7 @@ impl TestServer {
     pub async fn with(options: Options) -> Self {
         let Options { site, login_limits, rules, audit, metrics, script_client, extra_routes } = options;
         let audit = audit.unwrap_or_else(testing::audit);
-        let (app, alone) = testing::app_of(audit, &rules, login_limits, site, quorate_rest::built_in).await;
+        let (app, consensus) = testing::app_of(audit, &rules, login_limits, site, quorate_rest::built_in).await;
         let admin = testing::session(&app, &RealmPath::root(), Kind::User, ADMINISTRATOR_ID).await;
 
         let status = Status::new(app.clone(), Path::new("/nonexistent"), testing::health);
@@ -99,7 +99,7 @@ impl TestServer {
             let response = service.call(request.to_request());
             Box::pin(async move { response.await.expect("a response").map_into_boxed_body() })
         });
-        Self { app, alone, admin, application, audit_events: None }
+        Self { app, consensus, admin, application, audit_events: None }
     }
 
     /// Creates a request without headers. `uri` starts at the root of the host.
@@ -138,13 +138,13 @@ impl TestServer {
 
     /// Advances log time.
     pub async fn advance_clock(&self, seconds: u64) {
-        self.alone.later.fetch_add(seconds * 1000, Ordering::Relaxed);
+        self.consensus.clock_offset_ms.fetch_add(seconds * 1000, Ordering::Relaxed);
         self.app.propose(Command::Tick).await.expect("ticks");
     }
 
     /// Takes the quorum away, or restores it.
     pub fn cut_off(&self, is_cut_off: bool) {
-        self.alone.cut_off.store(is_cut_off, Ordering::Relaxed);
+        self.consensus.cut_off.store(is_cut_off, Ordering::Relaxed);
     }
 
     /// Returns the audit events recorded since the last call.

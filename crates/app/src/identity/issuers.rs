@@ -107,7 +107,7 @@ mod tests {
     use super::*;
     use crate::{
         app::{put, site::SiteSettings},
-        testing::{app_guarded_front, front},
+        testing::{app_with, site_settings},
     };
     use quorate_raft::{DocumentKey, Precondition};
     use serde_json::json;
@@ -115,7 +115,7 @@ mod tests {
     #[actix_web::test]
     async fn every_spelling_of_an_issuer_belongs_to_its_realm() {
         let (app, _) =
-            app_guarded_front(Default::default(), SiteSettings { base_url_from_request: true, ..front() }).await;
+            app_with(Default::default(), SiteSettings { base_url_from_request: true, ..site_settings() }).await;
         let fixed =
             json!({"source": "FIXED_VALUE", "fixedValue": "https://login.example.org/sso", "contextPath": "/x"});
         for (realm, kind, id, body) in [

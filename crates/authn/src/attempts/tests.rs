@@ -6,7 +6,7 @@ use actix_web::test::TestRequest;
 use quorate_app::{
     app::{self, login_limits::Guard},
     identity::origin::{self, client::Visitor},
-    testing::{self, Alone},
+    testing::{self, TestConsensus},
 };
 use quorate_raft::{Precondition, RealmPath};
 use std::{
@@ -50,8 +50,8 @@ fn visitor(client: &str, agent: &'static str) -> Arc<Visitor> {
     Arc::new(Visitor::of(&Guard::default(), peer, request.to_http_request().headers()))
 }
 
-async fn later(app: &AppState, alone: &Alone, seconds: u64) {
-    alone.later.fetch_add(seconds * 1000, Ordering::Relaxed);
+async fn later(app: &AppState, consensus: &TestConsensus, seconds: u64) {
+    consensus.clock_offset_ms.fetch_add(seconds * 1000, Ordering::Relaxed);
     app.propose(Command::Tick).await.expect("ticks");
 }
 
@@ -67,7 +67,7 @@ async fn fail(app: &AppState, name: &str, from: &str, times: usize) {
 /// from elsewhere.
 #[actix_web::test]
 async fn a_few_wrong_passwords_from_one_place_bring_a_pause_there() {
-    let (app, alone) = testing::app().await;
+    let (app, consensus) = testing::app().await;
     user(&app, "demo").await;
     for name in ["demo", "nobody"] {
         for _ in 0..5 {
@@ -78,15 +78,15 @@ async fn a_few_wrong_passwords_from_one_place_bring_a_pause_there() {
     }
     assert_eq!(login(&app, "DEMO", "secret", "192.0.2.1").await, "paused", "names ignore case");
     assert_eq!(login(&app, "demo", "secret", "192.0.2.2").await, "ok");
-    later(&app, &alone, 301).await;
+    later(&app, &consensus, 301).await;
     assert_eq!(login(&app, "demo", "secret", "192.0.2.1").await, "ok");
-    later(&app, &alone, FAMILIAR.0 / 1000).await;
+    later(&app, &consensus, FAMILIAR.0 / 1000).await;
     assert!(app.views().attempts.is_empty(), "G8: what is over is gone");
 }
 
 #[actix_web::test]
 async fn a_success_forgets_the_failures_of_the_account_and_not_those_of_the_address() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     user(&app, "demo").await;
     fail(&app, "demo", "192.0.2.1", 4).await;
     assert_eq!(login(&app, "demo", "secret", "192.0.2.1").await, "ok");
@@ -105,7 +105,7 @@ async fn a_success_forgets_the_failures_of_the_account_and_not_those_of_the_addr
 /// familiar or new.
 #[actix_web::test]
 async fn strangers_at_a_shared_address_keep_out_nobody_who_exists() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     user(&app, "demo").await;
     for n in 0..100 {
         fail(&app, &format!("invented{n}"), "192.0.2.1", 1).await;
@@ -128,7 +128,7 @@ async fn strangers_at_a_shared_address_keep_out_nobody_who_exists() {
 /// Guesses for many existing accounts from one address are blocked, except for familiar callers.
 #[actix_web::test]
 async fn passwords_tried_on_many_accounts_are_bounded_by_the_address() {
-    let (app, alone) = testing::app().await;
+    let (app, consensus) = testing::app().await;
     let names: Vec<String> = (0..250).map(|n| format!("user{n}")).collect();
     for name in &names {
         let key = DocumentKey::new(&RealmPath::root(), Kind::User, name);
@@ -153,14 +153,14 @@ async fn passwords_tried_on_many_accounts_are_bounded_by_the_address() {
     assert_eq!(blocked(&app, &known), None, "who has signed in there still can");
     assert_eq!(blocked(&app, &attempt("amadmin", "192.0.2.1")), None);
     assert_eq!(blocked(&app, &attempt("user0", "192.0.2.2")), None);
-    later(&app, &alone, 301).await;
+    later(&app, &consensus, 301).await;
     assert_eq!(blocked(&app, &attempt("user0", "192.0.2.1")), None, "and the pause is over");
 }
 
 /// Attackers at the owner's address can only block the owner if their requests look the same.
 #[actix_web::test]
 async fn a_familiar_caller_gets_in_while_strangers_guess_the_same_account() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     let (owner, stranger) = (visitor("203.0.113.5", "Browser/1.0"), visitor("203.0.113.6", "Browser/1.0"));
     let login = async |who: &Arc<Visitor>, password: &str| {
         origin::client::scope(Some(who.clone()), login(&app, "amadmin", password, "192.0.2.1")).await
@@ -189,7 +189,7 @@ async fn a_familiar_caller_gets_in_while_strangers_guess_the_same_account() {
 /// Failures during a pause still count for the account lockout of the realm.
 #[actix_web::test]
 async fn wrong_passwords_during_a_pause_count_for_the_lockout() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     user(&app, "demo").await;
     let rules =
         json!({"accountlockout": {"loginFailureLockoutMode": true, "loginFailureCount": 2, "lockoutDuration": 5}});
@@ -208,7 +208,7 @@ async fn wrong_passwords_during_a_pause_count_for_the_lockout() {
 /// way.
 #[actix_web::test]
 async fn many_wrong_passwords_from_everywhere_pause_users_but_not_the_administrator() {
-    let (app, alone) = testing::app().await;
+    let (app, consensus) = testing::app().await;
     user(&app, "demo").await;
     for n in 0..25 {
         fail(&app, "demo", &format!("198.51.100.{n}"), 4).await;
@@ -218,7 +218,7 @@ async fn many_wrong_passwords_from_everywhere_pause_users_but_not_the_administra
     assert_eq!(login(&app, "amadmin", testing::PASSWORD, "192.0.2.1").await, "ok");
     assert_eq!(login(&app, "amadmin", "wrong", "198.51.100.1").await, "denied", "the fifth from there");
     assert_eq!(login(&app, "amadmin", testing::PASSWORD, "198.51.100.1").await, "paused");
-    later(&app, &alone, 301).await;
+    later(&app, &consensus, 301).await;
     assert_eq!(login(&app, "demo", "secret", "192.0.2.1").await, "ok");
     for kind in [Kind::OAuth2Client, Kind::IdentityGateway] {
         let attempt = Attempt::new(DocumentKey::new(&RealmPath::root(), kind, "x"), None);
@@ -229,7 +229,7 @@ async fn many_wrong_passwords_from_everywhere_pause_users_but_not_the_administra
 /// A correct password is rejected if too many guesses have failed by the time it is verified.
 #[actix_web::test]
 async fn a_right_guess_does_not_outrun_the_wrong_ones_beside_it() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     let account = DocumentKey::new(&RealmPath::root(), Kind::User, "demo");
     let attempt = Attempt::new(account, address("192.0.2.1"));
     let verify = async {
@@ -242,10 +242,10 @@ async fn a_right_guess_does_not_outrun_the_wrong_ones_beside_it() {
 /// G7: a failure that could not be counted is not reported.
 #[actix_web::test]
 async fn without_quorum_nothing_is_said_about_a_password() {
-    let (app, alone) = testing::app().await;
+    let (app, consensus) = testing::app().await;
     let account = DocumentKey::new(&RealmPath::root(), Kind::User, "demo");
     let attempt = Attempt::new(account, address("192.0.2.1"));
-    let cut_off: Arc<Alone> = alone.clone();
+    let cut_off: Arc<TestConsensus> = consensus.clone();
     let verify = async move {
         cut_off.cut_off.store(true, Ordering::Relaxed);
         Ok(false)

@@ -4,16 +4,16 @@ use super::*;
 use crate::directory::source::NODE;
 use quorate_app::{
     app::{
-        directory::mock_ldap::{Entry, PASSWORD, PEOPLE, StandIn},
+        directory::mock_ldap::{Entry, MockLdapServer, PASSWORD, PEOPLE},
         login_limits::{AttemptLimits, Guard},
     },
     testing,
 };
 use serde_json::json;
 
-async fn asked(limits: AttemptLimits, people: &[Entry]) -> (AppState, StandIn, Source) {
-    let (app, _) = testing::app_guarded(Guard { limits, ..Guard::default() }).await;
-    let server = StandIn::open(people).await;
+async fn asked(limits: AttemptLimits, people: &[Entry]) -> (AppState, MockLdapServer, Source) {
+    let (app, _) = testing::app_with_limits(Guard { limits, ..Guard::default() }).await;
+    let server = MockLdapServer::start(people).await;
     let settings = json!({"primaryServers": [format!("127.0.0.1:{}", server.port)], "accountSearchBaseDn": [PEOPLE],
         "searchFilterAttributes": ["uid", "mail"]});
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, "LdapDecisionNode/x");

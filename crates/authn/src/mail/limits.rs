@@ -89,7 +89,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_mailbox_gets_a_few_mails_an_hour() {
-        let (app, alone) = testing::app().await;
+        let (app, consensus) = testing::app().await;
         let admitted = async |kind, realm: &str, person: &str, from: u8| {
             admit(&app, &realm.into(), kind, person, Some([192, 0, 2, from].into())).await.expect("decided")
         };
@@ -106,7 +106,7 @@ mod tests {
         assert!(!admitted(Kind::Link, "/", "next@example.com", 100).await);
         assert!(admitted(Kind::Link, "/", "next@example.com", 101).await);
         assert!(admitted(Kind::Code, "/", "next@example.com", 100).await, "a whole office logs in");
-        alone.later.store(HOUR.0 + 1, Ordering::Relaxed);
+        consensus.clock_offset_ms.store(HOUR.0 + 1, Ordering::Relaxed);
         assert!(admitted(Kind::Link, "/", "demo@example.com", 100).await);
     }
 }

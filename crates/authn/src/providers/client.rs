@@ -190,7 +190,7 @@ mod tests {
 
     #[actix_web::test]
     async fn a_client_id_cannot_be_the_issuer_of_another_realm() {
-        let (app, _alone) = testing::app().await;
+        let (app, _consensus) = testing::app().await;
         let url = Url::parse("https://provider.example/token").expect("a URL");
         let sign = |client_id: &str| {
             let provider = Provider::new(ProviderSettings::read(&json!({"clientId": client_id})));

@@ -4,7 +4,7 @@ use crate::support::{
 };
 use quorate_app::{
     app::site::{Compat, SiteSettings},
-    testing::front,
+    testing::site_settings,
 };
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
@@ -46,7 +46,7 @@ async fn verifier(answers: Vec<String>) -> (String, Received) {
 
 async fn setup() -> TestServer {
     let compat = Compat { backchannel_to_loopback: true, ..Compat::default() };
-    let server = TestServer::with_site(SiteSettings { compat, ..front() }).await;
+    let server = TestServer::with_site(SiteSettings { compat, ..site_settings() }).await;
     server.store_user("demo", json!({})).await;
     server
 }

@@ -5,7 +5,7 @@ use crate::support::{
     journeys::{self, named, token, types},
 };
 use quorate_app::{
-    app::directory::mock_ldap::{Entry, Mood, Offers, PASSWORD, PEOPLE, SERVICE, StandIn, element},
+    app::directory::mock_ldap::{Entry, InjectedFault, MockLdapServer, PASSWORD, PEOPLE, SERVICE, TlsMode, element},
     identity::caller,
 };
 use quorate_crypto::encrypted_attribute::EncryptedAttribute;
@@ -22,7 +22,7 @@ fn says(text: &str) -> Value {
 }
 
 /// Stores the tree `Directory`, which says each outcome but `TRUE` and `FALSE`.
-async fn tree(server: &TestServer, servers: &[&StandIn], more: Value) {
+async fn tree(server: &TestServer, servers: &[&MockLdapServer], more: Value) {
     let id = "LdapDecisionNode/Directory-decide";
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, id);
     let password = EncryptedAttribute { key: &key, attribute: "adminPassword" }
@@ -79,7 +79,7 @@ fn text(reply: &Response) -> &str {
 #[actix_web::test]
 async fn people_of_a_directory_sign_in_as_users_of_the_realm() {
     let (server, ldap_server) =
-        (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada"), Entry::new("eve")]).await);
+        (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada"), Entry::new("eve")]).await);
     tree(&server, &[&ldap_server], json!({})).await;
     user(&server, "ada", json!({})).await;
     for name in ["ada", "ADA", "ada@example.com"] {
@@ -102,13 +102,13 @@ async fn people_of_a_directory_sign_in_as_users_of_the_realm() {
 #[actix_web::test]
 async fn each_outcome_is_reached() {
     let people = [
-        Entry::new("locked").answering(49, "", element(0x81, &[1])),
+        Entry::new("locked").with_bind_result(49, "", element(0x81, &[1])),
         Entry::new("off").with("inetUserStatus", "Inactive"),
-        Entry::new("expired").answering(49, "", element(0x81, &[0])),
-        Entry::new("windows").answering(49, "80090308: LdapErr: DSID-0, comment: X, data 532, v1\0", Vec::new()),
-        Entry::new("new").answering(0, "", element(0x81, &[2])),
+        Entry::new("expired").with_bind_result(49, "", element(0x81, &[0])),
+        Entry::new("windows").with_bind_result(49, "80090308: LdapErr: DSID-0, comment: X, data 532, v1\0", Vec::new()),
+        Entry::new("new").with_bind_result(0, "", element(0x81, &[2])),
     ];
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&people).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&people).await);
     tree(&server, &[&ldap_server], json!({})).await;
     for (name, outcome) in [("locked", "LOCKED"), ("off", "LOCKED"), ("expired", "EXPIRED"), ("windows", "EXPIRED")] {
         user(&server, name, json!({})).await;
@@ -126,10 +126,10 @@ async fn each_outcome_is_reached() {
 async fn a_password_that_must_be_changed_is_changed_here() {
     let new = "another long password";
     let people = [
-        Entry::new("ada").answering(0, "", element(0x81, &[2])),
-        Entry::new("bob").answering(0, "", element(0xa0, &element(0x80, &[0x02, 0xa3, 0x00]))),
+        Entry::new("ada").with_bind_result(0, "", element(0x81, &[2])),
+        Entry::new("bob").with_bind_result(0, "", element(0xa0, &element(0x80, &[0x02, 0xa3, 0x00]))),
     ];
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&people).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&people).await);
     tree(&server, &[&ldap_server], json!({"mixedCaseForPasswordChangeMessages": true})).await;
     for name in ["ada", "bob"] {
         user(&server, name, json!({})).await;
@@ -164,7 +164,7 @@ async fn a_password_that_must_be_changed_is_changed_here() {
 #[actix_web::test]
 async fn a_name_in_the_directory_takes_over_nobody() {
     let names = ["amAdmin", "demo", "tied", "whole", "elsewhere", "boss", "clerk"];
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&names.map(Entry::new)).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&names.map(Entry::new)).await);
     tree(&server, &[&ldap_server], json!({})).await;
     let tied = |dn: &str| json!({ALIASES: ["google-1234", dn]});
     server.store_user("tied", tied(&format!("UID=tied, {PEOPLE}"))).await;
@@ -201,7 +201,7 @@ async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
     let rich =
         || Entry::new("ada").with("memberOf", "cn=admins").with("inetUserStatus", "Active").with("title", "Countess");
     let people = [rich(), Entry::new("bob"), Entry::new("gate")];
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&people).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&people).await);
     tree(&server, &[&ldap_server], json!({})).await;
     server.put(Kind::IdentityGateway, "gate", &json!({})).await;
     server.authentication_settings(json!({"userprofile": {"dynamicProfileCreation": "ignore"}})).await;
@@ -244,7 +244,7 @@ async fn a_first_login_creates_a_profile_if_the_realm_wants_that() {
 
 #[actix_web::test]
 async fn a_directory_that_is_away_decides_nothing() {
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada")]).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada")]).await);
     tree(&server, &[&ldap_server], json!({})).await;
     user(&server, "ada", json!({})).await;
     ldap_server.close().await;
@@ -261,7 +261,7 @@ async fn a_directory_that_is_away_decides_nothing() {
 }
 
 /// Stores the module `Directory`, and a chain that begins with it.
-async fn chain(server: &TestServer, ldap_server: &StandIn, criteria: [&str; 2]) {
+async fn chain(server: &TestServer, ldap_server: &MockLdapServer, criteria: [&str; 2]) {
     let key = DocumentKey::new(&RealmPath::root(), Kind::AuthenticationModule, "ldap/Directory");
     let place = EncryptedAttribute { key: &key, attribute: "userBindPassword" };
     let password = place.encrypt(server.app.keys(), SERVICE.1).expect("seals");
@@ -277,7 +277,7 @@ async fn chain(server: &TestServer, ldap_server: &StandIn, criteria: [&str; 2]) 
 
 #[actix_web::test]
 async fn chains_ask_directories_too() {
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada")]).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada")]).await);
     user(&server, "ada", json!({})).await;
     chain(&server, &ldap_server, ["SUFFICIENT", "SUFFICIENT"]).await;
     let step = server.start_journey("both").await;
@@ -300,8 +300,10 @@ async fn chains_ask_directories_too() {
 /// A module that cannot decide does not make the chain forget who has signed in.
 #[actix_web::test]
 async fn the_name_for_a_module_that_is_away_is_nobodys() {
-    let (server, ldap_server) =
-        (TestServer::for_journeys().await, StandIn::with(Offers::Nothing, &[], &[("search", Mood::Closes)]).await);
+    let (server, ldap_server) = (
+        TestServer::for_journeys().await,
+        MockLdapServer::with(TlsMode::Plain, &[], &[("search", InjectedFault::Disconnect)]).await,
+    );
     chain(&server, &ldap_server, ["OPTIONAL", "REQUIRED"]).await;
     let links =
         json!([{"module": "DataStore", "criteria": "REQUIRED"}, {"module": "Directory", "criteria": "OPTIONAL"}]);
@@ -313,7 +315,7 @@ async fn the_name_for_a_module_that_is_away_is_nobodys() {
 
 #[actix_web::test]
 async fn a_directory_can_be_the_data_store_of_a_realm() {
-    let (server, ldap_server) = (TestServer::for_journeys().await, StandIn::open(&[Entry::new("ada")]).await);
+    let (server, ldap_server) = (TestServer::for_journeys().await, MockLdapServer::start(&[Entry::new("ada")]).await);
     user(&server, "ada", json!({})).await;
     chain(&server, &ldap_server, ["REQUIRED", "REQUIRED"]).await;
     let statuses = async || {

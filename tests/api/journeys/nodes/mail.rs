@@ -4,7 +4,7 @@ use crate::support::{
     TestServer,
     journeys::{PASSWORD, token, types},
 };
-use quorate_app::app::mail::mock_smtp::{Offers, PostOffice};
+use quorate_app::app::mail::mock_smtp::{MockSmtpServer, TlsMode};
 use quorate_crypto::encrypted_attribute::EncryptedAttribute;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
@@ -43,16 +43,16 @@ async fn sent(server: &TestServer) -> crate::support::Response {
 
 #[actix_web::test]
 async fn one_time_passwords_come_by_mail() {
-    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
+    let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     let id = "OneTimePasswordSmtpSenderNode/Code-send";
     let key = DocumentKey::new(&RealmPath::root(), Kind::Node, id);
     let password =
         EncryptedAttribute { key: &key, attribute: "password" }.encrypt(server.app.keys(), "secret").expect("seals");
-    code_tree(&server, office.port, json!({"username": "us", "password-encrypted": password})).await;
+    code_tree(&server, smtp.port, json!({"username": "us", "password-encrypted": password})).await;
     let step = sent(&server).await;
     assert_eq!(types(&step), ["PasswordCallback"], "{}", step.text);
-    let letter = office.letter(1).await;
+    let letter = smtp.message(1).await;
     assert_eq!((letter.to, &*letter.login), (vec!["TO:<demo@example.com>".to_owned()], "\0us\0secret"));
     let code: String = letter.text.chars().filter(char::is_ascii_digit).collect();
     assert_eq!((code.len(), letter.text), (8, format!("It is {code}.")));
@@ -62,19 +62,19 @@ async fn one_time_passwords_come_by_mail() {
 #[actix_web::test]
 async fn a_code_that_is_not_delivered_ends_the_journey() {
     let server = TestServer::for_journeys().await;
-    let office = PostOffice::with(Offers::Nothing, vec![("RCPT", Some("550 no"))]).await;
-    code_tree(&server, office.port, json!({})).await;
+    let smtp = MockSmtpServer::with(TlsMode::Plain, vec![("RCPT", Some("550 no"))]).await;
+    code_tree(&server, smtp.port, json!({})).await;
     assert_eq!(sent(&server).await.error(), (401, "Login failure"), "no address");
-    assert_eq!(office.visits(), 0);
+    assert_eq!(smtp.connections(), 0);
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     assert_eq!(sent(&server).await.error(), (401, "Login failure"), "refused");
-    assert_eq!((office.visits(), office.letters().len()), (1, 0));
+    assert_eq!((smtp.connections(), smtp.messages().len()), (1, 0));
     assert_eq!(types(&sent(&server).await), ["PasswordCallback"]);
 }
 
 #[actix_web::test]
 async fn notices_tell_whether_they_are_on_their_way() {
-    let (server, office) = (TestServer::for_journeys().await, PostOffice::open().await);
+    let (server, smtp) = (TestServer::for_journeys().await, MockSmtpServer::start().await);
     server
         .tree(
             "Notice",
@@ -104,10 +104,10 @@ async fn notices_tell_whether_they_are_on_their_way() {
     server.store_user("demo", json!({"mail": ["demo@example.com"]})).await;
     server.store_user("silent", json!({})).await;
     assert_eq!(told("demo").await, "not sent", "there is no mail server");
-    server.use_smtp(&office).await;
+    server.use_smtp(&smtp).await;
     for (name, expected) in [("demo", "sent"), ("silent", "not sent"), ("nobody", "not sent")] {
         assert_eq!(told(name).await, expected, "{name}");
     }
-    let letter = office.letter(1).await;
+    let letter = smtp.message(1).await;
     assert!(letter.head.contains("Subject: Your account is ready") && letter.text.contains("<b>demo</b>"));
 }

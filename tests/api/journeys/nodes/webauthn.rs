@@ -220,7 +220,7 @@ async fn only_known_pages_may_ask() {
         tree(&server, REGISTRATION, config).await;
         // The header is what the caller wants it to be.
         let answer = async |step: &Response, value: &str| {
-            server.authenticate("").header("Origin", origin).json(&filled_in(step, &[value.into()])).send().await
+            server.authenticate("").header("Origin", origin).json(filled_in(step, &[value.into()])).send().await
         };
         let step = answer(&server.start_journey("Key").await, "demo").await;
         if *is_accepted {

@@ -2,7 +2,7 @@
 
 use super::*;
 use futures_util::future::join_all;
-use quorate_app::app::mail::mock_smtp::PostOffice;
+use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 
 fn id(item: &Value) -> &str {
     item["_id"].as_str().expect("an id")
@@ -115,15 +115,15 @@ async fn conditions_restrict_a_share_and_explain_tells_why() {
 
 #[actix_web::test]
 async fn the_owner_answers_a_request_once() {
-    let (clinic, office) = (Clinic::new().await, PostOffice::open().await);
-    let mail = json!({"hostname": "127.0.0.1", "port": office.port, "sslState": "Non SSL", "from": "as@example.com"});
+    let (clinic, smtp) = (Clinic::new().await, MockSmtpServer::start().await);
+    let mail = json!({"hostname": "127.0.0.1", "port": smtp.port, "sslState": "Non SSL", "from": "as@example.com"});
     clinic.server.write("/alpha", Kind::Service, "email", mail).await;
     let act = async |user: &str, request: &Value, action: &str, body: Value| {
         clinic.rest(user, "POST", &format!("uma/pendingrequests/{}?_action={action}", id(request)), body).await.status
     };
     clinic.ask("tomas", &["read"]).await;
     let first = clinic.pending().await;
-    assert!(office.letter(1).await.text.contains("asks for access"));
+    assert!(smtp.message(1).await.text.contains("asks for access"));
     clinic.ask("tomas", &["read"]).await;
     assert_eq!(clinic.pending().await, first);
     clinic.set(json!({"emailResourceOwnerOnPendingRequestCreation": false})).await;
@@ -135,7 +135,7 @@ async fn the_owner_answers_a_request_once() {
     let mut both = join_all((0..2).map(|_| act("mira", &wider, "approve", json!({"scopes": ["note"]})))).await;
     both.sort_unstable();
     assert_eq!(both, [200, 404]);
-    assert!(office.letter(2).await.text.contains("has shared"));
+    assert!(smtp.message(2).await.text.contains("has shared"));
     assert_eq!(clinic.opens(&clinic.rpt("tomas").await).await, "note");
 
     clinic.ask("eve", &["read"]).await;

@@ -53,7 +53,7 @@ async fn resources_are_registered_replaced_and_deleted() {
         let request = clinic
             .server
             .request(method, &format!("{UMA}/{path}"))
-            .json(&knee(&["read"]))
+            .json(knee(&["read"]))
             .header("If-Match", read.header_text("etag"));
         assert_eq!(request.bearer(&clinic.pat).send().await.status, status);
     }

@@ -14,7 +14,7 @@ async fn a_tool_exports_and_imports() {
     let client = format!("{AGENTS}/OAuth2Client/api1");
 
     // Import: PUT. If the provider returns 404, POST with `_action=create`.
-    let created = ask("PUT", &client).json(&consumer()).send().await;
+    let created = ask("PUT", &client).json(consumer()).send().await;
     assert_eq!((created.status, created.header("Content-API-Version")), (201, Some("resource=1.0")));
     assert_eq!(ask("GET", &provider).send().await.error(), (404, "Not Found"));
     let body = json!({"_id": "", "_type": {"_id": "oauth-oidc", "name": "OAuth2 Provider", "collection": false},
@@ -38,20 +38,20 @@ async fn a_tool_exports_and_imports() {
     };
     assert_eq!(scripts(&exported.json["overrideOAuth2ClientConfig"]), Vec::<String>::new());
     assert!(scripts(&settings["pluginsConfig"]).contains(&"accessTokenModificationScript".to_owned()));
-    let types = ask("POST", &format!("{AGENTS}?_action=getAllTypes")).json(&json!({})).send().await;
+    let types = ask("POST", &format!("{AGENTS}?_action=getAllTypes")).json(json!({})).send().await;
     assert_eq!(types.json["result"].as_array().map(Vec::len), Some(10));
     let found = ask("GET", &format!("{AGENTS}?_queryFilter=_id+eq+'api1'")).send().await;
     assert_eq!(
         (&found.json["resultCount"], &found.json["result"][0]["_type"]["_id"]),
         (&json!(1), &json!("OAuth2Client"))
     );
-    let all = ask("POST", &format!("{AGENTS}?_action=nextdescendents")).json(&json!({})).send().await;
+    let all = ask("POST", &format!("{AGENTS}?_action=nextdescendents")).json(json!({})).send().await;
     assert_eq!(all.json["result"][0]["_id"], "api1");
-    let groups = ask("POST", &format!("{AGENTS}/groups?_action=nextdescendents")).json(&json!({})).send().await;
+    let groups = ask("POST", &format!("{AGENTS}/groups?_action=nextdescendents")).json(json!({})).send().await;
     assert_eq!((groups.status, &groups.json), (200, &json!({"result": []})));
-    let services = ask("POST", &format!("{REALM}/services?_action=nextdescendents")).json(&json!({})).send().await;
+    let services = ask("POST", &format!("{REALM}/services?_action=nextdescendents")).json(json!({})).send().await;
     assert_eq!(services.json["result"][0]["_id"], "oauth-oidc");
-    let services = ask("POST", "/global-config/services?_action=nextdescendents").json(&json!({})).send().await;
+    let services = ask("POST", "/global-config/services?_action=nextdescendents").json(json!({})).send().await;
     assert_eq!(services.status, 200);
 
     // Second import: the wrapped body without `_rev`, but with `-encrypted` names. It succeeds with 200 and wrapped

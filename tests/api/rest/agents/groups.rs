@@ -118,7 +118,7 @@ async fn a_client_takes_what_it_inherits_and_only_that() {
     assert_eq!(read.json["coreOAuth2ClientConfig"]["scopes"], inherited(json!(["read"])));
     assert_eq!(effective(&server, "c").0, ["read"]);
     let stale = created.header("ETag").expect("a tag");
-    let refused = server.admin("PUT", &format!("{CLIENTS}/c")).header("If-Match", stale).json(&json!({})).send().await;
+    let refused = server.admin("PUT", &format!("{CLIENTS}/c")).header("If-Match", stale).json(json!({})).send().await;
     assert_eq!(refused.status, 412, "who saw the former group saw another client");
     let round = client(&server, "c", read.json.clone()).await;
     assert_eq!((round.status, &round.json), (200, &read.json), "what was read can be written");

@@ -45,7 +45,7 @@ async fn the_types_are_those_of_the_reference() {
     assert_eq!(own("RemoteConsentAgent").await, "OAuth2 Remote Consent Service");
     assert_eq!(own("SoapSTSAgent").await, "SOAP STS Agents");
     for (method, tail) in [("GET", "/x"), ("PUT", "/x"), ("DELETE", "/x"), ("GET", "?_queryFilter=true")] {
-        let reply = server.admin(method, &format!("{AGENTS}/OAuth2Thing{tail}")).json(&json!({})).send().await;
+        let reply = server.admin(method, &format!("{AGENTS}/OAuth2Thing{tail}")).json(json!({})).send().await;
         assert_eq!(reply.error(), (501, "OAuth 2.0 for Things is not enabled"), "{method}");
     }
     let action = server.admin_send("POST", &format!("{AGENTS}/OAuth2Thing?_action=template"), json!({})).await;

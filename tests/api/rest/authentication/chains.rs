@@ -31,7 +31,7 @@ async fn a_chain_lives_and_dies() {
     let stale = server
         .admin("PUT", &path)
         .header("If-Match", created.header("ETag").expect("a tag"))
-        .json(&json!({}))
+        .json(json!({}))
         .send()
         .await;
     assert_eq!(stale.status, 412);

@@ -588,10 +588,10 @@ async fn two_editors_of_a_node_do_not_both_win() {
     let path = format!("{NODES}/AccountLockoutNode/{ID}");
     let tag = server.admin_send("PUT", &path, json!({})).await.header("ETag").expect("a tag").to_owned();
     let edit = || server.admin("PUT", &path).header("If-Match", &tag);
-    assert_eq!(edit().json(&json!({"lockAction": "UNLOCK"})).send().await.status, 200);
-    assert_eq!(edit().json(&json!({"lockAction": "LOCK"})).send().await.status, 412);
+    assert_eq!(edit().json(json!({"lockAction": "UNLOCK"})).send().await.status, 200);
+    assert_eq!(edit().json(json!({"lockAction": "LOCK"})).send().await.status, 412);
     assert_eq!(server.admin_get(&path).await.json["lockAction"], "UNLOCK");
     assert_eq!(server.admin("DELETE", &path).header("If-Match", &tag).send().await.status, 412);
-    let only = server.admin("PUT", &path).header("If-None-Match", "*").json(&json!({})).send().await;
+    let only = server.admin("PUT", &path).header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(only.error(), (412, "Unable to save config: Service already exists"));
 }

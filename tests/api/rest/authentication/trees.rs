@@ -49,7 +49,7 @@ async fn a_tree_lives_and_dies() {
     assert_eq!(without(created.json.clone(), &["_rev"]), expected);
     assert_eq!(server.admin_get(&path).await.json, created.json);
     assert_eq!(stored(&server, Kind::Tree, "Login"), Some(login()), "as whoever runs it reads it");
-    let forced = server.admin("PUT", &path).header("If-None-Match", "*").json(&login()).send().await;
+    let forced = server.admin("PUT", &path).header("If-None-Match", "*").json(login()).send().await;
     assert_eq!(forced.error(), (412, "Unable to save config: Service already exists"));
     let posted = server.admin_send("POST", &format!("{TREES}?_action=create"), created.json.clone()).await;
     assert_eq!(posted.error(), (409, "Unable to save config: Service already exists"));
@@ -69,7 +69,7 @@ async fn a_tree_lives_and_dies() {
     let deleted = server.admin("DELETE", &path).send().await;
     assert_eq!((deleted.status, &deleted.json), (200, &last.json));
     assert_eq!(server.admin("DELETE", &path).send().await.error(), (404, "Not Found"));
-    let any = server.admin("PUT", &path).header("If-Match", "*").json(&login()).send().await;
+    let any = server.admin("PUT", &path).header("If-Match", "*").json(login()).send().await;
     assert_eq!(any.error(), (404, "Not Found"));
 }
 
@@ -204,8 +204,8 @@ async fn two_editors_do_not_both_win() {
     assert_eq!(server.admin_get(&path).await.json["description"], "first");
     assert_eq!(server.admin("DELETE", &path).header("If-Match", &tag).send().await.error(), (412, stale));
     let racing = futures_util::future::join(
-        server.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(&login()).send(),
-        server.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(&login()).send(),
+        server.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(login()).send(),
+        server.admin("PUT", &format!("{TREES}/New")).header("If-None-Match", "*").json(login()).send(),
     )
     .await;
     let mut statuses = [racing.0.status, racing.1.status];

@@ -125,7 +125,7 @@ async fn evaluation_errors_as_in_am() {
     assert_eq!(service.evaluate(&ask(&["api://w/r"], &ended)).await.status, 200);
     let two = json!({"ssoToken": "no such", "claims": {"sub": "x", "subject": "c1"}});
     assert_eq!(service.evaluate(&ask(&["api://w/r"], &two)).await.error(), (400, "Invalid value subject"));
-    service.server.alone.later.store(48 * 3600 * 1000, std::sync::atomic::Ordering::Relaxed);
+    service.server.consensus.clock_offset_ms.store(48 * 3600 * 1000, std::sync::atomic::Ordering::Relaxed);
     service.server.app.propose(quorate_raft::Command::Tick).await.expect("decided");
     let admin = service.server.session(&quorate_raft::RealmPath::root(), quorate_raft::Kind::User, "amadmin").await;
     let late =
@@ -532,7 +532,7 @@ async fn decisions_are_as_new_as_asked() {
         assert_eq!(asked(wrong).await.error(), (400, message), "{wrong:?}");
     }
     // G7: without quorum, there is no decision.
-    service.server.alone.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
+    service.server.consensus.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
     assert_eq!(asked(&later).await.status, 503);
 }
 

@@ -28,9 +28,9 @@ async fn realms_by_their_names() {
     assert_eq!(act("PUT", "/realms/z", json!({})).await.status, 404, "protocol 1 creates nothing unasked");
     let put =
         server.admin("PUT", "/realms/z").header("Accept-API-Version", "protocol=1.0").header("If-None-Match", "*");
-    let put = put.json(&json!({})).send().await;
+    let put = put.json(json!({})).send().await;
     assert_eq!((put.status, put.text.as_str()), (201, r#"{"realmCreated":"/z"}"#));
-    let again = server.admin("PUT", "/realms/z").header("If-None-Match", "*").json(&json!({})).send().await;
+    let again = server.admin("PUT", "/realms/z").header("If-None-Match", "*").json(json!({})).send().await;
     assert_eq!(again.error(), (412, "The realm /z already exists."));
     assert_eq!(act("POST", "/realms?_action=create", json!({"realm": "Z"})).await.status, 409);
 

@@ -73,9 +73,9 @@ async fn devices_are_their_owners() {
         [("GET", "?_queryFilter=true"), ("GET", "/one"), ("DELETE", "/one"), ("POST", "?_action=reset")]
     {
         let path = format!("{OATH}{tail}");
-        let refused = server.rest(method, &path).session(&other).json(&json!({})).send().await;
+        let refused = server.rest(method, &path).session(&other).json(json!({})).send().await;
         assert_eq!(refused.error(), (403, "User, other, not authorized."), "{method} {tail}");
-        assert_eq!(server.rest(method, &path).json(&json!({})).send().await.status, 401, "{method} {tail}");
+        assert_eq!(server.rest(method, &path).json(json!({})).send().await.status, 401, "{method} {tail}");
     }
     assert_eq!(server.rest("DELETE", &format!("{OATH}/one")).session(&boss).send().await.status, 200);
     server.create_group("/realms/root", "above", &["demo"], &["RealmAdmin"]).await;
@@ -87,7 +87,7 @@ async fn devices_are_their_owners() {
     registered.await.expect("stored").expect("the administrator");
     let path = "/realms/root/users/amAdmin/devices/2fa/oath";
     for (method, tail) in [("DELETE", "/top"), ("POST", "?_action=reset")] {
-        let refused = server.rest(method, &format!("{path}{tail}")).session(&boss).json(&json!({})).send().await;
+        let refused = server.rest(method, &format!("{path}{tail}")).session(&boss).json(json!({})).send().await;
         assert_eq!(refused.error(), (403, "User does not have enough privileges."), "{method}");
     }
 }

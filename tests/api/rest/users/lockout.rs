@@ -36,7 +36,7 @@ async fn administrators_see_what_keeps_somebody_out_and_end_a_lockout() {
 
     let ann = server.session(&RealmPath::root(), Kind::User, "ann").await;
     for path in [READ, UNLOCK] {
-        assert_eq!(server.rest("POST", path).session(&ann).json(&json!({})).send().await.status, 403, "{path}");
+        assert_eq!(server.rest("POST", path).session(&ann).json(json!({})).send().await.status, 403, "{path}");
     }
     for wrong in [json!(["here"]), json!(vec!["192.0.2.1"; 51])] {
         assert_eq!(server.admin_send("POST", READ, json!({"addresses": wrong})).await.status, 400);

@@ -175,16 +175,12 @@ async fn writes_at_once_lose_nothing() {
     let stale = server
         .admin("PUT", SESSION)
         .header("If-Match", "\"1\"")
-        .json(&json!({"dynamic": {"maxIdleTime": 5}}))
+        .json(json!({"dynamic": {"maxIdleTime": 5}}))
         .send()
         .await;
     assert_eq!(stale.status, 412, "{}", stale.text);
     let tag = server.admin_get(SESSION).await.header("ETag").expect("a tag").to_owned();
-    let fits = server
-        .admin("PUT", SESSION)
-        .header("If-Match", &tag)
-        .json(&json!({"dynamic": {"maxIdleTime": 5}}))
-        .send()
-        .await;
+    let fits =
+        server.admin("PUT", SESSION).header("If-Match", &tag).json(json!({"dynamic": {"maxIdleTime": 5}})).send().await;
     assert_eq!(fits.status, 200, "{}", fits.text);
 }

@@ -18,20 +18,20 @@ use tokio_rustls::TlsAcceptor;
 /// Service account, with its password.
 pub const SERVICE: (&str, &str) = ("cn=quorate,dc=example,dc=com", "service password");
 
-/// Password of all people.
+/// Password of all users.
 pub const PASSWORD: &str = "password in the directory";
 
-/// Below this entry are all people.
+/// Parent entry of all users.
 pub const PEOPLE: &str = "ou=people,dc=example,dc=com";
 
-/// Entry of a person.
+/// Entry of a user.
 #[derive(Clone, Debug)]
 pub struct Entry {
     pub dn: String,
     pub attributes: Vec<(String, String)>,
     pub password: String,
     /// Result of a bind with the right password: code, message and content of the password policy control.
-    pub answer: (u8, &'static str, Vec<u8>),
+    pub bind_result: (u8, &'static str, Vec<u8>),
 }
 
 impl Entry {
@@ -41,7 +41,7 @@ impl Entry {
             dn: format!("uid={uid},{PEOPLE}"),
             attributes: attributes.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec(),
             password: PASSWORD.to_owned(),
-            answer: (0, "", Vec::new()),
+            bind_result: (0, "", Vec::new()),
         }
     }
 
@@ -50,42 +50,42 @@ impl Entry {
         self
     }
 
-    pub fn answering(mut self, code: u8, message: &'static str, policy: Vec<u8>) -> Self {
-        self.answer = (code, message, policy);
+    pub fn with_bind_result(mut self, code: u8, message: &'static str, policy: Vec<u8>) -> Self {
+        self.bind_result = (code, message, policy);
         self
     }
 }
 
-/// Fault that replaces an answer.
+/// Fault that replaces a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mood {
+pub enum InjectedFault {
     /// The connection is closed.
-    Closes,
-    /// Nothing is said.
-    Silent,
-    /// These bytes are said.
-    Says(&'static [u8]),
+    Disconnect,
+    /// No response is sent.
+    NoResponse,
+    /// These bytes are sent.
+    Bytes(&'static [u8]),
     /// A message with 20 000 levels.
-    Deep,
+    DeepNesting,
     /// The result has this code.
     Code(u8),
 }
 
 /// Encryption that the server offers.
 #[derive(Clone, Default)]
-pub enum Offers {
+pub enum TlsMode {
     #[default]
-    Nothing,
+    Plain,
     Tls(TlsAcceptor),
     StartTls(TlsAcceptor),
 }
 
 #[derive(Clone)]
-pub struct StandIn {
+pub struct MockLdapServer {
     pub port: u16,
-    people: Arc<Mutex<Vec<Entry>>>,
-    /// Moods, each for one request: the first that is left for this kind of request.
-    moods: Arc<Mutex<Vec<(&'static str, Mood)>>>,
+    users: Arc<Mutex<Vec<Entry>>>,
+    /// Faults, each for one request: the first that is left for this kind of request.
+    faults: Arc<Mutex<Vec<(&'static str, InjectedFault)>>>,
     /// Requests so far, with the number of their connection.
     seen: Arc<Mutex<Vec<(usize, String)>>>,
     tasks: Arc<Mutex<Vec<JoinHandle<()>>>>,
@@ -115,48 +115,48 @@ fn result(tag: u8, code: u8, said: &str) -> Vec<u8> {
     element(tag, &[element(10, &[code]), element(4, b""), element(4, said.as_bytes())].concat())
 }
 
-impl StandIn {
-    pub async fn open(people: &[Entry]) -> Self {
-        Self::with(Offers::Nothing, people, &[]).await
+impl MockLdapServer {
+    pub async fn start(users: &[Entry]) -> Self {
+        Self::with(TlsMode::Plain, users, &[]).await
     }
 
-    pub async fn with(offers: Offers, people: &[Entry], moods: &[(&'static str, Mood)]) -> Self {
+    pub async fn with(tls_mode: TlsMode, users: &[Entry], faults: &[(&'static str, InjectedFault)]) -> Self {
         let server = Self {
             port: 0,
-            people: Arc::new(Mutex::new(people.to_vec())),
-            moods: Arc::new(Mutex::new(moods.to_vec())),
+            users: Arc::new(Mutex::new(users.to_vec())),
+            faults: Arc::new(Mutex::new(faults.to_vec())),
             seen: Arc::default(),
             tasks: Arc::default(),
         };
-        server.at(0, offers).await
+        server.at(0, tls_mode).await
     }
 
-    /// Opens the server again, at the same port.
-    pub async fn reopen(&self) {
-        self.clone().at(self.port, Offers::Nothing).await;
+    /// Starts the server again, at the same port.
+    pub async fn restart(&self) {
+        self.clone().at(self.port, TlsMode::Plain).await;
     }
 
-    async fn at(mut self, port: u16, offers: Offers) -> Self {
+    async fn at(mut self, port: u16, tls_mode: TlsMode) -> Self {
         let listener = TcpListener::bind(("127.0.0.1", port)).await.expect("a port");
         self.port = listener.local_addr().expect("an address").port();
         let server = self.clone();
         let accepting = async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let (server, offers) = (server.clone(), offers.clone());
+                let (server, tls_mode) = (server.clone(), tls_mode.clone());
                 let tasks = server.tasks.clone();
                 let talking = async move {
                     server.note(usize::MAX, "connect".to_owned());
                     let number = server.seen("connect").len();
-                    // Clients that hang up are no concern of the server.
-                    drop(match offers {
-                        Offers::Nothing => server.talk(stream, number).await.map(drop),
-                        Offers::Tls(tls) => match tls.accept(stream).await {
-                            Ok(stream) => server.talk(stream, number).await.map(drop),
+                    // A client that disconnects is not an error.
+                    drop(match tls_mode {
+                        TlsMode::Plain => server.serve(stream, number).await.map(drop),
+                        TlsMode::Tls(tls) => match tls.accept(stream).await {
+                            Ok(stream) => server.serve(stream, number).await.map(drop),
                             Err(error) => Err(error),
                         },
-                        Offers::StartTls(tls) => match server.talk(stream, number).await {
+                        TlsMode::StartTls(tls) => match server.serve(stream, number).await {
                             Ok(Some(stream)) => match tls.accept(stream).await {
-                                Ok(stream) => server.talk(stream, number).await.map(drop),
+                                Ok(stream) => server.serve(stream, number).await.map(drop),
                                 Err(error) => Err(error),
                             },
                             other => other.map(drop),
@@ -179,8 +179,8 @@ impl StandIn {
         }
     }
 
-    pub fn mood(&self, of: &'static str, mood: Mood) {
-        self.moods.lock().expect("a lock").push((of, mood));
+    pub fn inject(&self, of: &'static str, fault: InjectedFault) {
+        self.faults.lock().expect("a lock").push((of, fault));
     }
 
     fn note(&self, connection: usize, request: String) {
@@ -194,7 +194,7 @@ impl StandIn {
     }
 
     /// Returns the stream if the client wants to encrypt it.
-    async fn talk<S: AsyncRead + AsyncWrite + Unpin>(&self, mut stream: S, number: usize) -> io::Result<Option<S>> {
+    async fn serve<S: AsyncRead + AsyncWrite + Unpin>(&self, mut stream: S, number: usize) -> io::Result<Option<S>> {
         let (mut read, mut who) = (Vec::new(), String::new());
         loop {
             let size = loop {
@@ -222,7 +222,7 @@ impl StandIn {
                     let (base, filter) = (text(parts.next()), parts.nth(5).expect("a filter"));
                     self.note(number, format!("search {base} as {who}"));
                     let mut replies = Vec::new();
-                    for entry in self.people.lock().expect("a lock").iter().filter(|entry| matches(entry, filter)) {
+                    for entry in self.users.lock().expect("a lock").iter().filter(|entry| matches(entry, filter)) {
                         let attribute = |(name, value): &(String, String)| {
                             let values = element(0x31, &element(4, value.as_bytes()));
                             element(0x30, &[element(4, name.as_bytes()), values].concat())
@@ -231,7 +231,7 @@ impl StandIn {
                         let found = [element(4, entry.dn.as_bytes()), element(0x30, &attributes)].concat();
                         replies.push((element(0x64, &found), Vec::new()));
                     }
-                    // People may not search.
+                    // Users may not search.
                     let is_person = who.contains(PEOPLE);
                     if is_person {
                         replies.clear();
@@ -252,19 +252,19 @@ impl StandIn {
                         ..12 => (19, element(0x81, &[6])),
                         _ => (0, Vec::new()),
                     };
-                    if let Some(entry) = self.people.lock().expect("a lock").iter_mut().find(|entry| entry.dn == who)
+                    if let Some(entry) = self.users.lock().expect("a lock").iter_mut().find(|entry| entry.dn == who)
                         && code == 0
                     {
                         entry.password = new;
-                        entry.answer = (0, "", Vec::new());
+                        entry.bind_result = (0, "", Vec::new());
                     }
                     ("change", vec![(result(0x78, code, ""), policy)])
                 }
                 _ => return Ok(None),
             };
-            let mood = {
-                let mut moods = self.moods.lock().expect("a lock");
-                moods.iter().position(|(of, _)| *of == kind).map(|at| moods.remove(at).1)
+            let fault = {
+                let mut faults = self.faults.lock().expect("a lock");
+                faults.iter().position(|(of, _)| *of == kind).map(|at| faults.remove(at).1)
             };
             let answer = |operation: Vec<u8>, policy: Vec<u8>| {
                 let control = [element(4, b"1.3.6.1.4.1.42.2.27.8.5.1"), element(4, &element(0x30, &policy))].concat();
@@ -272,16 +272,16 @@ impl StandIn {
                 let controls = if policy.is_empty() { Vec::new() } else { controls };
                 element(0x30, &[element(2, id.content), operation, controls].concat())
             };
-            let bytes = match mood {
+            let bytes = match fault {
                 None => replies.into_iter().flat_map(|(operation, policy)| answer(operation, policy)).collect(),
-                Some(Mood::Closes) => return Ok(None),
-                Some(Mood::Silent) => {
+                Some(InjectedFault::Disconnect) => return Ok(None),
+                Some(InjectedFault::NoResponse) => {
                     sleep(Duration::from_secs(60)).await;
                     return Ok(None);
                 }
-                Some(Mood::Says(bytes)) => bytes.to_vec(),
-                Some(Mood::Deep) => (0..20_000).fold(Vec::new(), |inner, _| element(0x30, &inner)),
-                Some(Mood::Code(code)) => {
+                Some(InjectedFault::Bytes(bytes)) => bytes.to_vec(),
+                Some(InjectedFault::DeepNesting) => (0..20_000).fold(Vec::new(), |inner, _| element(0x30, &inner)),
+                Some(InjectedFault::Code(code)) => {
                     answer(result(operation.tag + 1 + u8::from(kind == "search"), code, ""), Vec::new())
                 }
             };
@@ -297,9 +297,9 @@ impl StandIn {
         if dn.is_empty() || password.is_empty() || (dn, password) == SERVICE {
             return (0, "", Vec::new());
         }
-        let people = self.people.lock().expect("a lock");
-        match people.iter().find(|entry| entry.dn == dn) {
-            Some(entry) if entry.password == password => entry.answer.clone(),
+        let users = self.users.lock().expect("a lock");
+        match users.iter().find(|entry| entry.dn == dn) {
+            Some(entry) if entry.password == password => entry.bind_result.clone(),
             _ => (49, "", Vec::new()),
         }
     }

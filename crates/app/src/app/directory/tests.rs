@@ -1,13 +1,13 @@
 //! All servers here are on loopback, and belong to their test.
 
 use super::{
-    mock_ldap::{Entry, Mood, Offers, PASSWORD, PEOPLE, SERVICE, StandIn},
+    mock_ldap::{Entry, InjectedFault, MockLdapServer, PASSWORD, PEOPLE, SERVICE, TlsMode},
     *,
 };
-use crate::testing::{certificate, directories};
+use crate::testing::{certificate, directory_settings};
 use std::time::Instant;
 
-fn directory(servers: &[&StandIn]) -> Directory {
+fn directory(servers: &[&MockLdapServer]) -> Directory {
     Directory {
         servers: servers.iter().map(|server| Server { host: "127.0.0.1".into(), port: server.port }).collect(),
         security: Security::Plain,
@@ -27,7 +27,7 @@ fn asking(settings: DirectorySettings) -> Directories {
 
 /// Settings with which a server that does not answer costs little time.
 fn short() -> DirectorySettings {
-    DirectorySettings { time: Duration::from_millis(500), pause: Duration::from_millis(800), ..directories() }
+    DirectorySettings { time: Duration::from_millis(500), pause: Duration::from_millis(800), ..directory_settings() }
 }
 
 async fn names(client: &Directories, directory: &Arc<Directory>, name: &str) -> Vec<String> {
@@ -37,8 +37,8 @@ async fn names(client: &Directories, directory: &Arc<Directory>, name: &str) -> 
 
 #[actix_web::test]
 async fn people_are_found_by_what_they_are_called_and_nothing_else() {
-    let server = StandIn::open(&[Entry::new("ada"), Entry::new("bob").with("status", "left")]).await;
-    let (client, all) = (asking(directories()), Arc::new(directory(&[&server])));
+    let server = MockLdapServer::start(&[Entry::new("ada"), Entry::new("bob").with("status", "left")]).await;
+    let (client, all) = (asking(directory_settings()), Arc::new(directory(&[&server])));
     assert_eq!(names(&client, &all, "ADA").await, ["ada"]);
     assert_eq!(names(&client, &all, "bob@example.com").await, ["bob"]);
     for nobody in ["", "carl", "*", "a*", "ada)(uid=*", "*)(|(uid=*", "ada\0", "\\61da"] {
@@ -57,8 +57,8 @@ async fn people_are_found_by_what_they_are_called_and_nothing_else() {
 
 #[actix_web::test]
 async fn passwords_are_verified_on_connections_of_their_own() {
-    let server = StandIn::open(&[Entry::new("ada"), Entry::new("bob")]).await;
-    let (client, directory) = (asking(directories()), Arc::new(directory(&[&server])));
+    let server = MockLdapServer::start(&[Entry::new("ada"), Entry::new("bob")]).await;
+    let (client, directory) = (asking(directory_settings()), Arc::new(directory(&[&server])));
     let ada = format!("uid=ada,{PEOPLE}");
     for _ in 0..3 {
         assert_eq!(names(&client, &directory, "ada").await, ["ada"]);
@@ -75,8 +75,8 @@ async fn passwords_are_verified_on_connections_of_their_own() {
 /// Directories let everybody in who has no name or no password.
 #[actix_web::test]
 async fn nobody_signs_in_with_nothing() {
-    let server = StandIn::open(&[Entry::new("ada")]).await;
-    let (client, all) = (asking(directories()), Arc::new(directory(&[&server])));
+    let server = MockLdapServer::start(&[Entry::new("ada")]).await;
+    let (client, all) = (asking(directory_settings()), Arc::new(directory(&[&server])));
     for (dn, password) in [(&*format!("uid=ada,{PEOPLE}"), ""), (&format!("uid=ada,{PEOPLE}"), "\0"), ("", PASSWORD)] {
         assert_eq!(client.verify(&all, dn, password).await, Ok(Verdict::Wrong), "{dn:?} {password:?}");
     }
@@ -89,9 +89,9 @@ async fn nobody_signs_in_with_nothing() {
 
 #[actix_web::test]
 async fn a_password_is_changed_by_its_owner() {
-    let must_change = Entry::new("ada").answering(0, "", ber::element(0x81, &[2]));
-    let server = StandIn::open(&[must_change]).await;
-    let (client, directory) = (asking(directories()), Arc::new(directory(&[&server])));
+    let must_change = Entry::new("ada").with_bind_result(0, "", ber::element(0x81, &[2]));
+    let server = MockLdapServer::start(&[must_change]).await;
+    let (client, directory) = (asking(directory_settings()), Arc::new(directory(&[&server])));
     let ada = format!("uid=ada,{PEOPLE}");
     assert_eq!(client.verify(&directory, &ada, PASSWORD).await, Ok(Verdict::MustChange));
     assert_eq!(client.change(&directory, &ada, PASSWORD, "short").await, Ok(Some(Refusal::Short)));
@@ -105,71 +105,76 @@ async fn a_password_is_changed_by_its_owner() {
 #[actix_web::test]
 async fn connections_are_encrypted_as_configured() {
     let (tls, roots) = certificate();
-    let trusting = Directories::new(directories(), roots);
+    let trusting = Directories::new(directory_settings(), roots);
     for (offers, security) in
-        [(Offers::Tls(tls.clone()), Security::Tls), (Offers::StartTls(tls.clone()), Security::StartTls)]
+        [(TlsMode::Tls(tls.clone()), Security::Tls), (TlsMode::StartTls(tls.clone()), Security::StartTls)]
     {
-        let server = StandIn::with(offers, &[Entry::new("ada")], &[]).await;
+        let server = MockLdapServer::with(offers, &[Entry::new("ada")], &[]).await;
         let directory = Arc::new(Directory { security, ..directory(&[&server]) });
         assert_eq!(names(&trusting, &directory, "ada").await, ["ada"], "{security:?}");
         let before = server.seen("bind").len();
         // Nobody tells a password to a server whose CA is unknown.
-        assert_eq!(asking(directories()).find(&directory, "ada").await, Err(Failure::Away));
+        assert_eq!(asking(directory_settings()).find(&directory, "ada").await, Err(Failure::Away));
         assert_eq!((before, server.seen("bind").len()), (1, 1), "{security:?}");
     }
     // Neither to one that refuses the encryption, nor if somebody in between answers before it.
-    for mood in [Mood::Code(2), Mood::Says(b"\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x00\x04\x00\x04\x00\x30\x00")] {
-        let server = StandIn::with(Offers::StartTls(tls.clone()), &[Entry::new("ada")], &[("starttls", mood)]).await;
+    for fault in [
+        InjectedFault::Code(2),
+        InjectedFault::Bytes(b"\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x00\x04\x00\x04\x00\x30\x00"),
+    ] {
+        let server =
+            MockLdapServer::with(TlsMode::StartTls(tls.clone()), &[Entry::new("ada")], &[("starttls", fault)]).await;
         let directory = Arc::new(Directory { security: Security::StartTls, ..directory(&[&server]) });
-        assert_eq!(trusting.find(&directory, "ada").await, Err(Failure::Away), "{mood:?}");
-        assert_eq!(server.seen("bind"), [], "{mood:?}");
+        assert_eq!(trusting.find(&directory, "ada").await, Err(Failure::Away), "{fault:?}");
+        assert_eq!(server.seen("bind"), [], "{fault:?}");
     }
 }
 
 #[actix_web::test]
 async fn a_server_that_misbehaves_ends_no_more_than_a_login() {
-    for mood in [
-        Mood::Closes,
-        Mood::Silent,
-        Mood::Deep,
-        Mood::Code(51),
-        Mood::Says(b"HTTP/1.1 400 Bad Request\r\n\r\n"),
+    for fault in [
+        InjectedFault::Disconnect,
+        InjectedFault::NoResponse,
+        InjectedFault::DeepNesting,
+        InjectedFault::Code(51),
+        InjectedFault::Bytes(b"HTTP/1.1 400 Bad Request\r\n\r\n"),
         // Messages that are encoded well, and are nothing.
-        Mood::Says(b"\x30\x00"),
-        Mood::Says(b"\x30\x03\x02\x01\x01"),
-        Mood::Says(b"\x30\x05\x02\x01\x02\x65\x00"),
-        Mood::Says(b"\x30\x06\x04\x01\x01\x65\x01\x00"),
+        InjectedFault::Bytes(b"\x30\x00"),
+        InjectedFault::Bytes(b"\x30\x03\x02\x01\x01"),
+        InjectedFault::Bytes(b"\x30\x05\x02\x01\x02\x65\x00"),
+        InjectedFault::Bytes(b"\x30\x06\x04\x01\x01\x65\x01\x00"),
     ] {
-        let server = StandIn::with(Offers::Nothing, &[Entry::new("ada")], &[("search", mood)]).await;
+        let server = MockLdapServer::with(TlsMode::Plain, &[Entry::new("ada")], &[("search", fault)]).await;
         let (client, directory) = (asking(short()), Arc::new(directory(&[&server])));
         let start = Instant::now();
-        assert_eq!(client.find(&directory, "ada").await, Err(Failure::Away), "{mood:?}");
-        assert!(start.elapsed() < Duration::from_secs(5), "{mood:?}");
+        assert_eq!(client.find(&directory, "ada").await, Err(Failure::Away), "{fault:?}");
+        assert!(start.elapsed() < Duration::from_secs(5), "{fault:?}");
     }
 }
 
 #[actix_web::test]
 async fn an_unused_connection_that_was_closed_costs_nothing() {
-    let server = StandIn::open(&[Entry::new("ada")]).await;
-    let (client, directory) = (asking(directories()), Arc::new(directory(&[&server])));
+    let server = MockLdapServer::start(&[Entry::new("ada")]).await;
+    let (client, directory) = (asking(directory_settings()), Arc::new(directory(&[&server])));
     assert_eq!(names(&client, &directory, "ada").await, ["ada"]);
     server.close().await;
-    server.reopen().await;
+    server.restart().await;
     assert_eq!(names(&client, &directory, "ada").await, ["ada"]);
     // As if it were closed at the moment of the request.
-    server.mood("search", Mood::Closes);
+    server.inject("search", InjectedFault::Disconnect);
     assert_eq!(names(&client, &directory, "ada").await, ["ada"]);
 }
 
 #[actix_web::test]
 async fn the_next_server_answers_while_one_is_away() {
-    let (first, second) = (StandIn::open(&[Entry::new("ada")]).await, StandIn::open(&[Entry::new("ada")]).await);
+    let (first, second) =
+        (MockLdapServer::start(&[Entry::new("ada")]).await, MockLdapServer::start(&[Entry::new("ada")]).await);
     let (client, both) = (asking(short()), Arc::new(directory(&[&first, &second])));
     let answered = || (first.seen("search").len(), second.seen("search").len());
     assert_eq!(names(&client, &both, "ada").await, ["ada"]);
     assert_eq!(answered(), (1, 0));
     // It hangs: one login notices it, the others do not wait.
-    first.mood("search", Mood::Silent);
+    first.inject("search", InjectedFault::NoResponse);
     assert_eq!(names(&client, &both, "ada").await, ["ada"]);
     assert_eq!(answered(), (2, 1));
     for _ in 0..5 {
@@ -186,7 +191,7 @@ async fn the_next_server_answers_while_one_is_away() {
     let start = Instant::now();
     assert_eq!(client.find(&both, "ada").await, Err(Failure::Away));
     assert!(start.elapsed() < Duration::from_millis(300));
-    second.reopen().await;
+    second.restart().await;
     tokio::time::sleep(short().pause).await;
     assert_eq!(names(&client, &both, "ada").await, ["ada"]);
 }
@@ -194,7 +199,7 @@ async fn the_next_server_answers_while_one_is_away() {
 /// The servers are on loopback: those that may not be used see no connection.
 #[actix_web::test]
 async fn realms_use_only_servers_that_the_configuration_allows() {
-    let server = StandIn::open(&[Entry::new("ada")]).await;
+    let server = MockLdapServer::start(&[Entry::new("ada")]).await;
     let all = |security| Arc::new(Directory { security, ..directory(&[&server]) });
     let other_port = format!("127.0.0.1:{}", server.port ^ 1).parse::<AllowedHost>().expect("a host");
     for (allowed_hosts, public_hosts) in [(vec![], true), (vec![], false), (vec![other_port], true)] {
@@ -215,7 +220,7 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
 
 #[actix_web::test]
 async fn settings_that_the_server_refuses_are_no_outage() {
-    let server = StandIn::open(&[Entry::new("ada")]).await;
+    let server = MockLdapServer::start(&[Entry::new("ada")]).await;
     let client = asking(short());
     let login = Some(Login { dn: SERVICE.0.into(), password: Zeroizing::new("wrong".into()) });
     let wrong = Arc::new(Directory { login, ..directory(&[&server]) });
@@ -223,7 +228,7 @@ async fn settings_that_the_server_refuses_are_no_outage() {
     // No such base; a referral, which is not followed.
     let right = Arc::new(directory(&[&server]));
     for code in [32, 10] {
-        server.mood("search", Mood::Code(code));
+        server.inject("search", InjectedFault::Code(code));
         assert!(matches!(client.find(&right, "ada").await, Err(Failure::Misconfigured(_))), "{code}");
     }
     assert_eq!(names(&client, &right, "ada").await, ["ada"]);

@@ -16,70 +16,70 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
-/// Letter that has arrived.
+/// A received message.
 #[derive(Clone, Debug, Default)]
-pub struct Arrived {
+pub struct ReceivedMail {
     pub from: String,
     pub to: Vec<String>,
     /// Headers as they were sent.
     pub head: String,
     /// Decoded text.
     pub text: String,
-    /// Answer to `AUTH PLAIN`, decoded.
+    /// Response to `AUTH PLAIN`, decoded.
     pub login: String,
     pub is_encrypted: bool,
 }
 
-/// Other replies than usual, each for one command: the first that is left of those whose beginning fits. Without a
-/// reply, the server stays silent. The greeting belongs to `CONNECT`, the confirmation of a letter to `.`.
-pub type Moods = Vec<(&'static str, Option<&'static str>)>;
+/// Replies that replace the default once each, by the prefix of the command; the first match applies. Without a
+/// reply, the server stays silent. The greeting belongs to `CONNECT`, the confirmation of a message to `.`.
+pub type ReplyOverrides = Vec<(&'static str, Option<&'static str>)>;
 
 /// Encryption that the server offers.
 #[derive(Clone, Default)]
-pub enum Offers {
+pub enum TlsMode {
     #[default]
-    Nothing,
+    Plain,
     Tls(TlsAcceptor),
     StartTls(TlsAcceptor),
 }
 
 #[derive(Clone)]
-pub struct PostOffice {
+pub struct MockSmtpServer {
     pub port: u16,
-    letters: Arc<Mutex<Vec<Arrived>>>,
-    moods: Arc<Mutex<Moods>>,
-    visits: Arc<AtomicUsize>,
+    messages: Arc<Mutex<Vec<ReceivedMail>>>,
+    overrides: Arc<Mutex<ReplyOverrides>>,
+    connections: Arc<AtomicUsize>,
 }
 
-impl PostOffice {
-    pub async fn open() -> Self {
-        Self::with(Offers::Nothing, Vec::new()).await
+impl MockSmtpServer {
+    pub async fn start() -> Self {
+        Self::with(TlsMode::Plain, Vec::new()).await
     }
 
-    pub async fn with(offers: Offers, moods: Moods) -> Self {
+    pub async fn with(tls_mode: TlsMode, overrides: ReplyOverrides) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let office = Self {
+        let smtp = Self {
             port: listener.local_addr().expect("an address").port(),
-            letters: Arc::default(),
-            moods: Arc::new(Mutex::new(moods)),
-            visits: Arc::default(),
+            messages: Arc::default(),
+            overrides: Arc::new(Mutex::new(overrides)),
+            connections: Arc::default(),
         };
-        let inner = office.clone();
+        let inner = smtp.clone();
         actix_web::rt::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                inner.visits.fetch_add(1, Ordering::Relaxed);
-                let (office, offers) = (inner.clone(), offers.clone());
+                inner.connections.fetch_add(1, Ordering::Relaxed);
+                let (smtp, tls_mode) = (inner.clone(), tls_mode.clone());
                 actix_web::rt::spawn(async move {
-                    // Clients that hang up are no concern of the server.
-                    drop(match offers {
-                        Offers::Nothing => office.talk(stream, true, false, false).await.map(drop),
-                        Offers::Tls(tls) => match tls.accept(stream).await {
-                            Ok(stream) => office.talk(stream, true, false, true).await.map(drop),
+                    // A client that disconnects is not an error.
+                    drop(match tls_mode {
+                        TlsMode::Plain => smtp.serve(stream, true, false, false).await.map(drop),
+                        TlsMode::Tls(tls) => match tls.accept(stream).await {
+                            Ok(stream) => smtp.serve(stream, true, false, true).await.map(drop),
                             Err(error) => Err(error),
                         },
-                        Offers::StartTls(tls) => match office.talk(stream, true, true, false).await {
+                        TlsMode::StartTls(tls) => match smtp.serve(stream, true, true, false).await {
                             Ok(Some(stream)) => match tls.accept(stream).await {
-                                Ok(stream) => office.talk(stream, false, false, true).await.map(drop),
+                                Ok(stream) => smtp.serve(stream, false, false, true).await.map(drop),
                                 Err(error) => Err(error),
                             },
                             other => other.map(drop),
@@ -88,43 +88,43 @@ impl PostOffice {
                 });
             }
         });
-        office
+        smtp
     }
 
     /// Returns the number of connections so far.
-    pub fn visits(&self) -> usize {
-        self.visits.load(Ordering::Relaxed)
+    pub fn connections(&self) -> usize {
+        self.connections.load(Ordering::Relaxed)
     }
 
-    /// Returns the letters so far.
-    pub fn letters(&self) -> Vec<Arrived> {
-        self.letters.lock().expect("a lock").clone()
+    /// Returns the messages so far.
+    pub fn messages(&self) -> Vec<ReceivedMail> {
+        self.messages.lock().expect("a lock").clone()
     }
 
-    /// Waits for letter `n`, counted from 1.
-    pub async fn letter(&self, n: usize) -> Arrived {
+    /// Waits for message `n`, counted from 1.
+    pub async fn message(&self, n: usize) -> ReceivedMail {
         let arrived = async {
             loop {
-                match self.letters().get(n - 1) {
-                    Some(letter) => return letter.clone(),
+                match self.messages().get(n - 1) {
+                    Some(message) => return message.clone(),
                     None => sleep(Duration::from_millis(5)).await,
                 }
             }
         };
-        timeout(Duration::from_secs(10), arrived).await.expect("a letter arrives")
+        timeout(Duration::from_secs(10), arrived).await.expect("a message arrives")
     }
 
     /// Returns the reply to a command; `None` to stay silent.
-    fn reply(&self, command: &str, usual: &'static str) -> Option<&'static str> {
-        let mut moods = self.moods.lock().expect("a lock");
-        match moods.iter().position(|(of, _)| command.starts_with(of)) {
-            Some(at) => moods.remove(at).1,
-            None => Some(usual),
+    fn reply(&self, command: &str, default_reply: &'static str) -> Option<&'static str> {
+        let mut overrides = self.overrides.lock().expect("a lock");
+        match overrides.iter().position(|(of, _)| command.starts_with(of)) {
+            Some(at) => overrides.remove(at).1,
+            None => Some(default_reply),
         }
     }
 
     /// Returns the stream if the client wants to encrypt it.
-    async fn talk<S: AsyncRead + AsyncWrite + Unpin>(
+    async fn serve<S: AsyncRead + AsyncWrite + Unpin>(
         &self,
         stream: S,
         greets: bool,
@@ -132,14 +132,14 @@ impl PostOffice {
         is_encrypted: bool,
     ) -> io::Result<Option<S>> {
         let mut stream = BufReader::new(stream);
-        let mut letter = Arrived { is_encrypted, ..Arrived::default() };
+        let mut mail = ReceivedMail { is_encrypted, ..ReceivedMail::default() };
         let mut command = if greets { "CONNECT".to_owned() } else { String::new() };
         loop {
             let (verb, rest) = command.split_once(' ').unwrap_or((&command, ""));
-            let usual = match verb {
-                "CONNECT" => "220 office",
-                "EHLO" if offers_tls => "250-office\r\n250 STARTTLS",
-                "EHLO" => "250-office\r\n250 AUTH PLAIN",
+            let default_reply = match verb {
+                "CONNECT" => "220 mock",
+                "EHLO" if offers_tls => "250-mock\r\n250 STARTTLS",
+                "EHLO" => "250-mock\r\n250 AUTH PLAIN",
                 "STARTTLS" => "220 go on",
                 "AUTH" => "235 welcome",
                 "DATA" => "354 go on",
@@ -149,21 +149,21 @@ impl PostOffice {
             match verb {
                 "AUTH" => {
                     let login = STANDARD.decode(rest.trim_start_matches("PLAIN ")).unwrap_or_default();
-                    letter.login = String::from_utf8_lossy(&login).into_owned();
+                    mail.login = String::from_utf8_lossy(&login).into_owned();
                 }
-                "MAIL" => letter.from = rest.to_owned(),
-                "RCPT" => letter.to.push(rest.to_owned()),
+                "MAIL" => mail.from = rest.to_owned(),
+                "RCPT" => mail.to.push(rest.to_owned()),
                 _ => {}
             }
             if !command.is_empty() {
-                let Some(reply) = self.reply(&command, usual) else {
+                let Some(reply) = self.reply(&command, default_reply) else {
                     sleep(Duration::from_secs(60)).await;
                     return Ok(None);
                 };
                 stream.get_mut().write_all(format!("{reply}\r\n").as_bytes()).await?;
                 match (verb, reply.as_bytes().first()) {
                     ("STARTTLS", Some(b'2')) => return Ok(Some(stream.into_inner())),
-                    (".", Some(b'2')) => self.letters.lock().expect("a lock").push(std::mem::take(&mut letter)),
+                    (".", Some(b'2')) => self.messages.lock().expect("a lock").push(std::mem::take(&mut mail)),
                     ("QUIT", _) => return Ok(None),
                     ("DATA", Some(b'3')) => {
                         let mut message = String::new();
@@ -174,7 +174,7 @@ impl PostOffice {
                         }
                         let (head, text) = message.trim_end_matches(".\r\n").split_once("\r\n\r\n").expect("a message");
                         let text = STANDARD.decode(text.replace("\r\n", "")).expect("base64");
-                        (letter.head, letter.text) = (head.to_owned(), String::from_utf8(text).expect("UTF-8"));
+                        (mail.head, mail.text) = (head.to_owned(), String::from_utf8(text).expect("UTF-8"));
                         command = ".".to_owned();
                         continue;
                     }

@@ -1,10 +1,10 @@
 //! All servers here are on loopback, and belong to their test.
 
 use super::{
-    mock_smtp::{Moods, Offers, PostOffice},
+    mock_smtp::{MockSmtpServer, ReplyOverrides, TlsMode},
     *,
 };
-use crate::testing::{certificate, post};
+use crate::testing::{certificate, mailer_settings};
 use tokio::net::TcpSocket;
 
 fn letter() -> Letter {
@@ -21,20 +21,20 @@ fn mailer(settings: MailerSettings) -> Mailer {
     Mailer::new(settings, RootCertStore::empty())
 }
 
-async fn sent(moods: Moods) -> (Result<(), Failure>, PostOffice) {
-    let office = PostOffice::with(Offers::Nothing, moods).await;
-    let settings = MailerSettings { time: Duration::from_millis(300), ..post() };
-    (mailer(settings).send(&server(office.port, Security::Plain), &letter()).await, office)
+async fn sent(overrides: ReplyOverrides) -> (Result<(), Failure>, MockSmtpServer) {
+    let smtp = MockSmtpServer::with(TlsMode::Plain, overrides).await;
+    let settings = MailerSettings { time: Duration::from_millis(300), ..mailer_settings() };
+    (mailer(settings).send(&server(smtp.port, Security::Plain), &letter()).await, smtp)
 }
 
 #[actix_web::test]
 async fn a_letter_arrives() {
-    let office = PostOffice::open().await;
+    let smtp = MockSmtpServer::start().await;
     let password = "secret".to_owned().into();
     let login = Some(Login { username: "us".into(), password });
-    let server = Server { login, ..server(office.port, Security::Plain) };
-    assert_eq!(mailer(post()).send(&server, &letter()).await, Ok(()));
-    let arrived = office.letter(1).await;
+    let server = Server { login, ..server(smtp.port, Security::Plain) };
+    assert_eq!(mailer(mailer_settings()).send(&server, &letter()).await, Ok(()));
+    let arrived = smtp.message(1).await;
     assert_eq!((&*arrived.from, arrived.to), ("FROM:<us@example.com>", vec!["TO:<you@example.com>".to_owned()]));
     assert_eq!((&*arrived.login, arrived.is_encrypted), ("\0us\0secret", false));
     assert_eq!(arrived.text.replace("\r\n", "\n"), "A\n.\nB");
@@ -46,33 +46,33 @@ async fn a_letter_arrives() {
 #[actix_web::test]
 async fn connections_are_encrypted_as_configured() {
     let (tls, roots) = certificate();
-    let trusting = Mailer::new(post(), roots);
+    let trusting = Mailer::new(mailer_settings(), roots);
     for (offers, security) in
-        [(Offers::Tls(tls.clone()), Security::Tls), (Offers::StartTls(tls.clone()), Security::StartTls)]
+        [(TlsMode::Tls(tls.clone()), Security::Tls), (TlsMode::StartTls(tls.clone()), Security::StartTls)]
     {
-        let office = PostOffice::with(offers, Vec::new()).await;
-        assert_eq!(trusting.send(&server(office.port, security), &letter()).await, Ok(()), "{security:?}");
-        assert!(office.letter(1).await.is_encrypted);
+        let smtp = MockSmtpServer::with(offers, Vec::new()).await;
+        assert_eq!(trusting.send(&server(smtp.port, security), &letter()).await, Ok(()), "{security:?}");
+        assert!(smtp.message(1).await.is_encrypted);
         // A certificate of an unknown CA ends the conversation.
-        let refused = mailer(post()).send(&server(office.port, security), &letter()).await;
+        let refused = mailer(mailer_settings()).send(&server(smtp.port, security), &letter()).await;
         assert!(matches!(refused, Err(Failure::Unreachable(_))), "{refused:?}");
-        assert_eq!(office.letters().len(), 1);
+        assert_eq!(smtp.messages().len(), 1);
     }
     // Whoever removes the offer from the server's reply does not get the letter in plaintext.
-    let office = PostOffice::with(Offers::Nothing, Vec::new()).await;
-    let refused = trusting.send(&server(office.port, Security::StartTls), &letter()).await;
+    let smtp = MockSmtpServer::with(TlsMode::Plain, Vec::new()).await;
+    let refused = trusting.send(&server(smtp.port, Security::StartTls), &letter()).await;
     assert!(matches!(refused, Err(Failure::Invalid(_))), "{refused:?}");
     // Neither does whoever puts replies before the encryption.
-    let moods = vec![("STARTTLS", Some("220 go on\r\n250 injected"))];
-    let office = PostOffice::with(Offers::StartTls(tls), moods).await;
-    let refused = trusting.send(&server(office.port, Security::StartTls), &letter()).await;
-    assert!(refused.is_err() && office.letters().is_empty(), "{refused:?}");
+    let overrides = vec![("STARTTLS", Some("220 go on\r\n250 injected"))];
+    let smtp = MockSmtpServer::with(TlsMode::StartTls(tls), overrides).await;
+    let refused = trusting.send(&server(smtp.port, Security::StartTls), &letter()).await;
+    assert!(refused.is_err() && smtp.messages().is_empty(), "{refused:?}");
 }
 
 #[actix_web::test]
 async fn failures_tell_whether_to_try_again() {
     let refused = |code: &str, is_temporary| Err(Failure::Refused { code: code.into(), is_temporary });
-    for (moods, expected) in [
+    for (overrides, expected) in [
         (vec![("CONNECT", None)], Err(Failure::Late)),
         (vec![("EHLO", None)], Err(Failure::Late)),
         (vec![("CONNECT", Some("421 busy"))], refused("421", true)),
@@ -85,8 +85,8 @@ async fn failures_tell_whether_to_try_again() {
         // It has the letter for sure.
         (vec![("QUIT", None)], Ok(())),
     ] {
-        let (result, _) = sent(moods.clone()).await;
-        assert_eq!(result, expected, "{moods:?}");
+        let (result, _) = sent(overrides.clone()).await;
+        assert_eq!(result, expected, "{overrides:?}");
         assert!(!format!("{result:?}").contains("you@"), "the log holds no addresses");
     }
     let (result, _) = sent(vec![("CONNECT", Some("HTTP/1.1 200 OK"))]).await;
@@ -95,23 +95,23 @@ async fn failures_tell_whether_to_try_again() {
     let socket = TcpSocket::new_v4().expect("a socket");
     socket.bind("127.0.0.1:0".parse().expect("an address")).expect("a port");
     let port = socket.local_addr().expect("an address").port();
-    let result = mailer(post()).send(&server(port, Security::Plain), &letter()).await;
+    let result = mailer(mailer_settings()).send(&server(port, Security::Plain), &letter()).await;
     assert!(matches!(result, Err(Failure::Unreachable(_))), "{result:?}");
 }
 
 /// The servers are on loopback: those that may not be used see no connection.
 #[actix_web::test]
 async fn realms_use_only_servers_that_the_configuration_allows() {
-    let office = PostOffice::open().await;
+    let smtp = MockSmtpServer::start().await;
     let host = |text: &str| text.parse::<AllowedHost>().expect("a host");
-    let other_port = host(&format!("127.0.0.1:{}", office.port ^ 1));
+    let other_port = host(&format!("127.0.0.1:{}", smtp.port ^ 1));
     for (allowed_hosts, public_hosts) in [(vec![], true), (vec![], false), (vec![other_port], true)] {
         let settings = MailerSettings { allowed_hosts, public_hosts, ..MailerSettings::default() };
-        let refused = mailer(settings.clone()).send(&server(office.port, Security::Plain), &letter()).await;
+        let refused = mailer(settings.clone()).send(&server(smtp.port, Security::Plain), &letter()).await;
         assert_eq!(refused, Err(Failure::NotAllowed), "{settings:?}");
     }
-    assert_eq!(office.visits(), 0);
-    let named = host(&format!("127.0.0.1:{}", office.port));
+    assert_eq!(smtp.connections(), 0);
+    let named = host(&format!("127.0.0.1:{}", smtp.port));
     let settings = MailerSettings { allowed_hosts: vec![named], public_hosts: false, ..MailerSettings::default() };
-    assert_eq!(mailer(settings).send(&server(office.port, Security::Plain), &letter()).await, Ok(()));
+    assert_eq!(mailer(settings).send(&server(smtp.port, Security::Plain), &letter()).await, Ok(()));
 }

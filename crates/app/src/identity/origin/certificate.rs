@@ -118,7 +118,7 @@ mod tests {
     #[actix_web::test]
     async fn a_header_counts_if_one_trusted_proxy_wrote_it() {
         let trusted = ["10.0.0.0/8".parse().expect("a network")].to_vec();
-        let (app, _) = testing::app_guarded(Guard { trusted_proxies: trusted, ..Guard::default() }).await;
+        let (app, _) = testing::app_with_limits(Guard { trusted_proxies: trusted, ..Guard::default() }).await;
         let [own, other] =
             ["own", "other"].map(|name| generate_simple_self_signed([name.to_owned()]).expect("signs").cert);
         let (pem, base64) = (percent::encode(&own.pem()), STANDARD.encode(own.der()));

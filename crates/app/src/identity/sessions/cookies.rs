@@ -129,7 +129,7 @@ mod tests {
     use super::*;
     use crate::{
         app::{login_limits::Guard, put, site::SiteSettings},
-        testing::{app_guarded_front, front},
+        testing::{app_with, site_settings},
     };
     use actix_web::test::TestRequest;
     use quorate_raft::Precondition;
@@ -138,7 +138,7 @@ mod tests {
     /// App that trusts the proxy at 10.0.0.1.
     async fn behind_proxy(cookie_secure: CookieSecure) -> AppState {
         let guard = Guard { trusted_proxies: vec!["10.0.0.1/32".parse().expect("a network")], ..Guard::default() };
-        app_guarded_front(guard, SiteSettings { cookie_secure, ..front() }).await.0
+        app_with(guard, SiteSettings { cookie_secure, ..site_settings() }).await.0
     }
 
     fn request(peer: &str) -> HttpRequest {

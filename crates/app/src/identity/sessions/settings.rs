@@ -223,19 +223,19 @@ mod tests {
     /// G2 on a node that installs a snapshot: values that its threads cached from older documents are dropped.
     #[actix_web::test]
     async fn what_is_remembered_does_not_outlive_a_snapshot() {
-        let (app, alone) = testing::app().await;
+        let (app, consensus) = testing::app().await;
         let root = RealmPath::root();
         let body = json!({"general": {"latestAccessTimeUpdateFrequency": 7}});
         store(&app, DocumentKey::new(&root, Kind::GlobalService, SESSION), body).await;
         assert_eq!(touch_after(&app, &root), Span::from_secs(7));
-        alone.actors.install(State::default()).await;
+        consensus.actors.install(State::default()).await;
         assert_eq!(touch_after(&app, &root), Span::from_secs(60));
     }
 
     /// All defaults, then each layer over the one below.
     #[actix_web::test]
     async fn a_realm_has_its_own_settings_over_the_global_ones_over_the_defaults() {
-        let (app, _alone) = testing::app().await;
+        let (app, _consensus) = testing::app().await;
         let (root, alpha) = (RealmPath::root(), RealmPath::from("/alpha"));
         let realm = DocumentKey::new(&root, Kind::Realm, "/alpha");
         store(&app, realm, json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": []})).await;

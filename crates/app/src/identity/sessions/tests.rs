@@ -17,8 +17,8 @@ async fn store(app: &AppState, key: DocumentKey, body: Value, new_generation: bo
 }
 
 /// Cluster of one node with realm `/alpha`, its user `Demo`, and these service settings.
-async fn world(services: &[(&str, Value)]) -> (AppState, std::sync::Arc<testing::Alone>) {
-    let (app, alone) = testing::app().await;
+async fn world(services: &[(&str, Value)]) -> (AppState, std::sync::Arc<testing::TestConsensus>) {
+    let (app, consensus) = testing::app().await;
     let (root, alpha) = (RealmPath::root(), RealmPath::from(ALPHA));
     let body = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": []});
     store(&app, DocumentKey::new(&root, Kind::Realm, ALPHA), body, false).await;
@@ -29,7 +29,7 @@ async fn world(services: &[(&str, Value)]) -> (AppState, std::sync::Arc<testing:
     for (id, body) in services {
         store(&app, DocumentKey::new(&alpha, Kind::Service, id), body.clone(), false).await;
     }
-    (app, alone)
+    (app, consensus)
 }
 
 fn demo(name: &str) -> DocumentKey {
@@ -76,7 +76,7 @@ fn universal_ids_are_spelled_as_in_am() {
 
 #[actix_web::test]
 async fn what_is_explicit_wins_over_what_the_realm_says() {
-    let (app, _alone) = world(&[("session", json!({"dynamic": {"maxSessionTime": 10, "maxIdleTime": 5}}))]).await;
+    let (app, _consensus) = world(&[("session", json!({"dynamic": {"maxSessionTime": 10, "maxIdleTime": 5}}))]).await;
     let token = started(&app, new(&app, &demo("demo"))).await;
     let caller = caller::session(&app, &token).expect("live");
     let data = &caller.session.data;
@@ -96,7 +96,7 @@ async fn what_is_explicit_wins_over_what_the_realm_says() {
 /// session.
 #[actix_web::test]
 async fn an_upgrade_takes_the_place_of_the_session_of_the_same_user() {
-    let (app, _alone) = world(&[]).await;
+    let (app, _consensus) = world(&[]).await;
     let given = BTreeMap::from([("colour".to_owned(), "red".to_owned()), ("AMCtxId".to_owned(), "forged".to_owned())]);
     let first = started(&app, New { auth_level: 3, properties: given, ..new(&app, &demo("demo")) }).await;
     let former = caller::session(&app, &first).expect("live");
@@ -134,7 +134,7 @@ async fn a_quota_of_the_realm_is_kept_for_users() {
             "behaviourWhenQuotaExhausted": "org.forgerock.openam.session.service.DenyAccessAction",
         },
     });
-    let (app, _alone) = world(&[("session", deny)]).await;
+    let (app, _consensus) = world(&[("session", deny)]).await;
     let first = started(&app, new(&app, &demo("demo"))).await;
     started(&app, new(&app, &demo("demo"))).await;
     assert_eq!(start(&app, new(&app, &demo("demo"))).await.err(), Some(NotStarted::Quota));
@@ -150,7 +150,7 @@ async fn a_quota_of_the_realm_is_kept_for_users() {
 
 #[actix_web::test]
 async fn a_session_holds_only_so_much() {
-    let (app, _alone) = world(&[]).await;
+    let (app, _consensus) = world(&[]).await;
     let much = BTreeMap::from([("note".to_owned(), "x".repeat(MAX_PROPERTY_BYTES))]);
     let much = New { properties: much, ..new(&app, &demo("demo")) };
     assert_eq!(start(&app, much).await.err(), Some(NotStarted::TooLarge));
@@ -159,7 +159,7 @@ async fn a_session_holds_only_so_much() {
 /// The token contains the session, is unreadable without the key, and ends like any other (G3).
 #[actix_web::test]
 async fn a_client_based_session_is_signed_and_encrypted_and_ends_at_once() {
-    let (app, alone) = world(&client_based()).await;
+    let (app, consensus) = world(&client_based()).await;
     let given = BTreeMap::from([("colour".to_owned(), "red".to_owned())]);
     let token = started(&app, New { properties: given, auth_level: 2, ..new(&app, &demo("demo")) }).await;
     assert!(app.views().sessions.is_empty(), "nobody keeps it");
@@ -182,7 +182,7 @@ async fn a_client_based_session_is_signed_and_encrypted_and_ends_at_once() {
     // It has no idle timeout, and expires after its maximum lifetime.
     let second = started(&app, new(&app, &demo("demo"))).await;
     let third = started(&app, new(&app, &demo("demo"))).await;
-    alone.later.store(119 * 60_000, Ordering::Relaxed);
+    consensus.clock_offset_ms.store(119 * 60_000, Ordering::Relaxed);
     app.propose(Command::Tick).await.expect("ticks");
     assert!(caller::session(&app, &token).is_some());
     assert_eq!(end(&app, &caller).await, Ok(true));
@@ -196,7 +196,7 @@ async fn a_client_based_session_is_signed_and_encrypted_and_ends_at_once() {
     store(&app, demo("demo"), json!({"username": "Demo", "inetUserStatus": ["Active"]}), true).await;
     assert!(caller::session(&app, &third).is_none(), "and stays dead");
     let fourth = started(&app, new(&app, &demo("demo"))).await;
-    alone.later.fetch_add(121 * 60_000, Ordering::Relaxed);
+    consensus.clock_offset_ms.fetch_add(121 * 60_000, Ordering::Relaxed);
     app.propose(Command::Tick).await.expect("ticks");
     assert!(caller::session(&app, &fourth).is_none(), "over");
 }
@@ -204,7 +204,7 @@ async fn a_client_based_session_is_signed_and_encrypted_and_ends_at_once() {
 /// G3: ends all earlier sessions, server-side and client-based, and no later ones.
 #[actix_web::test]
 async fn all_sessions_of_a_user_end_at_once() {
-    let (app, alone) = world(&[]).await;
+    let (app, consensus) = world(&[]).await;
     let by_cluster = started(&app, new(&app, &demo("demo"))).await;
     let [(id, body)] = client_based();
     store(&app, DocumentKey::new(&RealmPath::from(ALPHA), Kind::Service, id), body, false).await;
@@ -213,7 +213,7 @@ async fn all_sessions_of_a_user_end_at_once() {
     end_all(&app, &demo("demo")).await.expect("ends");
     let lives = |token: &str| caller::session(&app, token).is_some();
     assert_eq!((lives(&by_cluster), lives(&by_client), lives(&other)), (false, false, true));
-    alone.later.fetch_add(10, Ordering::Relaxed);
+    consensus.clock_offset_ms.fetch_add(10, Ordering::Relaxed);
     let later = started(&app, new(&app, &demo("demo"))).await;
     assert!(lives(&later));
     end_all(&app, &demo("demo")).await.expect("ends");
@@ -226,7 +226,7 @@ async fn all_sessions_of_a_user_end_at_once() {
 /// RFC 8725: only tokens issued as sessions are accepted as sessions.
 #[actix_web::test]
 async fn no_other_text_is_a_client_based_session() {
-    let (app, _alone) = world(&client_based()).await;
+    let (app, _consensus) = world(&client_based()).await;
     let token = started(&app, new(&app, &demo("demo"))).await;
     let (prefix, jwe) = token.rsplit_once('*').expect("three parts");
     let parts: Vec<&str> = jwe.split('.').collect();
@@ -251,7 +251,7 @@ async fn no_other_text_is_a_client_based_session() {
 
 #[actix_web::test]
 async fn the_administrator_has_server_side_sessions_and_so_has_what_does_not_fit_into_a_cookie() {
-    let (app, _alone) = world(&client_based()).await;
+    let (app, _consensus) = world(&client_based()).await;
     let root = RealmPath::root();
     let body = json!({"general": {"statelessSessionsEnabled": true}});
     store(&app, DocumentKey::new(&root, Kind::Service, "authentication"), body, false).await;
@@ -269,7 +269,7 @@ async fn the_administrator_has_server_side_sessions_and_so_has_what_does_not_fit
 /// G3: a request that was under way when its session ended does not bring it back.
 #[actix_web::test]
 async fn a_session_that_another_has_ended_cannot_spare_itself() {
-    let (app, _alone) = world(&client_based()).await;
+    let (app, _consensus) = world(&client_based()).await;
     let tokens = [started(&app, new(&app, &demo("demo"))).await, started(&app, new(&app, &demo("demo"))).await];
     let live = || tokens.each_ref().map(|token| caller::session(&app, token));
     let [first, second] = live().map(|caller| caller.expect("live"));

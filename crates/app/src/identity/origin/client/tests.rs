@@ -160,7 +160,7 @@ fn an_unnamed_proxy_is_reported_once_and_there_are_not_too_many_reports() {
 
 #[actix_web::test]
 async fn a_request_without_a_connection_has_no_client() {
-    let (app, _alone) = testing::app().await;
+    let (app, _consensus) = testing::app().await;
     assert_eq!(client(&app, &TestRequest::default().to_http_request()), None);
 }
 
