@@ -382,6 +382,8 @@ async fn a_script_decides_about_the_request_but_not_about_the_connection() {
     assert_eq!(*remote.connections.lock().expect("no panic"), 1, "it is used again");
 
     let large = "x".repeat(MAX_REQUEST + 1);
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    let file_url = format!("file://{}", file.path().display());
     let url = format!("http://{address}/");
     for (method, uri, name, value, body) in [
         ("GET", url.as_str(), "X-A", "b\r\nX-C: d", ""),
@@ -392,7 +394,7 @@ async fn a_script_decides_about_the_request_but_not_about_the_connection() {
         ("POST", &url, "X-A", "b", &large),
         ("POST", &url, "X-A", &large, ""),
         ("GET", "/relative", "X-A", "b", ""),
-        ("GET", "file:///etc/hostname", "X-A", "b", ""),
+        ("GET", &file_url, "X-A", "b", ""),
         ("GET", &url.replace("127.", "u:p@127."), "X-A", "b", ""),
     ] {
         let refused = script.send(method, uri, &[(name, value)], body).await;

@@ -5,6 +5,7 @@ use crate::support::{
 use quorate_authn::providers::{Answer, NoProfile, Provider, Request, settings::ProviderSettings};
 use reqwest::Url;
 use serde_json::{Value, json};
+use std::net::TcpListener;
 
 async fn asked(server: &TestServer, provider: &Provider) -> (Request, String) {
     provider.request(&server.app, "there", "https://us.example/back".into()).await.expect("a request")
@@ -105,7 +106,8 @@ async fn an_answer_counts_for_its_request() {
 #[actix_web::test]
 async fn a_provider_that_is_away_or_not_secure_is_named() {
     let server = setup().await;
-    let closed = "http://127.0.0.1:1";
+    let closed = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("an address");
+    let closed = format!("http://{closed}");
     let said = json!({ "clientId": "us", "authorizationEndpoint": closed, "tokenEndpoint": closed });
     let provider = Provider::new(ProviderSettings::read(&said));
     let (request, _) = asked(&server, &provider).await;
@@ -114,9 +116,7 @@ async fn a_provider_that_is_away_or_not_secure_is_named() {
         provider.profile(&server.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("nobody is there");
     assert!(failed.to_string().starts_with("its token endpoint at 127.0.0.1 does not answer"), "{failed}");
     let ordinary = TestServer::for_journeys().await;
-    let failed = provider
-        .profile(&ordinary.server.app, &"/".into(), Some(SECRET), &request, &answer)
-        .await
-        .expect_err("no https");
+    let failed =
+        provider.profile(&ordinary.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("no https");
     assert!(failed.to_string().ends_with("only https is allowed"), "{failed}");
 }
