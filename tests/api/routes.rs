@@ -7,7 +7,11 @@ mod exceptions;
 mod inventory;
 mod resource_map;
 
-use crate::support::{Options, Response, TestServer, oauth2::CALLBACK};
+use crate::support::{
+    Options, Response, TestServer,
+    journeys::{PASSWORD, token},
+    oauth2::CALLBACK,
+};
 use actix_web::{
     App,
     test::{TestRequest, call_service, init_service},
@@ -17,7 +21,6 @@ use inventory::{CLIENT, OTHER_USER, Probe};
 use quorate::server::http;
 use quorate_base::telemetry::Metrics;
 use quorate_oauth2::settings::grant_type::GrantType;
-use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -28,13 +31,21 @@ async fn setup() -> TestServer {
     let grant_types = GrantType::ALL.map(GrantType::name);
     let provider = json!({"advancedOAuth2Config": {"grantTypes": grant_types},
         "coreOIDCConfig": {"oidcDiscoveryEndpointEnabled": true}});
-    server.put(Kind::Service, "oauth-oidc", &provider).await;
-    server.put(Kind::Service, "uma", &json!({"generalSettings": {}})).await;
-    server.put(Kind::Service, "microservices", &json!({})).await;
-    let client = json!({"coreOAuth2ClientConfig": {"scopes": ["openid", "read"]},
+    let client = json!({
+        "coreOAuth2ClientConfig":
+            {"userpassword": "client-secret", "scopes": ["openid", "read"], "redirectionUris": [CALLBACK]},
         "advancedOAuth2ClientConfig": {"grantTypes": grant_types},
-        "coreUmaClientConfig": {"claimsRedirectionUris": [CALLBACK]}});
-    server.client("/", CLIENT, client).await;
+        "coreUmaClientConfig": {"claimsRedirectionUris": [CALLBACK]},
+    });
+    for (path, body) in [
+        ("services/oauth-oidc".to_owned(), provider),
+        ("services/uma".to_owned(), json!({"claimsGathering": {"interactiveClaimsGatheringEnabled": true}})),
+        ("services/microservices".to_owned(), json!({})),
+        (format!("agents/OAuth2Client/{CLIENT}"), client),
+    ] {
+        let response = server.admin_send("PUT", &format!("/realm-config/{path}"), body).await;
+        assert_eq!(response.status, 201, "{path}: {}", response.text);
+    }
     server.create_user("", OTHER_USER).await;
     server
 }
@@ -86,18 +97,19 @@ async fn every_route_rejects_requests_without_credentials_unless_it_is_listed() 
 async fn every_rest_route_rejects_a_user_without_privileges_unless_it_is_listed() {
     let server = setup().await;
     server.create_user("", "nobody").await;
-    let sign_in = async || server.session(&RealmPath::root(), Kind::User, "nobody").await;
+    let sign_in = async || token(&server.login_with_headers("", "nobody", PASSWORD).await);
     let mut session = sign_in().await;
     let mut walk = Walk::new(Exceptions::read("unprivileged.txt").or(Exceptions::read("anonymous.txt")));
     for probe in inventory::probes(&server).await.iter().filter(|probe| probe.is_rest) {
         let response = probe.request(&server).session(&session).send().await;
+        // A session that has ended would make every later route look closed. The id of a session is its token.
+        let names_other_session = probe.target.contains("/sessions/");
+        assert!(response.status != 401 || names_other_session, "{} {}: {}", probe.method, probe.target, response.text);
         walk.check(probe, &response);
-        // A session that has ended would make every later route look closed.
         if probe.target.ends_with("_action=logout") {
             session = sign_in().await;
         }
     }
-    assert_eq!(server.rest("GET", "/users/nobody").session(&session).send().await.status, 200);
     walk.finish();
 }
 

@@ -14,8 +14,9 @@ use quorate_crest::{
 };
 use quorate_oauth2::{authzen, microservices, request::Endpoint, settings::grant_type::GrantType, signals, uma};
 use quorate_rest::{Routes, environment::hosted, tokens};
+use regex::Regex;
 use serde_json::json;
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fs};
 
 /// Id of a confidential client.
 pub(super) const CLIENT: &str = "app";
@@ -24,7 +25,7 @@ pub(super) const OTHER_USER: &str = "other";
 
 const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 const JSON: &str = "application/json";
-/// Stands for the actions that a resource handles without describing them.
+/// An action that no resource has: it shows how a resource treats the actions that it does not describe.
 const UNKNOWN_ACTION: &str = "unknown";
 
 /// One request of a walk.
@@ -55,7 +56,8 @@ impl Probe {
         };
         // With this header, a 403 cannot come from the protection against CSRF.
         let version = self.version.map(|version| format!(",resource={version}")).unwrap_or_default();
-        let request = server.request(self.method, &uri).header("Accept-API-Version", format!("protocol=2.1{version}"));
+        let request = server.request(self.method, &uri).peer_ip("192.0.2.1");
+        let request = request.header("Accept-API-Version", format!("protocol=2.1{version}"));
         match (&self.content, self.method) {
             _ if is_form => {
                 let selectors = self.target.split_once('?').map(|(_, query)| query);
@@ -165,8 +167,8 @@ fn of_pattern(pattern: &str, is_repeated: bool) -> Vec<Probe> {
 /// Returns the requests for a table of REST routes that is mounted at `prefix`.
 fn rest(prefix: &str, routes: &Routes) -> Vec<Probe> {
     let endpoints = routes.endpoints();
-    // Plain handlers do not describe their actions, so they get those of all resources, and those of things.
-    let mut actions = BTreeSet::from([UNKNOWN_ACTION, "create", "get_access_token", "introspect_token"]);
+    // Plain handlers do not describe their actions, so they get those of all resources.
+    let mut actions = BTreeSet::from([UNKNOWN_ACTION, "create"]);
     for endpoint in &endpoints {
         if let EndpointKind::Resource { description, .. } = &endpoint.is {
             actions.extend(description.actions.iter().map(|action| action.name.as_str()));
@@ -185,6 +187,22 @@ fn rest(prefix: &str, routes: &Routes) -> Vec<Probe> {
     probes.collect()
 }
 
+/// Returns candidates for the actions that an endpoint's description omits. These endpoints check permissions per
+/// action, so an unknown action proves nothing about the others; every word in quotes in their source is tried.
+fn undescribed_actions(route: &str) -> BTreeSet<String> {
+    let files: &[&str] = match route.rsplit_once('/') {
+        Some((_, "sessions")) => &["sessions/actions", "sessions/legacy"],
+        Some((_, "users")) => &["users/actions"],
+        Some(("/am/frrest/oauth2", "token")) => &["tokens"],
+        Some(("/am/json/realms/root/things", "*")) => &["things"],
+        _ => return BTreeSet::new(),
+    };
+    let word = Regex::new(r#""([a-z][A-Za-z_]*)""#).expect("a pattern");
+    let read = |file: &&str| fs::read_to_string(format!("crates/rest/src/{file}.rs")).expect("a source file");
+    let source: String = files.iter().map(read).collect();
+    word.captures_iter(&source).map(|found| found[1].to_owned()).collect()
+}
+
 /// Replaces each `{…}` of a path.
 fn with_ids(path: &str, id: &str) -> String {
     path.split('/').map(|element| if element.starts_with('{') { id } else { element }).collect::<Vec<_>>().join("/")
@@ -192,7 +210,15 @@ fn with_ids(path: &str, id: &str) -> String {
 
 /// Returns every operation that the shape allows, whether or not the resource declares it, and every action.
 fn resource(base: &Probe, shape: Shape, description: &Description) -> Vec<Probe> {
-    let instance = if shape == Shape::Singleton { String::new() } else { format!("/{OTHER_USER}") };
+    let name = base.route.rsplit('/').next().unwrap_or_default();
+    let instance = match (shape, name) {
+        (Shape::Singleton, _) => String::new(),
+        (_, "serverinfo") => "/*".to_owned(),
+        (_, "dashboard") => "/defined".to_owned(),
+        _ => format!("/{OTHER_USER}"),
+    };
+    let foreign_sessions = json!({"username": OTHER_USER, "sessionHandles": ["shandle:unknown"]}).to_string();
+    let base = if name == "sessions" { base.clone().content(JSON, &foreign_sessions) } else { base.clone() };
     let has = |operation| description.has(operation);
     let mut probes = vec![
         base.with("POST", "?_action=create", false),
@@ -219,6 +245,10 @@ fn resource(base: &Probe, shape: Shape, description: &Description) -> Vec<Probe>
         let path = if action.on_instance { instance.as_str() } else { "" };
         base.with("POST", &format!("{path}?_action={}", action.name), true)
     }));
+    for action in undescribed_actions(&base.route) {
+        probes
+            .extend(["", instance.as_str()].map(|path| base.with("POST", &format!("{path}?_action={action}"), false)));
+    }
     probes
 }
 
@@ -229,14 +259,16 @@ fn plain(base: &Probe, exchanges: &[Exchange], actions: &BTreeSet<&str>) -> Vec<
     let paths: BTreeSet<&str> = exchanges.iter().map(|exchange| exchange.below).chain([""]).collect();
     let mut probes = Vec::new();
     for template in paths {
-        let path = with_ids(&template.replace("{type}", type_id), OTHER_USER);
+        let path = with_ids(&template.replace("{type}", type_id).replace("{context}", "OAUTH2_MAY_ACT"), OTHER_USER);
         let is_declared = |method: &str| {
             exchanges.iter().any(|exchange| exchange.below == template && exchange.method.eq_ignore_ascii_case(method))
         };
         probes.extend(METHODS.map(|method| base.with(method, &path, is_declared(method))));
         probes.push(base.with("GET", &format!("{path}?_queryFilter=true"), false));
         if exchanges.is_empty() || takes("_action") {
-            probes.extend(actions.iter().map(|action| base.with("POST", &format!("{path}?_action={action}"), false)));
+            let own = undescribed_actions(&base.route);
+            let actions = actions.iter().copied().chain(own.iter().map(String::as_str));
+            probes.extend(actions.map(|action| base.with("POST", &format!("{path}?_action={action}"), false)));
         }
     }
     probes
@@ -268,7 +300,7 @@ fn oauth2(endpoint: Endpoint) -> Vec<Probe> {
         Endpoint::AccessToken => {
             let probe = of_client(&[("scope", "read")]);
             let grants = GrantType::ALL.map(|grant| probe.with("POST", &format!("?grant_type={}", grant.name()), true));
-            [probe.all_methods(), grants.into()].concat()
+            probe.all_methods().into_iter().filter(|probe| probe.method != "POST").chain(grants).collect()
         }
         Endpoint::Authorize | Endpoint::PushedRequest => of_client(&authorization).all_methods(),
         Endpoint::DeviceCode => of_client(&[("scope", "read")]).all_methods(),

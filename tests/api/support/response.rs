@@ -17,9 +17,9 @@ impl Response {
         self.headers.get(name).and_then(|value| value.to_str().ok())
     }
 
-    /// Returns the value of a header, or an empty string without it.
+    /// Returns the last value of a header, or an empty string without it.
     pub fn header_text(&self, name: &str) -> &str {
-        self.header(name).unwrap_or_default()
+        self.headers.get_all(name).last().map_or("", |value| value.to_str().expect("a header in ASCII"))
     }
 
     /// Returns the body, and fails the test unless it is JSON.
