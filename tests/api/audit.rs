@@ -4,7 +4,7 @@ use crate::support::{Request, Response, TestServer};
 use quorate_app::audit::{Audit, Share, Topic, TopicSettings, redact};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, time::Duration};
+use std::collections::BTreeSet;
 
 fn everything() -> TopicSettings {
     TopicSettings { topics: Topic::ALL.into(), ..TopicSettings::default() }
@@ -257,7 +257,6 @@ async fn agents_report_events() {
     let of_root = server.session(&RealmPath::root(), Kind::IdentityGateway, "ig").await;
     let of_alpha = server.session(&alpha, Kind::IdentityGateway, "ig").await;
     server
-        .server
         .admin_send(
             "POST",
             "/realms/root/users?_action=create",

@@ -8,10 +8,7 @@ use crate::support::{
 use quorate_app::{app::mail::mock_smtp::ReceivedMail, identity::caller};
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::atomic::Ordering,
-};
+use std::{collections::BTreeSet, sync::atomic::Ordering};
 
 mod account;
 mod console;

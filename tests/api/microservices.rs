@@ -7,7 +7,7 @@ use base64::{
 };
 use quorate_app::{identity::caller, state::actors::policy_sets::set_id};
 use quorate_oauth2::oidc::session_reference::SessionReference;
-use quorate_raft::{DocumentKey, Kind, Precondition};
+use quorate_raft::Kind;
 use serde_json::{Value, json};
 
 mod issuers;

@@ -62,7 +62,7 @@ use quorate_app::{
     testing,
 };
 use quorate_oauth2::{authorization::pkce, settings::provider};
-use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath, Span};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
@@ -205,7 +205,6 @@ async fn a_realm_is_found_by_case_and_by_host() {
     let issuer = |host: &str, path: &str| {
         let uri = format!("/am/oauth2{path}/.well-known/oauth-authorization-server");
         let request = server.get(&uri).header("Host", host);
-        let server = &server;
         async move {
             let reply = request.send().await;
             let issuer = reply.json()["issuer"].as_str().unwrap_or_default().to_owned();

@@ -263,7 +263,7 @@ async fn every_callback_has_a_control_that_answers_it() {
         let body = to_bytes(step.page(&frame).into_body()).await.expect("a page");
         let text = String::from_utf8(body.into()).expect("text");
         assert!(!text.contains("<script>alert") && !text.contains("</form><script"), "{name}");
-        let (_, fields) = super::form(&text);
+        let (_, fields) = crate::support::browser::form(&text);
         let sent = filled(&asked, |field| fields.get(field).map(String::as_str));
         assert!(answers(&asked, Some(&sent)).is_ok(), "{name}: {sent} in {text}");
     }

@@ -2,7 +2,7 @@ use crate::support::{
     TestServer,
     provider::{FakeProvider, SECRET, setup},
 };
-use quorate_authn::providers::{Answer, NoProfile, Provider, Request, settings::ProviderSettings};
+use quorate_authn::providers::{Answer, Provider, Request, settings::ProviderSettings};
 use reqwest::Url;
 use serde_json::{Value, json};
 use std::net::TcpListener;
@@ -61,8 +61,8 @@ async fn only_what_the_provider_says_about_this_request_counts() {
         let (request, address) = asked(&server, &provider).await;
         let back = there.sign_in_as(&address, &ann, &of_token);
         let profile = provider.profile(&server.app, &"/".into(), Some(SECRET), &request, &answer(&back)).await;
-        let subject = profile.map(|profile| profile.subject);
-        let expected = expected.map(str::to_owned).map_err(NoProfile::of);
+        let subject = profile.map(|profile| profile.subject).map_err(|error| error.to_string());
+        let expected = expected.map(str::to_owned).map_err(str::to_owned);
         assert_eq!(subject, expected, "{more} {of_token}");
     }
 }

@@ -171,7 +171,6 @@ async fn a_decision_needs_proof_of_the_session() {
             ("csrf", csrf.as_str()),
         ];
         let request = server.form_request(&format!("{ALPHA}/authorize"), &pairs);
-        let server = &server;
         let request = if cookie.is_empty() { request } else { request.session_cookie(&cookie) };
         async move { request.send().await }
     };
@@ -279,7 +278,6 @@ async fn the_consent_page_is_safe_and_posts_back() {
         let mut pairs: Vec<(&str, &str)> = inputs.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         pairs.push(("decision", decision));
         let request = server.form_request(&format!("{ALPHA}/authorize"), &pairs).session_cookie(&session);
-        let server = &server;
         async move { request.send().await }
     };
     let allowed = send(inputs.clone(), session.clone(), "allow").await;

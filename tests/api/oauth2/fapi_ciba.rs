@@ -95,7 +95,7 @@ impl Bank {
     }
 
     /// Returns the id of a request of the first client that the user has answered.
-    async fn filled_in(&self, over: &Value, decision: &str) -> String {
+    async fn answered(&self, over: &Value, decision: &str) -> String {
         let id = self.ask(&self.first, over).await.field("auth_req_id");
         self.server.answer_request(&self.session, decision).await;
         id

@@ -25,6 +25,7 @@ async fn login(server: &TestServer, user: &str, password: &str) -> Response {
 #[actix_web::test]
 async fn a_password_gives_a_token_and_no_session() {
     let server = setup().await;
+    let sessions_before = server.app.views().sessions.len();
     let reply = login(&server, "zoë", "Ch4ng31t!").await;
     assert_eq!(reply.status, 200, "{}", reply.text);
     let tokens = reply.json();
@@ -33,7 +34,7 @@ async fn a_password_gives_a_token_and_no_session() {
     let asked = [("token", token), ("client_id", "old"), ("client_secret", SECRET)];
     let seen = server.form_request("/am/oauth2/introspect", &asked).send().await.json();
     assert_eq!((&seen["user_id"], &seen["scope"]), (&json!("Zoë"), &json!("read")));
-    assert_eq!(server.app.views().sessions.len(), 0);
+    assert_eq!(server.app.views().sessions.len(), sessions_before);
 }
 
 #[actix_web::test]

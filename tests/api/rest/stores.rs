@@ -276,10 +276,10 @@ async fn the_key_that_decrypts_is_added_to_an_old_ring_is_rotated_and_never_sign
         let keys = KeySet::of(ring().published_others().filter_map(|jwk| PublicKey::parse(&jwk)));
         Encryption::parse(Some("RSA-OAEP-256"), None)?.recipient(&keys)?.encrypt("text", None).ok()
     };
-    let ring = quorate_raft::DocumentKey::new(&"/".into(), quorate_raft::Kind::Keys, quorate_crypto::keys::RING);
-    let mut stored = server.app.views().entry(&ring).expect("stored").json().clone();
+    let ring_key = quorate_raft::DocumentKey::new(&"/".into(), quorate_raft::Kind::Keys, quorate_crypto::keys::RING);
+    let mut stored = server.app.views().entry(&ring_key).expect("stored").json().clone();
     stored["keys"].as_array_mut().expect("keys").retain(|key| key["alias"] != alias);
-    let write = quorate_app::app::put(ring, quorate_raft::Precondition::Any, &stored, Vec::new(), false);
+    let write = quorate_app::app::put(ring_key, quorate_raft::Precondition::Any, &stored, Vec::new(), false);
     server.app.write(vec![write]).await.expect("writes");
     assert_eq!(encrypt(), None);
     quorate_rest::stores::advance(&server.app).await.expect("adds it");

@@ -67,7 +67,7 @@ pub(crate) fn attribute(tag: &str, name: &str) -> Option<String> {
 }
 
 /// Returns address and fields of the first form that is posted.
-fn form(text: &str) -> (String, BTreeMap<String, String>) {
+pub(crate) fn form(text: &str) -> (String, BTreeMap<String, String>) {
     let Some((_, form)) = text.split_once("<form method=\"post\"") else { return Default::default() };
     let form = form.split("</form>").next().unwrap_or_default();
     let inputs = form.split("<input").skip(1).map(|input| input.split('>').next().unwrap_or_default());
