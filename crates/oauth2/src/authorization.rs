@@ -3,6 +3,7 @@
 pub mod artifacts;
 pub mod authorization_details;
 pub mod consent;
+pub mod fapi;
 pub mod jarm;
 pub mod login;
 pub mod login_template;
@@ -15,4 +16,3 @@ pub mod request_uri;
 pub mod resources;
 pub mod response_type;
 pub mod saved_consent;
-pub mod texts;

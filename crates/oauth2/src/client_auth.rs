@@ -13,7 +13,6 @@
 
 pub mod assertion;
 pub mod certificate;
-pub mod client_secret;
 pub mod presented;
 
 use crate::{

@@ -16,7 +16,10 @@
 //! as usual: the browser hides the response from pages that may not read it. Preflights that are not granted go to the
 //! endpoint, which does not support `OPTIONS`.
 
-use crate::{self as oauth2, settings::client::Client};
+use crate::{
+    self as oauth2,
+    settings::{checks::origin, client::Client},
+};
 use actix_web::{
     Error, HttpRequest, HttpResponse,
     body::{EitherBody, MessageBody},
@@ -30,10 +33,7 @@ use actix_web::{
 };
 use quorate_app::{
     app::AppState,
-    identity::{
-        base_url::usual_port,
-        realms::{self, InPath},
-    },
+    identity::realms::{self, InPath},
     state::{
         layers::{Layers, cluster_instances},
         views::{Entry, Ordered, Remembered},
@@ -57,8 +57,6 @@ pub const ENABLED_BY_DEFAULT: bool = true;
 /// Instance type of its configurations.
 pub const CONFIGURATION: &str = "configuration";
 
-/// Longest accepted origin, bytes.
-const MAX_ORIGIN_BYTES: usize = 512;
 /// Largest number of headers in a preflight.
 const MAX_HEADERS: usize = 64;
 /// Largest number of realms whose client origins are cached per thread.
@@ -72,21 +70,6 @@ const OF_CLIENTS: (&[&str], &[&str], &[&str], u64) = (
     &["WWW-Authenticate", "DPoP-Nonce"],
     600,
 );
-
-/// Normalizes an origin as browsers do: lower case, without the scheme's default port. Returns `None` if `text` is not
-/// an origin.
-pub(crate) fn origin(text: &str) -> Option<String> {
-    let (scheme, rest) = text.split_once("://")?;
-    let is_scheme = scheme.bytes().next().is_some_and(|b| b.is_ascii_alphabetic())
-        && scheme.bytes().all(|b| b.is_ascii_alphanumeric() || b"+-.".contains(&b));
-    let host = |b: u8| b.is_ascii_alphanumeric() || b"-._:[]".contains(&b);
-    if !is_scheme || rest.is_empty() || text.len() > MAX_ORIGIN_BYTES || !rest.bytes().all(host) {
-        return None;
-    }
-    let lower = text.to_ascii_lowercase();
-    let bare = usual_port(scheme).and_then(|(_, port)| lower.strip_suffix(port)).map(str::to_owned);
-    Some(bare.unwrap_or(lower))
-}
 
 /// Whether `text` is valid in `acceptedOrigins`: an origin, or `*` for all.
 pub fn is_origin(text: &str) -> bool {
@@ -390,30 +373,6 @@ fn sent_or_configured(app: &AppState, request: &HttpRequest) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn an_origin_is_a_scheme_a_host_and_perhaps_a_port() {
-        for (text, spelled) in [
-            ("https://a.example", Some("https://a.example")),
-            ("HTTPS://A.example:443", Some("https://a.example")),
-            ("http://a.example:80", Some("http://a.example")),
-            ("http://a.example:443", Some("http://a.example:443")),
-            ("http://[::1]:8080", Some("http://[::1]:8080")),
-            ("capacitor://localhost", Some("capacitor://localhost")),
-            ("https://", None),
-            ("://a", None),
-            ("https://a/b", None),
-            ("https://a?b", None),
-            ("https://u@a", None),
-            ("https://a b", None),
-            ("https://*", None),
-            ("1x://a", None),
-            ("null", None),
-        ] {
-            assert_eq!(origin(text).as_deref(), spelled, "{text}");
-        }
-        assert_eq!(origin(&format!("https://{}", "a".repeat(MAX_ORIGIN_BYTES))), None);
-    }
 
     #[test]
     fn a_stored_configuration_for_all_origins_allows_no_credentials() {

@@ -18,6 +18,7 @@ pub mod jwt_issuer;
 pub mod may_act;
 pub mod response;
 pub mod scope;
+pub mod selection;
 
 use crate::{
     error::Error,
@@ -27,7 +28,7 @@ use crate::{
 };
 use quorate_app::{
     identity::{caller, request_filter::RequestFilter},
-    scripts::{NoResult, Runner, built_in, identities, sessions},
+    scripts::{NoResult, Runner, identities, sessions},
     state::{consensus::Unavailable, principal::user_key, settings::Attributes},
 };
 use quorate_js::Failure;
@@ -55,20 +56,6 @@ pub const REFUSAL: &str = "org.forgerock.oauth2.core.exceptions.InvalidRequestEx
 /// Headers that scripts do not get, besides the one that has a session.
 const SECRET_HEADERS: [&str; 5] =
     ["authorization", "cookie", "proxy-authorization", "x-openam-password", "x-openam-username"];
-
-/// Whether a realm runs a script as it was shipped. These do what the server does anyway, so they need not run.
-pub fn is_shipped(request: &Request<'_>, script: &str) -> bool {
-    let is_changed = || request.app.document(&request.realm, Kind::Script, script).is_some();
-    is_default(script) && !is_changed()
-}
-
-/// Whether every realm has a script with this id.
-pub fn is_default(script: &str) -> bool {
-    built_in::find(script).is_some() || script == NEXT_MODIFICATION
-}
-
-/// Script that newer releases of AM select for the modification of access tokens. It is empty.
-const NEXT_MODIFICATION: &str = "39c08084-1238-43e8-857f-2e11005eac49";
 
 /// Returns what runs the scripts of a request.
 pub fn runner<'r>(request: &'r Request<'_>) -> Runner<'r> {

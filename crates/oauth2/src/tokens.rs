@@ -10,7 +10,6 @@ pub mod dpop;
 pub mod issue;
 pub mod macaroon;
 pub mod modification;
-pub mod persistent_claims;
 pub mod proof_of_possession;
 pub mod refresh;
 pub mod token_subject;

@@ -7,7 +7,7 @@
 //! | PUT without a secret keeps the stored one                         | `secret`                            |
 //! | attributes and defaults of clients                                | [`client`]                          |
 //! | groups and inherited values                                       | [`Groups`], [`inheritance`]         |
-//! | redirect URIs, algorithms, lifetimes, unique names                | [`checks`], `Agents::create`        |
+//! | redirect URIs, algorithms, lifetimes, unique names                | `redirects`, `Agents::create`       |
 //! | lists of all types and agents; attributes of other types          | [`AllAgents`], [`flat`], [`opaque`] |
 //! | the issuer of a trusted JWT issuer is unique in its realm         | [`Unique`]                          |
 //!
@@ -23,6 +23,7 @@ mod groups;
 mod lists;
 mod members;
 pub mod opaque;
+mod redirects;
 mod secret;
 mod streams;
 mod tokens;
@@ -47,7 +48,6 @@ use quorate_crest::{
     schema::{Form, Place, Schema},
 };
 use quorate_crypto::secrets::sha256;
-use quorate_oauth2::settings::checks;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
@@ -166,8 +166,8 @@ impl AgentType {
         if self.kind != Kind::OAuth2Client {
             return Ok(());
         }
-        checks::check_redirects(stored, call.app.front().compat)?;
-        if let Some(uri) = checks::cleartext_redirect(stored) {
+        redirects::check_redirects(stored, call.app.front().compat)?;
+        if let Some(uri) = redirects::cleartext_redirect(stored) {
             warnings::warn(call.request, format!("codes are sent to {uri} in cleartext: use https"));
         }
         let overrides = stored.get("overrideOAuth2ClientConfig");

@@ -13,7 +13,7 @@ use quorate_crest::{
     Call, Object,
     schema::{Place, Schema},
 };
-use quorate_oauth2::{scripts::claims, settings::plugins::Plugins};
+use quorate_oauth2::settings::{claims, plugins::Plugins};
 use serde_json::Value;
 use std::collections::BTreeMap;
 

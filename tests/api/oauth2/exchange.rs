@@ -2,7 +2,10 @@
 
 use super::*;
 use quorate_app::state::actors::policy_sets::set_id;
-use quorate_oauth2::{exchange::TokenType, oidc::id_token, settings::grant_type::GrantType};
+use quorate_oauth2::{
+    oidc::id_token,
+    settings::{exchange::TokenType, grant_type::GrantType},
+};
 use quorate_raft::{Precondition, Write, formats};
 
 const ACCESS: &str = TokenType::Access.name();

@@ -30,7 +30,6 @@ const MOVED: &[(&str, &str)] = &[
     ("quorate_oauth2::authorization", "quorate::api::oauth2"),
     ("quorate_oauth2::authzen", "quorate::api::authzen"),
     ("quorate_oauth2::client_auth", "quorate::api::oauth2::authenticate"),
-    ("quorate_oauth2::client_auth::client_secret", "quorate::api::oauth2::client_secret"),
     ("quorate_oauth2::cors", "quorate::api::cors"),
     ("quorate_oauth2::endpoints", "quorate::api::oauth2"),
     ("quorate_oauth2::microservices", "quorate::api::microservices"),

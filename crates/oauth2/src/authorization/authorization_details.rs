@@ -12,14 +12,14 @@
 use crate::{
     error::{Code, Error, Result},
     params::Params,
-    settings::{client::Client, provider::Provider},
+    settings::{claims::AUTHORIZATION_DETAILS, client::Client, provider::Provider},
     tokens::modification::Content,
 };
 use quorate_policy::{circumstances::Environment, properties::Properties};
 use serde_json::{Map, Value};
 
 /// Name of the parameter, of the member of token responses, and of the claim.
-pub const NAME: &str = "authorization_details";
+pub const NAME: &str = AUTHORIZATION_DETAILS;
 
 /// Longest parameter, bytes. It is stored with the grant.
 const MAX_BYTES: usize = 4 << 10;

@@ -8,7 +8,7 @@
 //! | RFC 9101 §6.2  | signed by a key of the client, with an algorithm that it may use   | [`resolve`]          |
 //! | RFC 9101 §4    | `iss` is the client, `aud` this realm; no object inside the object | `Object::check`      |
 //! | RFC 9101 §10.8 | it must not pass as a client assertion                             | `Object::check`      |
-//! | RFC 7519 §4.1  | `exp` and `nbf`; the provider may require and limit them           | `Rules::check_times` |
+//! | RFC 7519 §4.1  | `exp` and `nbf`; the provider may require and limit them           | `check_times`        |
 //! | RFC 9101 §5    | mode `JAR`: nothing else counts                                    | `Object::params`     |
 //! | OIDC Core §6.1 | mode `OIDC`: what stands in the object wins                        | `Object::params`     |
 //! | OIDC Core §6.1 | mode `OIDC`: `response_type` is repeated outside, and the same     | `Object::check`      |
@@ -19,12 +19,15 @@ use crate::{
     error::{Code, Error, Result},
     params::{Params, REPEATABLE},
     request::Request,
-    settings::{algorithms::JwtKind, client::Client, provider::Provider, security_profile::Profile},
+    settings::{
+        algorithms::JwtKind, client::Client, provider::Provider, request_object::RequestObjectSettings,
+        security_profile::Profile,
+    },
     tokens::issue::now,
 };
-use quorate_app::{app::AppState, identity::base_url::BaseUrl, state::settings::Attributes};
+use quorate_app::{app::AppState, identity::base_url::BaseUrl};
 use quorate_crypto::jose::{
-    RegisteredClaims, SignatureAlgorithm, UnverifiedJwt,
+    RegisteredClaims, UnverifiedJwt,
     jwe::Encryption,
     validity::{SKEW, Validity},
 };
@@ -34,81 +37,28 @@ use url::Url;
 /// Largest object that is fetched, bytes.
 const MAX_BYTES: usize = 64 << 10;
 
-/// Longest time for which an object may be valid in FAPI 2.0 Message Signing (§5.3.1), seconds.
-const HOUR: u64 = 3600;
-
-/// Provider settings for request objects.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rules {
-    /// Whether parameters beside the object are ignored: `requestObjectProcessing` is `JAR`.
-    pub is_alone: bool,
-    /// Algorithms with which clients may sign.
-    pub algorithms: Vec<SignatureAlgorithm>,
-    needs_audience: bool,
-    needs_begin: bool,
-    needs_end: bool,
-    /// Longest time since `nbf`, seconds.
-    max_age: Option<u64>,
-    /// Longest time between `nbf` and `exp`, seconds.
-    max_life: Option<u64>,
-}
-
-impl Rules {
-    /// Reads the provider's advanced groups for OAuth 2.0 and for OpenID Connect.
-    pub fn compile(advanced: Attributes<'_>, openid: Attributes<'_>) -> Self {
-        let minutes = |name| advanced.number(name).filter(|it| *it > 0).map(|it| it.saturating_mul(60));
-        let named = openid.list("supportedRequestParameterSigningAlgorithms");
-        Self {
-            is_alone: advanced.text("requestObjectProcessing").is_some_and(|mode| mode.eq_ignore_ascii_case("JAR")),
-            algorithms: match named {
-                Some(names) => names.into_iter().filter_map(SignatureAlgorithm::parse).collect(),
-                None => SignatureAlgorithm::all().collect(),
-            },
-            needs_audience: false,
-            needs_begin: advanced.flag("nbfClaimRequiredInRequestObject", false),
-            needs_end: advanced.flag("expClaimRequiredInRequestObject", false),
-            max_age: minutes("maxAgeOfRequestObjectNbfClaim"),
-            max_life: minutes("maxDifferenceBetweenRequestObjectNbfAndExp"),
-        }
+/// Checks when the object is valid.
+fn check_times(rules: &RequestObjectSettings, claims: &Map<String, Value>, now: u64) -> Result<()> {
+    let validity = RegisteredClaims::of(claims).validity().ok_or_else(|| refused("its times are not numbers"))?;
+    let Validity { begin, end } = validity;
+    if begin.is_none() && (rules.needs_begin || rules.max_age.is_some() || rules.max_life.is_some()) {
+        return Err(refused("nbf is missing"));
     }
-
-    /// Returns the rules for clients that have to follow `profile`.
-    fn under(&self, profile: Option<Profile>) -> Self {
-        let mut rules = self.clone();
-        if let Some(profile) = profile {
-            rules.algorithms.retain(|algorithm| profile.allows(*algorithm));
-        }
-        if profile == Some(Profile::MessageSigning) {
-            let most = |own: Option<u64>| Some(own.map_or(HOUR, |own| own.min(HOUR)));
-            (rules.max_age, rules.max_life) = (most(rules.max_age), most(rules.max_life));
-            (rules.is_alone, rules.needs_audience) = (true, true);
-        }
-        rules
+    if end.is_none() && (rules.needs_end || rules.max_life.is_some()) {
+        return Err(refused("exp is missing"));
     }
-
-    /// Checks when the object is valid.
-    fn check_times(&self, claims: &Map<String, Value>, now: u64) -> Result<()> {
-        let validity = RegisteredClaims::of(claims).validity().ok_or_else(|| refused("its times are not numbers"))?;
-        let Validity { begin, end } = validity;
-        if begin.is_none() && (self.needs_begin || self.max_age.is_some() || self.max_life.is_some()) {
-            return Err(refused("nbf is missing"));
-        }
-        if end.is_none() && (self.needs_end || self.max_life.is_some()) {
-            return Err(refused("exp is missing"));
-        }
-        if validity.is_expired(now) {
-            return Err(refused("it has expired"));
-        }
-        if validity.is_not_yet_valid(now) {
-            return Err(refused("it is not valid yet"));
-        }
-        let is_too_old = self.max_age.zip(begin).is_some_and(|(most, begin)| begin + most + SKEW < now);
-        let life = begin.zip(end).map(|(begin, end)| end.saturating_sub(begin));
-        if is_too_old || self.max_life.zip(life).is_some_and(|(most, life)| life > most) {
-            return Err(refused("it is valid for too long"));
-        }
-        Ok(())
+    if validity.is_expired(now) {
+        return Err(refused("it has expired"));
     }
+    if validity.is_not_yet_valid(now) {
+        return Err(refused("it is not valid yet"));
+    }
+    let is_too_old = rules.max_age.zip(begin).is_some_and(|(most, begin)| begin + most + SKEW < now);
+    let life = begin.zip(end).map(|(begin, end)| end.saturating_sub(begin));
+    if is_too_old || rules.max_life.zip(life).is_some_and(|(most, life)| life > most) {
+        return Err(refused("it is valid for too long"));
+    }
+    Ok(())
 }
 
 /// Returns the error for an object that is not accepted. The reason helps the developer of the client.
@@ -147,7 +97,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
     let claims = verify(request, &client, &rules, &signed).await?;
     let object = Object { request, client_id, claims, rules: &rules };
     object.check()?;
-    rules.check_times(claims, now(app).unix_secs())?;
+    check_times(&rules, claims, now(app).unix_secs())?;
     object.params().map(Some)
 }
 
@@ -177,7 +127,7 @@ async fn fetch(app: &AppState, client: &Client, uri: &str) -> Result<String> {
 async fn verify<'s>(
     request: &Request<'_>,
     client: &Client,
-    rules: &Rules,
+    rules: &RequestObjectSettings,
     signed: &'s UnverifiedJwt<'_>,
 ) -> Result<&'s Map<String, Value>> {
     if !rules.algorithms.contains(&signed.algorithm) || !client.request_algorithms.contains(&signed.algorithm) {
@@ -192,7 +142,7 @@ struct Object<'o> {
     request: &'o Request<'o>,
     client_id: &'o str,
     claims: &'o Map<String, Value>,
-    rules: &'o Rules,
+    rules: &'o RequestObjectSettings,
 }
 
 impl Object<'_> {

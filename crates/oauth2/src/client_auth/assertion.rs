@@ -16,7 +16,7 @@ use crate::{
     settings::{client::Client, provider::Provider, security_profile::Profile},
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl};
-use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt};
+use quorate_crypto::jose::UnverifiedJwt;
 use quorate_raft::{RealmPath, blacklist::Spend};
 
 /// Value of `client_assertion_type`.
@@ -27,17 +27,6 @@ pub struct Assertion<'p> {
     signed: UnverifiedJwt<'p>,
     client: Box<str>,
     whole: &'p str,
-}
-
-/// Returns the algorithms with which a client signs: the `named` one, or all that fit its method.
-pub fn algorithms(named: Option<&str>, by_secret: bool) -> Vec<SignatureAlgorithm> {
-    let fits = |algorithm: &SignatureAlgorithm| algorithm.asymmetric().is_none() == by_secret;
-    match named.map(SignatureAlgorithm::parse) {
-        Some(Some(one)) if fits(&one) => vec![one],
-        // The usual value of the attribute is RS256, also for clients that sign with their secret.
-        Some(_) if !by_secret => Vec::new(),
-        _ => SignatureAlgorithm::all().filter(fits).collect(),
-    }
 }
 
 impl<'p> Assertion<'p> {

@@ -13,6 +13,7 @@
 use super::RejectionReason;
 use crate::{
     settings::{
+        certificate::{Alternative, CertificateSettings},
         client::{AuthMethod, Client},
         provider::Provider,
     },
@@ -22,11 +23,8 @@ use actix_web::HttpRequest;
 use quorate_app::{
     app::AppState,
     identity::origin::certificate::{self, Certificate},
-    state::settings::Attributes,
 };
-use quorate_crypto::{
-    distinguished_name::DistinguishedName, pem, revocation::RevocationStatus, thumbprint::Thumbprint,
-};
+use quorate_crypto::{distinguished_name::DistinguishedName, revocation::RevocationStatus};
 use quorate_raft::RealmPath;
 use rustls_pki_types::UnixTime;
 use std::{net::IpAddr, time::Duration};
@@ -37,49 +35,7 @@ pub fn presented(app: &AppState, realm: &RealmPath, http: &HttpRequest) -> Optio
     certificate::of(app, http, Provider::of(app, realm).forwarding.as_ref())
 }
 
-/// Registered properties of a client's certificate.
-#[derive(Clone, Debug, Default)]
-pub struct Registered {
-    /// Whether its tokens are bound to its certificate.
-    pub binds_tokens: bool,
-    subject: Option<Box<str>>,
-    alternatives: Vec<(Alternative, Box<str>)>,
-    own: Option<Thumbprint>,
-}
-
-impl Registered {
-    /// Reads the client's group for signing and encryption.
-    pub fn compile(signing: Attributes<'_>) -> Self {
-        Self {
-            binds_tokens: signing.flag("mTLSCertificateBoundAccessTokens", false),
-            subject: signing.text("mTLSSubjectDN").map(Into::into),
-            alternatives: {
-                let said = Alternative::ALL.into_iter().map(|(name, kind)| Some((kind, signing.text(name)?.into())));
-                said.flatten().collect()
-            },
-            own: signing.text("mTLSTrustedCert").and_then(pem::decode).map(|der| Thumbprint::of(&der)),
-        }
-    }
-}
-
-/// Kind of a subject alternative name (RFC 8705 §2.1.2).
-#[derive(Clone, Copy, Debug)]
-enum Alternative {
-    Dns,
-    Uri,
-    Ip,
-    Email,
-}
-
 impl Alternative {
-    /// Attributes that hold a name of each kind.
-    const ALL: [(&str, Self); 4] = [
-        ("tls_client_auth_san_dns", Self::Dns),
-        ("tls_client_auth_san_uri", Self::Uri),
-        ("tls_client_auth_san_ip", Self::Ip),
-        ("tls_client_auth_san_email", Self::Email),
-    ];
-
     /// Whether `found`, which stands in a certificate, is the `registered` name.
     fn is(self, registered: &str, found: &GeneralName<'_>) -> bool {
         match (self, found) {
@@ -118,7 +74,7 @@ pub(super) async fn verify(
     let presented = presented(app, realm, http).ok_or(RejectionReason::NoCertificate)?;
     let now = now(app).unix_secs();
     let (_, parsed) = parse_x509_certificate(presented.der()).map_err(|_| RejectionReason::OtherCertificate)?;
-    let Registered { subject, own, alternatives, .. } = &client.certificate;
+    let CertificateSettings { subject, own, alternatives, .. } = &client.certificate;
     if client.auth_method == AuthMethod::OwnCertificate {
         let thumbprint = presented.thumbprint();
         let time = i64::try_from(now).ok().and_then(|now| ASN1Time::from_timestamp(now).ok());

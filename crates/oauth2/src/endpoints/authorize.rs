@@ -33,6 +33,7 @@ use crate::{
         artifacts::{self, Granted},
         authorization_details,
         consent::{self, Origin},
+        fapi,
         jarm::{self, Mode},
         login::{self, Freshness, Marker},
         pkce,
@@ -371,7 +372,7 @@ async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Result<Checked<
     types.mode(mode.carrier)?;
     if let Some(profile) = Profile::of(&asked.provider, &asked.client) {
         profile.check_client(&asked.client)?;
-        profile.check_request(asked)?;
+        fapi::check_request(profile, asked)?;
     }
     if asked.client.must_sign_requests && !asked.request.reference.is_some_and(Reference::is_signed) {
         let says = "Request must have a 'request' parameter the value of which must be a signed jwt";

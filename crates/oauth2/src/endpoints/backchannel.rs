@@ -3,7 +3,7 @@
 //!
 //! | CIBA Core    | requirement                                          | implemented in                          |
 //! |--------------|------------------------------------------------------|-----------------------------------------|
-//! | §4           | settings of provider and client                      | [`settings`]                            |
+//! | §4           | settings of provider and client                      | `settings::backchannel`                 |
 //! | §7.1, §7.3   | the client authenticates; parameters; the response   | [`answer`]                              |
 //! | §7.1.1       | signed requests                                      | `signed`                                |
 //! | §7.2         | exactly one hint                                     | `hint`                                  |
@@ -19,7 +19,6 @@ pub mod approval;
 mod hint;
 mod journey;
 mod notification;
-pub mod settings;
 mod signed;
 pub mod stored;
 pub mod worker;
@@ -40,14 +39,15 @@ use crate::{
     request::Request,
     response as http_answer, scope,
     scripts::scope::Purpose,
-    settings::{client::Client, grant_type::GrantType, provider::Provider, security_profile::Profile},
+    settings::{
+        backchannel::DeliveryMode, client::Client, grant_type::GrantType, provider::Provider, security_profile::Profile,
+    },
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::identity::caller;
 use quorate_authn::journey::unattended::Reaches;
 use quorate_raft::{FormatLevel, Span};
 use serde_json::json;
-use settings::DeliveryMode;
 use stored::{BackchannelRequest, Contents};
 
 /// Longest `binding_message`, characters.
@@ -89,7 +89,8 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     if let Some(profile) = profile {
         profile.check_client(client)?;
     }
-    settings::check(client, profile, app.front()).map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
+    crate::settings::backchannel::check(client, profile, app.front())
+        .map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
     Signer::of_id_tokens(app, &request.realm, provider, client).await?;
     client.subject(provider, "")?;
     if app.format_level() < FormatLevel::L2 {

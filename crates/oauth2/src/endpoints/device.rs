@@ -5,7 +5,7 @@
 //! |-----------|----------------------------------------------------|---------------------------------------|
 //! | 8628 §3.1 | the client authenticates; `scope` OPTIONAL         | [`answer`]                            |
 //! | 8628 §3.2 | the response; `verification_url` for older devices | `Answer`                              |
-//! | 8628 §6.1 | user codes without letters that look alike         | [`Rules`]                             |
+//! | 8628 §6.1 | user codes without letters that look alike         | `settings::device`                    |
 //! | 8628 §5.1 | few attempts to guess a user code                  | [`verification`](super::device_verification) |
 //! | 7636 §4.3 | a `code_challenge` binds the device code           | [`answer`]                            |
 
@@ -21,92 +21,22 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::{app::AppState, state::settings::Attributes};
-use quorate_base::host;
+use quorate_app::app::AppState;
 use quorate_crypto::secrets::{self, HandleKind, Minted};
 use quorate_raft::{
-    Challenge, Command, FormatLevel, Outcome, Refusal, Span, TokenHash,
+    Challenge, Command, FormatLevel, Outcome, Refusal, TokenHash,
     grant_sets::{
         Authorization,
         devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
     },
-    limits::MAX_CODE_SECS,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Default characters of user codes.
-const CHARACTERS: &str = "234567ACDEFGHJKLMNPQRSTWXYZabcdefhijkmnopqrstwxyz";
-/// Shortest and longest user code, in characters.
-const LENGTHS: std::ops::RangeInclusive<usize> = 6..=64;
 /// Attempts to find a user code that no other device shows.
 const TRIES: usize = 10;
 /// Longest `nonce`, bytes.
 const MAX_NONCE_BYTES: usize = 2048;
-
-/// Rules for the codes of devices: the provider's `deviceCodeConfig`.
-#[derive(Clone, Debug)]
-pub struct Rules {
-    /// Length of user codes.
-    length: usize,
-    /// Characters of user codes.
-    characters: Box<[char]>,
-    /// Lifetime of both codes.
-    ttl: Span,
-    /// Shortest time between two polls.
-    interval: Span,
-    /// Address that the device shows; `None` for this server's own.
-    verification_url: Option<Box<str>>,
-    /// Address to which people are sent at the end.
-    pub completion_url: Option<Box<str>>,
-}
-
-impl Rules {
-    /// Reads the settings. A set of characters that is too small to be safe is ignored.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        let mut characters: Vec<char> =
-            group.text("deviceUserCodeCharacterSet").unwrap_or(CHARACTERS).chars().collect();
-        characters.retain(|c| c.is_ascii_alphanumeric());
-        characters.sort_unstable();
-        characters.dedup();
-        if characters.len() < 8 {
-            characters = CHARACTERS.chars().collect();
-        }
-        let length = group.number("deviceUserCodeLength").and_then(|length| usize::try_from(length).ok()).unwrap_or(8);
-        Self {
-            length: length.clamp(*LENGTHS.start(), *LENGTHS.end()),
-            characters: characters.into(),
-            ttl: Span::from_secs(group.number("deviceCodeLifetime").unwrap_or(300).clamp(1, MAX_CODE_SECS)),
-            interval: Span::from_secs(group.number("devicePollInterval").unwrap_or(5).min(60)),
-            verification_url: group.text("verificationUrl").map(Into::into),
-            completion_url: group.text("completionUrl").map(Into::into),
-        }
-    }
-
-    /// Returns a random user code. All are equally likely.
-    fn user_code(&self) -> String {
-        let count = self.characters.len();
-        let fair = 256 - 256 % count;
-        let random = std::iter::repeat_with(host::random::<32>).flatten().map(usize::from);
-        random
-            .filter(|byte| *byte < fair)
-            .filter_map(|byte| self.characters.get(byte % count))
-            .take(self.length)
-            .collect()
-    }
-
-    /// Returns what a person has typed in the form in which codes are shown: without spaces and dashes, and in the case
-    /// of the characters if they have only one.
-    pub fn normal(&self, typed: &str) -> String {
-        let typed: String = typed.chars().filter(|c| !c.is_whitespace() && !matches!(c, '-' | '_' | '.')).collect();
-        let has = |is: fn(&char) -> bool| self.characters.iter().any(is);
-        match (has(char::is_ascii_lowercase), has(char::is_ascii_uppercase)) {
-            (false, true) => typed.to_uppercase(),
-            (true, false) => typed.to_lowercase(),
-            _ => typed,
-        }
-    }
-}
 
 /// Parameters of a device's request that matter when a person allows it. Stored as JSON.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -234,26 +164,4 @@ pub async fn decide(
 /// Returns the shard of a request: it follows from the user code, so that no two shards have the same one.
 pub fn hint(user_code: &TokenHash) -> u8 {
     user_code.0.first().copied().unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn codes_are_shown_and_typed_in_one_form() {
-        let rules = |config: serde_json::Value| Rules::compile(Attributes::of(&config));
-        let standard = rules(json!({}));
-        let code = standard.user_code();
-        assert!(code.len() == 8 && code.chars().all(|c| CHARACTERS.contains(c)), "{code}");
-        assert_eq!(standard.normal(" abC-2 3"), "abC23");
-        let capitals =
-            rules(json!({ "deviceUserCodeCharacterSet": "BCDFGHJKLMNPQRSTVWXZ", "deviceUserCodeLength": 9 }));
-        assert_eq!(capitals.normal("wdjb-mjht"), "WDJBMJHT");
-        assert_eq!(capitals.user_code().len(), 9);
-        let careless = rules(json!({ "deviceUserCodeCharacterSet": "aab", "deviceUserCodeLength": 1 }));
-        assert_eq!(careless.user_code().len(), 6);
-        assert!(careless.characters.len() > 20);
-    }
 }

@@ -9,14 +9,14 @@
 //! | RFC 7517 §5                    | the key set                                       | [`keys()`]        |
 //! | AM                             | symmetric keys are never published                | `SigningKey::jwk` |
 
-use super::{backchannel::settings::DeliveryMode, userinfo};
+use super::userinfo;
 use crate::{
     authorization::{jarm::Mode, response_type::ResponseTypes},
     client_auth::certificate,
     error::Result,
     request::{Endpoint, Request},
     response,
-    settings::provider::Provider,
+    settings::{backchannel::DeliveryMode, provider::Provider},
 };
 use actix_web::HttpResponse;
 use quorate_crypto::{

@@ -15,12 +15,12 @@
 use crate::{
     client_auth::{AuthenticatedClient, authenticate},
     error::{Error, Result},
-    oidc::protected::Protection,
     request::Request,
     response as http_answer, scope,
     settings::{
         algorithms::JwtKind,
         client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
+        protection::Protection,
         provider::Provider,
     },
     tokens::{

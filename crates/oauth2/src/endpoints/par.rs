@@ -10,7 +10,7 @@
 //! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                          |
 //! | 9126 §2.3 | errors are JSON, and never a redirect               | `oauth2::serve_path`                |
 //! | 9126 §4   | the reference at the authorization endpoint         | [`request_uri`](crate::authorization::request_uri) |
-//! | 9126 §5   | provider or client require that requests are pushed | [`Rules`], `authorize::AuthorizeRequest::of`   |
+//! | 9126 §5   | provider or client require that requests are pushed | `authorize::AuthorizeRequest::of`   |
 
 use super::authorize;
 use crate::{
@@ -24,37 +24,12 @@ use crate::{
     tokens::{dpop::Proof, issue::now},
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::{audit::redact, state::settings::Attributes};
+use quorate_app::audit::redact;
 use quorate_raft::{FormatLevel, Span};
 use serde_json::json;
 
-/// Default lifetime of a reference, seconds.
-const LIFETIME: u64 = 90;
-/// Longest lifetime, seconds.
-const MAX_LIFETIME: u64 = 3600;
-
 /// Credentials of the client, which are not part of the authorization request.
 const CREDENTIALS: [&str; 3] = ["client_secret", "client_assertion", "client_assertion_type"];
-
-/// Provider settings for pushed requests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rules {
-    /// Whether all requests have to be pushed.
-    pub is_required: bool,
-    /// Time within which the browser has to present the reference, seconds.
-    pub lifetime: u64,
-}
-
-impl Rules {
-    /// Reads the provider's advanced group.
-    pub fn compile(advanced: Attributes<'_>) -> Self {
-        let lifetime = advanced.number("parRequestUriLifetime").filter(|seconds| *seconds > 0);
-        Self {
-            is_required: advanced.flag("requirePushedAuthorizationRequests", false),
-            lifetime: lifetime.unwrap_or(LIFETIME).min(MAX_LIFETIME),
-        }
-    }
-}
 
 /// Takes an authorization request, and returns the reference to it.
 ///

@@ -11,7 +11,7 @@
 //! | RFC 8705 §3 | a client proves the key of a token of its own                    | [`Presented::key_of`] |
 
 use super::{
-    Exchanged, TokenType,
+    Exchanged,
     actor::Actor,
     may_act::{self, Permission},
     presented::Presented,
@@ -29,6 +29,7 @@ use crate::{
     scripts::scope::Purpose,
     settings::{
         client::Client,
+        exchange::TokenType,
         provider::{Provider, TokenSettings},
     },
     tokens::{issue::Owner, proof_of_possession},
@@ -85,7 +86,7 @@ impl ExchangeRequest<'_> {
         let actor = self.presented(["actor_token", "actor_token_type"])?.map(|(_, actor)| actor);
         record.parties(&subject, actor.as_ref());
         let by = Acting {
-            subject: subject.subject().with_level(client.exchange.level_for(&subject)),
+            subject: subject.subject().with_level(client.exchange.level_for(subject.auth_level)),
             actor: Actor::of(request.app, &request.realm, actor.as_ref(), id),
             needs_permission: self.permitted(&subject, actor.as_ref())?,
             trail: &record.trail,

@@ -1,10 +1,10 @@
 //! The claim `may_act` from the response attributes of policies, when a token is issued. The resource is the id of the
 //! client that gets the token, and the action is `GRANT`.
 
-use super::may_act;
 use crate::{
     error::{Code, Error, Result},
     request::Request,
+    settings::may_act,
     tokens::token_subject::TokenSubject,
 };
 use quorate_app::{

@@ -1,7 +1,6 @@
 //! Tokens that a client presents to have them exchanged: the subject's, and the actor's.
 
 use super::{
-    TokenType,
     behind::{self, IdTokenGrant},
     origin::{self, Origin, Revocable},
 };
@@ -9,6 +8,7 @@ use crate::{
     error::Result,
     oidc::{id_token, session_reference::SessionReference},
     request::Request,
+    settings::exchange::TokenType,
     tokens::{
         active::{self, Active},
         audience_claim::Addressees,

@@ -8,11 +8,9 @@
 //! | §10.1.1   | it works once                                              | `StartGrant` (raft) |
 
 use crate::{
-    endpoints::{
-        backchannel::{settings::DeliveryMode, stored::BackchannelRequest},
-        token::TokenRequest,
-    },
+    endpoints::{backchannel::stored::BackchannelRequest, token::TokenRequest},
     error::{Code, Error, Result, unexpected},
+    settings::backchannel::DeliveryMode,
     tokens::{
         issue::{TokenResponse, now},
         user_tokens::{self, UserTokens},

@@ -7,23 +7,23 @@
 //! | AM          | one answer for all refusals; the log has the reason        | [`ExchangeRecord`]          |
 //! | 8693 §2.2.1 | `issued_token_type`; an ID token is no access token: `N_A` | `answer`, `id_token_alone`  |
 
+use super::basis::{Approval, Basis};
 use crate::{
     authorization::authorization_details,
     endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     exchange::{
-        Exchanged, TokenType,
+        Exchanged,
         decision::{AllowedExchange, ExchangeRequest},
         presented::Presented,
         record::ExchangeRecord,
     },
-    grants::basis::{Approval, Basis},
     oidc::{
         id_token::{self, IdToken},
         signer::Signer,
     },
     request::Reads,
-    settings::grant_type::GrantType,
+    settings::{exchange::TokenType, grant_type::GrantType},
     tokens::{
         details::Details,
         issue::{self, Grant, Owner, TokenResponse},
@@ -193,7 +193,7 @@ impl Exchange<'_> {
 
     /// Returns the authentication level of the new token.
     fn auth_level(&self) -> i32 {
-        self.asked.client.client.exchange.level_for(self.subject)
+        self.asked.client.client.exchange.level_for(self.subject.auth_level)
     }
 }
 

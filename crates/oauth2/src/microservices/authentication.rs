@@ -11,6 +11,7 @@ use crate::{
     response as http_answer, scope,
     scripts::{self, scope::Purpose},
     settings::{
+        claims::is_protected,
         grant_type::GrantType,
         provider::{self, Format, Provider},
     },
@@ -51,7 +52,7 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
 
     let mut fields = scripts::properties(request, id);
     let is_wanted = |name: &str| settings.additional_claims.iter().any(|wanted| **wanted == *name);
-    fields.retain(|name, _| is_wanted(name) && !scripts::access_token::is_protected(name));
+    fields.retain(|name, _| is_wanted(name) && !is_protected(name));
     fields.append(&mut grant.content.modification.fields);
     fields.extend(spellings(id, &grant.content.scope));
     grant.content.modification.fields = fields;

@@ -21,7 +21,7 @@ use crate::{
     client_auth::AuthenticatedClient,
     endpoints::token::TokenRequest,
     error::{Code, Error, Result},
-    exchange::{Exchanged, TokenType, actor::Actor, may_act, presented::Presented, record::ExchangeRecord},
+    exchange::{Exchanged, actor::Actor, may_act, presented::Presented, record::ExchangeRecord},
     oidc::id_token,
     request::Request,
     response as http_answer,
@@ -32,6 +32,7 @@ use crate::{
     scripts::scope::Purpose,
     settings::{
         client::{Client, RESERVED},
+        exchange::TokenType,
         grant_type::GrantType,
         provider::Provider,
     },

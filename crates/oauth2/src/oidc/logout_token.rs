@@ -13,7 +13,7 @@ use super::{session_reference::SessionReference, signer::Signer};
 use crate::{
     client_auth,
     error::{Result, unexpected},
-    settings::provider::Provider,
+    settings::{openid::LogoutEndpoint, provider::Provider},
     tokens::client_based,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -40,15 +40,6 @@ const MAX_SESSIONS: usize = 1000;
 /// Lifetime of a logout token, seconds.
 const LIFETIME: u64 = 120;
 
-/// Address for logout tokens, and their form.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Address {
-    /// URL that gets the token.
-    pub url: Box<str>,
-    /// Whether the token has to name the session.
-    pub wants_session: bool,
-}
-
 /// Remembers that a client got an ID token in the session of `owner`, if the client wants to learn of its end.
 ///
 /// # Errors
@@ -57,7 +48,7 @@ pub async fn remember(
     app: &AppState,
     owner: &Caller,
     client: &str,
-    address: Option<&Address>,
+    address: Option<&LogoutEndpoint>,
     issuer: &str,
 ) -> Result<()> {
     if address.is_none() {

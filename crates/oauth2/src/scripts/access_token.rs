@@ -13,6 +13,7 @@ use super::{input, refused, run, scopes};
 use crate::{
     error::Result,
     exchange::may_act,
+    settings::claims::PROTECTED,
     tokens::{
         audience_claim::Addressees,
         issue::now,
@@ -24,45 +25,6 @@ use serde_json::{Map, Value, json};
 
 /// Contexts of scripts for this purpose.
 pub const CONTEXTS: [&str; 2] = ["OAUTH2_ACCESS_TOKEN_MODIFICATION", "OAUTH2_ACCESS_TOKEN_MODIFICATION_NEXT_GEN"];
-
-/// Claims and stored members that decide what a token is. Scripts cannot replace them.
-const PROTECTED: [&str; 30] = [
-    "active",
-    "auditTrackingId",
-    "authGrantId",
-    "auth_level",
-    "auth_time",
-    "client_id",
-    "cnf",
-    "cts",
-    "era",
-    "exp",
-    "expires_in",
-    "grant_type",
-    "iat",
-    "iss",
-    "jti",
-    "nbf",
-    "origins",
-    "realm",
-    "scope",
-    "session",
-    "sub",
-    "sub_fence",
-    "subname",
-    "tokenName",
-    "token_type",
-    "user_id",
-    "userinfo",
-    "username",
-    "act",
-    "access_token",
-];
-
-/// Whether scripts cannot set a claim with this name.
-pub fn is_protected(name: &str) -> bool {
-    PROTECTED.contains(&name)
-}
 
 /// Members of a token response that scripts cannot replace.
 const RESPONSE: [&str; 10] = [

@@ -3,76 +3,24 @@
 //! | requirement                                                             | implemented in |
 //! |-------------------------------------------------------------------------|----------------|
 //! | the script gets the scope, and the claims that the client asks for      | [`compute`]    |
-//! | it cannot replace claims that say who, for whom, from whom and how long | `FIXED`        |
+//! | it cannot replace claims that say who, for whom, from whom and how long | [`is_fixed`]   |
 //! | AM: `InvalidRequestException` refuses the request                       | [`compute`]    |
 
 use super::{REFUSAL, input, refused, run};
 use crate::{
     endpoints::userinfo::{self, UserClaims},
     error::{Code, Error, Result},
-    settings::openid::SubjectType,
+    settings::{
+        claims::{OVERRIDABLE, is_fixed},
+        openid::SubjectType,
+    },
 };
-use quorate_app::{scripts::NoResult, state::settings::Attributes};
+use quorate_app::scripts::NoResult;
 use quorate_js::Failure;
 use serde_json::{Map, Value, json};
 
 /// Contexts of scripts for this purpose.
 pub const CONTEXTS: [&str; 2] = ["OIDC_CLAIMS", "OIDC_CLAIMS_NEXT_GEN"];
-
-/// Claims that say who, for whom, from whom and how long, or on which the server relies when a token comes back.
-const FIXED: [&str; 17] = [
-    "act",
-    "at_hash",
-    "aud",
-    "authGrant",
-    "c_hash",
-    "cnf",
-    "exp",
-    "iat",
-    "iss",
-    "nonce",
-    "org.forgerock.openidconnect.ops",
-    "realm",
-    "s_hash",
-    "sid",
-    "sub",
-    "tokenName",
-    "tokenType",
-];
-
-/// Other claims of the server. Scripts may set those that are listed in [`OVERRIDES`].
-const OVERRIDABLE: [&str; 9] =
-    ["acr", "amr", "auditTrackingId", "auth_time", "azp", "jti", "may_act", "nbf", "subname"];
-
-/// Attribute of providers and clients.
-pub const OVERRIDES: &str = "overrideableOIDCClaims";
-
-/// Whether no script can set a claim, whatever the settings say.
-pub fn is_fixed(claim: &str) -> bool {
-    FIXED.contains(&claim)
-}
-
-/// Claims of the server that a script may set.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct OverridableClaims([bool; OVERRIDABLE.len()]);
-
-impl OverridableClaims {
-    /// Reads a client's override group or the provider's `coreOIDCConfig`.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        let listed = group.list(OVERRIDES).unwrap_or_default();
-        Self(OVERRIDABLE.map(|claim| listed.contains(&claim)))
-    }
-
-    /// Whether there are none.
-    pub fn is_empty(self) -> bool {
-        !self.0.contains(&true)
-    }
-
-    /// Whether `claim` is one of them.
-    pub fn contains(self, claim: &str) -> bool {
-        OVERRIDABLE.into_iter().zip(self.0).any(|entry| entry == (claim, true))
-    }
-}
 
 /// Runs the script `id`, and returns the claims that it computes.
 ///

@@ -4,10 +4,8 @@
 //! A list with AM's default entries restricts nothing. Every stored provider has these lists, and they lack algorithms
 //! that clients use: EdDSA for ID tokens, PS256 for userinfo.
 
-use crate::{
-    error::{Code, Error, Result, invalid_metadata},
-    settings::provider_schema::SCHEMA,
-};
+use super::provider_schema::SCHEMA;
+use crate::error::{Code, Error, Result, invalid_metadata};
 use quorate_app::state::settings::Attributes;
 use quorate_crypto::jose::{SignatureAlgorithm, jwe::Encryption};
 use serde_json::{Map, Value};
@@ -36,7 +34,7 @@ enum Header {
     Content,
 }
 
-/// Attributes with the lists. Signatures of request objects are among [their rules](crate::authorization::request_object::Rules).
+/// Attributes with the lists. Signatures of request objects are in `RequestObjectSettings`.
 const LISTS: [(JwtKind, Header, &str); 14] = [
     (JwtKind::IdToken, Header::Signature, "supportedIDTokenSigningAlgorithms"),
     (JwtKind::IdToken, Header::KeyAlgorithm, "supportedIDTokenEncryptionAlgorithms"),

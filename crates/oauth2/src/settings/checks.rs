@@ -1,13 +1,14 @@
 //! Checks for attribute values of agents.
 
-use crate::authorization::redirect;
-use quorate_app::app::site::Compat;
+use quorate_app::{app::site::Compat, identity::base_url::usual_port};
 use quorate_base::text::web::runs_in_browser;
-use quorate_crest::{Error, Object};
 use serde_json::Value;
 
 /// Maximum length of a URI, in bytes.
 const MAX_URI_BYTES: usize = 2048;
+
+/// Longest accepted origin, bytes.
+const MAX_ORIGIN_BYTES: usize = 512;
 
 /// Asymmetric signature algorithms.
 pub const SIGNATURES: &[&str] =
@@ -94,34 +95,6 @@ pub fn can_redirect_to(uri: &str, compat: Compat) -> bool {
     redirect_uri(uri) && (web_url(uri) || scheme.contains('.') || compat.redirect_schemes_without_dot)
 }
 
-fn redirect_uris(client: &Object) -> impl Iterator<Item = &str> {
-    let uris =
-        client.get("coreOAuth2ClientConfig").and_then(|core| core.get("redirectionUris")).and_then(Value::as_array);
-    uris.into_iter().flatten().filter_map(Value::as_str)
-}
-
-/// Returns a redirect URI that sends codes over a network in clear text, if there is one.
-pub fn cleartext_redirect(client: &Object) -> Option<&str> {
-    redirect_uris(client).find(|uri| {
-        let is_http = uri.get(..7).is_some_and(|scheme| scheme.eq_ignore_ascii_case("http://"));
-        is_http && redirect::loopback(&uri.to_ascii_lowercase()).is_none()
-    })
-}
-
-/// Refuses a client, or a group of clients, with redirect URIs that no authorization request could use.
-///
-/// # Errors
-/// 400 with the URI and a way to fix it.
-pub fn check_redirects(client: &Object, compat: Compat) -> Result<(), Error> {
-    match redirect_uris(client).find(|uri| !can_redirect_to(uri, compat)) {
-        None => Ok(()),
-        Some(uri) => Err(Error::bad_request(format!(
-            "Data validation failed for the attribute, Redirection URIs: the scheme of {uri} has no dot, so that any other app \
-             can claim it (RFC 8252). Use one like com.example.app:/callback, or set compat.redirect_schemes_without_dot"
-        ))),
-    }
-}
-
 /// Whether `entry` is safe to use as a link on pages: a URI, alone or with a locale, without schemes that a browser
 /// executes.
 pub fn link(entry: &str) -> bool {
@@ -178,6 +151,21 @@ pub fn jwk_set(text: &str) -> bool {
 /// Whether `text` has no private key; PEM certificates and public keys are accepted (G5).
 pub fn pem(text: &str) -> bool {
     !text.contains("PRIVATE KEY")
+}
+
+/// Normalizes an origin as browsers do: lower case, without the scheme's default port. Returns `None` if `text` is not
+/// an origin.
+pub(crate) fn origin(text: &str) -> Option<String> {
+    let (scheme, rest) = text.split_once("://")?;
+    let is_scheme = scheme.bytes().next().is_some_and(|b| b.is_ascii_alphabetic())
+        && scheme.bytes().all(|b| b.is_ascii_alphanumeric() || b"+-.".contains(&b));
+    let host = |b: u8| b.is_ascii_alphanumeric() || b"-._:[]".contains(&b);
+    if !is_scheme || rest.is_empty() || text.len() > MAX_ORIGIN_BYTES || !rest.bytes().all(host) {
+        return None;
+    }
+    let lower = text.to_ascii_lowercase();
+    let bare = usual_port(scheme).and_then(|(_, port)| lower.strip_suffix(port)).map(str::to_owned);
+    Some(bare.unwrap_or(lower))
 }
 
 #[cfg(test)]
@@ -283,5 +271,29 @@ mod tests {
             assert!(!jwk_set(set), "{set}");
         }
         assert!(pem("-----BEGIN CERTIFICATE-----") && !pem("-----BEGIN RSA PRIVATE KEY-----"));
+    }
+
+    #[test]
+    fn an_origin_is_a_scheme_a_host_and_perhaps_a_port() {
+        for (text, spelled) in [
+            ("https://a.example", Some("https://a.example")),
+            ("HTTPS://A.example:443", Some("https://a.example")),
+            ("http://a.example:80", Some("http://a.example")),
+            ("http://a.example:443", Some("http://a.example:443")),
+            ("http://[::1]:8080", Some("http://[::1]:8080")),
+            ("capacitor://localhost", Some("capacitor://localhost")),
+            ("https://", None),
+            ("://a", None),
+            ("https://a/b", None),
+            ("https://a?b", None),
+            ("https://u@a", None),
+            ("https://a b", None),
+            ("https://*", None),
+            ("1x://a", None),
+            ("null", None),
+        ] {
+            assert_eq!(origin(text).as_deref(), spelled, "{text}");
+        }
+        assert_eq!(origin(&format!("https://{}", "a".repeat(MAX_ORIGIN_BYTES))), None);
     }
 }

@@ -8,27 +8,22 @@
 //! | 7591 §2       | authentication method, keys     | [`Client::auth_method`], [`Client::keys`]           |
 
 use super::{
+    backchannel::BackchannelClient,
+    certificate::CertificateSettings,
+    checks,
+    client_secret::{self, Secrets},
+    exchange::ExchangeSettings,
     grant_type::GrantTypes,
+    may_act,
     openid::OpenIdClient,
     plugins::Plugins,
+    protection::Protection,
     provider::{self, Provider, scope_policy_set},
-    registration,
+    registration, remote_consent,
     security_profile::Profile,
+    texts::Texts,
 };
-use crate::{
-    authorization::{remote_consent, texts::Texts},
-    client_auth::{
-        assertion,
-        certificate::Registered,
-        client_secret::{self, Secrets},
-    },
-    cors,
-    endpoints::backchannel::settings::BackchannelClient,
-    error::Result,
-    exchange,
-    oidc::protected::Protection,
-    settings::checks,
-};
+use crate::error::Result;
 use quorate_app::{
     app::AppState,
     identity::{party_keys::PartyKeys, realms},
@@ -169,7 +164,7 @@ pub struct Client {
     /// Its public keys.
     pub keys: PartyKeys,
     /// Its TLS certificate.
-    pub certificate: Registered,
+    pub certificate: CertificateSettings,
     /// Algorithms with which it signs assertions to authenticate.
     pub assertion_algorithms: Vec<SignatureAlgorithm>,
     /// Whether it gets only tokens that are bound to a key (RFC 9449 §5.2).
@@ -224,8 +219,8 @@ pub struct Client {
     pub default_max_age: Option<u64>,
     /// Who may act for the subjects of its tokens: the claim `may_act`.
     pub may_act: Option<Value>,
-    /// Rules for token exchange.
-    pub exchange: exchange::Rules,
+    /// Settings for token exchange.
+    pub exchange: ExchangeSettings,
     /// Whether the client registered itself without a token, and no administrator has vouched for it since.
     pub is_unknown: bool,
     /// Settings for OpenID Connect only.
@@ -301,7 +296,7 @@ impl Client {
             },
             javascript_origins: {
                 let named = advanced.list("javascriptOrigins").unwrap_or_default();
-                named.into_iter().filter_map(cors::origin).collect()
+                named.into_iter().filter_map(checks::origin).collect()
             },
             any_loopback_port: core.flag("loopbackInterfaceRedirection", false),
             scopes,
@@ -324,8 +319,8 @@ impl Client {
                 _ => AuthMethod::Other,
             },
             keys: PartyKeys::compile(signing),
-            certificate: Registered::compile(signing),
-            assertion_algorithms: assertion::algorithms(
+            certificate: CertificateSettings::compile(signing),
+            assertion_algorithms: assertion_algorithms(
                 signing.text("tokenEndpointAuthSigningAlgorithm"),
                 advanced.text("tokenEndpointAuthMethod") == Some("client_secret_jwt"),
             ),
@@ -379,8 +374,8 @@ impl Client {
             default_max_age: openid
                 .flag("defaultMaxAgeEnabled", false)
                 .then(|| openid.number("defaultMaxAge").unwrap_or(600)),
-            may_act: exchange::may_act::named_by(advanced),
-            exchange: exchange::Rules::compile(advanced),
+            may_act: may_act::named_by(advanced),
+            exchange: ExchangeSettings::compile(advanced),
             is_unknown: registration::is_unknown(advanced),
             openid: OpenIdClient::compile(document),
             overrides: Overrides::compile(document),
@@ -449,13 +444,24 @@ impl Overrides {
             stateless: group.flag("statelessTokensEnabled", false),
             encrypted: group.flag("tokenEncryptionEnabled", false),
             can_skip_consent: group.flag("clientsCanSkipConsent", false),
-            consent_service: remote_consent::service::named(group),
+            consent_service: remote_consent::named(group),
             issue_refresh: group.flag("issueRefreshToken", true),
             replace_refresh: group.flag("issueRefreshTokenOnRefreshedToken", true),
             ignores_audience: !group.flag("acceptAudienceParametersInTokenExchangeRequests", true),
             plugins: Plugins::compile(group),
             scope_policy_set: scope_policy_set(group),
         })
+    }
+}
+
+/// Returns the algorithms with which a client signs: the `named` one, or all that fit its method.
+fn assertion_algorithms(named: Option<&str>, by_secret: bool) -> Vec<SignatureAlgorithm> {
+    let fits = |algorithm: &SignatureAlgorithm| algorithm.asymmetric().is_none() == by_secret;
+    match named.map(SignatureAlgorithm::parse) {
+        Some(Some(one)) if fits(&one) => vec![one],
+        // The usual value of the attribute is RS256, also for clients that sign with their secret.
+        Some(_) if !by_secret => Vec::new(),
+        _ => SignatureAlgorithm::all().filter(fits).collect(),
     }
 }
 

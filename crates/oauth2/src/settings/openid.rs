@@ -1,11 +1,7 @@
 //! Settings of provider and client that concern OpenID Connect only.
 
-use super::{client::scope_names, provider::Provider};
-use crate::{
-    authorization::texts::Texts,
-    error::{Code, Error, Result},
-    oidc::logout_token::Address,
-};
+use super::{client::scope_names, provider::Provider, texts::Texts};
+use crate::error::{Code, Error, Result};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_app::state::settings::Attributes;
 use quorate_crypto::secrets;
@@ -92,9 +88,18 @@ pub struct OpenIdClient {
     /// Origin whose pages ask for changes of the session.
     pub session_origin: Option<Box<str>>,
     /// Address that learns of the end of sessions.
-    pub backchannel: Option<Address>,
+    pub backchannel: Option<LogoutEndpoint>,
     /// Document that lists the redirection URIs of clients with the same subjects.
     sector: Option<Box<str>>,
+}
+
+/// Endpoint of a client for logout tokens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogoutEndpoint {
+    /// URL that gets the token.
+    pub url: Box<str>,
+    /// Whether the token has to name the session.
+    pub wants_session: bool,
 }
 
 fn owned(list: Option<Vec<&str>>) -> Vec<Box<str>> {
@@ -149,7 +154,7 @@ impl OpenIdClient {
             claim_texts: Texts::of_scopes(&openid.list("claims").unwrap_or_default()),
             logout_uris: owned(openid.list("postLogoutRedirectUri")),
             session_origin: openid.text("clientSessionUri").and_then(origin_of).map(Into::into),
-            backchannel: openid.text("backchannel_logout_uri").map(|url| Address {
+            backchannel: openid.text("backchannel_logout_uri").map(|url| LogoutEndpoint {
                 url: url.into(),
                 wants_session: openid.flag("backchannel_logout_session_required", false),
             }),

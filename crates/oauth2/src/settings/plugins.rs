@@ -6,15 +6,11 @@
 //! | `accessTokenModification…`       | scope and content of access tokens    | [`modification`](crate::tokens::modification) |
 //! | `oidcClaims…`                    | claims about users                    | [`userinfo`](crate::endpoints::userinfo)         |
 //! | `evaluateScope…`                 | further members of `tokeninfo`        | [`tokeninfo`](crate::endpoints::tokeninfo)       |
-//! | `authorizeEndpointDataProvider…` | parameters of authorization responses | [`scripts::response`]                 |
-//! | `…MayActScript`                  | who may act for a token's subject     | [`scripts::may_act`]                  |
+//! | `authorizeEndpointDataProvider…` | parameters of authorization responses | `scripts::response`                   |
+//! | `…MayActScript`                  | who may act for a token's subject     | `scripts::may_act`                    |
 
-use crate::{
-    request::Request,
-    scripts::{self, claims::OverridableClaims},
-};
-use quorate_app::{app::AppState, scripts::find, state::settings::Attributes};
-use quorate_raft::RealmPath;
+use super::claims::OverridableClaims;
+use quorate_app::{scripts::built_in, state::settings::Attributes};
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -36,14 +32,6 @@ impl Plugin {
     /// Reads an attribute that names a script.
     fn selected(group: Attributes<'_>, script: &str) -> Self {
         group.text(script).map_or(Self::BuiltIn, |script| Self::Script(script.into()))
-    }
-
-    /// Returns the id of the script that has to run; `None` if the server itself decides.
-    pub fn script(&self, request: &Request<'_>) -> Option<&str> {
-        match self {
-            Self::Script(id) if !scripts::is_shipped(request, id) => Some(id),
-            _ => None,
-        }
     }
 }
 
@@ -85,15 +73,6 @@ pub struct Plugins {
     pub may_act: MayAct,
 }
 
-/// Requests that need a script which the realm does not have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Missing<'p> {
-    /// The requests, for people.
-    pub requests: &'static str,
-    /// Id of the script.
-    pub script: &'p str,
-}
-
 impl Plugins {
     /// Reads a client's override group or the provider's `pluginsConfig`.
     pub fn compile(group: Attributes<'_>) -> Self {
@@ -118,28 +97,6 @@ impl Plugins {
     pub fn are_served(&self) -> bool {
         ![&self.validate_scope, &self.modify_access].contains(&&Some(Plugin::Unsupported))
     }
-
-    /// Returns the selected scripts that `realm` does not have, or only for another purpose.
-    pub fn missing<'p>(&'p self, app: &AppState, realm: &RealmPath) -> Vec<Missing<'p>> {
-        const TOKENS: &str = "requests for tokens";
-        let points = [
-            (self.validate_scope.as_ref(), scripts::scope::CONTEXTS, TOKENS),
-            (self.modify_access.as_ref(), scripts::access_token::CONTEXTS, TOKENS),
-            (self.claims.as_ref(), scripts::claims::CONTEXTS, "requests for claims"),
-            (self.evaluate_scope.as_ref(), scripts::evaluate::CONTEXTS, "requests for token information"),
-            (self.response_data.as_ref(), scripts::response::CONTEXTS, "authorization requests"),
-            (Some(&self.may_act.access_token), scripts::may_act::CONTEXTS, TOKENS),
-            (Some(&self.may_act.id_token), scripts::may_act::CONTEXTS, "requests for ID tokens"),
-        ];
-        let missing = points.into_iter().filter_map(|(plugin, contexts, requests)| {
-            let Some(Plugin::Script(script)) = plugin else { return None };
-            let is_for = |context: &str| contexts.contains(&context);
-            let is_there =
-                scripts::is_default(script) || find(app, realm, script).is_some_and(|it| is_for(&it.context));
-            (!is_there).then_some(Missing { requests, script })
-        });
-        missing.collect()
-    }
 }
 
 /// Returns the provider's `pluginsConfig`. Older releases of AM name two scripts in other groups: these count where it
@@ -152,7 +109,7 @@ pub fn of_provider(document: &Value) -> Value {
         ("coreOIDCConfig", "oidcClaimsPluginType", "oidcClaimsScript"),
     ] {
         let is_default =
-            own.text(kind).is_none_or(|kind| kind == "SCRIPTED") && own.text(script).is_none_or(scripts::is_default);
+            own.text(kind).is_none_or(|kind| kind == "SCRIPTED") && own.text(script).is_none_or(is_default_script);
         if let Some(older) = Attributes::group(document, group).text(script).filter(|_| is_default) {
             merged.extend([(kind.to_owned(), "SCRIPTED".into()), (script.to_owned(), older.into())]);
         }
@@ -180,6 +137,14 @@ fn scripted(group: Attributes<'_>, [kind, script]: [&str; 2]) -> Option<Plugin> 
         _ => Some(Plugin::BuiltIn),
     }
 }
+
+/// Whether every realm has a script with this id.
+pub fn is_default_script(script: &str) -> bool {
+    built_in::find(script).is_some() || script == NEXT_MODIFICATION
+}
+
+/// Script that newer releases of AM select for the modification of access tokens. It is empty.
+const NEXT_MODIFICATION: &str = "39c08084-1238-43e8-857f-2e11005eac49";
 
 #[cfg(test)]
 mod tests {

@@ -13,26 +13,25 @@
 
 use super::{
     algorithms::AllowedAlgorithms,
+    backchannel::BackchannelSettings,
+    claims::OverridableClaims,
     client::{Client, Lifetime, scope_names},
-    grant_type::{GrantType, GrantTypes},
-    openid::OpenIdProvider,
-    plugins::{self, MayAct, Plugin, Plugins},
-    registration::RegistrationSettings,
-    security_profile::Profile,
-};
-use crate::{
-    authorization::{
-        remote_consent::{self, service::ConsentAlgorithms},
-        request_object,
-        texts::Texts,
-    },
-    endpoints::{backchannel::settings::BackchannelRules, device, par},
-    error::{Code, Error, Result},
+    device::DeviceSettings,
     exchange::Conversions,
-    request::Request,
-    scripts::claims::OverridableClaims,
-    tokens::{macaroon::MacaroonTemplate, persistent_claims::PersistentClaims, refresh},
+    grant_type::GrantTypes,
+    macaroon::MacaroonTemplate,
+    openid::OpenIdProvider,
+    par::ParSettings,
+    persistent_claims::PersistentClaims,
+    plugins::{self, MayAct, Plugin, Plugins},
+    refresh::RefreshSettings,
+    registration::RegistrationSettings,
+    remote_consent::{self, ConsentAlgorithms},
+    request_object::RequestObjectSettings,
+    security_profile::Profile,
+    texts::Texts,
 };
+use crate::error::{Code, Error, Result};
 use quorate_app::{
     app::{AppState, put},
     identity::{
@@ -135,8 +134,8 @@ pub struct Provider {
     pub code_lifetime: u64,
     /// Lifetime of ID tokens, seconds.
     pub id_token_lifetime: u64,
-    /// Rules for refresh tokens.
-    pub refresh: refresh::Rules,
+    /// Settings for refresh tokens.
+    pub refresh: RefreshSettings,
     /// Whether tokens end with the session in which the user authorized them, except with the scope `offline_access`.
     pub tokens_end_with_session: bool,
     /// Enabled grant types.
@@ -153,10 +152,10 @@ pub struct Provider {
     pub password_service: Option<Box<str>>,
     /// Whether the password grant reveals the message of a failed journey.
     pub password_messages: bool,
-    /// Rules for the codes of devices.
-    pub device: device::Rules,
-    /// Rules for backchannel authentication.
-    pub backchannel: BackchannelRules,
+    /// Settings for the codes of devices.
+    pub device: DeviceSettings,
+    /// Settings for backchannel authentication.
+    pub backchannel: BackchannelSettings,
     /// Algorithms with which clients may sign to authenticate.
     pub assertion_algorithms: Vec<SignatureAlgorithm>,
     /// Addressees in the JWTs of others that stand for this realm, beside its own URLs.
@@ -165,10 +164,10 @@ pub struct Provider {
     pub algorithms: AllowedAlgorithms,
     /// Claims of access tokens that outlast a refresh.
     pub persistent_claims: PersistentClaims,
-    /// Rules for request objects.
-    pub request_objects: request_object::Rules,
-    /// Rules for pushed authorization requests.
-    pub pushed: par::Rules,
+    /// Settings for request objects.
+    pub request_objects: RequestObjectSettings,
+    /// Settings for pushed authorization requests.
+    pub pushed: ParSettings,
     /// Header in which proxies pass on client certificates.
     pub forwarding: Option<Forwarding>,
     /// Whether tokens can be bound to client certificates.
@@ -199,7 +198,7 @@ pub struct Provider {
     pub scope_texts: Texts,
     /// Whether ID tokens also contain user claims.
     pub always_add_claims: bool,
-    /// Rules for clients that register themselves.
+    /// Settings for clients that register themselves.
     pub registration: RegistrationSettings,
     /// Settings for OpenID Connect only.
     pub openid: OpenIdProvider,
@@ -235,7 +234,7 @@ impl Provider {
             code_lifetime: core.number("codeLifetime").unwrap_or(CODE_LIFETIME),
             id_token_lifetime: openid.number("jwtTokenLifetime").unwrap_or(ID_TOKEN_LIFETIME),
             tokens_end_with_session: advanced.flag("tokensEndWithSession", false),
-            refresh: refresh::Rules {
+            refresh: RefreshSettings {
                 issued: core.flag("issueRefreshToken", true),
                 replaced: core.flag("issueRefreshTokenOnRefreshedToken", true),
                 ttl: match Lifetime::read(core, "refreshTokenLifetime") {
@@ -258,8 +257,8 @@ impl Provider {
             signing: advanced.text("tokenSigningAlgorithm").map_or(Some(Algorithm::ES256), Algorithm::parse),
             password_service: advanced.text("passwordGrantAuthService").map(Into::into),
             password_messages: advanced.flag("moduleMessageEnabledInPasswordGrant", false),
-            device: device::Rules::compile(Attributes::group(document, "deviceCodeConfig")),
-            backchannel: BackchannelRules::compile(Attributes::group(document, "cibaConfig")),
+            device: DeviceSettings::compile(Attributes::group(document, "deviceCodeConfig")),
+            backchannel: BackchannelSettings::compile(Attributes::group(document, "cibaConfig")),
             assertion_algorithms: match more_openid.list("supportedTokenEndpointAuthenticationSigningAlgorithms") {
                 Some(names) => names.into_iter().filter_map(SignatureAlgorithm::parse).collect(),
                 None => SignatureAlgorithm::all().collect(),
@@ -270,8 +269,8 @@ impl Provider {
             },
             algorithms: AllowedAlgorithms::compile(document),
             persistent_claims: PersistentClaims::compile(advanced),
-            request_objects: request_object::Rules::compile(advanced, more_openid),
-            pushed: par::Rules::compile(advanced),
+            request_objects: RequestObjectSettings::compile(advanced, more_openid),
+            pushed: ParSettings::compile(advanced),
             forwarding: advanced.text("tlsClientCertificateTrustedHeader").and_then(|name| {
                 let format = match advanced.text("tlsClientCertificateHeaderFormat") {
                     Some("BASE64_ENCODED_CERT") => CertificateFormat::Base64,
@@ -297,7 +296,7 @@ impl Provider {
                 None => PkceRule::Public,
             },
             can_skip_consent: consent.flag("clientsCanSkipConsent", false),
-            consent_service: remote_consent::service::named(consent),
+            consent_service: remote_consent::named(consent),
             consent_algorithms: ConsentAlgorithms::compile(consent),
             supported_scopes: scope_names(advanced.list("supportedScopes")),
             scope_texts: Texts::of_scopes(&advanced.list("supportedScopes").unwrap_or_default()),
@@ -346,7 +345,7 @@ impl Provider {
             macaroons: self.macaroons.clone(),
             code_ttl: Span::from_secs(seconds(client.code_lifetime, self.code_lifetime).min(MAX_CODE_SECS)),
             id_token_secs: seconds(client.id_token_lifetime, self.id_token_lifetime),
-            refresh: refresh::Rules {
+            refresh: RefreshSettings {
                 issued: overrides.map_or(self.refresh.issued, |overrides| overrides.issue_refresh),
                 replaced: overrides.map_or(self.refresh.replaced, |overrides| overrides.replace_refresh),
                 ttl: match client.refresh_lifetime {
@@ -382,17 +381,6 @@ impl Provider {
     }
 }
 
-impl TokenSettings {
-    /// Whether what the client gets by `grant_type` depends on scripts.
-    pub fn run_scripts(&self, request: &Request<'_>, grant_type: GrantType) -> bool {
-        let of_access_tokens = [&self.validate_scope, &self.modify_access, &self.may_act.access_token];
-        // Without a user, there is no ID token.
-        let of_id_tokens = [&self.claims, &self.may_act.id_token].into_iter();
-        let of_id_tokens = of_id_tokens.filter(|_| grant_type != GrantType::ClientCredentials);
-        of_access_tokens.into_iter().chain(of_id_tokens).any(|plugin| plugin.script(request).is_some())
-    }
-}
-
 /// Format in which access tokens are issued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
@@ -423,8 +411,8 @@ pub struct TokenSettings {
     pub code_ttl: Span,
     /// Lifetime of ID tokens, seconds.
     pub id_token_secs: u64,
-    /// Rules for refresh tokens.
-    pub refresh: refresh::Rules,
+    /// Settings for refresh tokens.
+    pub refresh: RefreshSettings,
     /// Whether the resource owner is asked for consent.
     pub asks_consent: bool,
     /// Id of the remote service that asks for consent; `None` for the consent page.

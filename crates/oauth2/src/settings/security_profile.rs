@@ -7,14 +7,14 @@
 //! | §5.3.2.1         | `aud` of their assertions is the issuer, as a string             | [`Profile::accepts`]         |
 //! | §5.3.2.1         | no password grant; no bearer tokens                              | [`Profile::check_token`]     |
 //! | §5.3.2.1         | codes live for a minute at most; refresh tokens are not replaced | [`Profile::limit`]           |
-//! | §5.3.2.2         | pushed requests with `code`, `redirect_uri` and S256             | [`Profile::check_request`]   |
-//! | §5.3.2.2         | responses go to https, or to an app on the same device           | [`Profile::check_request`]   |
+//! | §5.3.2.2         | pushed requests with `code`, `redirect_uri` and S256             | `fapi::check_request`        |
+//! | §5.3.2.2         | responses go to https, or to an app on the same device           | `fapi::check_request`        |
 //! | §5.4.1           | everybody signs with PS256, ES256 or EdDSA                       | [`Profile::allows`]          |
 //!
 //! | Message Signing  | rule                                                             | implemented in               |
 //! |------------------|------------------------------------------------------------------|------------------------------|
-//! | §5.3.1           | requests are signed, for this issuer, and for an hour at most    | `request_object::Rules`      |
-//! | §5.4.1           | responses are signed                                             | [`Profile::check_request`]   |
+//! | §5.3.1           | requests are signed, for this issuer, and for an hour at most    | `RequestObjectSettings`      |
+//! | §5.4.1           | responses are signed                                             | `fapi::check_request`        |
 //! | §5.5.1           | introspection responses are signed for those who ask             | `introspect`                 |
 //!
 //! Discovery, `iss` in responses and codes bound to DPoP keys are there for everybody.
@@ -24,11 +24,7 @@ use super::{
     grant_type::GrantType,
     provider::{Provider, TokenSettings},
 };
-use crate::{
-    authorization::{redirect, request_uri::Reference},
-    endpoints::authorize::AuthorizeRequest,
-    error::{Code, Error, Result},
-};
+use crate::error::{Code, Error, Result};
 use quorate_app::state::settings::Attributes;
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
 use quorate_raft::Span;
@@ -50,7 +46,8 @@ pub enum Profile {
     MessageSigning,
 }
 
-fn refused(code: Code, says: &str) -> Error {
+/// Returns the error for a violated rule.
+pub(crate) fn refused(code: Code, says: &str) -> Error {
     Error::new(code, format!("FAPI 2.0 Security Profile: {says}"))
 }
 
@@ -121,29 +118,6 @@ impl Profile {
         is_issuer: impl Fn(&str) -> bool,
     ) -> bool {
         self.allows(algorithm) && (self == Self::Backchannel || audience.is_some_and(is_issuer))
-    }
-
-    /// Checks an authorization request.
-    ///
-    /// # Errors
-    /// With the rule that it breaks.
-    pub fn check_request(self, asked: &AuthorizeRequest<'_>) -> Result<()> {
-        let (params, reference) = (asked.request.params, asked.request.reference);
-        let uri = asked.target.uri.to_ascii_lowercase();
-        // A name could lead elsewhere, even `localhost`.
-        let is_here = redirect::loopback(&uri).is_some_and(|(host, _)| host != "localhost");
-        let rule = match () {
-            () if !reference.is_some_and(Reference::is_pushed) => "authorization requests are pushed (5.3.2.2)",
-            () if params.get("response_type") != Some("code") => "the response type is code (5.3.2.2)",
-            () if params.get("redirect_uri").is_none() => "requests contain redirect_uri (5.3.2.2)",
-            () if uri.starts_with("http://") && !is_here => "responses go to https addresses (5.3.2.2)",
-            () if params.get("code_challenge_method") != Some("S256") => "requests contain an S256 challenge (5.3.2.2)",
-            () if self < Self::MessageSigning => return Ok(()),
-            () if !reference.is_some_and(Reference::is_signed) => "requests are signed (Message Signing 5.3.1)",
-            () if !asked.has_signed_response() => "responses are signed: response_mode is jwt (Message Signing 5.4.1)",
-            () => return Ok(()),
-        };
-        Err(refused(Code::InvalidRequest, rule))
     }
 
     /// Checks a token request.

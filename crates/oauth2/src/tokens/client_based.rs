@@ -16,8 +16,7 @@ use super::{audience_claim::Addressees, confirmation::Confirmation};
 use crate::{
     exchange::origin::{self, Origin},
     oidc::{claims::Requested, session_reference::SessionReference},
-    scripts,
-    settings::provider::TokenSettings,
+    settings::{claims::is_protected, provider::TokenSettings},
 };
 use quorate_app::{
     app::AppState,
@@ -264,7 +263,7 @@ pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
 /// Returns the claims that are not the server's own.
 fn added_fields(claims: Value) -> Map<String, Value> {
     let Value::Object(mut claims) = claims else { return Map::new() };
-    claims.retain(|name, _| !scripts::access_token::is_protected(name) && name != "aud" && name != "policyResult");
+    claims.retain(|name, _| !is_protected(name) && name != "aud" && name != "policyResult");
     claims
 }
 

@@ -4,14 +4,17 @@
 //! cluster. So the holder never sees a token without the caveats, and expiry and revocation work as for any other.
 
 use super::{caveats::Caveats, issue::now};
-use crate::error::{Error, Result};
+use crate::{
+    error::{Error, Result},
+    settings::macaroon::MacaroonTemplate,
+};
 use actix_web::HttpRequest;
-use quorate_app::{app::AppState, state::settings::Attributes};
+use quorate_app::app::AppState;
 use quorate_crypto::{
     keys::aead,
-    macaroon::{Macaroon, MacaroonFormat, VerifiedCaveat},
+    macaroon::{Macaroon, VerifiedCaveat},
 };
-use std::{borrow::Cow, fmt};
+use std::borrow::Cow;
 
 /// Label of the key that encrypts identifiers.
 const LABEL: &str = "tokens in macaroons";
@@ -21,32 +24,6 @@ const DISCHARGE: &str = "x-discharge-macaroon";
 
 /// Maximum number of discharges that are read from a request.
 const MAX_DISCHARGES: usize = 8;
-
-/// Form of the macaroons that a client gets.
-#[derive(Clone)]
-pub struct MacaroonTemplate {
-    format: MacaroonFormat,
-    /// Caveats of the refresh token for which they are issued.
-    caveats: Vec<VerifiedCaveat>,
-}
-
-impl fmt::Debug for MacaroonTemplate {
-    /// Omits the caveats, because they may contain keys.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MacaroonTemplate").field("format", &self.format).finish_non_exhaustive()
-    }
-}
-
-impl MacaroonTemplate {
-    /// Reads the provider's groups; `None` if it issues no macaroons.
-    pub fn compile(core: Attributes<'_>, advanced: Attributes<'_>) -> Option<Self> {
-        let format = match advanced.text("macaroonTokenFormat") {
-            Some("V1") => MacaroonFormat::V1,
-            _ => MacaroonFormat::V2,
-        };
-        core.flag("macaroonTokensEnabled", false).then_some(Self { format, caveats: Vec::new() })
-    }
-}
 
 /// Returns a token as the client gets it: in a macaroon, if there is a template.
 ///

@@ -27,7 +27,7 @@ use quorate_crypto::{
     secrets,
 };
 use quorate_raft::{
-    FormatLevel, Span,
+    FormatLevel,
     grant_sets::refresh::{NewRefresh, StoredRefresh},
 };
 use serde::Serialize;
@@ -35,19 +35,6 @@ use std::sync::Arc;
 
 /// Value of `tokenName`, which keeps refresh tokens from being accepted as another kind of token.
 pub const REFRESH_TOKEN: &str = "refresh_token";
-
-/// Rules for refresh tokens that result from provider and client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rules {
-    /// Whether a grant gets a refresh token.
-    pub issued: bool,
-    /// Whether each use replaces the token.
-    pub replaced: bool,
-    /// Lifetime. `None`: the token does not expire.
-    pub ttl: Option<Span>,
-    /// Time for which the former token still works after it was replaced.
-    pub grace: Span,
-}
 
 /// Returns the first refresh token of a grant in the shard `hint`, if the client gets one. Nobody does during an upgrade
 /// from a release that cannot read them.

@@ -10,9 +10,12 @@ use crate::{
     authorization::pkce,
     endpoints::token::TokenRequest,
     error::{Code, Error, Result},
-    exchange::{Exchanged, TokenType, presented::Presented},
+    exchange::{Exchanged, presented::Presented},
     oidc::session_reference::SessionReference,
-    settings::provider::{Format, TokenSettings},
+    settings::{
+        exchange::TokenType,
+        provider::{Format, TokenSettings},
+    },
     tokens::{
         active,
         issue::{Grant, Owner, TokenResponse, now},

@@ -2,17 +2,15 @@
 
 use super::AgentType;
 use quorate_crest::schema::{Attribute as A, Attribute, Default, EMPTY, Form, Schema, Section, any};
-use quorate_oauth2::{
-    endpoints::backchannel::settings::DeliveryMode,
-    settings::{
-        checks::{
-            CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, grant_type, https_url,
-            jwk_set, link, pem, redirect_uri, response_type, scope, web_url,
-        },
-        client::RESPONSE_TYPES,
-        provider::RFC_9068,
-        security_profile::Profile,
+use quorate_oauth2::settings::{
+    backchannel::DeliveryMode,
+    checks::{
+        CONTENT_ENCRYPTION, KEY_ENCRYPTION_OF_CLIENTS, SIGNATURES, SIGNATURES_OF_CLIENTS, grant_type, https_url,
+        jwk_set, link, pem, redirect_uri, response_type, scope, web_url,
     },
+    client::RESPONSE_TYPES,
+    provider::RFC_9068,
+    security_profile::Profile,
 };
 use quorate_raft::Kind;
 

@@ -9,7 +9,7 @@
 use crate::warnings;
 use quorate_app::identity::agent_secret::{SEALED, VERIFIER};
 use quorate_crest::{Call, Error, Object};
-use quorate_oauth2::client_auth::client_secret::{self, FORMER, FormerSecret, Secrets};
+use quorate_oauth2::settings::client_secret::{self, FORMER, FormerSecret, Secrets};
 use quorate_raft::Span;
 use serde_json::{Value, json};
 

@@ -9,12 +9,13 @@
 use super::metadata::{DEFAULT_SCOPES, GRANT_TYPES, Profile, SCOPES};
 use quorate_app::app::site::SiteSettings;
 use quorate_oauth2::{
-    endpoints::{backchannel, discovery},
+    endpoints::discovery,
     error::{Code, Error, Result, invalid_metadata as invalid},
-    oidc::protected::Protection,
     settings::{
+        backchannel,
         client::{AuthMethod, Client, RESERVED},
         grant_type::GrantType,
+        protection::Protection,
         provider::Provider,
         registration::Registrant,
     },
@@ -75,7 +76,7 @@ pub fn compiled(profile: &Profile, provider: &Provider, front: &SiteSettings) ->
         return Err(invalid("user_info_response_format_selector"));
     }
     if client.grant_types.contains(GrantType::Backchannel) {
-        backchannel::settings::check(&client, provider.security_profile, front)
+        backchannel::check(&client, provider.security_profile, front)
             .map_err(|says| Error::new(Code::InvalidClientMetadata, says))?;
     }
     Ok(client)

@@ -43,10 +43,10 @@ const fn row(service: &'static str, section: &'static str, names: &'static [&'st
 
 const OF_PROVIDER: Effect = Honoured("crates/oauth2/src/settings/provider.rs");
 const OF_OPENID: Effect = Honoured("crates/oauth2/src/settings/openid.rs");
-const OF_EXCHANGE: Effect = Honoured("crates/oauth2/src/exchange.rs");
-const OF_MACAROONS: Effect = Honoured("crates/oauth2/src/tokens/macaroon.rs");
+const OF_EXCHANGE: Effect = Honoured("crates/oauth2/src/settings/exchange.rs");
+const OF_MACAROONS: Effect = Honoured("crates/oauth2/src/settings/macaroon.rs");
 const OF_REGISTRATION: Effect = Honoured("crates/rest/src/registration/rules.rs");
-const OF_OBJECTS: Effect = Honoured("crates/oauth2/src/authorization/request_object.rs");
+const OF_OBJECTS: Effect = Honoured("crates/oauth2/src/settings/request_object.rs");
 const OF_PLUGINS: Effect = Honoured("crates/oauth2/src/settings/plugins.rs");
 const NO_CLASSES: Effect = Kept("the server loads no Java classes");
 const OF_ALGORITHMS: Effect = Honoured("crates/oauth2/src/settings/algorithms.rs");
@@ -178,7 +178,7 @@ pub const EFFECTS: &[Row] = &[
         PROVIDER,
         "advancedOAuth2Config",
         &["requirePushedAuthorizationRequests", "parRequestUriLifetime"],
-        Honoured("crates/oauth2/src/endpoints/par.rs"),
+        Honoured("crates/oauth2/src/settings/par.rs"),
     ),
     row(PROVIDER, "advancedOAuth2Config", &["tokenExchangeClasses", "tokenValidatorClasses"], OF_EXCHANGE),
     row(PROVIDER, "advancedOAuth2Config", &["acceptAudienceParametersInTokenExchangeRequests"], OF_PROVIDER),
@@ -198,7 +198,7 @@ pub const EFFECTS: &[Row] = &[
         PROVIDER,
         "advancedOAuth2Config",
         &["persistentClaims"],
-        Honoured("crates/oauth2/src/tokens/persistent_claims.rs"),
+        Honoured("crates/oauth2/src/settings/persistent_claims.rs"),
     ),
     row(
         PROVIDER,
@@ -230,7 +230,7 @@ pub const EFFECTS: &[Row] = &[
     row(PROVIDER, "coreOIDCConfig", &["supportedClaims"], OF_OPENID),
     row(PROVIDER, "coreOIDCConfig", &["jwtTokenLifetime"], OF_PROVIDER),
     row(PROVIDER, "coreOIDCConfig", &["oidcDiscoveryEndpointEnabled"], OF_OPENID),
-    row(PROVIDER, "coreOIDCConfig", &["overrideableOIDCClaims"], Honoured("crates/oauth2/src/scripts/claims.rs")),
+    row(PROVIDER, "coreOIDCConfig", &["overrideableOIDCClaims"], Honoured("crates/oauth2/src/settings/claims.rs")),
     row(PROVIDER, "coreOIDCConfig", &["oidcClaimsScript"], OF_PLUGINS),
     row(PROVIDER, "advancedOIDCConfig", &["jkwsURI"], OF_OPENID),
     row(
@@ -301,7 +301,7 @@ pub const EFFECTS: &[Row] = &[
             "verificationUrl",
             "completionUrl",
         ],
-        Honoured("crates/oauth2/src/endpoints/device.rs"),
+        Honoured("crates/oauth2/src/settings/device.rs"),
     ),
     row(PROVIDER, "deviceCodeConfig", &["realmAllowUnauthorisedAccessToUserCodeForm"], OF_CODE_FORM),
     row(PROVIDER, "consent", &["savedConsentAttribute"], OF_OPENID),
@@ -319,13 +319,13 @@ pub const EFFECTS: &[Row] = &[
             "supportedRcsResponseEncryptionAlgorithms",
             "supportedRcsResponseEncryptionMethods",
         ],
-        Honoured("crates/oauth2/src/authorization/remote_consent/service.rs"),
+        Honoured("crates/oauth2/src/settings/remote_consent.rs"),
     ),
     row(
         PROVIDER,
         "cibaConfig",
         &["cibaAuthReqIdLifetime", "cibaMinimumPollingInterval", "supportedCibaSigningAlgorithms"],
-        Honoured("crates/oauth2/src/endpoints/backchannel/settings.rs"),
+        Honoured("crates/oauth2/src/settings/backchannel.rs"),
     ),
     row(
         PROVIDER,

@@ -8,7 +8,6 @@
 //! | §12       | push: `access_denied`, `expired_token` or `transaction_failed`  | `result`       |
 
 use super::{
-    settings::DeliveryMode,
     stored::{BackchannelRequest, Milestone},
     worker::Job,
 };
@@ -19,7 +18,7 @@ use crate::{
     grants::backchannel::redeem,
     params::Params,
     request::{Reads, Request},
-    settings::grant_type::GrantType,
+    settings::{backchannel::DeliveryMode, grant_type::GrantType},
 };
 use actix_web::rt::time::sleep;
 use quorate_app::{

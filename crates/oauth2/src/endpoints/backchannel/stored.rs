@@ -7,12 +7,11 @@
 //! | no client floods a user, or takes all slots                       | `free_slot`                      |
 //! | G4: the first decision counts                                     | [`BackchannelRequest::decide`]   |
 
-use super::settings::DeliveryMode;
 use crate::{
     client_auth::{self, AuthenticatedClient},
     endpoints::device,
     error::{Error, Result, unexpected},
-    settings::client::Client,
+    settings::{backchannel::DeliveryMode, client::Client},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, state::views::Devices};

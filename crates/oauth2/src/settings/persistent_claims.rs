@@ -2,12 +2,11 @@
 //! unless the script sets them again. They travel in the refresh token, so they need no room in the log, which refuses
 //! a token that was changed.
 
-use crate::{
-    authorization::authorization_details,
-    error::{Code, Error, Result},
-    exchange::may_act,
-    scripts::access_token::is_protected,
+use super::{
+    claims::{AUTHORIZATION_DETAILS, is_protected},
+    may_act,
 };
+use crate::error::{Code, Error, Result};
 use quorate_app::state::settings::Attributes;
 use quorate_crypto::refresh::RefreshToken;
 use serde_json::{Map, Value};
@@ -22,8 +21,7 @@ pub struct PersistentClaims(Vec<String>);
 impl PersistentClaims {
     /// Reads the provider's advanced group. Permissions are decided for each token anew.
     pub fn compile(advanced: Attributes<'_>) -> Self {
-        let is_custom =
-            |name: &&str| !is_protected(name) && ![may_act::CLAIM, authorization_details::NAME].contains(name);
+        let is_custom = |name: &&str| !is_protected(name) && ![may_act::CLAIM, AUTHORIZATION_DETAILS].contains(name);
         let names = advanced.list("persistentClaims").unwrap_or_default();
         Self(names.into_iter().filter(is_custom).map(Into::into).collect())
     }

@@ -8,7 +8,7 @@
 //! | G5              | the secret is encrypted with the master key, and stored only if the client needs it | [`is_key`], [`seal`] |
 //! | change of secrets | the former secret counts for `formerSecretLifetime`                | [`Secrets::fit`]      |
 
-use crate::{authorization::remote_consent, tokens::issue::now};
+use super::remote_consent;
 use quorate_app::{
     app::AppState,
     identity::software_statement,
@@ -74,7 +74,7 @@ fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
     let signing = document.get("signEncOAuth2ClientConfig").and_then(Value::as_object);
     let of_client = signing.into_iter().flatten().filter_map(|(_, value)| value.as_str());
     let of_publisher = Attributes::of(document).text(software_statement::ALGORITHM);
-    of_client.chain(remote_consent::service::algorithms(document)).chain(of_publisher)
+    of_client.chain(remote_consent::algorithms(document)).chain(of_publisher)
 }
 
 /// Returns the time for which a replaced secret still counts.
@@ -92,7 +92,7 @@ impl Secrets {
 
     /// Returns the former secret if it still counts.
     fn former(&self, app: &AppState) -> Option<&FormerSecret> {
-        self.former.as_ref().filter(|former| now(app) < former.until)
+        self.former.as_ref().filter(|former| app.views().now() < former.until)
     }
 
     /// Returns the secret itself, to sign and encrypt for the client; `None` if only its hash is stored.
@@ -125,7 +125,7 @@ impl Secrets {
         if fits {
             static TOLD: LazyLock<LogLimiter> = LazyLock::new(LogLimiter::default);
             if TOLD.is_due((&key.realm, &key.id)).is_some() {
-                let left = former.until.unix_secs().saturating_sub(now(app).unix_secs());
+                let left = former.until.unix_secs().saturating_sub(app.views().now().unix_secs());
                 let client = &*key.id;
                 tracing::warn!(realm = %key.realm, client, "an OAuth 2.0 client sends its former secret, which ends in {left} seconds");
             }

@@ -1,6 +1,6 @@
 //! Settings of providers and clients for backchannel authentication (CIBA Core §4).
 
-use crate::settings::{client::Client, security_profile::Profile};
+use super::{client::Client, security_profile::Profile};
 use quorate_app::{app::site::SiteSettings, state::settings::Attributes};
 use quorate_crypto::jose::SignatureAlgorithm;
 use quorate_raft::{Span, limits::MAX_CODE_SECS};
@@ -24,7 +24,7 @@ impl DeliveryMode {
 
 /// The provider's `cibaConfig`.
 #[derive(Clone, Debug)]
-pub struct BackchannelRules {
+pub struct BackchannelSettings {
     /// Longest lifetime of a request.
     pub ttl: Span,
     /// Shortest time between two polls.
@@ -33,7 +33,7 @@ pub struct BackchannelRules {
     pub algorithms: Vec<SignatureAlgorithm>,
 }
 
-impl BackchannelRules {
+impl BackchannelSettings {
     /// Reads the settings.
     pub fn compile(group: Attributes<'_>) -> Self {
         let named = group.list("supportedCibaSigningAlgorithms").unwrap_or_else(|| vec!["ES256", "PS256"]);

@@ -1,0 +1,72 @@
+//! Which scripts the plugin settings select for a request, and whether the realm has them.
+
+use super::{access_token, claims, evaluate, may_act, response, scope};
+use crate::{
+    request::Request,
+    settings::{
+        grant_type::GrantType,
+        plugins::{Plugin, Plugins, is_default_script},
+        provider::TokenSettings,
+    },
+};
+use quorate_app::{app::AppState, scripts::find};
+use quorate_raft::{Kind, RealmPath};
+
+/// Whether a realm runs a script as it was shipped. These do what the server does anyway, so they need not run.
+fn is_shipped(request: &Request<'_>, script: &str) -> bool {
+    let is_changed = || request.app.document(&request.realm, Kind::Script, script).is_some();
+    is_default_script(script) && !is_changed()
+}
+
+impl Plugin {
+    /// Returns the id of the script that has to run; `None` if the server itself decides.
+    pub fn script(&self, request: &Request<'_>) -> Option<&str> {
+        match self {
+            Self::Script(id) if !is_shipped(request, id) => Some(id),
+            _ => None,
+        }
+    }
+}
+
+impl TokenSettings {
+    /// Whether what the client gets by `grant_type` depends on scripts.
+    pub fn run_scripts(&self, request: &Request<'_>, grant_type: GrantType) -> bool {
+        let of_access_tokens = [&self.validate_scope, &self.modify_access, &self.may_act.access_token];
+        // Without a user, there is no ID token.
+        let of_id_tokens = [&self.claims, &self.may_act.id_token].into_iter();
+        let of_id_tokens = of_id_tokens.filter(|_| grant_type != GrantType::ClientCredentials);
+        of_access_tokens.into_iter().chain(of_id_tokens).any(|plugin| plugin.script(request).is_some())
+    }
+}
+
+/// Requests that need a script which the realm does not have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Missing<'p> {
+    /// The requests, for people.
+    pub requests: &'static str,
+    /// Id of the script.
+    pub script: &'p str,
+}
+
+impl Plugins {
+    /// Returns the selected scripts that `realm` does not have, or only for another purpose.
+    pub fn missing<'p>(&'p self, app: &AppState, realm: &RealmPath) -> Vec<Missing<'p>> {
+        const TOKENS: &str = "requests for tokens";
+        let points = [
+            (self.validate_scope.as_ref(), scope::CONTEXTS, TOKENS),
+            (self.modify_access.as_ref(), access_token::CONTEXTS, TOKENS),
+            (self.claims.as_ref(), claims::CONTEXTS, "requests for claims"),
+            (self.evaluate_scope.as_ref(), evaluate::CONTEXTS, "requests for token information"),
+            (self.response_data.as_ref(), response::CONTEXTS, "authorization requests"),
+            (Some(&self.may_act.access_token), may_act::CONTEXTS, TOKENS),
+            (Some(&self.may_act.id_token), may_act::CONTEXTS, "requests for ID tokens"),
+        ];
+        let missing = points.into_iter().filter_map(|(plugin, contexts, requests)| {
+            let Some(Plugin::Script(script)) = plugin else { return None };
+            let is_for = |context: &str| contexts.contains(&context);
+            let is_there = is_default_script(script) || find(app, realm, script).is_some_and(|it| is_for(&it.context));
+            (!is_there).then_some(Missing { requests, script })
+        });
+        missing.collect()
+    }
+}

@@ -1,0 +1,100 @@
+//! Claims that scripts and settings may change, and those that they may not.
+
+use quorate_app::state::settings::Attributes;
+
+/// Name of the claim and of the request parameter of RFC 9396.
+pub const AUTHORIZATION_DETAILS: &str = "authorization_details";
+
+/// Claims and stored members that decide what a token is. Scripts cannot replace them.
+pub(crate) const PROTECTED: [&str; 30] = [
+    "active",
+    "auditTrackingId",
+    "authGrantId",
+    "auth_level",
+    "auth_time",
+    "client_id",
+    "cnf",
+    "cts",
+    "era",
+    "exp",
+    "expires_in",
+    "grant_type",
+    "iat",
+    "iss",
+    "jti",
+    "nbf",
+    "origins",
+    "realm",
+    "scope",
+    "session",
+    "sub",
+    "sub_fence",
+    "subname",
+    "tokenName",
+    "token_type",
+    "user_id",
+    "userinfo",
+    "username",
+    "act",
+    "access_token",
+];
+
+/// Whether scripts cannot set a claim with this name.
+pub fn is_protected(name: &str) -> bool {
+    PROTECTED.contains(&name)
+}
+
+/// Claims that say who, for whom, from whom and how long, or on which the server relies when a token comes back.
+const FIXED: [&str; 17] = [
+    "act",
+    "at_hash",
+    "aud",
+    "authGrant",
+    "c_hash",
+    "cnf",
+    "exp",
+    "iat",
+    "iss",
+    "nonce",
+    "org.forgerock.openidconnect.ops",
+    "realm",
+    "s_hash",
+    "sid",
+    "sub",
+    "tokenName",
+    "tokenType",
+];
+
+/// Other claims of the server. Scripts may set those that are listed in [`OVERRIDES`].
+pub(crate) const OVERRIDABLE: [&str; 9] =
+    ["acr", "amr", "auditTrackingId", "auth_time", "azp", "jti", "may_act", "nbf", "subname"];
+
+/// Attribute of providers and clients.
+pub const OVERRIDES: &str = "overrideableOIDCClaims";
+
+/// Whether no script can set a claim, whatever the settings say.
+pub fn is_fixed(claim: &str) -> bool {
+    FIXED.contains(&claim)
+}
+
+/// Claims of the server that a script may set.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct OverridableClaims([bool; OVERRIDABLE.len()]);
+
+impl OverridableClaims {
+    /// Reads a client's override group or the provider's `coreOIDCConfig`.
+    pub fn compile(group: Attributes<'_>) -> Self {
+        let listed = group.list(OVERRIDES).unwrap_or_default();
+        Self(OVERRIDABLE.map(|claim| listed.contains(&claim)))
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(self) -> bool {
+        !self.0.contains(&true)
+    }
+
+    /// Whether `claim` is one of them.
+    pub fn contains(self, claim: &str) -> bool {
+        OVERRIDABLE.into_iter().zip(self.0).any(|entry| entry == (claim, true))
+    }
+}
