@@ -10,5 +10,6 @@ pub mod network;
 pub mod percent;
 pub mod reach;
 pub mod spelling;
+pub mod uri;
 pub mod web;
 pub mod xml;

@@ -8,12 +8,16 @@
 //! | RFC 7523 §3, §5 | used once in the whole cluster: the log decides (G4)                                          | [`Accepted::use_up`] |
 //! | AM              | `jwtTokenUnreasonableLifetime`, `jwtTokenLifetimeValidationEnabled`, `jwtTokenRequiredClaims` | [`Rules::of`]        |
 
-use crate::{error::Result, settings::provider::Provider, single_use};
+use crate::{
+    error::Result,
+    settings::{config::global::GlobalConfig, provider::Provider},
+    single_use,
+};
 use actix_web::HttpRequest;
 use quorate_app::{
     app::AppState,
     identity::base_url::BaseUrl,
-    state::{layers::PROVIDER, settings::Attributes, views::Entry},
+    state::{layers::PROVIDER, views::Entry},
 };
 use quorate_crypto::{
     jose::{RegisteredClaims, claims::Claim, validity::SKEW},
@@ -22,9 +26,6 @@ use quorate_crypto::{
 use quorate_raft::{Kind, RealmPath, Span, Stamp, blacklist::Spend};
 use serde_json::{Map, Value};
 use std::sync::Arc;
-
-/// Longest time that a JWT may be valid, seconds, unless the configuration says otherwise.
-const LIFETIME: u64 = 1800;
 
 /// Longest time that the configuration may allow, seconds: used JWTs are remembered for so long.
 pub const MAX_LIFETIME: u64 = 86_400;
@@ -49,11 +50,11 @@ impl Rules {
     /// Reads the rules from the global settings of the provider, and from those of the realm.
     pub fn of(app: &AppState, realm: &RealmPath) -> Self {
         let entry = app.document(&RealmPath::root(), Kind::GlobalService, PROVIDER);
-        let said = Attributes::of(entry.as_deref().map_or(&Value::Null, Entry::json));
+        let global = entry.as_deref().map_or(&Value::Null, Entry::json);
         Self {
-            lifetime: said.number("jwtTokenUnreasonableLifetime").unwrap_or(LIFETIME).min(MAX_LIFETIME),
-            checks_lifetime: said.flag("jwtTokenLifetimeValidationEnabled", true),
-            required: said.list("jwtTokenRequiredClaims").unwrap_or_default().into_iter().map(Into::into).collect(),
+            lifetime: GlobalConfig::jwt_token_unreasonable_lifetime().of_document(global).min(MAX_LIFETIME),
+            checks_lifetime: GlobalConfig::jwt_token_lifetime_validation_enabled().of_document(global),
+            required: GlobalConfig::jwt_token_required_claims().of_document(global),
             provider: Provider::of(app, realm),
         }
     }

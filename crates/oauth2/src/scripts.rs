@@ -23,13 +23,16 @@ pub mod selection;
 use crate::{
     error::Error,
     request::Request,
-    settings::client::{Client, RESERVED},
+    settings::{
+        client::{Client, RESERVED},
+        config::client::AdvancedClientConfig,
+    },
     tokens::issue::now,
 };
 use quorate_app::{
     identity::{caller, request_filter::RequestFilter},
     scripts::{NoResult, Runner, identities, sessions},
-    state::{consensus::Unavailable, principal::user_key, settings::Attributes},
+    state::{consensus::Unavailable, principal::user_key},
 };
 use quorate_js::Failure;
 use quorate_raft::{DocumentKey, Kind};
@@ -128,10 +131,8 @@ pub fn request_properties(request: &Request<'_>) -> Value {
 /// Returns the custom properties of a client.
 pub fn properties(request: &Request<'_>, id: &str) -> Map<String, Value> {
     let document = request.app.document(&request.realm, Kind::OAuth2Client, id);
-    let custom = document.map(|entry| {
-        let advanced = Attributes::group(entry.json(), "advancedOAuth2ClientConfig");
-        custom_properties(&advanced.list("customProperties").unwrap_or_default())
-    });
+    let custom =
+        document.map(|entry| custom_properties(&AdvancedClientConfig::custom_properties().of_document(entry.json())));
     custom.unwrap_or_default()
 }
 
@@ -153,9 +154,9 @@ fn client_properties(request: &Request<'_>, id: &str, client: &Client) -> Value 
 }
 
 /// Reads properties in AM's forms: `name=value`, `list[0]=value`, `map[key]=value`.
-fn custom_properties(entries: &[&str]) -> Map<String, Value> {
+fn custom_properties(entries: &[impl AsRef<str>]) -> Map<String, Value> {
     let mut properties = Map::new();
-    for (name, value) in entries.iter().filter_map(|entry| entry.split_once('=')) {
+    for (name, value) in entries.iter().filter_map(|entry| entry.as_ref().split_once('=')) {
         let indexed = name.strip_suffix(']').and_then(|name| name.split_once('['));
         match indexed {
             None => drop(properties.insert(name.to_owned(), value.into())),

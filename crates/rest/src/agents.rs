@@ -5,7 +5,7 @@
 //! | PUT creates or replaces; actions; `_rev` is a hash of the content | [`Agents`], `tag`                   |
 //! | wrapped values in a single GET, plain values in lists             | [`Schema`](quorate_crest::schema)           |
 //! | PUT without a secret keeps the stored one                         | `secret`                            |
-//! | attributes and defaults of clients                                | [`client`]                          |
+//! | attributes and defaults of clients                                | `quorate_oauth2::settings::config`  |
 //! | groups and inherited values                                       | [`Groups`], [`inheritance`]         |
 //! | redirect URIs, algorithms, lifetimes, unique names                | `redirects`, `Agents::create`       |
 //! | lists of all types and agents; attributes of other types          | [`AllAgents`], [`flat`], [`opaque`] |
@@ -17,7 +17,6 @@
 //! a new one while the former one still counts. [`inheritance`] explains how a status inherited from a group keeps G3.
 
 pub mod client;
-mod effects;
 pub mod flat;
 mod groups;
 mod lists;
@@ -40,6 +39,7 @@ use quorate_app::{
     state::{
         inheritance,
         principal::is_name,
+        settings::SettingsGroup,
         views::{Entry, Row, Views},
     },
 };
@@ -48,6 +48,7 @@ use quorate_crest::{
     schema::{Form, Place, Schema},
 };
 use quorate_crypto::secrets::sha256;
+use quorate_oauth2::{scripts::selection::client_warnings, settings::config::client::OverrideConfig};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
@@ -170,12 +171,13 @@ impl AgentType {
         if let Some(uri) = redirects::cleartext_redirect(stored) {
             warnings::warn(call.request, format!("codes are sent to {uri} in cleartext: use https"));
         }
-        let overrides = stored.get("overrideOAuth2ClientConfig");
-        let replaces = overrides.and_then(|own| own.get("providerOverridesEnabled")) == Some(&Value::Bool(true));
-        if replaces && let Some(section) = overrides {
-            warnings::of_plugins(call, "overrideOAuth2ClientConfig", section);
+        let overrides = stored.get(OverrideConfig::SECTION.name).map(OverrideConfig::of_section);
+        let overrides = overrides.filter(|overrides| overrides.provider_overrides_enabled);
+        for text in overrides.iter().flat_map(|overrides| client_warnings(call.app, call.realm, overrides)) {
+            warnings::warn(call.request, text);
         }
-        let why = |place, value: &Value| effects::without_effect(place, value, replaces);
+        let applies = |(section, _): Place| overrides.is_some() || section != OverrideConfig::SECTION.name;
+        let why = |place, value: &Value| self.schema.ineffective(place, value).filter(|_| applies(place));
         warnings::of_settings(call.request, &self.schema, content, stored, why);
         Ok(())
     }

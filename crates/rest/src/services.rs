@@ -2,7 +2,7 @@
 //!
 //! | behaviour                                                   | code                                   |
 //! |-------------------------------------------------------------|----------------------------------------|
-//! | list of services and their attributes                       | [`TABLE`], [`table`], [`provider_schema`]     |
+//! | list of services and their attributes                       | [`TABLE`], [`table`]                   |
 //! | create, update and delete a realm's service                 | [`RealmService`]                       |
 //! | on creation, omitted attributes take the global defaults    | `RealmService::create`                 |
 //! | on update, omitted attributes keep their values             | `RealmService::update`                 |

@@ -8,12 +8,10 @@ use actix_web::{
     HttpMessage, HttpRequest, HttpResponse,
     http::header::{HeaderValue, WARNING},
 };
-use quorate_app::state::settings::Attributes;
 use quorate_crest::{
-    Call, Object,
+    Object,
     schema::{Place, Schema},
 };
-use quorate_oauth2::settings::{claims, plugins::Plugins};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -46,23 +44,6 @@ pub fn amend(request: &HttpRequest, response: &mut HttpResponse) {
         if let Ok(value) = HeaderValue::from_str(&format!("299 Quorate \"{text}\"")) {
             response.headers_mut().append(WARNING, value);
         }
-    }
-}
-
-/// Warns of plugin settings with which requests will fail, or that scripts cannot use.
-pub fn of_plugins(call: &Call<'_>, name: &str, section: &Value) {
-    let plugins = Plugins::compile(Attributes::of(section));
-    if !plugins.are_served() {
-        let text = "requests for tokens will fail: the server loads no Java classes; select a script, or POLICY";
-        warn(call.request, format!("{name}: {text}"));
-    }
-    let listed = Attributes::of(section).list(claims::OVERRIDES).unwrap_or_default();
-    for claim in listed.into_iter().filter(|claim| claims::is_fixed(claim)) {
-        warn(call.request, format!("{name}.{}: no script can replace the claim {claim}", claims::OVERRIDES));
-    }
-    for missing in plugins.missing(call.app, call.realm) {
-        let (requests, script) = (missing.requests, missing.script);
-        warn(call.request, format!("{name}: {requests} will fail: the realm has no script {script} for them"));
     }
 }
 

@@ -6,7 +6,10 @@ use quorate_app::{
     state::history,
 };
 use quorate_base::telemetry::log::LogFormat;
+use quorate_crest::schema::Form;
+use quorate_oauth2::settings::config::{client, provider};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
+use quorate_rest::services::Service;
 use serde_json::{Value, json};
 
 const SHOP: &str = "/realm-config/agents/OAuth2Client/shop";
@@ -184,8 +187,14 @@ async fn schemas_have_every_help_text_and_tell_what_has_no_effect() {
     for path in ["agents/OAuth2Client", "services/oauth-oidc", "services/session"] {
         all += &server.admin_send("POST", &format!("/realm-config/{path}?_action=schema"), json!({})).await.text;
     }
-    for line in include_str!("../../../crates/crest/src/schema/help.txt").lines() {
-        assert!(all.contains(line.split_once(' ').expect("a name and a text").1), "{line}");
+    let session = Service::find("session").and_then(|service| service.realm).expect("a schema");
+    let sections = [client::SCHEMA, provider::SCHEMA, session].into_iter().flat_map(|schema| schema.sections);
+    let shown =
+        sections.flat_map(|section| section.attributes).filter(|it| !matches!(it.form, Form::Dropped | Form::Unset));
+    let texts: Vec<&str> = shown.map(|attribute| attribute.help).filter(|help| !help.is_empty()).collect();
+    assert!(texts.len() > 250);
+    for text in texts {
+        assert!(all.contains(&format!(r#""description":{}"#, json!(text))), "{text}");
     }
     assert!(all.contains(r#""noEffect":"every authorization response names its issuer"#));
     assert!(all.contains(r#""noEffect":"the server loads no Java classes""#));

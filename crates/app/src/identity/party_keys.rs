@@ -9,6 +9,10 @@
 //! A fetched set belongs to the compiled profile of one client, so no client is ever verified by another's keys, and a
 //! change of the profile forgets them.
 
+mod config;
+
+pub use config::{KeyLocation, PublicKeyConfig, has_no_private_key};
+
 use crate::{
     app::{
         AppState,
@@ -16,7 +20,7 @@ use crate::{
     },
     state::{
         inheritance,
-        settings::Attributes,
+        settings::SettingsGroup,
         views::{Entry, Views},
     },
 };
@@ -46,28 +50,25 @@ pub enum PartyKeys {
 }
 
 impl PartyKeys {
-    /// Reads the attributes `publicKeyLocation`, `jwkSet`, `jwksUri`, `clientJwtPublicKey` and their neighbours.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        let millis = |name, usual| Duration::from_millis(group.number(name).unwrap_or(usual));
+    /// Returns the keys that `config` selects.
+    pub fn compile(config: &PublicKeyConfig) -> Self {
         let registered = |keys: Option<KeySet>| Self::Registered(Arc::new(keys.unwrap_or_default()));
-        let location = group.text("publicKeyLocation").unwrap_or("jwks_uri");
-        match location.to_ascii_lowercase().as_str() {
-            "x509" => registered(Some(KeySet::of(
-                [("clientJwtPublicKey", false), ("idTokenPublicEncryptionKey", true)]
+        let stored_set = || registered(config.jwk_set.as_deref().and_then(parsed));
+        let url = config.jwks_uri.as_deref().and_then(|url| Url::parse(url).ok());
+        match (config.public_key_location, url) {
+            (Some(KeyLocation::Certificate), _) => registered(Some(KeySet::of(
+                [(&config.client_jwt_public_key, false), (&config.id_token_public_encryption_key, true)]
                     .into_iter()
-                    .filter_map(|(name, for_encryption)| certified(group.text(name)?, for_encryption)),
+                    .filter_map(|(pem, for_encryption)| certified(pem.as_deref()?, for_encryption)),
             ))),
-            "jwks" => registered(group.text("jwkSet").and_then(parsed)),
-            _ => match group.text("jwksUri").and_then(|url| Url::parse(url).ok()) {
-                Some(url) => {
-                    let (max_age, pause) =
-                        (millis("jwksCacheTimeout", 3_600_000), millis("jwkStoreCacheMissCacheTime", 60_000));
-                    Self::Published(Arc::new(Published::new(url, &KEYS, max_age, pause)))
-                }
-                // Trusted issuers have no attribute that names the location.
-                None if group.text("publicKeyLocation").is_none() => registered(group.text("jwkSet").and_then(parsed)),
-                None => registered(None),
-            },
+            // Trusted issuers have no attribute that names the location.
+            (Some(KeyLocation::JwkSet), _) | (None, None) => stored_set(),
+            (Some(KeyLocation::JwksUri) | None, Some(url)) => {
+                let max_age = Duration::from_millis(config.jwks_cache_timeout);
+                let pause = Duration::from_millis(config.jwk_store_cache_miss_cache_time);
+                Self::Published(Arc::new(Published::new(url, &KEYS, max_age, pause)))
+            }
+            (Some(KeyLocation::JwksUri), None) => registered(None),
         }
     }
 
@@ -75,7 +76,7 @@ impl PartyKeys {
     /// of such agents use this function.
     pub fn of_agent(views: &Views, entry: &Entry) -> Arc<Self> {
         let group = inheritance::group(views, entry);
-        inheritance::compiled(entry, group.as_deref(), |whole, _| Self::compile(Attributes::of(whole)))
+        inheritance::compiled(entry, group.as_deref(), |whole, _| Self::compile(&PublicKeyConfig::of_section(whole)))
     }
 
     /// Returns the keys that may have signed `signed`. Fetches them if they are published elsewhere.

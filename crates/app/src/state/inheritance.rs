@@ -26,13 +26,12 @@ use std::{
 /// Member that lists the inherited attributes.
 pub const INHERITED: &str = "_inherited";
 
+/// Section and name of the attribute with the status of an OAuth 2.0 client.
+pub const CLIENT_STATUS: (&str, &str) = ("coreOAuth2ClientConfig", "status");
+
 /// Section and name of the attribute with the status, for each kind of agent.
-const STATUS: [(&str, &str); 4] = [
-    ("coreOAuth2ClientConfig", "status"),
-    ("", "status"),
-    ("globalWebAgentConfig", "status"),
-    ("globalJ2EEAgentConfig", "status"),
-];
+const STATUS: [(&str, &str); 4] =
+    [CLIENT_STATUS, ("", "status"), ("globalWebAgentConfig", "status"), ("globalJ2EEAgentConfig", "status")];
 
 /// Whether a subject is active, and its fence. Sessions and tokens with another fence are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Declaration and reading of stored configuration (ADR 39).
 //!
-//! [`settings_group!`](crate::settings_group) declares the attributes of a section once, and derives a typed struct, the
-//! REST schema and the defaults from that. [`Attributes`] reads by name, for documents that have no such declaration.
+//! [`settings_group!`](crate::settings_group) declares the attributes of a section once, and derives a typed struct,
+//! the REST schema and the defaults from that. [`Attributes`] reads by name, for documents without a declaration.
 
 mod attribute;
 mod group;
@@ -45,16 +45,6 @@ impl<'v> Attributes<'v> {
     /// Returns a non-negative number.
     pub fn number(self, name: &str) -> Option<u64> {
         u64::parse(self.get(name)?)
-    }
-
-    /// Returns a number that may be negative.
-    pub fn signed(self, name: &str) -> Option<i64> {
-        i64::parse(self.get(name)?)
-    }
-
-    /// Returns the entries of a map of strings.
-    pub fn pairs(self, name: &str) -> Pairs {
-        self.get(name).and_then(Pairs::parse).unwrap_or_default()
     }
 
     /// Returns a list of strings; `None` if the attribute is absent.

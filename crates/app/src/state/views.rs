@@ -11,7 +11,7 @@ mod remembered;
 
 pub use access_tokens::AccessTokens;
 pub use devices::Devices;
-pub use login_names::LoginNames;
+pub use login_names::{LOGIN_ATTRIBUTES, LoginNames};
 pub use members::{Members, Scalar, Values};
 pub use ordered::{Ordered, Row};
 pub use realm_names::Names;

@@ -3,9 +3,6 @@
 use super::{Place, Schema};
 use serde_json::{Value, json};
 
-/// Help texts, one per line: the name of an attribute, a space, the text. A name means the same in every schema.
-const TEXTS: &str = include_str!("help.txt");
-
 impl Schema {
     /// Returns the JSON schema with help texts. Attributes without effect have the reason in `noEffect`: the one from
     /// their declaration, else the one that `without_effect` returns.
@@ -18,10 +15,7 @@ impl Schema {
                     name => format!("/properties/{name}/properties/{}", attribute.name),
                 };
                 let Some(shown) = schema.pointer_mut(&pointer) else { continue };
-                let listed = || TEXTS.lines().find_map(|line| line.strip_prefix(attribute.name)?.strip_prefix(' '));
-                if let Some(text) = Some(attribute.help).filter(|help| !help.is_empty()).or_else(listed) {
-                    shown["description"] = json!(text);
-                }
+                shown["description"] = json!(attribute.help);
                 if let Some(reason) =
                     attribute.never_effective().or_else(|| without_effect((section.name, attribute.name)))
                 {
@@ -30,5 +24,11 @@ impl Schema {
             }
         }
         schema
+    }
+
+    /// Returns the declared reason why `value` has no effect in an attribute; `None` if it has one.
+    pub fn ineffective(&self, (section, name): Place, value: &Value) -> Option<&'static str> {
+        let mut attributes = self.sections.iter().filter(|own| own.name == section).flat_map(|own| own.attributes);
+        attributes.find(|attribute| attribute.name == name)?.ineffective(value)
     }
 }

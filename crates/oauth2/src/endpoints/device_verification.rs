@@ -18,7 +18,10 @@ use crate::{
     request::{Endpoint, Request},
     response as http_answer,
     scope::scope_policy,
-    settings::provider::Provider,
+    settings::{
+        config::{global::GlobalConfig, provider::DeviceConfig},
+        provider::Provider,
+    },
     tokens::details::Details,
 };
 use actix_web::{
@@ -135,8 +138,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
 /// Whether people enter the code before they sign in. It is looked up only afterwards, so strangers cannot try codes.
 fn asks_for_code_first(request: &Request<'_>) -> bool {
     let settings = Layers::of(request.app.views(), &request.realm, PROVIDER);
-    let own = settings.value("deviceCodeConfig", "realmAllowUnauthorisedAccessToUserCodeForm");
-    own.or_else(|| settings.value("", "allowUnauthorisedAccessToUserCodeForm")).is_some_and(|allowed| allowed == true)
+    let own = settings.get(&DeviceConfig::realm_allow_unauthorised_access_to_user_code_form());
+    own.unwrap_or_else(|| settings.get(&GlobalConfig::allow_unauthorised_access_to_user_code_form()))
 }
 
 fn is_owner(request: &Request<'_>, caller: &Caller) -> bool {

@@ -10,7 +10,7 @@ use crate::{
 use quorate_app::{
     audit::Purpose,
     decisions::{NoDecision, Question},
-    state::{consensus::Unavailable, settings::Attributes},
+    state::consensus::Unavailable,
 };
 use quorate_policy::audience::GRANT;
 use serde_json::{Value, json};
@@ -39,6 +39,6 @@ pub async fn decide(
     let decision = decisions.first().filter(|decision| decision.faults.is_empty()).ok_or_else(failed)?;
     // An empty list of actors is what a search without a result leaves behind: nobody may act.
     let names_nobody = decision.attributes.get(may_act::SUBJECTS).is_some_and(|names| names.is_empty());
-    let claim = may_act::named_by(Attributes::of(&json!(decision.attributes)));
+    let claim = may_act::named_by(&json!(decision.attributes));
     Ok(claim.filter(|_| decision.allows(GRANT) && !names_nobody))
 }

@@ -7,7 +7,7 @@ use crate::{
     request::Request,
 };
 use quorate_app::{
-    identity::party_keys::PartyKeys,
+    identity::party_keys::{PartyKeys, PublicKeyConfig},
     state::{
         layers::{PROVIDER, instances},
         settings::Attributes,
@@ -58,21 +58,31 @@ fn milliseconds<'d, D: Deserializer<'d>>(deserializer: D) -> std::result::Result
 
 /// Published keys of the issuers of one script, by their settings.
 #[derive(Default)]
-struct KeySets(Mutex<HashMap<String, Arc<PartyKeys>>>);
+struct KeySets(Mutex<HashMap<KeySource, Arc<PartyKeys>>>);
+
+/// URL and cache times of a published key set.
+type KeySource = (String, [Option<u64>; 2]);
 
 impl KeySets {
     fn of(&self, trusted: &Trusted) -> Arc<PartyKeys> {
-        let compile = |settings: &Value| Arc::new(PartyKeys::compile(Attributes::of(settings)));
+        let defaults = PublicKeyConfig::default();
         let Some(url) = trusted.jwks_uri.as_ref().filter(|url| !url.is_empty()) else {
-            return compile(&json!({"jwkSet": trusted.jwk_set}));
+            return Arc::new(PartyKeys::compile(&PublicKeyConfig { jwk_set: trusted.jwk_set.clone(), ..defaults }));
         };
-        let settings = json!({"jwksUri": url, "jwksCacheTimeout": trusted.jwks_cache_timeout,
-            "jwkStoreCacheMissCacheTime": trusted.jwks_cache_miss_cache_time});
+        let config = PublicKeyConfig {
+            jwks_uri: Some(url.clone()),
+            jwks_cache_timeout: trusted.jwks_cache_timeout.unwrap_or(defaults.jwks_cache_timeout),
+            jwk_store_cache_miss_cache_time: trusted
+                .jwks_cache_miss_cache_time
+                .unwrap_or(defaults.jwk_store_cache_miss_cache_time),
+            ..defaults
+        };
+        let key = (url.clone(), [trusted.jwks_cache_timeout, trusted.jwks_cache_miss_cache_time]);
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.len() > MAX_KEY_SETS {
             known.clear();
         }
-        known.entry(settings.to_string()).or_insert_with(|| compile(&settings)).clone()
+        known.entry(key).or_insert_with(|| Arc::new(PartyKeys::compile(&config))).clone()
     }
 }
 

@@ -4,13 +4,19 @@ use super::{access_token, claims, evaluate, may_act, response, scope};
 use crate::{
     request::Request,
     settings::{
+        claims::is_fixed,
+        config::{
+            client::OverrideConfig,
+            provider::{CoreConfig, OidcConfig, PluginsConfig, ProviderConfig},
+        },
         grant_type::GrantType,
         plugins::{Plugin, Plugins, is_default_script},
         provider::TokenSettings,
     },
 };
-use quorate_app::{app::AppState, scripts::find};
+use quorate_app::{app::AppState, scripts::find, state::settings::SettingsGroup};
 use quorate_raft::{Kind, RealmPath};
+use serde_json::Value;
 
 /// Whether a realm runs a script as it was shipped. These do what the server does anyway, so they need not run.
 fn is_shipped(request: &Request<'_>, script: &str) -> bool {
@@ -41,16 +47,16 @@ impl TokenSettings {
 
 /// Requests that need a script which the realm does not have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Missing<'p> {
+struct Missing<'p> {
     /// The requests, for people.
-    pub requests: &'static str,
+    requests: &'static str,
     /// Id of the script.
-    pub script: &'p str,
+    script: &'p str,
 }
 
 impl Plugins {
     /// Returns the selected scripts that `realm` does not have, or only for another purpose.
-    pub fn missing<'p>(&'p self, app: &AppState, realm: &RealmPath) -> Vec<Missing<'p>> {
+    fn missing<'p>(&'p self, app: &AppState, realm: &RealmPath) -> Vec<Missing<'p>> {
         const TOKENS: &str = "requests for tokens";
         let points = [
             (self.validate_scope.as_ref(), scope::CONTEXTS, TOKENS),
@@ -69,4 +75,44 @@ impl Plugins {
         });
         missing.collect()
     }
+}
+
+/// Returns warnings for a provider's plugin settings with which requests will fail, or that scripts cannot use.
+pub fn provider_warnings(app: &AppState, realm: &RealmPath, document: &Value) -> Vec<String> {
+    let config = ProviderConfig::of(document);
+    let mut plugins = Plugins::of_provider(&config);
+    let may_act = Plugins { may_act: std::mem::take(&mut plugins.may_act), ..Plugins::default() };
+    [
+        warnings(app, realm, PluginsConfig::SECTION.name, &plugins, &[]),
+        warnings(app, realm, CoreConfig::SECTION.name, &may_act, &[]),
+        warnings(app, realm, OidcConfig::SECTION.name, &Plugins::default(), &config.oidc.overrideable_oidc_claims),
+    ]
+    .concat()
+}
+
+/// Like [`provider_warnings`], for the overrides of a client.
+pub fn client_warnings(app: &AppState, realm: &RealmPath, config: &OverrideConfig) -> Vec<String> {
+    warnings(app, realm, OverrideConfig::SECTION.name, &Plugins::of_client(config), &config.overrideable_oidc_claims)
+}
+
+fn warnings(
+    app: &AppState,
+    realm: &RealmPath,
+    section: &str,
+    plugins: &Plugins,
+    overridden: &[Box<str>],
+) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if !plugins.are_served() {
+        let text = "requests for tokens will fail: the server loads no Java classes; select a script, or POLICY";
+        warnings.push(format!("{section}: {text}"));
+    }
+    let attribute = OidcConfig::overrideable_oidc_claims().name();
+    for claim in overridden.iter().filter(|claim| is_fixed(claim)) {
+        warnings.push(format!("{section}.{attribute}: no script can replace the claim {claim}"));
+    }
+    for Missing { requests, script } in plugins.missing(app, realm) {
+        warnings.push(format!("{section}: {requests} will fail: the realm has no script {script} for them"));
+    }
+    warnings
 }

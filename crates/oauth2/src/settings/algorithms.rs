@@ -4,12 +4,12 @@
 //! A list with AM's default entries restricts nothing. Every stored provider has these lists, and they lack algorithms
 //! that clients use: EdDSA for ID tokens, PS256 for userinfo.
 
-use super::provider_schema::SCHEMA;
+use super::config::provider::{AdvancedOidcConfig, OidcConfig};
 use crate::error::{Code, Error, Result, invalid_metadata};
-use quorate_app::state::settings::Attributes;
+use quorate_app::state::settings::Key;
 use quorate_crypto::jose::{SignatureAlgorithm, jwe::Encryption};
 use serde_json::{Map, Value};
-use std::{collections::BTreeSet, sync::LazyLock};
+use std::collections::BTreeSet;
 
 /// Kind of JWT.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,22 +34,48 @@ enum Header {
     Content,
 }
 
+type Algorithms = Vec<Box<str>>;
+
 /// Attributes with the lists. Signatures of request objects are in `RequestObjectSettings`.
-const LISTS: [(JwtKind, Header, &str); 14] = [
-    (JwtKind::IdToken, Header::Signature, "supportedIDTokenSigningAlgorithms"),
-    (JwtKind::IdToken, Header::KeyAlgorithm, "supportedIDTokenEncryptionAlgorithms"),
-    (JwtKind::IdToken, Header::Content, "supportedIDTokenEncryptionMethods"),
-    (JwtKind::UserInfo, Header::Signature, "supportedUserInfoSigningAlgorithms"),
-    (JwtKind::UserInfo, Header::KeyAlgorithm, "supportedUserInfoEncryptionAlgorithms"),
-    (JwtKind::UserInfo, Header::Content, "supportedUserInfoEncryptionEnc"),
-    (JwtKind::Introspection, Header::Signature, "supportedTokenIntrospectionResponseSigningAlgorithms"),
-    (JwtKind::Introspection, Header::KeyAlgorithm, "supportedTokenIntrospectionResponseEncryptionAlgorithms"),
-    (JwtKind::Introspection, Header::Content, "supportedTokenIntrospectionResponseEncryptionEnc"),
-    (JwtKind::Authorization, Header::Signature, "supportedAuthorizationResponseSigningAlgorithms"),
-    (JwtKind::Authorization, Header::KeyAlgorithm, "supportedAuthorizationResponseEncryptionAlgorithms"),
-    (JwtKind::Authorization, Header::Content, "supportedAuthorizationResponseEncryptionEnc"),
-    (JwtKind::RequestObject, Header::KeyAlgorithm, "supportedRequestParameterEncryptionAlgorithms"),
-    (JwtKind::RequestObject, Header::Content, "supportedRequestParameterEncryptionEnc"),
+const LISTS: [(JwtKind, Header, Key<Algorithms>); 14] = [
+    (JwtKind::IdToken, Header::Signature, OidcConfig::supported_id_token_signing_algorithms()),
+    (JwtKind::IdToken, Header::KeyAlgorithm, OidcConfig::supported_id_token_encryption_algorithms()),
+    (JwtKind::IdToken, Header::Content, OidcConfig::supported_id_token_encryption_methods()),
+    (JwtKind::UserInfo, Header::Signature, AdvancedOidcConfig::supported_userinfo_signing_algorithms()),
+    (JwtKind::UserInfo, Header::KeyAlgorithm, AdvancedOidcConfig::supported_userinfo_encryption_algorithms()),
+    (JwtKind::UserInfo, Header::Content, AdvancedOidcConfig::supported_userinfo_encryption_enc()),
+    (
+        JwtKind::Introspection,
+        Header::Signature,
+        AdvancedOidcConfig::supported_token_introspection_response_signing_algorithms(),
+    ),
+    (
+        JwtKind::Introspection,
+        Header::KeyAlgorithm,
+        AdvancedOidcConfig::supported_token_introspection_response_encryption_algorithms(),
+    ),
+    (
+        JwtKind::Introspection,
+        Header::Content,
+        AdvancedOidcConfig::supported_token_introspection_response_encryption_enc(),
+    ),
+    (
+        JwtKind::Authorization,
+        Header::Signature,
+        AdvancedOidcConfig::supported_authorization_response_signing_algorithms(),
+    ),
+    (
+        JwtKind::Authorization,
+        Header::KeyAlgorithm,
+        AdvancedOidcConfig::supported_authorization_response_encryption_algorithms(),
+    ),
+    (JwtKind::Authorization, Header::Content, AdvancedOidcConfig::supported_authorization_response_encryption_enc()),
+    (
+        JwtKind::RequestObject,
+        Header::KeyAlgorithm,
+        AdvancedOidcConfig::supported_request_parameter_encryption_algorithms(),
+    ),
+    (JwtKind::RequestObject, Header::Content, AdvancedOidcConfig::supported_request_parameter_encryption_enc()),
 ];
 
 /// List that an administrator has changed.
@@ -92,14 +118,10 @@ pub struct AllowedAlgorithms(Vec<Restriction>);
 impl AllowedAlgorithms {
     /// Compiles the provider's document.
     pub fn compile(document: &Value) -> Self {
-        static DEFAULTS: LazyLock<Value> = LazyLock::new(|| SCHEMA.template().into());
-        let changed = LISTS.into_iter().filter_map(|(kind, header, attribute)| {
-            let group = if kind == JwtKind::IdToken { "coreOIDCConfig" } else { "advancedOIDCConfig" };
-            let list = |document| -> Option<BTreeSet<Box<str>>> {
-                Some(Attributes::group(document, group).list(attribute)?.into_iter().map(Into::into).collect())
-            };
-            let allowed = list(document).filter(|own| Some(own) != list(&DEFAULTS).as_ref())?;
-            Some(Restriction { kind, header, attribute, allowed })
+        let changed = LISTS.into_iter().filter_map(|(kind, header, key)| {
+            let allowed = BTreeSet::from_iter(key.of_document(document));
+            let is_changed = allowed != BTreeSet::from_iter(key.default_value());
+            is_changed.then_some(Restriction { kind, header, attribute: key.name(), allowed })
         });
         Self(changed.collect())
     }
@@ -155,5 +177,13 @@ impl AllowedAlgorithms {
                 names.retain(|name| !list.forbids(name.as_str()));
             }
         }
+    }
+}
+
+/// Returns the supported algorithms among `names`, or all if the provider's document has no such list.
+pub(super) fn signature_algorithms(names: Option<&[Box<str>]>) -> Vec<SignatureAlgorithm> {
+    match names {
+        Some(names) => names.iter().filter_map(|name| SignatureAlgorithm::parse(name)).collect(),
+        None => SignatureAlgorithm::all().collect(),
     }
 }

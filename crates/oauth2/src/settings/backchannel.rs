@@ -1,26 +1,15 @@
 //! Settings of providers and clients for backchannel authentication (CIBA Core §4).
 
-use super::{client::Client, security_profile::Profile};
-use quorate_app::{app::site::SiteSettings, state::settings::Attributes};
+use super::{
+    client::Client,
+    config::{client::AdvancedClientConfig, provider::CibaConfig},
+    security_profile::Profile,
+};
+use quorate_app::app::site::SiteSettings;
 use quorate_crypto::jose::SignatureAlgorithm;
 use quorate_raft::{Span, limits::MAX_CODE_SECS};
-use serde::{Deserialize, Serialize};
 
-/// Way in which a client gets its tokens (CIBA Core §5).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum DeliveryMode {
-    /// It asks until the user has decided.
-    Poll,
-    /// It is told when to ask.
-    Ping,
-    /// They are sent to it.
-    Push,
-}
-
-impl DeliveryMode {
-    /// Names of all modes.
-    pub const NAMES: [&str; 3] = ["poll", "ping", "push"];
-}
+pub use super::config::values::DeliveryMode;
 
 /// The provider's `cibaConfig`.
 #[derive(Clone, Debug)]
@@ -34,13 +23,12 @@ pub struct BackchannelSettings {
 }
 
 impl BackchannelSettings {
-    /// Reads the settings.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        let named = group.list("supportedCibaSigningAlgorithms").unwrap_or_else(|| vec!["ES256", "PS256"]);
-        let algorithms = named.into_iter().filter_map(SignatureAlgorithm::parse);
+    pub(super) fn compile(config: &CibaConfig) -> Self {
+        let algorithms =
+            config.supported_ciba_signing_algorithms.iter().filter_map(|name| SignatureAlgorithm::parse(name));
         Self {
-            ttl: Span::from_secs(group.number("cibaAuthReqIdLifetime").unwrap_or(600).clamp(1, MAX_CODE_SECS)),
-            interval: Span::from_secs(group.number("cibaMinimumPollingInterval").unwrap_or(2).clamp(1, 60)),
+            ttl: Span::from_secs(config.ciba_auth_req_id_lifetime.clamp(1, MAX_CODE_SECS)),
+            interval: Span::from_secs(config.ciba_minimum_polling_interval.clamp(1, 60)),
             algorithms: algorithms.filter(|algorithm| algorithm.asymmetric().is_some()).collect(),
         }
     }
@@ -60,18 +48,13 @@ pub struct BackchannelClient {
 }
 
 impl BackchannelClient {
-    /// Reads the client's advanced group.
-    pub fn compile(advanced: Attributes<'_>) -> Self {
-        let algorithm = advanced.text("backchannel_authentication_request_signing_alg");
+    pub(super) fn compile(advanced: &AdvancedClientConfig) -> Self {
+        let algorithm = advanced.backchannel_authentication_request_signing_alg.as_deref();
         Self {
-            mode: match advanced.text("backchannel_token_delivery_mode") {
-                Some("ping") => DeliveryMode::Ping,
-                Some("push") => DeliveryMode::Push,
-                _ => DeliveryMode::Poll,
-            },
-            endpoint: advanced.text("backchannel_client_notification_endpoint").map(Into::into),
+            mode: advanced.backchannel_token_delivery_mode.unwrap_or(DeliveryMode::Poll),
+            endpoint: advanced.backchannel_client_notification_endpoint.clone(),
             algorithm: algorithm.and_then(SignatureAlgorithm::parse),
-            may_send_unsigned: algorithm.is_none() && advanced.flag("backchannel_unsigned_requests", false),
+            may_send_unsigned: algorithm.is_none() && advanced.backchannel_unsigned_requests,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Settings of a client for its TLS certificate (RFC 8705).
 
-use quorate_app::state::settings::Attributes;
+use super::config::client::SigningClientConfig;
 use quorate_crypto::{pem, thumbprint::Thumbprint};
 
 /// Registered properties of a client's certificate.
@@ -14,16 +14,18 @@ pub struct CertificateSettings {
 }
 
 impl CertificateSettings {
-    /// Reads the client's group for signing and encryption.
-    pub fn compile(signing: Attributes<'_>) -> Self {
+    pub(super) fn compile(signing: &SigningClientConfig) -> Self {
+        let alternatives = [
+            (Alternative::Dns, &signing.tls_client_auth_san_dns),
+            (Alternative::Uri, &signing.tls_client_auth_san_uri),
+            (Alternative::Ip, &signing.tls_client_auth_san_ip),
+            (Alternative::Email, &signing.tls_client_auth_san_email),
+        ];
         Self {
-            binds_tokens: signing.flag("mTLSCertificateBoundAccessTokens", false),
-            subject: signing.text("mTLSSubjectDN").map(Into::into),
-            alternatives: {
-                let said = Alternative::ALL.into_iter().map(|(name, kind)| Some((kind, signing.text(name)?.into())));
-                said.flatten().collect()
-            },
-            own: signing.text("mTLSTrustedCert").and_then(pem::decode).map(|der| Thumbprint::of(&der)),
+            binds_tokens: signing.mtls_certificate_bound_access_tokens,
+            subject: signing.mtls_subject_dn.clone(),
+            alternatives: alternatives.into_iter().filter_map(|(kind, name)| Some((kind, name.clone()?))).collect(),
+            own: signing.mtls_trusted_cert.as_deref().and_then(pem::decode).map(|der| Thumbprint::of(&der)),
         }
     }
 }
@@ -35,14 +37,4 @@ pub(crate) enum Alternative {
     Uri,
     Ip,
     Email,
-}
-
-impl Alternative {
-    /// Attributes that hold a name of each kind.
-    const ALL: [(&str, Self); 4] = [
-        ("tls_client_auth_san_dns", Self::Dns),
-        ("tls_client_auth_san_uri", Self::Uri),
-        ("tls_client_auth_san_ip", Self::Ip),
-        ("tls_client_auth_san_email", Self::Email),
-    ];
 }

@@ -1,7 +1,5 @@
 //! Claims that scripts and settings may change, and those that they may not.
 
-use quorate_app::state::settings::Attributes;
-
 /// Name of the claim and of the request parameter of RFC 9396.
 pub const AUTHORIZATION_DETAILS: &str = "authorization_details";
 
@@ -65,12 +63,9 @@ const FIXED: [&str; 17] = [
     "tokenType",
 ];
 
-/// Other claims of the server. Scripts may set those that are listed in [`OVERRIDES`].
+/// Other claims of the server. Scripts may set those that are listed in `overrideableOIDCClaims`.
 pub(crate) const OVERRIDABLE: [&str; 9] =
     ["acr", "amr", "auditTrackingId", "auth_time", "azp", "jti", "may_act", "nbf", "subname"];
-
-/// Attribute of providers and clients.
-pub const OVERRIDES: &str = "overrideableOIDCClaims";
 
 /// Whether no script can set a claim, whatever the settings say.
 pub fn is_fixed(claim: &str) -> bool {
@@ -82,10 +77,9 @@ pub fn is_fixed(claim: &str) -> bool {
 pub struct OverridableClaims([bool; OVERRIDABLE.len()]);
 
 impl OverridableClaims {
-    /// Reads a client's override group or the provider's `coreOIDCConfig`.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        let listed = group.list(OVERRIDES).unwrap_or_default();
-        Self(OVERRIDABLE.map(|claim| listed.contains(&claim)))
+    /// Returns those among the `listed` claims.
+    pub(super) fn compile(listed: &[Box<str>]) -> Self {
+        Self(OVERRIDABLE.map(|claim| listed.iter().any(|name| **name == *claim)))
     }
 
     /// Whether there are none.

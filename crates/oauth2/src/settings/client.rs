@@ -12,16 +12,23 @@ use super::{
     certificate::CertificateSettings,
     checks,
     client_secret::{self, Secrets},
-    exchange::ExchangeSettings,
+    config::{
+        client::{
+            AdvancedClientConfig, CoreClientConfig, OidcClientConfig, OverrideConfig, SigningClientConfig,
+            UmaClientConfig,
+        },
+        values::{AccessTokenProfile, ClientType, REGISTRATION_SCOPE, Registrant, Status},
+    },
+    exchange::{ExchangeSettings, ignores_audience},
     grant_type::GrantTypes,
     may_act,
     openid::OpenIdClient,
     plugins::Plugins,
     protection::Protection,
-    provider::{self, Provider, scope_policy_set},
-    registration, remote_consent,
+    provider::{self, Provider},
+    remote_consent,
     security_profile::Profile,
-    texts::Texts,
+    texts::{Texts, scope_names},
 };
 use crate::error::Result;
 use quorate_app::{
@@ -29,18 +36,17 @@ use quorate_app::{
     identity::{party_keys::PartyKeys, realms},
     state::{
         inheritance,
-        settings::Attributes,
+        settings::SettingsGroup,
         views::{Entry, Views},
     },
 };
-use quorate_base::text::locales::Locales;
-use quorate_crypto::{
-    jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption},
-    keys::Algorithm,
-};
+use quorate_base::text::{locales::Locales, uri::redirect_uri};
+use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption};
 use quorate_raft::{RealmPath, Seq};
 use serde_json::{Map, Value};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+
+pub use super::config::values::{AuthMethod, Lifetime};
 
 /// Scope that allows its client to introspect all tokens of its realm.
 pub const INTROSPECT_ALL: &str = "am-introspect-all-tokens";
@@ -54,60 +60,7 @@ pub const MANAGE_STREAMS: &str = "ssf.manage";
 pub const READ_STREAMS: &str = "ssf.read";
 /// Scopes that grant a privilege. Only the client's profile can grant them.
 pub const RESERVED: [&str; 6] =
-    [INTROSPECT_ALL, INTROSPECT_ANY_REALM, "dynamic_client_registration", EVALUATE, MANAGE_STREAMS, READ_STREAMS];
-
-/// Response types that a client may request unless its profile lists others, supported or not.
-pub const RESPONSE_TYPES: &[&str] = &[
-    "code",
-    "token",
-    "id_token",
-    "code token",
-    "token id_token",
-    "code id_token",
-    "code token id_token",
-    "device_code",
-    "device_code id_token",
-];
-
-/// Client authentication method at the token endpoint (OpenID Connect Core §9).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AuthMethod {
-    /// `client_secret_basic`
-    Basic,
-    /// `client_secret_post`
-    Post,
-    /// `client_secret_jwt`
-    SecretJwt,
-    /// `private_key_jwt`
-    PrivateKey,
-    /// `tls_client_auth`
-    Certificate,
-    /// `self_signed_tls_client_auth`
-    OwnCertificate,
-    /// `none`
-    None,
-    /// Not supported here: the client cannot authenticate.
-    Other,
-}
-
-/// Lifetime of refresh tokens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lifetime {
-    /// They do not expire: -1.
-    Forever,
-    /// A number of seconds.
-    Seconds(u64),
-}
-
-impl Lifetime {
-    /// Reads an attribute; `None` if it is absent or invalid.
-    pub fn read(group: Attributes<'_>, name: &str) -> Option<Self> {
-        match group.signed(name)? {
-            -1 => Some(Self::Forever),
-            seconds => u64::try_from(seconds).ok().map(Self::Seconds),
-        }
-    }
-}
+    [INTROSPECT_ALL, INTROSPECT_ANY_REALM, REGISTRATION_SCOPE, EVALUATE, MANAGE_STREAMS, READ_STREAMS];
 
 /// Client settings that replace the provider's: `overrideOAuth2ClientConfig` with `providerOverridesEnabled`.
 #[derive(Clone, Debug)]
@@ -237,18 +190,6 @@ pub struct Client {
     pub overrides: Option<Overrides>,
 }
 
-/// Extracts the names from entries of the form `name|locale|text`, without duplicates.
-pub fn scope_names(entries: Option<Vec<&str>>) -> Vec<Arc<str>> {
-    let mut names: Vec<Arc<str>> = Vec::new();
-    for entry in entries.unwrap_or_default() {
-        let name = entry.split('|').next().unwrap_or_default();
-        if !name.is_empty() && !names.iter().any(|known| **known == *name) {
-            names.push(name.into());
-        }
-    }
-    names
-}
-
 impl Client {
     /// Returns the name that people see; without one, the client's `id`.
     pub fn name<'n>(&'n self, locales: &Locales, id: &'n str) -> &'n str {
@@ -257,128 +198,81 @@ impl Client {
 
     /// Compiles a document of kind `OAuth2Client`. Anything that is not a client document becomes an inactive client.
     pub fn compile(document: &Value) -> Self {
-        let core = Attributes::group(document, "coreOAuth2ClientConfig");
-        let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
-        let openid = Attributes::group(document, "coreOpenIDClientConfig");
-        let signing = Attributes::group(document, "signEncOAuth2ClientConfig");
-        let default_scopes = scope_names(core.list("defaultScopes"));
-        let mut scopes = scope_names(core.list("scopes"));
-        for scope in &default_scopes {
-            if !scopes.contains(scope) {
-                scopes.push(scope.clone());
-            }
-        }
-        let algorithm = |name| {
-            let usual = SignatureAlgorithm::Key(Algorithm::RS256);
-            signing.text(name).map_or(Some(usual), SignatureAlgorithm::parse)
-        };
-        let id_token_algorithm = algorithm("idTokenSignedResponseAlg");
-        let encryption = |wrapping, content| Encryption::parse(signing.text(wrapping), signing.text(content));
-        let id_token_encryption = signing
-            .flag("idTokenEncryptionEnabled", false)
-            .then(|| encryption("idTokenEncryptionAlgorithm", "idTokenEncryptionMethod"));
-        let response_encryption = signing
-            .text("authorizationResponseEncryptionAlgorithm")
-            .map(|_| encryption("authorizationResponseEncryptionAlgorithm", "authorizationResponseEncryptionMethod"));
+        let core = CoreClientConfig::of_document(document);
+        let advanced = AdvancedClientConfig::of_document(document);
+        let oidc = OidcClientConfig::of_document(document);
+        let signing = SigningClientConfig::of_document(document);
+        let uma = UmaClientConfig::of_document(document);
+        let all_scopes = [&core.scopes[..], &core.default_scopes[..]].concat();
+        let id_token_algorithm = SignatureAlgorithm::parse(&signing.id_token_signed_response_alg);
+        let id_token_encryption = signing.id_token_encryption_enabled.then(|| {
+            Encryption::parse(Some(&signing.id_token_encryption_algorithm), Some(&signing.id_token_encryption_method))
+        });
+        let response_encryption = signing.authorization_response_encryption_algorithm.as_deref().map(|algorithm| {
+            Encryption::parse(Some(algorithm), signing.authorization_response_encryption_method.as_deref())
+        });
         // 0 means "inherit".
-        let lifetime = |group: Attributes<'_>, name| group.number(name).filter(|seconds| *seconds > 0);
-        let known_status = core.text("status").unwrap_or("Active");
+        let own = |seconds: u64| (seconds > 0).then_some(seconds);
         Self {
-            active: document.is_object() && known_status.eq_ignore_ascii_case("Active"),
-            public: core.text("clientType").is_some_and(|kind| kind.eq_ignore_ascii_case("Public")),
+            active: document.is_object() && core.status == Status::Active,
+            public: core.client_type == ClientType::Public,
             secrets: Secrets::compile(document),
             signs_with_secret: client_secret::is_key(document),
-            redirect_uris: core.list("redirectionUris").unwrap_or_default().into_iter().map(Into::into).collect(),
-            claims_redirect_uris: {
-                let named = Attributes::group(document, "coreUmaClientConfig").list("claimsRedirectionUris");
-                // Earlier releases stored any text.
-                named.unwrap_or_default().into_iter().filter(|uri| checks::redirect_uri(uri)).map(Into::into).collect()
-            },
-            javascript_origins: {
-                let named = advanced.list("javascriptOrigins").unwrap_or_default();
-                named.into_iter().filter_map(checks::origin).collect()
-            },
-            any_loopback_port: core.flag("loopbackInterfaceRedirection", false),
-            scopes,
-            default_scopes,
-            grant_types: advanced
-                .list("grantTypes")
-                .map_or(GrantTypes::AUTHORIZATION_CODE, |names| GrantTypes::of(names.into_iter())),
-            response_types: match advanced.list("responseTypes") {
-                Some(types) => types.into_iter().map(words).collect(),
-                None => RESPONSE_TYPES.iter().copied().map(words).collect(),
-            },
-            auth_method: match advanced.text("tokenEndpointAuthMethod").unwrap_or("client_secret_basic") {
-                "client_secret_basic" => AuthMethod::Basic,
-                "client_secret_post" => AuthMethod::Post,
-                "client_secret_jwt" => AuthMethod::SecretJwt,
-                "private_key_jwt" => AuthMethod::PrivateKey,
-                "tls_client_auth" => AuthMethod::Certificate,
-                "self_signed_tls_client_auth" => AuthMethod::OwnCertificate,
-                "none" => AuthMethod::None,
-                _ => AuthMethod::Other,
-            },
-            keys: PartyKeys::compile(signing),
-            certificate: CertificateSettings::compile(signing),
+            // Earlier releases stored any text.
+            claims_redirect_uris: uma.claims_redirection_uris.into_iter().filter(|uri| redirect_uri(uri)).collect(),
+            javascript_origins: advanced.javascript_origins.iter().filter_map(|text| checks::origin(text)).collect(),
+            any_loopback_port: core.loopback_interface_redirection,
+            scopes: scope_names(&all_scopes),
+            default_scopes: scope_names(&core.default_scopes),
+            grant_types: advanced.grant_types,
+            response_types: advanced.response_types.iter().map(|combination| words(combination)).collect(),
+            auth_method: advanced.token_endpoint_auth_method,
+            keys: PartyKeys::compile(&signing.keys),
+            certificate: CertificateSettings::compile(&signing),
             assertion_algorithms: assertion_algorithms(
-                signing.text("tokenEndpointAuthSigningAlgorithm"),
-                advanced.text("tokenEndpointAuthMethod") == Some("client_secret_jwt"),
+                signing.token_endpoint_auth_signing_algorithm.as_deref(),
+                advanced.token_endpoint_auth_method == AuthMethod::SecretJwt,
             ),
-            must_prove_key: advanced.flag("dpop_bound_access_tokens", false),
-            proofs_need_nonce: advanced.flag("dpop_nonce_required", false),
-            request_algorithms: match signing.text("requestParameterSignedAlg") {
+            must_prove_key: advanced.dpop_bound_access_tokens,
+            proofs_need_nonce: advanced.dpop_nonce_required,
+            request_algorithms: match &signing.request_parameter_signed_alg {
                 Some(name) => SignatureAlgorithm::parse(name).into_iter().collect(),
                 None => SignatureAlgorithm::all().collect(),
             },
-            request_uris: advanced.list("requestUris").unwrap_or_default().into_iter().map(Into::into).collect(),
-            must_sign_requests: advanced.flag("require_signed_request_object", false),
-            response_modes: {
-                let modes = advanced.list("response_modes").filter(|modes| !modes.is_empty());
-                modes.map(|modes| modes.into_iter().map(Into::into).collect())
-            },
-            has_standard_tokens: provider::has_standard_tokens(advanced),
-            authorization_details_types: {
-                let types = advanced.list("authorization_details_types").unwrap_or_default();
-                types.into_iter().map(Into::into).collect()
-            },
-            must_push: advanced.flag("require_pushed_authorization_requests", false),
-            backchannel: BackchannelClient::compile(advanced),
-            security_profile: Profile::compile(advanced),
-            consent_implied: advanced.flag("isConsentImplied", false),
-            names: {
-                let lists = [advanced.list("name"), core.list("clientName")];
-                let said = lists.into_iter().flatten().find(|names| !names.is_empty());
-                Texts::of_names(&said.unwrap_or_default())
-            },
-            descriptions: Texts::of_names(&advanced.list("descriptions").unwrap_or_default()),
-            links: ["clientUri", "policyUri", "tosURI"]
-                .map(|name| Texts::of_links(&advanced.list(name).unwrap_or_default())),
-            scope_texts: {
-                let lists = [core.list("scopes"), core.list("defaultScopes")];
-                Texts::of_scopes(&lists.into_iter().flatten().flatten().collect::<Vec<_>>())
-            },
-            code_lifetime: lifetime(core, "authorizationCodeLifetime"),
-            access_lifetime: lifetime(core, "accessTokenLifetime"),
-            refresh_lifetime: Lifetime::read(core, "refreshTokenLifetime").filter(|it| *it != Lifetime::Seconds(0)),
-            refresh_grace: lifetime(advanced, "refreshTokenGracePeriod"),
-            id_token_lifetime: lifetime(openid, "jwtTokenLifetime"),
-            userinfo: Protection::userinfo(signing, id_token_algorithm),
-            introspection: Protection::introspection(signing),
-            introspection_algorithm: algorithm("tokenIntrospectionSignedResponseAlg"),
+            must_sign_requests: advanced.require_signed_request_object,
+            has_standard_tokens: advanced.access_token_profile == Some(AccessTokenProfile::Rfc9068),
+            must_push: advanced.require_pushed_authorization_requests,
+            backchannel: BackchannelClient::compile(&advanced),
+            security_profile: advanced.security_profile,
+            consent_implied: advanced.is_consent_implied,
+            names: Texts::of_names(if advanced.name.is_empty() { &core.client_name } else { &advanced.name }),
+            descriptions: Texts::of_names(&advanced.descriptions),
+            links: [&advanced.client_uri, &advanced.policy_uri, &advanced.tos_uri].map(|links| Texts::of_links(links)),
+            scope_texts: Texts::of_scopes(&all_scopes),
+            code_lifetime: own(core.authorization_code_lifetime),
+            access_lifetime: own(core.access_token_lifetime),
+            refresh_lifetime: Some(core.refresh_token_lifetime).filter(|lifetime| *lifetime != Lifetime::Seconds(0)),
+            refresh_grace: own(advanced.refresh_token_grace_period),
+            id_token_lifetime: own(oidc.jwt_token_lifetime),
+            userinfo: Protection::userinfo(&signing, id_token_algorithm),
+            introspection: Protection::introspection(&signing),
+            introspection_algorithm: SignatureAlgorithm::parse(&signing.token_introspection_signed_response_alg),
             // What should be encrypted is never issued in the clear.
-            response_algorithm: algorithm("authorizationResponseSigningAlgorithm")
+            response_algorithm: SignatureAlgorithm::parse(&signing.authorization_response_signing_algorithm)
                 .filter(|_| response_encryption != Some(None)),
             response_encryption: response_encryption.flatten(),
             id_token_algorithm: id_token_algorithm.filter(|_| id_token_encryption != Some(None)),
             id_token_encryption: id_token_encryption.flatten(),
-            default_max_age: openid
-                .flag("defaultMaxAgeEnabled", false)
-                .then(|| openid.number("defaultMaxAge").unwrap_or(600)),
-            may_act: may_act::named_by(advanced),
-            exchange: ExchangeSettings::compile(advanced),
-            is_unknown: registration::is_unknown(advanced),
-            openid: OpenIdClient::compile(document),
-            overrides: Overrides::compile(document),
+            default_max_age: oidc.default_max_age_enabled.then_some(oidc.default_max_age),
+            may_act: may_act::claim(&advanced.may_act_clients, &advanced.may_act_subjects),
+            exchange: ExchangeSettings::compile(&advanced),
+            is_unknown: advanced.dynamic_registration == Some(Registrant::Anyone),
+            openid: OpenIdClient::compile(&advanced, &oidc),
+            overrides: Overrides::compile(OverrideConfig::of_document(document)),
+            redirect_uris: core.redirection_uris,
+            request_uris: advanced.request_uris,
+            response_modes: Some(advanced.response_modes).filter(|modes| !modes.is_empty()),
+            authorization_details_types: advanced.authorization_details_types,
         }
     }
 
@@ -438,18 +332,20 @@ impl Client {
 }
 
 impl Overrides {
-    fn compile(document: &Value) -> Option<Self> {
-        let group = Attributes::group(document, "overrideOAuth2ClientConfig");
-        group.flag("providerOverridesEnabled", false).then(|| Self {
-            stateless: group.flag("statelessTokensEnabled", false),
-            encrypted: group.flag("tokenEncryptionEnabled", false),
-            can_skip_consent: group.flag("clientsCanSkipConsent", false),
-            consent_service: remote_consent::named(group),
-            issue_refresh: group.flag("issueRefreshToken", true),
-            replace_refresh: group.flag("issueRefreshTokenOnRefreshedToken", true),
-            ignores_audience: !group.flag("acceptAudienceParametersInTokenExchangeRequests", true),
-            plugins: Plugins::compile(group),
-            scope_policy_set: scope_policy_set(group),
+    fn compile(config: OverrideConfig) -> Option<Self> {
+        config.provider_overrides_enabled.then(|| Self {
+            stateless: config.stateless_tokens_enabled,
+            encrypted: config.token_encryption_enabled,
+            can_skip_consent: config.clients_can_skip_consent,
+            consent_service: remote_consent::selected(
+                config.enable_remote_consent,
+                config.remote_consent_service_id.as_deref(),
+            ),
+            issue_refresh: config.issue_refresh_token,
+            replace_refresh: config.issue_refresh_token_on_refreshed_token,
+            ignores_audience: ignores_audience(config.accept_audience_parameters_in_token_exchange_requests),
+            plugins: Plugins::of_client(&config),
+            scope_policy_set: config.use_policy_engine_for_scope.then_some(config.scopes_policy_set),
         })
     }
 }
@@ -472,6 +368,7 @@ fn words(combination: &str) -> BTreeSet<Box<str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use quorate_crypto::keys::Algorithm;
     use serde_json::json;
 
     #[test]
@@ -482,7 +379,7 @@ mod tests {
             (client.auth_method, client.id_token_algorithm),
             (AuthMethod::Basic, Some(SignatureAlgorithm::Key(Algorithm::RS256)))
         );
-        assert_eq!(client.grant_types, GrantTypes::AUTHORIZATION_CODE);
+        assert_eq!(client.grant_types, GrantTypes::of(["authorization_code"].into_iter()));
         assert!(client.scopes.is_empty() && client.overrides.is_none() && client.code_lifetime.is_none());
     }
 

@@ -8,11 +8,20 @@
 //! | G5              | the secret is encrypted with the master key, and stored only if the client needs it | [`is_key`], [`seal`] |
 //! | change of secrets | the former secret counts for `formerSecretLifetime`                | [`Secrets::fit`]      |
 
-use super::remote_consent;
+use super::{
+    config::{
+        client::{AdvancedClientConfig, SigningClientConfig},
+        values::AuthMethod,
+    },
+    remote_consent,
+};
 use quorate_app::{
     app::AppState,
     identity::software_statement,
-    state::{consensus::Unavailable, settings::Attributes},
+    state::{
+        consensus::Unavailable,
+        settings::{Attributes, SettingsGroup},
+    },
 };
 use quorate_base::telemetry::log::LogLimiter;
 use quorate_crypto::jose::{
@@ -54,12 +63,12 @@ pub struct Secrets {
 
 /// Whether a client, consent service or software publisher with this document signs or decrypts with its secret.
 pub fn is_key(document: &Value) -> bool {
-    let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
+    let method = AdvancedClientConfig::token_endpoint_auth_method().of_document(document);
     let is_shared = |name: &str| {
         matches!(SignatureAlgorithm::parse(name), Some(SignatureAlgorithm::Secret(_)))
             || Encryption::parse(Some(name), None).is_some_and(Encryption::is_symmetric)
     };
-    advanced.text("tokenEndpointAuthMethod") == Some("client_secret_jwt") || algorithms(document).any(is_shared)
+    method == AuthMethod::SecretJwt || algorithms(document).any(is_shared)
 }
 
 /// Returns an algorithm of this document for which `secret` is too short.
@@ -71,7 +80,7 @@ pub fn too_short_for<'d>(document: &'d Value, secret: &str) -> Option<&'d str> {
 
 /// Returns the values of a document that may name an algorithm.
 fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
-    let signing = document.get("signEncOAuth2ClientConfig").and_then(Value::as_object);
+    let signing = document.get(SigningClientConfig::SECTION.name).and_then(Value::as_object);
     let of_client = signing.into_iter().flatten().filter_map(|(_, value)| value.as_str());
     let of_publisher = Attributes::of(document).text(software_statement::ALGORITHM);
     of_client.chain(remote_consent::algorithms(document)).chain(of_publisher)
@@ -79,8 +88,7 @@ fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
 
 /// Returns the time for which a replaced secret still counts.
 pub fn lifetime_of_former(document: &Value) -> Span {
-    let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
-    Span::from_secs(advanced.number("formerSecretLifetime").unwrap_or_default().min(MAX_LIFETIME))
+    Span::from_secs(AdvancedClientConfig::former_secret_lifetime().of_document(document).min(MAX_LIFETIME))
 }
 
 impl Secrets {

@@ -1,11 +1,8 @@
 //! Settings of the provider for device authorization (RFC 8628).
 
-use quorate_app::state::settings::Attributes;
+use super::config::provider::DeviceConfig;
 use quorate_base::host;
 use quorate_raft::{Span, limits::MAX_CODE_SECS};
-
-/// Default characters of user codes.
-const CHARACTERS: &str = "234567ACDEFGHJKLMNPQRSTWXYZabcdefhijkmnopqrstwxyz";
 
 /// Shortest and longest user code, in characters.
 const LENGTHS: std::ops::RangeInclusive<usize> = 6..=64;
@@ -28,24 +25,22 @@ pub struct DeviceSettings {
 }
 
 impl DeviceSettings {
-    /// Reads the settings. A set of characters that is too small to be safe is ignored.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        let mut characters: Vec<char> =
-            group.text("deviceUserCodeCharacterSet").unwrap_or(CHARACTERS).chars().collect();
+    /// A set of characters that is too small to be safe is replaced by the default.
+    pub(super) fn compile(config: &DeviceConfig) -> Self {
+        let mut characters: Vec<char> = config.device_user_code_character_set.chars().collect();
         characters.retain(|c| c.is_ascii_alphanumeric());
         characters.sort_unstable();
         characters.dedup();
         if characters.len() < 8 {
-            characters = CHARACTERS.chars().collect();
+            characters = DeviceConfig::device_user_code_character_set().default_value().chars().collect();
         }
-        let length = group.number("deviceUserCodeLength").and_then(|length| usize::try_from(length).ok()).unwrap_or(8);
         Self {
-            length: length.clamp(*LENGTHS.start(), *LENGTHS.end()),
+            length: config.device_user_code_length.clamp(*LENGTHS.start(), *LENGTHS.end()),
             characters: characters.into(),
-            ttl: Span::from_secs(group.number("deviceCodeLifetime").unwrap_or(300).clamp(1, MAX_CODE_SECS)),
-            interval: Span::from_secs(group.number("devicePollInterval").unwrap_or(5).min(60)),
-            verification_url: group.text("verificationUrl").map(Into::into),
-            completion_url: group.text("completionUrl").map(Into::into),
+            ttl: Span::from_secs(config.device_code_lifetime.clamp(1, MAX_CODE_SECS)),
+            interval: Span::from_secs(config.device_poll_interval.min(60)),
+            verification_url: config.verification_url.clone(),
+            completion_url: config.completion_url.clone(),
         }
     }
 
@@ -77,14 +72,16 @@ impl DeviceSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use quorate_app::state::settings::SettingsGroup;
     use serde_json::json;
 
     #[test]
     fn codes_are_shown_and_typed_in_one_form() {
-        let rules = |config: serde_json::Value| DeviceSettings::compile(Attributes::of(&config));
+        let rules = |config: serde_json::Value| DeviceSettings::compile(&DeviceConfig::of_section(&config));
         let standard = rules(json!({}));
         let code = standard.user_code();
-        assert!(code.len() == 8 && code.chars().all(|c| CHARACTERS.contains(c)), "{code}");
+        let characters = DeviceConfig::default().device_user_code_character_set;
+        assert!(code.len() == 8 && code.chars().all(|c| characters.contains(c)), "{code}");
         assert_eq!(standard.normal(" abC-2 3"), "abC23");
         let capitals =
             rules(json!({ "deviceUserCodeCharacterSet": "BCDFGHJKLMNPQRSTVWXZ", "deviceUserCodeLength": 9 }));

@@ -1,6 +1,9 @@
 //! Settings of provider and client for token exchange (RFC 8693).
 
-use quorate_app::state::settings::Attributes;
+use super::{
+    config::{client::AdvancedClientConfig, provider::AdvancedConfig},
+    texts::entry_name,
+};
 use std::sync::Arc;
 
 /// Kind of token that can be exchanged.
@@ -35,16 +38,13 @@ impl TokenType {
 pub struct Conversions(Vec<(TokenType, TokenType)>);
 
 impl Conversions {
-    /// Reads the provider's advanced group. The names of AM's classes after the bar have no meaning here.
-    pub fn compile(advanced: Attributes<'_>) -> Self {
-        let listed = advanced.list("tokenExchangeClasses");
-        let accepted = advanced.list("tokenValidatorClasses");
-        let names = |entry: &str| entry.split('|').next().unwrap_or_default().to_owned();
+    /// The names of AM's classes after the bar have no meaning here.
+    pub(super) fn compile(advanced: &AdvancedConfig) -> Self {
+        let has = |entries: &[Box<str>], name: &str| entries.iter().any(|entry| entry_name(entry) == name);
         let all = || TokenType::ALL.into_iter().flat_map(|from| TokenType::ALL.map(|to| (from, to)));
         let is_listed = |(from, to): (TokenType, TokenType)| {
             let conversion = format!("{}=>{}", from.name(), to.name());
-            listed.as_ref().is_none_or(|entries| entries.iter().any(|entry| names(entry) == conversion))
-                && accepted.as_ref().is_none_or(|entries| entries.iter().any(|entry| names(entry) == from.name()))
+            has(&advanced.token_exchange_classes, &conversion) && has(&advanced.token_validator_classes, from.name())
         };
         Self(all().filter(|conversion| is_listed(*conversion)).collect())
     }
@@ -73,16 +73,14 @@ pub struct ExchangeSettings {
 }
 
 impl ExchangeSettings {
-    /// Reads the client's advanced group.
-    pub fn compile(advanced: Attributes<'_>) -> Self {
-        let audiences = advanced.list("allowedResourceServerAudienceValues").unwrap_or_default();
+    pub(super) fn compile(advanced: &AdvancedClientConfig) -> Self {
         Self {
-            auth_level: advanced.number("tokenExchangeAuthLevel").and_then(|level| level.try_into().ok()).unwrap_or(0),
-            audiences: audiences.into_iter().map(Into::into).collect(),
-            widens_scope: advanced.flag("tokenExchangeWidensScope", false),
-            outlives_subject: advanced.flag("tokenExchangeOutlivesSubject", false),
-            needs_no_actor: advanced.flag("tokenExchangeNeedsNoActor", false),
-            may_act_policy_set: advanced.text("mayActPolicySet").map(Into::into),
+            auth_level: advanced.token_exchange_auth_level.try_into().unwrap_or(0),
+            audiences: advanced.allowed_resource_server_audience_values.clone(),
+            widens_scope: advanced.token_exchange_widens_scope,
+            outlives_subject: advanced.token_exchange_outlives_subject,
+            needs_no_actor: advanced.token_exchange_needs_no_actor,
+            may_act_policy_set: advanced.may_act_policy_set.clone(),
         }
     }
 
@@ -92,14 +90,21 @@ impl ExchangeSettings {
     }
 }
 
+/// Whether the audience parameters of an exchange are ignored. Unlike in AM, they are accepted unless the attribute is
+/// stored as `false`.
+pub(super) fn ignores_audience(accepts: Option<bool>) -> bool {
+    accepts == Some(false)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use quorate_app::state::settings::SettingsGroup;
     use serde_json::{Value, json};
 
     #[test]
     fn a_provider_can_take_conversions_away() {
-        let of = |group: Value| Conversions::compile(Attributes::of(&group));
+        let of = |group: Value| Conversions::compile(&AdvancedConfig::of_section(&group));
         let (access, id) = (TokenType::Access, TokenType::Id);
         assert!(TokenType::ALL.into_iter().all(|to| of(json!({})).allow(id, to)));
         let one = format!("{}=>{}|org.example.Any", access.name(), id.name());

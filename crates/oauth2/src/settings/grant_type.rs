@@ -1,8 +1,12 @@
 //! Grant types (RFC 6749 §1.3) that the token endpoint supports.
 
 use crate::uma::settings::UmaSettings;
-use quorate_app::app::AppState;
+use quorate_app::{
+    app::AppState,
+    state::settings::{AttributeType, Form},
+};
 use quorate_raft::RealmPath;
+use serde_json::Value;
 
 /// Grant type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,19 +109,9 @@ impl GrantType {
 pub struct GrantTypes(u16);
 
 impl GrantTypes {
-    /// Default for clients whose profile lists no grant types.
-    pub const AUTHORIZATION_CODE: Self = Self(GrantType::AuthorizationCode.bit());
-
     /// Returns the supported grant types among `names`.
     pub fn of<'n>(names: impl Iterator<Item = &'n str>) -> Self {
         Self(names.filter_map(GrantType::parse).fold(0, |bits, grant| bits | grant.bit()))
-    }
-
-    /// Default for realms whose provider lists no grant types: all that RFC 9700 does not advise against.
-    pub fn safe() -> Self {
-        let safe =
-            GrantType::ALL.into_iter().filter(|grant| !matches!(grant, GrantType::Password | GrantType::Implicit));
-        Self::of(safe.map(GrantType::name))
     }
 
     /// Whether the set contains `grant`.
@@ -128,5 +122,33 @@ impl GrantTypes {
     /// Returns the grant types.
     pub fn iter(self) -> impl Iterator<Item = GrantType> {
         GrantType::ALL.into_iter().filter(move |grant| self.contains(*grant))
+    }
+}
+
+impl AttributeType for GrantTypes {
+    type Literal = &'static [&'static str];
+    const FORM: Form = Form::List(is_grant_type);
+
+    fn parse(value: &Value) -> Option<Self> {
+        Some(Self::of(Vec::<String>::parse(value)?.iter().map(String::as_str)))
+    }
+
+    fn unset() -> Self {
+        Self(0)
+    }
+}
+
+fn is_grant_type(name: &str) -> bool {
+    GrantType::parse(name).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_exact_names_are_grant_types() {
+        assert!(is_grant_type("client_credentials") && is_grant_type(FORMER_DEVICE));
+        assert!(!is_grant_type("Client_Credentials") && !is_grant_type("magic"));
     }
 }

@@ -1,6 +1,6 @@
 //! Settings for tokens that are issued as macaroons.
 
-use quorate_app::state::settings::Attributes;
+use super::config::{provider::ProviderConfig, values::MacaroonVersion};
 use quorate_crypto::macaroon::{MacaroonFormat, VerifiedCaveat};
 use std::fmt;
 
@@ -20,12 +20,12 @@ impl fmt::Debug for MacaroonTemplate {
 }
 
 impl MacaroonTemplate {
-    /// Reads the provider's groups; `None` if it issues no macaroons.
-    pub fn compile(core: Attributes<'_>, advanced: Attributes<'_>) -> Option<Self> {
-        let format = match advanced.text("macaroonTokenFormat") {
-            Some("V1") => MacaroonFormat::V1,
-            _ => MacaroonFormat::V2,
+    /// Returns `None` if the provider issues no macaroons.
+    pub(super) fn compile(config: &ProviderConfig) -> Option<Self> {
+        let format = match config.advanced.macaroon_token_format {
+            MacaroonVersion::V1 => MacaroonFormat::V1,
+            MacaroonVersion::V2 => MacaroonFormat::V2,
         };
-        core.flag("macaroonTokensEnabled", false).then_some(Self { format, caveats: Vec::new() })
+        config.core.macaroon_tokens_enabled.then_some(Self { format, caveats: Vec::new() })
     }
 }

@@ -1,7 +1,7 @@
 //! The claim `may_act` (RFC 8693 §4.4), as the settings of a client or the attributes of a policy define it.
 
-use quorate_app::state::settings::Attributes;
-use serde_json::{Map, Value};
+use super::config::client::AdvancedClientConfig;
+use serde_json::{Map, Value, json};
 
 /// Name of the claim.
 pub const CLAIM: &str = "may_act";
@@ -10,14 +10,19 @@ pub const CLAIM: &str = "may_act";
 const MAX_ACTORS: usize = 50;
 
 /// Attribute that names the actors.
-pub const SUBJECTS: &str = "mayActSubjects";
+pub const SUBJECTS: &str = AdvancedClientConfig::may_act_subjects().name();
 
-/// Returns the claim for the attributes `mayActClients` and `mayActSubjects` of a client or a policy.
-pub fn named_by(attributes: Attributes<'_>) -> Option<Value> {
-    let named = |name: &str| attributes.list(name).unwrap_or_default();
-    let members = [("client_id", named("mayActClients")), ("sub", named(SUBJECTS))];
+/// Returns the claim for the response attributes of a policy, which have the same names as those of a client.
+pub fn named_by(attributes: &Value) -> Option<Value> {
+    let (clients, subjects) = (AdvancedClientConfig::may_act_clients(), AdvancedClientConfig::may_act_subjects());
+    claim(&clients.read(attributes.get(clients.name())), &subjects.read(attributes.get(subjects.name())))
+}
+
+/// Returns the claim that lets `clients` act for `subjects`; `None` if it would be invalid.
+pub(super) fn claim(clients: &[Box<str>], subjects: &[Box<str>]) -> Option<Value> {
+    let members = [("client_id", clients), ("sub", subjects)];
     let members = members.into_iter().filter(|(_, names)| !names.is_empty());
-    let claim = Value::Object(Map::from_iter(members.map(|(name, names)| (name.to_owned(), names.into()))));
+    let claim = Value::Object(Map::from_iter(members.map(|(name, names)| (name.to_owned(), json!(names)))));
     is_valid(&claim).then_some(claim)
 }
 
@@ -35,7 +40,6 @@ pub fn is_valid(may_act: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn the_claim_names_clients() {
@@ -61,7 +65,7 @@ mod tests {
 
     #[test]
     fn settings_of_a_client_become_the_claim() {
-        let of = |settings: Value| named_by(Attributes::of(&settings));
+        let of = |settings: Value| named_by(&settings);
         assert_eq!(of(json!({"mayActClients": ["a"], "mayActSubjects": []})), Some(json!({"client_id": ["a"]})));
         assert_eq!(of(json!({"mayActSubjects": ["bob"]})), None, "no client");
         assert_eq!(of(json!({})), None);

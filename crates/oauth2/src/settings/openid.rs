@@ -1,12 +1,19 @@
 //! Settings of provider and client that concern OpenID Connect only.
 
-use super::{client::scope_names, provider::Provider, texts::Texts};
+use super::{
+    config::{
+        client::{AdvancedClientConfig, OidcClientConfig},
+        provider::ProviderConfig,
+    },
+    provider::Provider,
+    texts::{Texts, scope_names},
+};
 use crate::error::{Code, Error, Result};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::state::settings::Attributes;
 use quorate_crypto::secrets;
-use serde_json::Value;
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+
+pub use super::config::values::SubjectType;
 
 /// Salt of AM's default configuration. Subjects made with it can be computed by anybody.
 const WELL_KNOWN_SALT: &str = "changeme";
@@ -50,32 +57,8 @@ pub struct OpenIdProvider {
     salt: Option<Box<str>>,
 }
 
-/// Type of a client's subjects (OpenID Connect Core §8).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum SubjectType {
-    /// The same subject for all clients.
-    #[default]
-    Public,
-    /// A different one for each client or group of clients.
-    Pairwise,
-}
-
-impl SubjectType {
-    /// Name in metadata.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Public => "public",
-            Self::Pairwise => "pairwise",
-        }
-    }
-
-    fn parse(name: &str) -> Option<Self> {
-        [Self::Public, Self::Pairwise].into_iter().find(|kind| kind.name().eq_ignore_ascii_case(name))
-    }
-}
-
 /// OpenID Connect settings of a client.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct OpenIdClient {
     /// Type of its subjects.
     pub subject_type: SubjectType,
@@ -102,38 +85,38 @@ pub struct LogoutEndpoint {
     pub wants_session: bool,
 }
 
-fn owned(list: Option<Vec<&str>>) -> Vec<Box<str>> {
-    list.unwrap_or_default().into_iter().filter(|text| !text.is_empty()).map(Into::into).collect()
+fn non_empty(list: &[Box<str>]) -> Vec<Box<str>> {
+    list.iter().filter(|text| !text.is_empty()).cloned().collect()
 }
 
 impl OpenIdProvider {
-    /// Compiles the provider's document.
-    pub fn compile(document: &Value) -> Self {
-        let advanced = Attributes::group(document, "advancedOAuth2Config");
-        let core = Attributes::group(document, "coreOIDCConfig");
-        let openid = Attributes::group(document, "advancedOIDCConfig");
-        let types = advanced.list("supportedSubjectTypes").unwrap_or_else(|| vec!["public", "pairwise"]);
+    pub(super) fn compile(config: &ProviderConfig) -> Self {
+        let ProviderConfig { advanced, oidc, advanced_oidc, consent, .. } = config;
         Self {
-            classes: openid.pairs("loaMapping"),
-            default_classes: owned(openid.list("defaultACR")),
-            methods: openid.pairs("amrMappings"),
-            claims_parameter: openid.flag("claimsParameterSupported", false),
-            refers_to_session: openid.flag("storeOpsTokens", true),
-            guards_token_info: openid.flag("idTokenInfoClientAuthenticationEnabled", true),
-            discovery: core.flag("oidcDiscoveryEndpointEnabled", false),
-            all_key_algorithms: openid.flag("includeAllKtyAlgCombinationsInJwksUri", false),
-            keys_url: openid.text("jkwsURI").map(Into::into),
-            claims: scope_names(core.list("supportedClaims")),
-            claim_texts: Texts::of_scopes(&core.list("supportedClaims").unwrap_or_default()),
-            display_name: advanced.text("displayNameAttribute").unwrap_or("cn").into(),
-            login_url: advanced.text("customLoginUrlTemplate").map(Into::into),
-            consent_attribute: Attributes::group(document, "consent").text("savedConsentAttribute").map(Into::into),
-            timestamps: {
-                let names = ["modifiedTimestampAttribute", "createdTimestampAttribute"].map(|name| advanced.text(name));
-                names.into_iter().collect::<Option<Vec<_>>>().map(|names| owned(Some(names))).unwrap_or_default()
+            classes: advanced_oidc.loa_mapping.clone(),
+            default_classes: non_empty(&advanced_oidc.default_acr),
+            methods: advanced_oidc.amr_mappings.clone(),
+            claims_parameter: advanced_oidc.claims_parameter_supported,
+            refers_to_session: advanced_oidc.store_ops_tokens,
+            guards_token_info: advanced_oidc.id_token_info_client_authentication_enabled,
+            discovery: oidc.oidc_discovery_endpoint_enabled,
+            all_key_algorithms: advanced_oidc.include_all_kty_alg_combinations_in_jwks_uri,
+            keys_url: advanced_oidc.jkws_uri.clone(),
+            claims: scope_names(&oidc.supported_claims),
+            claim_texts: Texts::of_scopes(&oidc.supported_claims),
+            display_name: advanced.display_name_attribute.clone(),
+            login_url: advanced.custom_login_url_template.clone(),
+            consent_attribute: consent.saved_consent_attribute.clone(),
+            timestamps: match (&advanced.modified_timestamp_attribute, &advanced.created_timestamp_attribute) {
+                (Some(modified), Some(created)) => vec![modified.clone(), created.clone()],
+                _ => Vec::new(),
             },
-            subject_types: types.into_iter().filter_map(SubjectType::parse).collect(),
-            salt: advanced.text("hashSalt").map(Into::into),
+            subject_types: advanced
+                .supported_subject_types
+                .iter()
+                .filter_map(|name| SubjectType::from_name(name))
+                .collect(),
+            salt: advanced.hash_salt.clone(),
         }
     }
 
@@ -144,21 +127,18 @@ impl OpenIdProvider {
 }
 
 impl OpenIdClient {
-    /// Compiles the client's document.
-    pub fn compile(document: &Value) -> Self {
-        let advanced = Attributes::group(document, "advancedOAuth2ClientConfig");
-        let openid = Attributes::group(document, "coreOpenIDClientConfig");
+    pub(super) fn compile(advanced: &AdvancedClientConfig, oidc: &OidcClientConfig) -> Self {
         Self {
-            subject_type: advanced.text("subjectType").and_then(SubjectType::parse).unwrap_or_default(),
-            default_classes: owned(openid.list("defaultAcrValues")),
-            claim_texts: Texts::of_scopes(&openid.list("claims").unwrap_or_default()),
-            logout_uris: owned(openid.list("postLogoutRedirectUri")),
-            session_origin: openid.text("clientSessionUri").and_then(origin_of).map(Into::into),
-            backchannel: openid.text("backchannel_logout_uri").map(|url| LogoutEndpoint {
-                url: url.into(),
-                wants_session: openid.flag("backchannel_logout_session_required", false),
-            }),
-            sector: advanced.text("sectorIdentifierUri").map(Into::into),
+            subject_type: advanced.subject_type,
+            default_classes: non_empty(&oidc.default_acr_values),
+            claim_texts: Texts::of_scopes(&oidc.claims),
+            logout_uris: non_empty(&oidc.post_logout_redirect_uri),
+            session_origin: oidc.client_session_uri.as_deref().and_then(origin_of).map(Into::into),
+            backchannel: oidc
+                .backchannel_logout_uri
+                .clone()
+                .map(|url| LogoutEndpoint { url, wants_session: oidc.backchannel_logout_session_required }),
+            sector: advanced.sector_identifier_uri.clone(),
         }
     }
 
@@ -210,12 +190,13 @@ pub fn origin_of(url: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use quorate_app::state::settings::SettingsGroup;
+    use serde_json::{Value, json};
 
     fn subject(client: Value, uris: &[&str], salt: &str) -> std::result::Result<String, String> {
         let provider = Provider::compile(&json!({ "advancedOAuth2Config": { "hashSalt": salt } }));
         let uris: Vec<Box<str>> = uris.iter().map(|uri| Box::from(*uri)).collect();
-        let client = OpenIdClient::compile(&json!({ "advancedOAuth2ClientConfig": client }));
+        let client = OpenIdClient::compile(&AdvancedClientConfig::of_section(&client), &OidcClientConfig::default());
         let subject = client.subject(&provider, &uris, "demo").map(Cow::into_owned);
         subject.map_err(|error| error.says().to_owned())
     }

@@ -1,9 +1,6 @@
 //! Settings of the provider for pushed authorization requests (RFC 9126).
 
-use quorate_app::state::settings::Attributes;
-
-/// Default lifetime of a reference, seconds.
-const LIFETIME: u64 = 90;
+use super::config::provider::AdvancedConfig;
 
 /// Longest lifetime, seconds.
 const MAX_LIFETIME: u64 = 3600;
@@ -18,12 +15,11 @@ pub struct ParSettings {
 }
 
 impl ParSettings {
-    /// Reads the provider's advanced group.
-    pub fn compile(advanced: Attributes<'_>) -> Self {
-        let lifetime = advanced.number("parRequestUriLifetime").filter(|seconds| *seconds > 0);
-        Self {
-            is_required: advanced.flag("requirePushedAuthorizationRequests", false),
-            lifetime: lifetime.unwrap_or(LIFETIME).min(MAX_LIFETIME),
-        }
+    pub(super) fn compile(advanced: &AdvancedConfig) -> Self {
+        let lifetime = match advanced.par_request_uri_lifetime {
+            0 => AdvancedConfig::par_request_uri_lifetime().default_value(),
+            seconds => seconds,
+        };
+        Self { is_required: advanced.require_pushed_authorization_requests, lifetime: lifetime.min(MAX_LIFETIME) }
     }
 }

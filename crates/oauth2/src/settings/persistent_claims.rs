@@ -4,10 +4,10 @@
 
 use super::{
     claims::{AUTHORIZATION_DETAILS, is_protected},
+    config::provider::AdvancedConfig,
     may_act,
 };
 use crate::error::{Code, Error, Result};
-use quorate_app::state::settings::Attributes;
 use quorate_crypto::refresh::RefreshToken;
 use serde_json::{Map, Value};
 
@@ -19,11 +19,10 @@ const MAX_BYTES: usize = 2048;
 pub struct PersistentClaims(Vec<String>);
 
 impl PersistentClaims {
-    /// Reads the provider's advanced group. Permissions are decided for each token anew.
-    pub fn compile(advanced: Attributes<'_>) -> Self {
-        let is_custom = |name: &&str| !is_protected(name) && ![may_act::CLAIM, AUTHORIZATION_DETAILS].contains(name);
-        let names = advanced.list("persistentClaims").unwrap_or_default();
-        Self(names.into_iter().filter(is_custom).map(Into::into).collect())
+    /// Only custom claims persist: permissions are decided again for each token.
+    pub(super) fn compile(advanced: &AdvancedConfig) -> Self {
+        let is_custom = |name: &str| !is_protected(name) && ![may_act::CLAIM, AUTHORIZATION_DETAILS].contains(&name);
+        Self(advanced.persistent_claims.iter().filter(|name| is_custom(name)).cloned().collect())
     }
 
     fn among(&self, fields: &Map<String, Value>) -> Map<String, Value> {

@@ -2,17 +2,22 @@
 //!
 //! | attributes of AM                 | decide on                             | implemented in                        |
 //! |----------------------------------|---------------------------------------|---------------------------------------|
-//! | `validateScope…`                 | requested scope                       | [`scope`](crate::scope)               |
-//! | `accessTokenModification…`       | scope and content of access tokens    | [`modification`](crate::tokens::modification) |
-//! | `oidcClaims…`                    | claims about users                    | [`userinfo`](crate::endpoints::userinfo)         |
-//! | `evaluateScope…`                 | further members of `tokeninfo`        | [`tokeninfo`](crate::endpoints::tokeninfo)       |
+//! | `validateScope…`                 | requested scope                       | `scope`                               |
+//! | `accessTokenModification…`       | scope and content of access tokens    | `tokens::modification`                |
+//! | `oidcClaims…`                    | claims about users                    | `endpoints::userinfo`                 |
+//! | `evaluateScope…`                 | further members of `tokeninfo`        | `endpoints::tokeninfo`                |
 //! | `authorizeEndpointDataProvider…` | parameters of authorization responses | `scripts::response`                   |
 //! | `…MayActScript`                  | who may act for a token's subject     | `scripts::may_act`                    |
 
-use super::claims::OverridableClaims;
-use quorate_app::{scripts::built_in, state::settings::Attributes};
-use serde_json::Value;
+use super::{
+    claims::OverridableClaims,
+    config::{client::OverrideConfig, provider::ProviderConfig, values::PluginType},
+};
+use quorate_app::scripts::built_in;
 use std::sync::Arc;
+
+/// Value of an attribute that selects a script.
+type Script = Option<Arc<str>>;
 
 /// Implementation behind a plugin point.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,9 +34,8 @@ pub enum Plugin {
 }
 
 impl Plugin {
-    /// Reads an attribute that names a script.
-    fn selected(group: Attributes<'_>, script: &str) -> Self {
-        group.text(script).map_or(Self::BuiltIn, |script| Self::Script(script.into()))
+    fn selected(script: &Script) -> Self {
+        script.clone().map_or(Self::BuiltIn, Self::Script)
     }
 }
 
@@ -42,16 +46,6 @@ pub struct MayAct {
     pub access_token: Plugin,
     /// For ID tokens.
     pub id_token: Plugin,
-}
-
-impl MayAct {
-    /// Reads a client's override group or the provider's core group.
-    pub fn compile(group: Attributes<'_>) -> Self {
-        Self {
-            access_token: Plugin::selected(group, "accessTokenMayActScript"),
-            id_token: Plugin::selected(group, "oidcMayActScript"),
-        }
-    }
 }
 
 /// Plugins of a provider or of a client; `None` inherits from the provider.
@@ -74,22 +68,59 @@ pub struct Plugins {
 }
 
 impl Plugins {
-    /// Reads a client's override group or the provider's `pluginsConfig`.
-    pub fn compile(group: Attributes<'_>) -> Self {
+    pub(crate) fn of_provider(config: &ProviderConfig) -> Self {
+        let ProviderConfig { core, oidc, plugins, .. } = config;
+        let (modify_type, modify_script) = or_legacy(
+            plugins.access_token_modification_plugin_type,
+            &plugins.access_token_modification_script,
+            &core.access_token_modification_script,
+        );
+        let (claims_type, claims_script) =
+            or_legacy(plugins.oidc_claims_plugin_type, &plugins.oidc_claims_script, &oidc.oidc_claims_script);
         Self {
-            validate_scope: plugin(group, ["validateScopePluginType", "validateScopeClass", "validateScopeScript"]),
-            modify_access: plugin(
-                group,
-                ["accessTokenModificationPluginType", "accessTokenModifierClass", "accessTokenModificationScript"],
+            validate_scope: plugin(
+                plugins.validate_scope_plugin_type,
+                plugins.validate_scope_class.as_deref(),
+                &plugins.validate_scope_script,
             ),
-            claims: scripted(group, ["oidcClaimsPluginType", "oidcClaimsScript"]),
-            overridable: OverridableClaims::compile(group),
-            evaluate_scope: scripted(group, ["evaluateScopePluginType", "evaluateScopeScript"]),
+            modify_access: plugin(modify_type, plugins.access_token_modifier_class.as_deref(), modify_script),
+            claims: scripted(claims_type, claims_script),
+            overridable: OverridableClaims::compile(&oidc.overrideable_oidc_claims),
+            evaluate_scope: scripted(plugins.evaluate_scope_plugin_type, &plugins.evaluate_scope_script),
             response_data: scripted(
-                group,
-                ["authorizeEndpointDataProviderPluginType", "authorizeEndpointDataProviderScript"],
+                plugins.authorize_endpoint_data_provider_plugin_type,
+                &plugins.authorize_endpoint_data_provider_script,
             ),
-            may_act: MayAct::compile(group),
+            may_act: MayAct {
+                access_token: Plugin::selected(&core.access_token_may_act_script),
+                id_token: Plugin::selected(&core.oidc_may_act_script),
+            },
+        }
+    }
+
+    pub(crate) fn of_client(config: &OverrideConfig) -> Self {
+        Self {
+            validate_scope: plugin(
+                config.validate_scope_plugin_type,
+                config.validate_scope_class.as_deref(),
+                &config.validate_scope_script,
+            ),
+            modify_access: plugin(
+                config.access_token_modification_plugin_type,
+                None,
+                &config.access_token_modification_script,
+            ),
+            claims: scripted(config.oidc_claims_plugin_type, &config.oidc_claims_script),
+            overridable: OverridableClaims::compile(&config.overrideable_oidc_claims),
+            evaluate_scope: scripted(config.evaluate_scope_plugin_type, &config.evaluate_scope_script),
+            response_data: scripted(
+                config.authorize_endpoint_data_provider_plugin_type,
+                &config.authorize_endpoint_data_provider_script,
+            ),
+            may_act: MayAct {
+                access_token: Plugin::selected(&config.access_token_may_act_script),
+                id_token: Plugin::selected(&config.oidc_may_act_script),
+            },
         }
     }
 
@@ -99,42 +130,31 @@ impl Plugins {
     }
 }
 
-/// Returns the provider's `pluginsConfig`. Older releases of AM name two scripts in other groups: these count where it
-/// selects nothing of its own.
-pub fn of_provider(document: &Value) -> Value {
-    let own = Attributes::group(document, "pluginsConfig");
-    let mut merged = document["pluginsConfig"].as_object().cloned().unwrap_or_default();
-    for (group, kind, script) in [
-        ("coreOAuth2Config", "accessTokenModificationPluginType", "accessTokenModificationScript"),
-        ("coreOIDCConfig", "oidcClaimsPluginType", "oidcClaimsScript"),
-    ] {
-        let is_default =
-            own.text(kind).is_none_or(|kind| kind == "SCRIPTED") && own.text(script).is_none_or(is_default_script);
-        if let Some(older) = Attributes::group(document, group).text(script).filter(|_| is_default) {
-            merged.extend([(kind.to_owned(), "SCRIPTED".into()), (script.to_owned(), older.into())]);
-        }
+/// Returns type and script of a plugin point. Older releases of AM store the script in another section: that `legacy`
+/// script applies if the plugin point has its default.
+fn or_legacy<'s>(kind: Option<PluginType>, script: &'s Script, legacy: &'s Script) -> (Option<PluginType>, &'s Script) {
+    let is_default =
+        kind.is_none_or(|kind| kind == PluginType::Scripted) && script.as_deref().is_none_or(is_default_script);
+    if is_default && legacy.is_some() { (Some(PluginType::Scripted), legacy) } else { (kind, script) }
+}
+
+fn plugin(kind: Option<PluginType>, class: Option<&str>, script: &Script) -> Option<Plugin> {
+    match kind? {
+        PluginType::Provider => None,
+        PluginType::Policy => Some(Plugin::Policy),
+        PluginType::Scripted => Some(Plugin::selected(script)),
+        // AM's own classes are the built-in behavior.
+        PluginType::Java if class.is_none_or(|class| class.starts_with("org.forgerock.o")) => Some(Plugin::BuiltIn),
+        PluginType::Java | PluginType::Other => Some(Plugin::Unsupported),
     }
-    merged.into()
 }
 
-fn plugin(group: Attributes<'_>, [kind, class, script]: [&str; 3]) -> Option<Plugin> {
-    let standard = match group.text(kind)? {
-        "PROVIDER" => return None,
-        "POLICY" => return Some(Plugin::Policy),
-        // AM's own classes are the built-in behaviour.
-        "JAVA" => group.text(class).is_none_or(|class| class.starts_with("org.forgerock.o")),
-        "SCRIPTED" => return Some(Plugin::selected(group, script)),
-        _ => false,
-    };
-    Some(if standard { Plugin::BuiltIn } else { Plugin::Unsupported })
-}
-
-/// Reads a plugin point at which only a script replaces the standard behaviour.
-fn scripted(group: Attributes<'_>, [kind, script]: [&str; 2]) -> Option<Plugin> {
-    match group.text(kind)? {
-        "PROVIDER" => None,
-        "SCRIPTED" => Some(Plugin::selected(group, script)),
-        _ => Some(Plugin::BuiltIn),
+/// Compiles a plugin point at which only a script replaces the standard behavior.
+fn scripted(kind: Option<PluginType>, script: &Script) -> Option<Plugin> {
+    match kind? {
+        PluginType::Provider => None,
+        PluginType::Scripted => Some(Plugin::selected(script)),
+        PluginType::Java | PluginType::Policy | PluginType::Other => Some(Plugin::BuiltIn),
     }
 }
 
@@ -149,14 +169,12 @@ const NEXT_MODIFICATION: &str = "39c08084-1238-43e8-857f-2e11005eac49";
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use quorate_app::state::settings::SettingsGroup;
+    use serde_json::{Value, json};
 
     #[test]
     fn a_plugin_that_is_not_served_is_never_taken_for_the_standard_one() {
-        let modify = |group: Value| {
-            let document = json!({ "g": group });
-            Plugins::compile(Attributes::group(&document, "g")).modify_access
-        };
+        let modify = |group: Value| Plugins::of_client(&OverrideConfig::of_section(&group)).modify_access;
         let of = |kind: &str, script: &str| {
             modify(json!({ "accessTokenModificationPluginType": kind, "accessTokenModificationScript": script }))
         };

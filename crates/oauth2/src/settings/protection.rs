@@ -1,10 +1,7 @@
 //! Settings of a client for responses that it gets as JWTs: userinfo and introspection.
 
-use quorate_app::state::settings::Attributes;
-use quorate_crypto::{
-    jose::{SignatureAlgorithm, jwe::Encryption},
-    keys::Algorithm,
-};
+use super::config::{client::SigningClientConfig, values::ResponseFormat};
+use quorate_crypto::jose::{SignatureAlgorithm, jwe::Encryption};
 
 /// Form in which a client gets a kind of response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,27 +17,38 @@ pub enum Protection {
 }
 
 impl Protection {
-    /// Reads the form of userinfo responses; `None` for JSON. `usual` signs if no algorithm is named.
-    pub fn userinfo(signing: Attributes<'_>, usual: Option<SignatureAlgorithm>) -> Option<Self> {
-        Self::read(signing, "userinfo", usual)
+    /// Returns the form of userinfo responses; `None` for JSON. `fallback` signs if no algorithm is named.
+    pub(super) fn userinfo(signing: &SigningClientConfig, fallback: Option<SignatureAlgorithm>) -> Option<Self> {
+        let algorithm = signing.userinfo_signed_response_alg.as_deref().map_or(fallback, SignatureAlgorithm::parse);
+        let encryption = Encryption::parse(
+            signing.userinfo_encrypted_response_alg.as_deref(),
+            Some(&signing.userinfo_encrypted_response_encryption_algorithm),
+        );
+        Self::new(signing.userinfo_response_format, algorithm, encryption)
     }
 
-    /// Reads the form of introspection responses; `None` for JSON.
-    pub fn introspection(signing: Attributes<'_>) -> Option<Self> {
-        Self::read(signing, "tokenIntrospection", Some(SignatureAlgorithm::Key(Algorithm::RS256)))
+    /// Returns the form of introspection responses; `None` for JSON.
+    pub(super) fn introspection(signing: &SigningClientConfig) -> Option<Self> {
+        let algorithm = SignatureAlgorithm::parse(&signing.token_introspection_signed_response_alg);
+        let encryption = Encryption::parse(
+            Some(&signing.token_introspection_encrypted_response_alg),
+            Some(&signing.token_introspection_encrypted_response_encryption_algorithm),
+        );
+        Self::new(signing.token_introspection_response_format, algorithm, encryption)
     }
 
-    fn read(signing: Attributes<'_>, kind: &str, usual: Option<SignatureAlgorithm>) -> Option<Self> {
-        let said = |what: &str| signing.text(&format!("{kind}{what}"));
-        let algorithm = said("SignedResponseAlg").map_or(usual, SignatureAlgorithm::parse);
-        let encryption =
-            || Encryption::parse(said("EncryptedResponseAlg"), said("EncryptedResponseEncryptionAlgorithm"));
-        let form = match said("ResponseFormat").unwrap_or("JSON") {
-            "JSON" => return None,
-            "SIGNED_JWT" => algorithm.map(Self::Signed),
-            "ENCRYPTED_JWT" => encryption().map(Self::Encrypted),
-            "SIGNED_THEN_ENCRYPTED_JWT" => algorithm.zip(encryption()).map(|(signed, how)| Self::Both(signed, how)),
-            _ => None,
+    fn new(
+        format: ResponseFormat,
+        algorithm: Option<SignatureAlgorithm>,
+        encryption: Option<Encryption>,
+    ) -> Option<Self> {
+        let form = match format {
+            ResponseFormat::Json => return None,
+            ResponseFormat::Signed => algorithm.map(Self::Signed),
+            ResponseFormat::Encrypted => encryption.map(Self::Encrypted),
+            ResponseFormat::SignedThenEncrypted => {
+                algorithm.zip(encryption).map(|(signed, how)| Self::Both(signed, how))
+            }
         };
         Some(form.unwrap_or(Self::Unknown))
     }

@@ -12,33 +12,31 @@
 //! clients, asymmetric signatures.
 
 use super::{
-    algorithms::AllowedAlgorithms,
+    algorithms::{AllowedAlgorithms, signature_algorithms},
     backchannel::BackchannelSettings,
     claims::OverridableClaims,
-    client::{Client, Lifetime, scope_names},
+    client::Client,
+    config::{provider::ProviderConfig, values::AccessTokenProfile},
     device::DeviceSettings,
-    exchange::Conversions,
+    exchange::{Conversions, ignores_audience},
     grant_type::GrantTypes,
     macaroon::MacaroonTemplate,
     openid::OpenIdProvider,
     par::ParSettings,
     persistent_claims::PersistentClaims,
-    plugins::{self, MayAct, Plugin, Plugins},
-    refresh::RefreshSettings,
+    plugins::{MayAct, Plugin, Plugins},
+    refresh::{self, RefreshSettings},
     registration::RegistrationSettings,
     remote_consent::{self, ConsentAlgorithms},
     request_object::RequestObjectSettings,
     security_profile::Profile,
-    texts::Texts,
+    texts::{Texts, entry_name, scope_names},
 };
 use crate::error::{Code, Error, Result};
 use quorate_app::{
     app::{AppState, put},
-    identity::{
-        origin::certificate::{Format as CertificateFormat, Forwarding},
-        realms,
-    },
-    state::{inheritance::Standing, settings::Attributes, views::Views},
+    identity::{origin::certificate::Forwarding, realms},
+    state::{inheritance::Standing, views::Views},
 };
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Write, limits::MAX_CODE_SECS};
@@ -48,25 +46,13 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
+pub use super::config::values::PkceRule;
+
 /// Id of the provider's document.
 pub use quorate_app::state::layers::PROVIDER;
 
-/// Value of the attribute `accessTokenProfile`.
-pub const RFC_9068: &str = "rfc9068";
-
 /// Id of the document whose fence records when the provider of a realm was last deleted.
 const DELETED: &str = quorate_raft::documents::PROVIDER_DELETED;
-
-/// Default lifetime of access tokens, seconds.
-const ACCESS_LIFETIME: u64 = 3600;
-/// Default lifetime of authorization codes, seconds.
-const CODE_LIFETIME: u64 = 120;
-/// Default lifetime of refresh tokens, seconds.
-const REFRESH_LIFETIME: u64 = 604_800;
-/// Longest grace period for replaced refresh tokens, seconds.
-const MAX_GRACE: u64 = 120;
-/// Default lifetime of ID tokens, seconds.
-const ID_TOKEN_LIFETIME: u64 = 3600;
 
 /// Returns whether the realm has a provider, and its fence. The state of the realm itself is not included.
 pub fn standing(views: &Views, realm: &RealmPath) -> Standing {
@@ -94,31 +80,6 @@ pub fn check(views: &Views, realm: &RealmPath) -> Result<()> {
         true => Ok(()),
         false => Err(Error::new(Code::NotFound, format!("No OpenID Connect provider for realm {realm}"))),
     }
-}
-
-/// Name of the policy set that decides on scope, from the provider's core group or a client's override group. `None` if
-/// policies do not decide on scope.
-pub fn scope_policy_set(group: Attributes<'_>) -> Option<Arc<str>> {
-    let set = group.text("scopesPolicySet").filter(|name| !name.is_empty()).unwrap_or("oauth2Scopes");
-    group.flag("usePolicyEngineForScope", false).then(|| set.into())
-}
-
-/// Whether a provider or client wants client-based tokens in the form of RFC 9068.
-pub fn has_standard_tokens(advanced: Attributes<'_>) -> bool {
-    advanced.text("accessTokenProfile") == Some(RFC_9068)
-}
-
-/// Clients that must send a `code_challenge`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PkceRule {
-    /// All clients.
-    All,
-    /// Public clients.
-    Public,
-    /// Public clients without a secret.
-    Passwordless,
-    /// No client.
-    Nobody,
 }
 
 /// Provider settings of a realm.
@@ -216,101 +177,62 @@ pub struct Provider {
 impl Provider {
     /// Compiles the provider's document, or `null` for a realm that has none.
     pub fn compile(document: &Value) -> Self {
-        let core = Attributes::group(document, "coreOAuth2Config");
-        let advanced = Attributes::group(document, "advancedOAuth2Config");
-        let openid = Attributes::group(document, "coreOIDCConfig");
-        let more_openid = Attributes::group(document, "advancedOIDCConfig");
-        let consent = Attributes::group(document, "consent");
-        let plugins = Plugins {
-            may_act: MayAct::compile(core),
-            overridable: OverridableClaims::compile(openid),
-            ..Plugins::compile(Attributes::of(&plugins::of_provider(document)))
-        };
-        let response_types = advanced.list("responseTypeClasses").unwrap_or_else(|| vec!["code", "id_token", "token"]);
+        let config = &ProviderConfig::of(document);
+        let ProviderConfig { core, advanced, oidc, advanced_oidc, consent, .. } = config;
+        let response_types = advanced.response_type_classes.iter().map(|entry| entry_name(entry));
+        let certificate_header = advanced.tls_client_certificate_trusted_header.as_ref();
         Self {
-            stateless: core.flag("statelessTokensEnabled", false),
-            macaroons: MacaroonTemplate::compile(core, advanced),
-            access_lifetime: core.number("accessTokenLifetime").unwrap_or(ACCESS_LIFETIME),
-            code_lifetime: core.number("codeLifetime").unwrap_or(CODE_LIFETIME),
-            id_token_lifetime: openid.number("jwtTokenLifetime").unwrap_or(ID_TOKEN_LIFETIME),
-            tokens_end_with_session: advanced.flag("tokensEndWithSession", false),
-            refresh: RefreshSettings {
-                issued: core.flag("issueRefreshToken", true),
-                replaced: core.flag("issueRefreshTokenOnRefreshedToken", true),
-                ttl: match Lifetime::read(core, "refreshTokenLifetime") {
-                    Some(Lifetime::Forever) => None,
-                    Some(Lifetime::Seconds(seconds)) => Some(Span::from_secs(seconds)),
-                    None => Some(Span::from_secs(REFRESH_LIFETIME)),
-                },
-                grace: Span::from_secs(advanced.number("refreshTokenGracePeriod").unwrap_or(0).min(MAX_GRACE)),
-            },
-            grant_types: advanced
-                .list("grantTypes")
-                .map_or_else(GrantTypes::safe, |names| GrantTypes::of(names.into_iter())),
+            stateless: core.stateless_tokens_enabled,
+            macaroons: MacaroonTemplate::compile(config),
+            access_lifetime: core.access_token_lifetime,
+            code_lifetime: core.code_lifetime,
+            id_token_lifetime: oidc.jwt_token_lifetime,
+            tokens_end_with_session: advanced.tokens_end_with_session,
+            refresh: RefreshSettings::compile(config),
+            grant_types: advanced.grant_types,
             conversions: Conversions::compile(advanced),
-            ignores_audience: !advanced.flag("acceptAudienceParametersInTokenExchangeRequests", true),
-            response_types: response_types
-                .into_iter()
-                .filter_map(|entry| entry.split('|').next().filter(|name| !name.is_empty()))
-                .map(Into::into)
-                .collect(),
-            signing: advanced.text("tokenSigningAlgorithm").map_or(Some(Algorithm::ES256), Algorithm::parse),
-            password_service: advanced.text("passwordGrantAuthService").map(Into::into),
-            password_messages: advanced.flag("moduleMessageEnabledInPasswordGrant", false),
-            device: DeviceSettings::compile(Attributes::group(document, "deviceCodeConfig")),
-            backchannel: BackchannelSettings::compile(Attributes::group(document, "cibaConfig")),
-            assertion_algorithms: match more_openid.list("supportedTokenEndpointAuthenticationSigningAlgorithms") {
-                Some(names) => names.into_iter().filter_map(SignatureAlgorithm::parse).collect(),
-                None => SignatureAlgorithm::all().collect(),
-            },
-            audiences: {
-                let named = advanced.list("allowedAudienceValues").unwrap_or_default();
-                named.into_iter().map(Into::into).collect()
-            },
+            ignores_audience: ignores_audience(advanced.accept_audience_parameters_in_token_exchange_requests),
+            response_types: response_types.filter(|name| !name.is_empty()).map(Into::into).collect(),
+            signing: Algorithm::parse(&advanced.token_signing_algorithm),
+            password_service: advanced.password_grant_auth_service.clone(),
+            password_messages: advanced.module_message_enabled_in_password_grant,
+            device: DeviceSettings::compile(&config.device),
+            backchannel: BackchannelSettings::compile(&config.ciba),
+            assertion_algorithms: signature_algorithms(
+                advanced_oidc.supported_token_endpoint_authentication_signing_algorithms.as_deref(),
+            ),
+            audiences: advanced.allowed_audience_values.clone(),
             algorithms: AllowedAlgorithms::compile(document),
             persistent_claims: PersistentClaims::compile(advanced),
-            request_objects: RequestObjectSettings::compile(advanced, more_openid),
+            request_objects: RequestObjectSettings::compile(config),
             pushed: ParSettings::compile(advanced),
-            forwarding: advanced.text("tlsClientCertificateTrustedHeader").and_then(|name| {
-                let format = match advanced.text("tlsClientCertificateHeaderFormat") {
-                    Some("BASE64_ENCODED_CERT") => CertificateFormat::Base64,
-                    Some("X_FORWARDED_CLIENT_CERT") => CertificateFormat::ForwardedClientCert,
-                    _ => CertificateFormat::UrlEncodedPem,
-                };
-                Some(Forwarding { header: name.parse().ok()?, format })
+            forwarding: certificate_header.and_then(|name| {
+                Some(Forwarding { header: name.parse().ok()?, format: advanced.tls_client_certificate_header_format })
             }),
-            binds_to_certificates: advanced.flag("tlsCertificateBoundAccessTokensEnabled", true),
-            checks_revocation: advanced.flag("tlsCertificateRevocationCheckingEnabled", false),
-            compressed: advanced.flag("tokenCompressionEnabled", false),
-            encrypted: advanced.flag("tokenEncryptionEnabled", false),
-            has_standard_tokens: has_standard_tokens(advanced),
-            subname: advanced.flag("includeSubnameInTokenClaims", true),
-            client_id_owns: advanced.flag("includeClientIdClaimInStatelessTokens", false),
-            pkce: match advanced.text("codeVerifierEnforced") {
-                Some("false") => PkceRule::Nobody,
-                Some("true") => PkceRule::All,
-                Some("passwordless") => PkceRule::Passwordless,
-                Some("public") => PkceRule::Public,
-                Some(_) => PkceRule::All,
-                None if advanced.flag("codeVerifierEnforced", false) => PkceRule::All,
-                None => PkceRule::Public,
-            },
-            can_skip_consent: consent.flag("clientsCanSkipConsent", false),
-            consent_service: remote_consent::named(consent),
-            consent_algorithms: ConsentAlgorithms::compile(consent),
-            supported_scopes: scope_names(advanced.list("supportedScopes")),
-            scope_texts: Texts::of_scopes(&advanced.list("supportedScopes").unwrap_or_default()),
-            always_add_claims: more_openid.flag("alwaysAddClaimsToToken", false),
-            registration: RegistrationSettings::compile(document),
-            openid: OpenIdProvider::compile(document),
-            min_max_age: more_openid.number("minMaxAge").unwrap_or(1).max(1),
-            scope_policy_set: scope_policy_set(core),
-            authorization_details_types: {
-                let types = advanced.list("authorization_details_types").unwrap_or_default();
-                types.into_iter().map(Into::into).collect()
-            },
-            security_profile: Profile::compile(advanced),
-            plugins,
+            binds_to_certificates: advanced.tls_certificate_bound_access_tokens_enabled,
+            checks_revocation: advanced.tls_certificate_revocation_checking_enabled,
+            compressed: advanced.token_compression_enabled,
+            encrypted: advanced.token_encryption_enabled,
+            has_standard_tokens: advanced.access_token_profile == Some(AccessTokenProfile::Rfc9068),
+            subname: advanced.include_subname_in_token_claims,
+            client_id_owns: advanced.include_client_id_claim_in_stateless_tokens,
+            pkce: advanced.code_verifier_enforced,
+            can_skip_consent: consent.clients_can_skip_consent,
+            consent_service: remote_consent::selected(
+                consent.enable_remote_consent,
+                consent.remote_consent_service_id.as_deref(),
+            ),
+            consent_algorithms: ConsentAlgorithms::compile(document),
+            supported_scopes: scope_names(&advanced.supported_scopes),
+            scope_texts: Texts::of_scopes(&advanced.supported_scopes),
+            always_add_claims: advanced_oidc.always_add_claims_to_token,
+            registration: RegistrationSettings::compile(config),
+            openid: OpenIdProvider::compile(config),
+            min_max_age: advanced_oidc.min_max_age.max(1),
+            scope_policy_set: core.use_policy_engine_for_scope.then(|| core.scopes_policy_set.clone()),
+            authorization_details_types: advanced.authorization_details_types.clone(),
+            security_profile: advanced.security_profile,
+            plugins: Plugins::of_provider(config),
         }
     }
 
@@ -348,15 +270,8 @@ impl Provider {
             refresh: RefreshSettings {
                 issued: overrides.map_or(self.refresh.issued, |overrides| overrides.issue_refresh),
                 replaced: overrides.map_or(self.refresh.replaced, |overrides| overrides.replace_refresh),
-                ttl: match client.refresh_lifetime {
-                    Some(Lifetime::Forever) => None,
-                    Some(Lifetime::Seconds(seconds)) => Some(Span::from_secs(seconds)),
-                    None => self.refresh.ttl,
-                },
-                grace: match client.refresh_grace {
-                    Some(seconds) => Span::from_secs(seconds.min(MAX_GRACE)),
-                    None => self.refresh.grace,
-                },
+                ttl: client.refresh_lifetime.map_or(self.refresh.ttl, refresh::ttl),
+                grace: client.refresh_grace.map_or(self.refresh.grace, refresh::grace),
             },
             asks_consent: !(client.consent_implied
                 && overrides.map_or(self.can_skip_consent, |overrides| overrides.can_skip_consent)),

@@ -1,5 +1,6 @@
 //! Settings for refresh tokens.
 
+use super::config::{provider::ProviderConfig, values::Lifetime};
 use quorate_raft::Span;
 
 /// Settings for refresh tokens that result from provider and client.
@@ -13,4 +14,31 @@ pub struct RefreshSettings {
     pub ttl: Option<Span>,
     /// Time for which the former token still works after it was replaced.
     pub grace: Span,
+}
+
+/// Longest grace period for replaced refresh tokens, seconds.
+const MAX_GRACE: u64 = 120;
+
+impl RefreshSettings {
+    pub(super) fn compile(config: &ProviderConfig) -> Self {
+        Self {
+            issued: config.core.issue_refresh_token,
+            replaced: config.core.issue_refresh_token_on_refreshed_token,
+            ttl: ttl(config.core.refresh_token_lifetime),
+            grace: grace(config.advanced.refresh_token_grace_period),
+        }
+    }
+}
+
+/// Converts a configured lifetime; `None` if tokens do not expire.
+pub(super) fn ttl(lifetime: Lifetime) -> Option<Span> {
+    match lifetime {
+        Lifetime::Forever => None,
+        Lifetime::Seconds(seconds) => Some(Span::from_secs(seconds)),
+    }
+}
+
+/// Converts and caps a configured grace period.
+pub(super) fn grace(seconds: u64) -> Span {
+    Span::from_secs(seconds.min(MAX_GRACE))
 }

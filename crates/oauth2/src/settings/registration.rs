@@ -1,35 +1,9 @@
 //! Settings of a realm for dynamic client registration: `clientDynamicRegistrationConfig` of the provider.
 
-use quorate_app::state::settings::Attributes;
-use serde_json::Value;
+use super::{config::provider::ProviderConfig, texts::entry_name};
 use std::sync::Arc;
 
-/// Attribute of a client that says how it was registered.
-pub const ORIGIN: &str = "dynamicRegistration";
-
-/// Proof with which a client was registered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Registrant {
-    /// None: the realm lets anybody register.
-    Anyone,
-    /// An access token with the scope for registration.
-    Authorized,
-}
-
-impl Registrant {
-    /// Value of the client's attribute `dynamicRegistration`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Anyone => "open",
-            Self::Authorized => "authorized",
-        }
-    }
-}
-
-/// Whether a client has registered without a token, and no administrator has vouched for it since.
-pub fn is_unknown(advanced: Attributes<'_>) -> bool {
-    advanced.text(ORIGIN) == Some(Registrant::Anyone.name())
-}
+pub use super::config::values::Registrant;
 
 /// Settings of a realm for registered clients.
 #[derive(Clone, Debug)]
@@ -51,22 +25,16 @@ pub struct RegistrationSettings {
 }
 
 impl RegistrationSettings {
-    /// Compiles the provider's document.
-    pub fn compile(document: &Value) -> Self {
-        let registration = Attributes::group(document, "clientDynamicRegistrationConfig");
-        let advanced = Attributes::group(document, "advancedOAuth2Config");
-        let scopes = advanced.list("defaultScopes").unwrap_or_default().into_iter();
-        let scopes: Vec<Box<str>> = scopes.filter_map(|entry| entry.split('|').next()).map(Into::into).collect();
+    pub(super) fn compile(config: &ProviderConfig) -> Self {
+        let ProviderConfig { registration, advanced, .. } = config;
+        let scopes: Vec<Box<str>> = advanced.default_scopes.iter().map(|entry| entry_name(entry).into()).collect();
         Self {
-            open: registration.flag("allowDynamicRegistration", false),
-            issues_tokens: registration.flag("generateRegistrationAccessTokens", true),
-            scope: registration.text("dynamicClientRegistrationScope").unwrap_or("dynamic_client_registration").into(),
-            needs_statement: registration.flag("dynamicClientRegistrationSoftwareStatementRequired", false),
-            attested: match registration.list("requiredSoftwareStatementAttestedAttributes") {
-                Some(names) => names.into_iter().map(Into::into).collect(),
-                None => vec!["redirect_uris".into()],
-            },
-            script: registration.text("dynamicClientRegistrationScript").map(Into::into),
+            open: registration.allow_dynamic_registration,
+            issues_tokens: registration.generate_registration_access_tokens,
+            scope: registration.dynamic_client_registration_scope.clone(),
+            needs_statement: registration.dynamic_client_registration_software_statement_required,
+            attested: registration.required_software_statement_attested_attributes.clone(),
+            script: registration.dynamic_client_registration_script.clone(),
             default_scopes: if scopes.is_empty() { vec!["openid".into()] } else { scopes },
         }
     }

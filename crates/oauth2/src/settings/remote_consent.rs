@@ -1,6 +1,7 @@
 //! Settings of provider and client for remote consent services.
 
-use quorate_app::state::settings::Attributes;
+use super::config::provider::ConsentConfig;
+use quorate_app::state::settings::{Attributes, Key};
 use quorate_crypto::jose::{
     SignatureAlgorithm,
     jwe::{ContentAlgorithm, KeyAlgorithm},
@@ -11,7 +12,7 @@ use std::sync::Arc;
 /// Choice of an algorithm: the agent makes it, among those that the provider lists.
 pub(crate) struct AlgorithmSetting {
     pub(crate) of_agent: &'static str,
-    pub(crate) of_provider: &'static str,
+    pub(crate) of_provider: Key<Option<Vec<Box<str>>>>,
     in_metadata: &'static str,
 }
 
@@ -21,17 +22,17 @@ pub(crate) type Layers = [AlgorithmSetting; 3];
 pub(crate) const REQUEST: Layers = [
     AlgorithmSetting {
         of_agent: "remoteConsentRequestSigningAlgorithm",
-        of_provider: "supportedRcsRequestSigningAlgorithms",
+        of_provider: ConsentConfig::supported_rcs_request_signing_algorithms(),
         in_metadata: "rcs_request_signing_alg_values_supported",
     },
     AlgorithmSetting {
         of_agent: "remoteConsentRequestEncryptionAlgorithm",
-        of_provider: "supportedRcsRequestEncryptionAlgorithms",
+        of_provider: ConsentConfig::supported_rcs_request_encryption_algorithms(),
         in_metadata: "rcs_request_encryption_alg_values_supported",
     },
     AlgorithmSetting {
         of_agent: "remoteConsentRequestEncryptionMethod",
-        of_provider: "supportedRcsRequestEncryptionMethods",
+        of_provider: ConsentConfig::supported_rcs_request_encryption_methods(),
         in_metadata: "rcs_request_encryption_enc_values_supported",
     },
 ];
@@ -39,24 +40,24 @@ pub(crate) const REQUEST: Layers = [
 pub(crate) const RESPONSE: Layers = [
     AlgorithmSetting {
         of_agent: "remoteConsentResponseSigningAlg",
-        of_provider: "supportedRcsResponseSigningAlgorithms",
+        of_provider: ConsentConfig::supported_rcs_response_signing_algorithms(),
         in_metadata: "rcs_response_signing_alg_values_supported",
     },
     AlgorithmSetting {
         of_agent: "remoteConsentResponseEncryptionAlgorithm",
-        of_provider: "supportedRcsResponseEncryptionAlgorithms",
+        of_provider: ConsentConfig::supported_rcs_response_encryption_algorithms(),
         in_metadata: "rcs_response_encryption_alg_values_supported",
     },
     AlgorithmSetting {
         of_agent: "remoteConsentResponseEncryptionMethod",
-        of_provider: "supportedRcsResponseEncryptionMethods",
+        of_provider: ConsentConfig::supported_rcs_response_encryption_methods(),
         in_metadata: "rcs_response_encryption_enc_values_supported",
     },
 ];
 
-/// Returns the id of the service that a provider's or a client's group names; `None` if remote consent is off.
-pub fn named(group: Attributes<'_>) -> Option<Arc<str>> {
-    group.flag("enableRemoteConsent", false).then(|| group.text("remoteConsentServiceId").unwrap_or_default().into())
+/// Returns the id of the service that a provider or client selects; `None` if remote consent is off.
+pub(super) fn selected(enabled: bool, id: Option<&str>) -> Option<Arc<str>> {
+    enabled.then(|| id.unwrap_or_default().into())
 }
 
 /// Returns the algorithms that the document of an agent names.
@@ -69,13 +70,12 @@ pub fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
 pub struct ConsentAlgorithms(pub Vec<(&'static str, Vec<&'static str>)>);
 
 impl ConsentAlgorithms {
-    /// Reads the provider's group `consent`.
-    pub fn compile(group: Attributes<'_>) -> Self {
+    pub(super) fn compile(provider: &Value) -> Self {
         let signatures = SignatureAlgorithm::all().map(SignatureAlgorithm::name).collect();
         let served: [Vec<_>; 3] = [signatures, KeyAlgorithm::NAMES.into(), ContentAlgorithm::NAMES.into()];
         let all = REQUEST.into_iter().chain(RESPONSE).zip(served.into_iter().cycle()).map(|(setting, mut names)| {
-            if let Some(listed) = group.list(setting.of_provider) {
-                names.retain(|name| listed.contains(name));
+            if let Some(listed) = setting.of_provider.of_document(provider) {
+                names.retain(|name| listed.iter().any(|listed| **listed == **name));
             }
             (setting.in_metadata, names)
         });

@@ -1,7 +1,12 @@
 //! Settings of the provider for request objects (RFC 9101).
 
-use super::security_profile::Profile;
-use quorate_app::state::settings::Attributes;
+use super::{
+    algorithms::signature_algorithms,
+    config::{
+        provider::ProviderConfig,
+        values::{Profile, RequestObjectProcessing},
+    },
+};
 use quorate_crypto::jose::SignatureAlgorithm;
 
 /// Longest time for which an object may be valid in FAPI 2.0 Message Signing (§5.3.1), seconds.
@@ -27,21 +32,17 @@ pub struct RequestObjectSettings {
 }
 
 impl RequestObjectSettings {
-    /// Reads the provider's advanced groups for OAuth 2.0 and for OpenID Connect.
-    pub fn compile(advanced: Attributes<'_>, openid: Attributes<'_>) -> Self {
-        let minutes = |name| advanced.number(name).filter(|it| *it > 0).map(|it| it.saturating_mul(60));
-        let named = openid.list("supportedRequestParameterSigningAlgorithms");
+    pub(super) fn compile(config: &ProviderConfig) -> Self {
+        let ProviderConfig { advanced, advanced_oidc, .. } = config;
+        let limit = |minutes: u64| (minutes > 0).then(|| minutes.saturating_mul(60));
         Self {
-            is_alone: advanced.text("requestObjectProcessing").is_some_and(|mode| mode.eq_ignore_ascii_case("JAR")),
-            algorithms: match named {
-                Some(names) => names.into_iter().filter_map(SignatureAlgorithm::parse).collect(),
-                None => SignatureAlgorithm::all().collect(),
-            },
+            is_alone: advanced.request_object_processing == RequestObjectProcessing::Jar,
+            algorithms: signature_algorithms(advanced_oidc.supported_request_parameter_signing_algorithms.as_deref()),
             needs_audience: false,
-            needs_begin: advanced.flag("nbfClaimRequiredInRequestObject", false),
-            needs_end: advanced.flag("expClaimRequiredInRequestObject", false),
-            max_age: minutes("maxAgeOfRequestObjectNbfClaim"),
-            max_life: minutes("maxDifferenceBetweenRequestObjectNbfAndExp"),
+            needs_begin: advanced.nbf_claim_required_in_request_object,
+            needs_end: advanced.exp_claim_required_in_request_object,
+            max_age: limit(advanced.max_age_of_request_object_nbf_claim),
+            max_life: limit(advanced.max_difference_between_request_object_nbf_and_exp),
         }
     }
 

@@ -25,9 +25,10 @@ use super::{
     provider::{Provider, TokenSettings},
 };
 use crate::error::{Code, Error, Result};
-use quorate_app::state::settings::Attributes;
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
 use quorate_raft::Span;
+
+pub use super::config::values::Profile;
 
 /// Longest lifetime of a code.
 const CODE: Span = Span::from_secs(60);
@@ -35,36 +36,12 @@ const CODE: Span = Span::from_secs(60);
 /// Algorithms with which everybody signs.
 const ALGORITHMS: [Algorithm; 3] = [Algorithm::PS256, Algorithm::ES256, Algorithm::EdDSA];
 
-/// Profile that a client has to follow. Only [`Profile::of`] finds out whether there is one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Profile {
-    /// FAPI-CIBA: the Security Profile, but assertions may name an endpoint as their audience (CIBA Core §7.1).
-    Backchannel,
-    /// Security Profile.
-    Security,
-    /// Message Signing. It contains the Security Profile.
-    MessageSigning,
-}
-
 /// Returns the error for a violated rule.
 pub(crate) fn refused(code: Code, says: &str) -> Error {
     Error::new(code, format!("FAPI 2.0 Security Profile: {says}"))
 }
 
 impl Profile {
-    /// Values of the attribute `securityProfile`.
-    pub const NAMES: [&str; 3] = ["fapi2-security", "fapi2-message-signing", "fapi-ciba"];
-
-    /// Reads the attribute `securityProfile` of a provider or client.
-    pub fn compile(advanced: Attributes<'_>) -> Option<Self> {
-        let name = advanced.text("securityProfile")?;
-        [Self::Security, Self::MessageSigning, Self::Backchannel]
-            .into_iter()
-            .zip(Self::NAMES)
-            .find(|(_, known)| *known == name)
-            .map(|(it, _)| it)
-    }
-
     /// Returns the profile for a client of a realm: the stricter one of both.
     pub fn of(provider: &Provider, client: &Client) -> Option<Self> {
         provider.security_profile.max(client.security_profile)

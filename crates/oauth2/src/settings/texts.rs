@@ -8,6 +8,7 @@
 //! | `read\|`                | granted as usual, but not displayed |
 
 use quorate_base::text::locales::Locales;
+use std::sync::Arc;
 
 /// Texts from one list, in its order.
 #[derive(Clone, Debug, Default)]
@@ -24,22 +25,32 @@ struct Text {
 
 impl Texts {
     /// Parses scopes with their texts.
-    pub fn of_scopes(entries: &[&str]) -> Self {
-        let text = |entry: &&str| {
+    pub fn of_scopes(entries: &[impl AsRef<str>]) -> Self {
+        let text = |entry: &str| {
             let (name, rest) = entry.split_once('|')?;
             Some(Text::new(name, rest))
         };
-        Self(entries.iter().filter_map(text).collect())
+        Self(entries.iter().map(AsRef::<str>::as_ref).filter_map(text).collect())
     }
 
     /// Parses names of a client: `Name` or `en|Name`.
-    pub fn of_names(entries: &[&str]) -> Self {
-        Self(entries.iter().filter(|entry| !entry.is_empty()).map(|entry| Text::new("", entry)).collect())
+    pub fn of_names(entries: &[impl AsRef<str>]) -> Self {
+        Self(
+            entries
+                .iter()
+                .map(AsRef::<str>::as_ref)
+                .filter(|entry| !entry.is_empty())
+                .map(|entry| Text::new("", entry))
+                .collect(),
+        )
     }
 
     /// Parses web addresses: `url` or `url|en`. Other addresses are left out, because browsers could run them.
-    pub fn of_links(entries: &[&str]) -> Self {
-        let links = entries.iter().filter(|entry| entry.starts_with("https://") || entry.starts_with("http://"));
+    pub fn of_links(entries: &[impl AsRef<str>]) -> Self {
+        let links = entries
+            .iter()
+            .map(AsRef::<str>::as_ref)
+            .filter(|entry| entry.starts_with("https://") || entry.starts_with("http://"));
         let links = links.map(|entry| entry.split_once('|').unwrap_or((entry, "")));
         Self(links.map(|(url, locale)| Text { name: "".into(), locale: locale.into(), text: url.into() }).collect())
     }
@@ -57,6 +68,22 @@ impl Text {
         let (locale, text) = said.split_once('|').unwrap_or(("", said));
         Self { name: name.into(), locale: locale.into(), text: text.trim().into() }
     }
+}
+
+/// Returns the part of an entry before the first `|`.
+pub(super) fn entry_name(entry: &str) -> &str {
+    entry.split('|').next().unwrap_or_default()
+}
+
+/// Extracts the names from entries of the form `name|locale|text`, without duplicates.
+pub(super) fn scope_names(entries: &[Box<str>]) -> Vec<Arc<str>> {
+    let mut names: Vec<Arc<str>> = Vec::new();
+    for name in entries.iter().map(|entry| entry_name(entry)) {
+        if !name.is_empty() && !names.iter().any(|known| **known == *name) {
+            names.push(name.into());
+        }
+    }
+    names
 }
 
 #[cfg(test)]

@@ -12,14 +12,13 @@ use crate::{
     error::{Code, Error, Result},
     request::Request,
     response,
-    settings::checks::web_url,
 };
 use actix_web::{
     HttpResponse, HttpResponseBuilder,
     http::{StatusCode, header},
 };
 use quorate_app::state::principal::is_name;
-use quorate_base::text::percent;
+use quorate_base::text::{percent, uri::web_url};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;

@@ -1,9 +1,11 @@
 //! Agent types whose attributes are all at the top level.
 
 use super::{AgentType, Unique};
+use quorate_app::identity::party_keys::{KeyLocation, PublicKeyConfig};
+use quorate_base::text::uri::web_url;
 use quorate_crest::schema::{Attribute as A, Default, Schema, Section};
 use quorate_crypto::xml_signature::is_certificate;
-use quorate_oauth2::settings::checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES_OF_CLIENTS, jwk_set, web_url};
+use quorate_oauth2::settings::checks::{CONTENT_ENCRYPTION, KEY_ENCRYPTION, SIGNATURES_OF_CLIENTS};
 use quorate_raft::Kind;
 
 const fn flat(sections: &'static [Section]) -> Schema {
@@ -93,11 +95,14 @@ fn cdsso_root(text: &str) -> bool {
     web_url(text.strip_prefix("agentRootURL=").unwrap_or(text))
 }
 
-const JWKS_URI: A = A::checked("jwksUri", "JWKs URI", web_url);
-const JWK_SET: A = A::checked("jwkSet", "JWK Set", jwk_set);
-const CACHE: A = A::int("jwksCacheTimeout", "JWKs URI content cache timeout in ms", 0, 3_600_000);
-const CACHE_MISS: A = A::int("jwkStoreCacheMissCacheTime", "JWKs URI content cache miss cache time", 0, 60_000);
-const KEY_LOCATION: A = A::choice("publicKeyLocation", "Public key selector", &["jwks_uri", "jwks"], "jwks_uri");
+const JWKS_URI: A = A { label: "JWKs URI", ..PublicKeyConfig::jwks_uri().attribute };
+const JWK_SET: A = A { label: "JWK Set", ..PublicKeyConfig::jwk_set().attribute };
+const CACHE: A = PublicKeyConfig::jwks_cache_timeout().attribute;
+const CACHE_MISS: A = PublicKeyConfig::jwk_store_cache_miss_cache_time().attribute;
+const KEY_LOCATION: A = PublicKeyConfig::public_key_location()
+    .attribute
+    .one_of(&[KeyLocation::JwksUri.name(), KeyLocation::JwkSet.name()])
+    .help("Source of the public keys: a URL, or a stored JWK set.");
 
 const ISSUER: &[A] = &[
     A::group("agentgroup", "Group"),

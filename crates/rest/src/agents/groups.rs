@@ -63,7 +63,7 @@ impl Groups {
 
     /// Returns the schema of the agents, without attributes that a group cannot have.
     fn schema(&self) -> Value {
-        let mut schema = self.0.schema.explained(super::effects::always_without_effect);
+        let mut schema = self.0.schema.explained(|_| None);
         for section in self.0.schema.sections {
             let place = match section.name {
                 "" => "/properties".to_owned(),

@@ -384,7 +384,7 @@ impl Resource for Agents {
     async fn action(&self, _: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
             (None, "template") => Ok(Value::Object(self.0.schema.template()).into()),
-            (None, "schema") => Ok(self.0.schema.explained(super::effects::always_without_effect).into()),
+            (None, "schema") => Ok(self.0.schema.explained(|_| None).into()),
             (None, "getType") => Ok(self.0.marker().into()),
             // An agent has no subresources.
             (Some(_), "nextdescendents") => Ok(json!({"result": []}).into()),

@@ -2,12 +2,15 @@
 
 use quorate_app::app::site::Compat;
 use quorate_crest::{Error, Object};
-use quorate_oauth2::{authorization::redirect, settings::checks::can_redirect_to};
+use quorate_oauth2::{
+    authorization::redirect,
+    settings::{checks::can_redirect_to, config::client::CoreClientConfig},
+};
 use serde_json::Value;
 
 fn redirect_uris(client: &Object) -> impl Iterator<Item = &str> {
-    let uris =
-        client.get("coreOAuth2ClientConfig").and_then(|core| core.get("redirectionUris")).and_then(Value::as_array);
+    let (section, name) = CoreClientConfig::redirection_uris().place();
+    let uris = client.get(section).and_then(|core| core.get(name)).and_then(Value::as_array);
     uris.into_iter().flatten().filter_map(Value::as_str)
 }
 

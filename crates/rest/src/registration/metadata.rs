@@ -12,7 +12,10 @@
 
 use super::Registrant;
 use crate::agents::OAUTH2_CLIENT;
-use quorate_app::app::site::Compat;
+use quorate_app::{
+    app::site::Compat,
+    identity::party_keys::{KeyLocation, PublicKeyConfig},
+};
 use quorate_crest::{
     Object,
     schema::{LeftOut, Place},
@@ -20,52 +23,56 @@ use quorate_crest::{
 use quorate_crypto::{jose::KeySet, keys::Algorithm};
 use quorate_oauth2::{
     error::{Code, Error, Result, invalid_metadata as invalid},
-    settings::{checks::can_redirect_to, registration},
+    settings::{
+        checks::can_redirect_to,
+        config::{
+            client::{
+                AdvancedClientConfig as Advanced, CoreClientConfig as Core, OidcClientConfig as Oidc,
+                SigningClientConfig as Signing,
+            },
+            values::ResponseFormat,
+        },
+    },
 };
 use serde_json::{Value, json};
-
-const CORE: &str = "coreOAuth2ClientConfig";
-const ADVANCED: &str = "advancedOAuth2ClientConfig";
-const OPENID: &str = "coreOpenIDClientConfig";
-const SIGNING: &str = "signEncOAuth2ClientConfig";
 
 /// Longest language tag, bytes (RFC 5646 §4.4.1 expects 35).
 const MAX_TAG_BYTES: usize = 35;
 
 /// Attribute with the scopes that a client may request.
-pub const SCOPES: Place = (CORE, "scopes");
+pub const SCOPES: Place = Core::scopes().place();
 /// Attribute with the scopes that a client gets if a request names none.
-pub const DEFAULT_SCOPES: Place = (CORE, "defaultScopes");
+pub const DEFAULT_SCOPES: Place = Core::default_scopes().place();
 /// Attribute with the grant types that a client may use.
-pub const GRANT_TYPES: Place = (ADVANCED, "grantTypes");
+pub const GRANT_TYPES: Place = Advanced::grant_types().place();
 /// Attribute with the secret, in requests only.
-const SECRET: Place = (CORE, "userpassword");
+const SECRET: Place = Core::userpassword().place();
 /// Attribute that says how a client was registered.
-pub const ORIGIN: Place = (ADVANCED, registration::ORIGIN);
+pub const ORIGIN: Place = Advanced::dynamic_registration().place();
 
 /// Attribute with the document that lists the redirection URIs of clients with the same subjects.
-pub const SECTOR: Place = (ADVANCED, "sectorIdentifierUri");
+pub const SECTOR: Place = Advanced::sector_identifier_uri().place();
 /// Attribute with the redirection URIs.
-pub const REDIRECT_URIS: Place = (CORE, "redirectionUris");
-const CLIENT_TYPE: Place = (CORE, "clientType");
-const AUTH_METHOD: Place = (ADVANCED, "tokenEndpointAuthMethod");
-const RESPONSE_TYPES: Place = (ADVANCED, "responseTypes");
-const ASSERTION_SIGNATURE: Place = (SIGNING, "tokenEndpointAuthSigningAlgorithm");
-const KEY_LOCATION: Place = (SIGNING, "publicKeyLocation");
-const KEYS: Place = (SIGNING, "jwkSet");
-const KEYS_URI: Place = (SIGNING, "jwksUri");
-const CERTIFICATE: Place = (SIGNING, "clientJwtPublicKey");
-const DELIVERY_MODE: Place = (ADVANCED, "backchannel_token_delivery_mode");
-const NOTIFICATION_ENDPOINT: Place = (ADVANCED, "backchannel_client_notification_endpoint");
-const BACKCHANNEL_SIGNATURE: Place = (ADVANCED, "backchannel_authentication_request_signing_alg");
-const BACKCHANNEL_UNSIGNED: Place = (ADVANCED, "backchannel_unsigned_requests");
-const MAX_AGE: Place = (OPENID, "defaultMaxAge");
-const MAX_AGE_ENABLED: Place = (OPENID, "defaultMaxAgeEnabled");
-const USERINFO_FORMAT: Place = (SIGNING, "userinfoResponseFormat");
-const ID_TOKEN_ENCRYPTED: Place = (SIGNING, "idTokenEncryptionEnabled");
-const ID_TOKEN_ENCRYPTION: Place = (SIGNING, "idTokenEncryptionAlgorithm");
-const USERINFO_ENCRYPTION: Place = (SIGNING, "userinfoEncryptedResponseAlg");
-const USERINFO_SIGNATURE: Place = (SIGNING, "userinfoSignedResponseAlg");
+pub const REDIRECT_URIS: Place = Core::redirection_uris().place();
+const CLIENT_TYPE: Place = Core::client_type().place();
+const AUTH_METHOD: Place = Advanced::token_endpoint_auth_method().place();
+const RESPONSE_TYPES: Place = Advanced::response_types().place();
+const ASSERTION_SIGNATURE: Place = Signing::token_endpoint_auth_signing_algorithm().place();
+const KEY_LOCATION: Place = PublicKeyConfig::public_key_location().place();
+const KEYS: Place = PublicKeyConfig::jwk_set().place();
+const KEYS_URI: Place = PublicKeyConfig::jwks_uri().place();
+const CERTIFICATE: Place = PublicKeyConfig::client_jwt_public_key().place();
+const DELIVERY_MODE: Place = Advanced::backchannel_token_delivery_mode().place();
+const NOTIFICATION_ENDPOINT: Place = Advanced::backchannel_client_notification_endpoint().place();
+const BACKCHANNEL_SIGNATURE: Place = Advanced::backchannel_authentication_request_signing_alg().place();
+const BACKCHANNEL_UNSIGNED: Place = Advanced::backchannel_unsigned_requests().place();
+const MAX_AGE: Place = Oidc::default_max_age().place();
+const MAX_AGE_ENABLED: Place = Oidc::default_max_age_enabled().place();
+const USERINFO_FORMAT: Place = Signing::userinfo_response_format().place();
+const ID_TOKEN_ENCRYPTED: Place = Signing::id_token_encryption_enabled().place();
+const ID_TOKEN_ENCRYPTION: Place = Signing::id_token_encryption_algorithm().place();
+const USERINFO_ENCRYPTION: Place = Signing::userinfo_encrypted_response_alg().place();
+const USERINFO_SIGNATURE: Place = Signing::userinfo_signed_response_alg().place();
 
 /// Form of a member, and how its attribute holds it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,10 +129,10 @@ const fn refused(name: &'static str, place: Place, form: Form) -> Member {
 /// All members. Where two members have the same attribute, the first one that a request contains counts.
 const MEMBERS: &[Member] = &[
     member("redirect_uris", REDIRECT_URIS, Form::List),
-    member("client_name", (CORE, "clientName"), Form::Localized),
-    member("client_description", (ADVANCED, "descriptions"), Form::Localized),
+    member("client_name", Core::client_name().place(), Form::Localized),
+    member("client_description", Advanced::descriptions().place(), Form::Localized),
     member("client_type", CLIENT_TYPE, Form::Plain),
-    member("application_type", (CORE, "loopbackInterfaceRedirection"), Form::Native),
+    member("application_type", Core::loopback_interface_redirection().place(), Form::Native),
     member("token_endpoint_auth_method", AUTH_METHOD, Form::Plain),
     member("token_endpoint_auth_signing_alg", ASSERTION_SIGNATURE, Form::Plain),
     member("grant_types", GRANT_TYPES, Form::List),
@@ -133,61 +140,93 @@ const MEMBERS: &[Member] = &[
     member("scope", SCOPES, Form::Words),
     member("scopes", SCOPES, Form::List),
     member("default_scopes", DEFAULT_SCOPES, Form::List),
-    member("contacts", (ADVANCED, "contacts"), Form::List),
-    ignored("logo_uri", (ADVANCED, "logoUri"), Form::LocalizedUrl),
-    ignored("client_uri", (ADVANCED, "clientUri"), Form::LocalizedUrl),
-    ignored("policy_uri", (ADVANCED, "policyUri"), Form::LocalizedUrl),
-    ignored("tos_uri", (ADVANCED, "tosURI"), Form::LocalizedUrl),
-    member("software_id", (ADVANCED, "softwareIdentity"), Form::Plain),
-    member("software_version", (ADVANCED, "softwareVersion"), Form::Plain),
-    ignored("authorization_code_lifetime", (CORE, "authorizationCodeLifetime"), Form::Plain),
-    ignored("access_token_lifetime", (CORE, "accessTokenLifetime"), Form::Plain),
-    ignored("refresh_token_lifetime", (CORE, "refreshTokenLifetime"), Form::Plain),
-    ignored("jwt_token_lifetime", (OPENID, "jwtTokenLifetime"), Form::Plain),
+    member("contacts", Advanced::contacts().place(), Form::List),
+    ignored("logo_uri", Advanced::logo_uri().place(), Form::LocalizedUrl),
+    ignored("client_uri", Advanced::client_uri().place(), Form::LocalizedUrl),
+    ignored("policy_uri", Advanced::policy_uri().place(), Form::LocalizedUrl),
+    ignored("tos_uri", Advanced::tos_uri().place(), Form::LocalizedUrl),
+    member("software_id", Advanced::software_identity().place(), Form::Plain),
+    member("software_version", Advanced::software_version().place(), Form::Plain),
+    ignored("authorization_code_lifetime", Core::authorization_code_lifetime().place(), Form::Plain),
+    ignored("access_token_lifetime", Core::access_token_lifetime().place(), Form::Plain),
+    ignored("refresh_token_lifetime", Core::refresh_token_lifetime().place(), Form::Plain),
+    ignored("jwt_token_lifetime", Oidc::jwt_token_lifetime().place(), Form::Plain),
     member("public_key_selector", KEY_LOCATION, Form::Plain),
     member("jwks", KEYS, Form::Json),
     refused("jwks_uri", KEYS_URI, Form::Plain),
     member("x509", CERTIFICATE, Form::Plain),
-    member("subject_type", (ADVANCED, "subjectType"), Form::Plain),
+    member("subject_type", Advanced::subject_type().place(), Form::Plain),
     refused("sector_identifier_uri", SECTOR, Form::Plain),
-    refused("request_uris", (ADVANCED, "requestUris"), Form::List),
-    member("require_pushed_authorization_requests", (ADVANCED, "require_pushed_authorization_requests"), Form::Plain),
-    member("require_signed_request_object", (ADVANCED, "require_signed_request_object"), Form::Choice),
-    member("authorization_details_types", (ADVANCED, "authorization_details_types"), Form::List),
-    member("response_modes", (ADVANCED, "response_modes"), Form::List),
-    member("dpop_bound_access_tokens", (ADVANCED, "dpop_bound_access_tokens"), Form::Choice),
-    member("post_logout_redirect_uris", (OPENID, "postLogoutRedirectUri"), Form::List),
-    member("client_session_uri", (OPENID, "clientSessionUri"), Form::Plain),
-    refused("backchannel_logout_uri", (OPENID, "backchannel_logout_uri"), Form::Plain),
-    member("backchannel_logout_session_required", (OPENID, "backchannel_logout_session_required"), Form::Plain),
+    refused("request_uris", Advanced::request_uris().place(), Form::List),
+    member(
+        "require_pushed_authorization_requests",
+        Advanced::require_pushed_authorization_requests().place(),
+        Form::Plain,
+    ),
+    member("require_signed_request_object", Advanced::require_signed_request_object().place(), Form::Choice),
+    member("authorization_details_types", Advanced::authorization_details_types().place(), Form::List),
+    member("response_modes", Advanced::response_modes().place(), Form::List),
+    member("dpop_bound_access_tokens", Advanced::dpop_bound_access_tokens().place(), Form::Choice),
+    member("post_logout_redirect_uris", Oidc::post_logout_redirect_uri().place(), Form::List),
+    member("client_session_uri", Oidc::client_session_uri().place(), Form::Plain),
+    refused("backchannel_logout_uri", Oidc::backchannel_logout_uri().place(), Form::Plain),
+    member("backchannel_logout_session_required", Oidc::backchannel_logout_session_required().place(), Form::Plain),
     member(DELIVERY_MODE.1, DELIVERY_MODE, Form::Plain),
     refused(NOTIFICATION_ENDPOINT.1, NOTIFICATION_ENDPOINT, Form::Plain),
     member(BACKCHANNEL_SIGNATURE.1, BACKCHANNEL_SIGNATURE, Form::Plain),
     member("default_max_age", MAX_AGE, Form::Plain),
     member("default_max_age_enabled", MAX_AGE_ENABLED, Form::Plain),
-    member("default_acr_values", (OPENID, "defaultAcrValues"), Form::List),
-    member("id_token_signed_response_alg", (SIGNING, "idTokenSignedResponseAlg"), Form::Plain),
+    member("default_acr_values", Oidc::default_acr_values().place(), Form::List),
+    member("id_token_signed_response_alg", Signing::id_token_signed_response_alg().place(), Form::Plain),
     member("id_token_encryption_enabled", ID_TOKEN_ENCRYPTED, Form::Plain),
     member("id_token_encrypted_response_alg", ID_TOKEN_ENCRYPTION, Form::Plain),
-    member("id_token_encrypted_response_enc", (SIGNING, "idTokenEncryptionMethod"), Form::Plain),
-    member("authorization_signed_response_alg", (SIGNING, "authorizationResponseSigningAlgorithm"), Form::Plain),
-    member("authorization_encrypted_response_alg", (SIGNING, "authorizationResponseEncryptionAlgorithm"), Form::Plain),
-    member("authorization_encrypted_response_enc", (SIGNING, "authorizationResponseEncryptionMethod"), Form::Plain),
-    member("introspection_signed_response_alg", (SIGNING, "tokenIntrospectionSignedResponseAlg"), Form::Plain),
-    member("request_object_signing_alg", (SIGNING, "requestParameterSignedAlg"), Form::Plain),
-    member("request_object_encryption_alg", (SIGNING, "requestParameterEncryptedAlg"), Form::Plain),
-    member("request_object_encryption_enc", (SIGNING, "requestParameterEncryptedEncryptionAlgorithm"), Form::Plain),
+    member("id_token_encrypted_response_enc", Signing::id_token_encryption_method().place(), Form::Plain),
+    member(
+        "authorization_signed_response_alg",
+        Signing::authorization_response_signing_algorithm().place(),
+        Form::Plain,
+    ),
+    member(
+        "authorization_encrypted_response_alg",
+        Signing::authorization_response_encryption_algorithm().place(),
+        Form::Plain,
+    ),
+    member(
+        "authorization_encrypted_response_enc",
+        Signing::authorization_response_encryption_method().place(),
+        Form::Plain,
+    ),
+    member(
+        "introspection_signed_response_alg",
+        Signing::token_introspection_signed_response_alg().place(),
+        Form::Plain,
+    ),
+    member("request_object_signing_alg", Signing::request_parameter_signed_alg().place(), Form::Plain),
+    member("request_object_encryption_alg", Signing::request_parameter_encrypted_alg().place(), Form::Plain),
+    member(
+        "request_object_encryption_enc",
+        Signing::request_parameter_encrypted_encryption_algorithm().place(),
+        Form::Plain,
+    ),
     member("user_info_response_format_selector", USERINFO_FORMAT, Form::Plain),
     member("userinfo_signed_response_alg", USERINFO_SIGNATURE, Form::Plain),
     member("userinfo_encrypted_response_alg", USERINFO_ENCRYPTION, Form::Plain),
-    member("userinfo_encrypted_response_enc", (SIGNING, "userinfoEncryptedResponseEncryptionAlgorithm"), Form::Plain),
-    member("tls_client_auth_subject_dn", (SIGNING, "mTLSSubjectDN"), Form::Plain),
-    member("tls_client_auth_san_dns", (SIGNING, "tls_client_auth_san_dns"), Form::Plain),
-    member("tls_client_auth_san_uri", (SIGNING, "tls_client_auth_san_uri"), Form::Plain),
-    member("tls_client_auth_san_ip", (SIGNING, "tls_client_auth_san_ip"), Form::Plain),
-    member("tls_client_auth_san_email", (SIGNING, "tls_client_auth_san_email"), Form::Plain),
-    member("tls_client_auth_x509_cert", (SIGNING, "mTLSTrustedCert"), Form::Plain),
-    member("tls_client_certificate_bound_access_tokens", (SIGNING, "mTLSCertificateBoundAccessTokens"), Form::Plain),
+    member(
+        "userinfo_encrypted_response_enc",
+        Signing::userinfo_encrypted_response_encryption_algorithm().place(),
+        Form::Plain,
+    ),
+    member("tls_client_auth_subject_dn", Signing::mtls_subject_dn().place(), Form::Plain),
+    member("tls_client_auth_san_dns", Signing::tls_client_auth_san_dns().place(), Form::Plain),
+    member("tls_client_auth_san_uri", Signing::tls_client_auth_san_uri().place(), Form::Plain),
+    member("tls_client_auth_san_ip", Signing::tls_client_auth_san_ip().place(), Form::Plain),
+    member("tls_client_auth_san_email", Signing::tls_client_auth_san_email().place(), Form::Plain),
+    member("tls_client_auth_x509_cert", Signing::mtls_trusted_cert().place(), Form::Plain),
+    member(
+        "tls_client_certificate_bound_access_tokens",
+        Signing::mtls_certificate_bound_access_tokens().place(),
+        Form::Plain,
+    ),
 ];
 
 /// Members that mean nothing while another one is absent or `false`. Responses omit them then, because client libraries
@@ -349,13 +388,14 @@ impl Profile {
             let says = "Must define either jwks or jwks_uri, not both.";
             return Err(Error::new(Code::InvalidClientMetadata, says));
         }
-        let located = [(KEYS, "jwks"), (KEYS_URI, "jwks_uri"), (CERTIFICATE, "x509")];
+        let located =
+            [(KEYS, KeyLocation::JwkSet), (KEYS_URI, KeyLocation::JwksUri), (CERTIFICATE, KeyLocation::Certificate)];
         let location = located.into_iter().find(|(place, _)| self.get(*place).is_some());
         if location.is_none() && text(self, AUTH_METHOD).as_deref() == Some("private_key_jwt") {
             let says = "Clients that authenticate with private_key_jwt need jwks or jwks_uri.";
             return Err(Error::new(Code::InvalidClientMetadata, says));
         }
-        self.set_default(KEY_LOCATION, location.map_or(Value::Null, |(_, name)| name.into()));
+        self.set_default(KEY_LOCATION, location.map_or(Value::Null, |(_, location)| location.name().into()));
         // The usual algorithm of the attribute is no use to a client that has other keys.
         let keys = text(self, KEYS).and_then(|keys| KeySet::parse(keys.as_bytes())).unwrap_or_default();
         let served = Algorithm::ASYMMETRIC.into_iter().find(|served| keys.candidates(None, *served).next().is_some());
@@ -364,9 +404,9 @@ impl Profile {
         self.set_default(ID_TOKEN_ENCRYPTED, self.get(ID_TOKEN_ENCRYPTION).is_some().into());
         let userinfo = match (self.get(USERINFO_SIGNATURE), self.get(USERINFO_ENCRYPTION)) {
             (None, None) => Value::Null,
-            (Some(_), None) => "SIGNED_JWT".into(),
-            (None, Some(_)) => "ENCRYPTED_JWT".into(),
-            (Some(_), Some(_)) => "SIGNED_THEN_ENCRYPTED_JWT".into(),
+            (Some(_), None) => ResponseFormat::Signed.name().into(),
+            (None, Some(_)) => ResponseFormat::Encrypted.name().into(),
+            (Some(_), Some(_)) => ResponseFormat::SignedThenEncrypted.name().into(),
         };
         self.set_default(USERINFO_FORMAT, userinfo);
         // A client that registers no algorithm does not sign (CIBA Core §4).

@@ -13,7 +13,7 @@ use quorate_crest::Object;
 use quorate_oauth2::{
     error::{Code, Error, Result},
     request::Request,
-    settings::registration::RegistrationSettings,
+    settings::{config::values::ATTESTED, registration::RegistrationSettings},
 };
 use serde_json::Value;
 
@@ -65,7 +65,7 @@ impl Statement {
     /// Returns the origin of a client. A publisher that attests name and addresses vouches for a client without a token.
     pub fn origin(&self, by: Registrant) -> &'static str {
         let vouches = ["client_name", "redirect_uris"].iter().all(|name| self.claims.contains_key(*name));
-        if by == Registrant::Anyone && vouches { "attested" } else { by.name() }
+        if by == Registrant::Anyone && vouches { ATTESTED } else { by.name() }
     }
 
     /// Adds the statement to a response.

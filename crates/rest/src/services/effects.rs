@@ -1,17 +1,18 @@
-//! Effect of each attribute of each service: honoured, with the file that reads it; or only stored, with the reason.
-//! All attributes that AM's tools send are stored and returned unchanged. `docs/reference/am-services.md` is generated
-//! from this table. Tests compare it with the schemas (every attribute has one row) and with the sources (an honoured
-//! attribute is read in the named file, an attribute that is only stored is read nowhere).
+//! Effect of each attribute of the services that have no typed declaration: honored, with the file that reads it, or
+//! only stored, with the reason. The attributes of the OAuth 2.0 provider state their effect in their declaration.
+//!
+//! Tests compare this table with the schemas (every attribute has one row) and with the sources (an honored attribute
+//! is read in the named file, an attribute that is only stored is read nowhere).
 
-use super::PROVIDER;
+use super::{INSTANCES, PROVIDER, TABLE};
 use crate::warnings;
+use Effect::{Honoured, Kept};
 use quorate_crest::{
     Call, Object,
-    schema::{Place, Schema},
+    schema::{Place, Schema, reference},
 };
-use quorate_oauth2::settings::plugins;
+use quorate_oauth2::scripts::selection::provider_warnings;
 use serde_json::Value;
-use std::fmt::Write as _;
 
 /// Effect of an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,8 +22,6 @@ pub enum Effect {
     /// Only stored and shown, for this reason.
     Kept(&'static str),
 }
-
-use Effect::{Honoured, Kept};
 
 /// Attributes of one section of a service with the same effect.
 #[derive(Debug)]
@@ -41,17 +40,7 @@ const fn row(service: &'static str, section: &'static str, names: &'static [&'st
     Row { service, section, names, effect }
 }
 
-const OF_PROVIDER: Effect = Honoured("crates/oauth2/src/settings/provider.rs");
-const OF_OPENID: Effect = Honoured("crates/oauth2/src/settings/openid.rs");
-const OF_EXCHANGE: Effect = Honoured("crates/oauth2/src/settings/exchange.rs");
-const OF_MACAROONS: Effect = Honoured("crates/oauth2/src/settings/macaroon.rs");
-const OF_REGISTRATION: Effect = Honoured("crates/rest/src/registration/rules.rs");
-const OF_OBJECTS: Effect = Honoured("crates/oauth2/src/settings/request_object.rs");
-const OF_PLUGINS: Effect = Honoured("crates/oauth2/src/settings/plugins.rs");
 const NO_CLASSES: Effect = Kept("the server loads no Java classes");
-const OF_ALGORITHMS: Effect = Honoured("crates/oauth2/src/settings/algorithms.rs");
-const OF_CODE_FORM: Effect = Honoured("crates/oauth2/src/endpoints/device_verification.rs");
-const OF_FOREIGN_JWTS: Effect = Honoured("crates/oauth2/src/external_jwt.rs");
 const REVOKED_AT_ONCE: Effect =
     Kept("what is revoked is dead on all nodes when that is answered; there is nothing to poll or purge");
 const OF_SESSIONS: Effect = Honoured("crates/app/src/identity/sessions/settings.rs");
@@ -80,299 +69,6 @@ const SAMPLE_RCS: Effect = Kept(
 
 /// The table, in the order of [`TABLE`](super::TABLE).
 pub const EFFECTS: &[Row] = &[
-    row(
-        PROVIDER,
-        "coreOAuth2Config",
-        &[
-            "statelessTokensEnabled",
-            "codeLifetime",
-            "accessTokenLifetime",
-            "usePolicyEngineForScope",
-            "scopesPolicySet",
-        ],
-        OF_PROVIDER,
-    ),
-    row(
-        PROVIDER,
-        "coreOAuth2Config",
-        &["refreshTokenLifetime", "issueRefreshToken", "issueRefreshTokenOnRefreshedToken"],
-        OF_PROVIDER,
-    ),
-    row(PROVIDER, "coreOAuth2Config", &["accessTokenMayActScript", "oidcMayActScript"], OF_PLUGINS),
-    row(PROVIDER, "coreOAuth2Config", &["macaroonTokensEnabled"], OF_MACAROONS),
-    row(PROVIDER, "coreOAuth2Config", &["accessTokenModificationScript"], OF_PLUGINS),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &[
-            "responseTypeClasses",
-            "supportedScopes",
-            "codeVerifierEnforced",
-            "grantTypes",
-            "tokenSigningAlgorithm",
-            "tokenEncryptionEnabled",
-            "includeSubnameInTokenClaims",
-            "includeClientIdClaimInStatelessTokens",
-        ],
-        OF_PROVIDER,
-    ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &[
-            "customLoginUrlTemplate",
-            "supportedSubjectTypes",
-            "hashSalt",
-            "displayNameAttribute",
-            "modifiedTimestampAttribute",
-            "createdTimestampAttribute",
-        ],
-        OF_OPENID,
-    ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["authenticationAttributes"],
-        Honoured("crates/app/src/state/views/login_names.rs"),
-    ),
-    row(PROVIDER, "advancedOAuth2Config", &["defaultScopes"], Honoured("crates/rest/src/registration/rules.rs")),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["passwordGrantAuthService", "moduleMessageEnabledInPasswordGrant"],
-        OF_PROVIDER,
-    ),
-    row(PROVIDER, "advancedOAuth2Config", &["tokenCompressionEnabled"], OF_PROVIDER),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &[
-            "tlsClientCertificateTrustedHeader",
-            "tlsClientCertificateHeaderFormat",
-            "tlsCertificateBoundAccessTokensEnabled",
-        ],
-        OF_PROVIDER,
-    ),
-    row(PROVIDER, "advancedOAuth2Config", &["tlsCertificateRevocationCheckingEnabled"], OF_PROVIDER),
-    row(PROVIDER, "advancedOAuth2Config", &["refreshTokenGracePeriod", "tokensEndWithSession"], OF_PROVIDER),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["allowClientCredentialsInTokenRequestQueryParameters"],
-        Kept("secrets in a URI are never looked at (RFC 6749 §2.3.1)"),
-    ),
-    row(PROVIDER, "advancedOAuth2Config", &["macaroonTokenFormat"], OF_MACAROONS),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &[
-            "requestObjectProcessing",
-            "nbfClaimRequiredInRequestObject",
-            "expClaimRequiredInRequestObject",
-            "maxAgeOfRequestObjectNbfClaim",
-            "maxDifferenceBetweenRequestObjectNbfAndExp",
-        ],
-        OF_OBJECTS,
-    ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["requirePushedAuthorizationRequests", "parRequestUriLifetime"],
-        Honoured("crates/oauth2/src/settings/par.rs"),
-    ),
-    row(PROVIDER, "advancedOAuth2Config", &["tokenExchangeClasses", "tokenValidatorClasses"], OF_EXCHANGE),
-    row(PROVIDER, "advancedOAuth2Config", &["acceptAudienceParametersInTokenExchangeRequests"], OF_PROVIDER),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["allowedAudienceValues", "authorization_details_types", "accessTokenProfile"],
-        OF_PROVIDER,
-    ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["securityProfile"],
-        Honoured("crates/oauth2/src/settings/security_profile.rs"),
-    ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["persistentClaims"],
-        Honoured("crates/oauth2/src/settings/persistent_claims.rs"),
-    ),
-    row(
-        PROVIDER,
-        "advancedOAuth2Config",
-        &["enableApplicationContext"],
-        Kept("journeys do not depend on the authorization request, so their scripts have no `oauthApplication`"),
-    ),
-    row(PROVIDER, "advancedOAuth2Config", &["scopeImplementationClass"], NO_CLASSES),
-    row(
-        PROVIDER,
-        "clientDynamicRegistrationConfig",
-        &[
-            "allowDynamicRegistration",
-            "generateRegistrationAccessTokens",
-            "dynamicClientRegistrationScope",
-            "dynamicClientRegistrationSoftwareStatementRequired",
-            "requiredSoftwareStatementAttestedAttributes",
-        ],
-        OF_REGISTRATION,
-    ),
-    row(PROVIDER, "clientDynamicRegistrationConfig", &["dynamicClientRegistrationScript"], OF_REGISTRATION),
-    row(PROVIDER, "coreOIDCConfig", &["supportedIDTokenSigningAlgorithms"], OF_ALGORITHMS),
-    row(
-        PROVIDER,
-        "coreOIDCConfig",
-        &["supportedIDTokenEncryptionAlgorithms", "supportedIDTokenEncryptionMethods"],
-        OF_ALGORITHMS,
-    ),
-    row(PROVIDER, "coreOIDCConfig", &["supportedClaims"], OF_OPENID),
-    row(PROVIDER, "coreOIDCConfig", &["jwtTokenLifetime"], OF_PROVIDER),
-    row(PROVIDER, "coreOIDCConfig", &["oidcDiscoveryEndpointEnabled"], OF_OPENID),
-    row(PROVIDER, "coreOIDCConfig", &["overrideableOIDCClaims"], Honoured("crates/oauth2/src/settings/claims.rs")),
-    row(PROVIDER, "coreOIDCConfig", &["oidcClaimsScript"], OF_PLUGINS),
-    row(PROVIDER, "advancedOIDCConfig", &["jkwsURI"], OF_OPENID),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &[
-            "idTokenInfoClientAuthenticationEnabled",
-            "claimsParameterSupported",
-            "loaMapping",
-            "defaultACR",
-            "amrMappings",
-            "storeOpsTokens",
-            "includeAllKtyAlgCombinationsInJwksUri",
-        ],
-        OF_OPENID,
-    ),
-    row(PROVIDER, "advancedOIDCConfig", &["alwaysAddClaimsToToken", "minMaxAge"], OF_PROVIDER),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &["jwtSigningKidHeaderMappings"],
-        Kept("all realms share the cluster's keys, so no realm can rename one"),
-    ),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &["authorisedOpenIdConnectSSOClients", "authorisedIdmDelegationClients"],
-        Kept("a token never stands for a session: its holder could do all that the user can"),
-    ),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &["useForceAuthnForPromptLogin", "useForceAuthnForMaxAge"],
-        Kept("`prompt=login` and `max_age` always ask for a session that is newer than the request"),
-    ),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &["supportedRequestParameterEncryptionAlgorithms", "supportedRequestParameterEncryptionEnc"],
-        OF_ALGORITHMS,
-    ),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedRequestParameterSigningAlgorithms"], OF_OBJECTS),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedTokenEndpointAuthenticationSigningAlgorithms"], OF_PROVIDER),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedUserInfoSigningAlgorithms"], OF_ALGORITHMS),
-    row(
-        PROVIDER,
-        "advancedOIDCConfig",
-        &[
-            "supportedUserInfoEncryptionAlgorithms",
-            "supportedUserInfoEncryptionEnc",
-            "supportedTokenIntrospectionResponseEncryptionAlgorithms",
-            "supportedTokenIntrospectionResponseEncryptionEnc",
-            "supportedAuthorizationResponseEncryptionAlgorithms",
-            "supportedAuthorizationResponseEncryptionEnc",
-        ],
-        OF_ALGORITHMS,
-    ),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedTokenIntrospectionResponseSigningAlgorithms"], OF_ALGORITHMS),
-    row(PROVIDER, "advancedOIDCConfig", &["supportedAuthorizationResponseSigningAlgorithms"], OF_ALGORITHMS),
-    row(
-        PROVIDER,
-        "deviceCodeConfig",
-        &[
-            "deviceUserCodeLength",
-            "deviceUserCodeCharacterSet",
-            "deviceCodeLifetime",
-            "devicePollInterval",
-            "verificationUrl",
-            "completionUrl",
-        ],
-        Honoured("crates/oauth2/src/settings/device.rs"),
-    ),
-    row(PROVIDER, "deviceCodeConfig", &["realmAllowUnauthorisedAccessToUserCodeForm"], OF_CODE_FORM),
-    row(PROVIDER, "consent", &["savedConsentAttribute"], OF_OPENID),
-    row(PROVIDER, "consent", &["clientsCanSkipConsent"], OF_PROVIDER),
-    row(
-        PROVIDER,
-        "consent",
-        &[
-            "enableRemoteConsent",
-            "remoteConsentServiceId",
-            "supportedRcsRequestSigningAlgorithms",
-            "supportedRcsRequestEncryptionAlgorithms",
-            "supportedRcsRequestEncryptionMethods",
-            "supportedRcsResponseSigningAlgorithms",
-            "supportedRcsResponseEncryptionAlgorithms",
-            "supportedRcsResponseEncryptionMethods",
-        ],
-        Honoured("crates/oauth2/src/settings/remote_consent.rs"),
-    ),
-    row(
-        PROVIDER,
-        "cibaConfig",
-        &["cibaAuthReqIdLifetime", "cibaMinimumPollingInterval", "supportedCibaSigningAlgorithms"],
-        Honoured("crates/oauth2/src/settings/backchannel.rs"),
-    ),
-    row(
-        PROVIDER,
-        "pluginsConfig",
-        &[
-            "accessTokenModificationPluginType",
-            "accessTokenModificationScript",
-            "accessTokenModifierClass",
-            "validateScopePluginType",
-            "validateScopeClass",
-            "validateScopeScript",
-            "oidcClaimsPluginType",
-            "oidcClaimsScript",
-            "evaluateScopePluginType",
-            "evaluateScopeScript",
-            "authorizeEndpointDataProviderPluginType",
-            "authorizeEndpointDataProviderScript",
-        ],
-        OF_PLUGINS,
-    ),
-    row(
-        PROVIDER,
-        "pluginsConfig",
-        &[
-            "accessTokenEnricherClass",
-            "oidcClaimsClass",
-            "evaluateScopeClass",
-            "authorizeEndpointDataProviderClass",
-            "userCodeGeneratorClass",
-        ],
-        NO_CLASSES,
-    ),
-    row(PROVIDER, "", &["blacklistCacheSize", "blacklistPollInterval", "blacklistPurgeDelay"], REVOKED_AT_ONCE),
-    row(
-        PROVIDER,
-        "",
-        &["statelessGrantTokenUpgradeCompatibilityMode"],
-        Kept("client-based tokens have one form; there is none to be compatible with"),
-    ),
-    row(PROVIDER, "", &["storageScheme"], Kept("tokens are kept as grant sets, in replicated memory")),
-    row(
-        PROVIDER,
-        "",
-        &["jwtTokenLifetimeValidationEnabled", "jwtTokenUnreasonableLifetime", "jwtTokenRequiredClaims"],
-        OF_FOREIGN_JWTS,
-    ),
-    row(PROVIDER, "", &["allowUnauthorisedAccessToUserCodeForm"], OF_CODE_FORM),
     row("oauth-oidc/scriptedJwtIssuers", "", &["script"], Honoured("crates/oauth2/src/scripts/jwt_issuer.rs")),
     row("session", "general", &["latestAccessTimeUpdateFrequency"], OF_SESSIONS),
     row(
@@ -651,13 +347,11 @@ pub fn only_kept(service: &str, (section, name): Place) -> Option<&'static str> 
 
 /// Warns the caller of attributes that are only stored.
 pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, stored: &Object) {
-    let why = |place: Place, _: &Value| only_kept(service, place);
+    let why = |place: Place, value: &Value| schema.ineffective(place, value).or_else(|| only_kept(service, place));
     warnings::of_settings(call.request, schema, content, stored, why);
     if service == PROVIDER {
-        let document = Value::Object(stored.clone());
-        warnings::of_plugins(call, "pluginsConfig", &plugins::of_provider(&document));
-        for name in ["coreOAuth2Config", "coreOIDCConfig"] {
-            warnings::of_plugins(call, name, &document[name]);
+        for text in provider_warnings(call.app, call.realm, &Value::Object(stored.clone())) {
+            warnings::warn(call.request, text);
         }
     }
 }
@@ -667,24 +361,24 @@ pub fn document() -> String {
     let mut text = String::from(
         "# AM service attributes\n\n\
          <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test effects`. Do not edit. -->\n\n\
-         Quorate validates, stores and returns every attribute of the services below, as AM's tools expect. The tables show\n\
-         which attributes take effect, and why the others do not.\n\n\
+         Quorate validates, stores and returns every attribute of the services below, as AM's tools expect. An attribute takes\n\
+         effect unless its row says why it does not.\n\n\
          A realm's value overrides the cluster's `defaults`, which override the built-in default. For `session`, a user's own\n\
          service overrides both.\n",
     );
-    let mut service = "";
-    for row in EFFECTS {
-        if row.service != service {
-            service = row.service;
-            // Writing to a string cannot fail.
-            let _ = write!(text, "\n## `{service}`\n\n| attributes | effect |\n|---|---|\n");
+    for service in TABLE {
+        text += &format!("\n## `{}`\n", service.id);
+        for (scope, schema) in [("In a realm", service.realm.as_ref()), ("In the cluster", Some(&service.global))] {
+            if let Some(schema) = schema.filter(|schema| !schema.sections.is_empty()) {
+                text += &format!("\n### {scope}\n");
+                text += &reference::tables(schema.sections, 4, |place| only_kept(service.id, place));
+            }
         }
-        let place = if row.section.is_empty() { String::new() } else { format!("{}.", row.section) };
-        let names: Vec<String> = row.names.iter().map(|name| format!("`{place}{name}`")).collect();
-        let _ = match row.effect {
-            Honoured(file) => writeln!(text, "| {} | takes effect (`{file}`) |", names.join(", ")),
-            Kept(reason) => writeln!(text, "| {} | stored without effect: {reason} |", names.join(", ")),
-        };
+    }
+    for kind in INSTANCES.iter().filter(|kind| kind.id == kind.like) {
+        let id = format!("{}/{}", kind.service, kind.like);
+        text += &format!("\n## `{id}`\n");
+        text += &reference::tables(kind.schema.sections, 3, |place| only_kept(&id, place));
     }
     text
 }

@@ -4,8 +4,8 @@
 use super::instances::{InstanceType, anything};
 use crate::Scope;
 use quorate_authn::providers::settings::SERVICE;
+use quorate_base::text::uri::web_url;
 use quorate_crest::schema::{Attribute as A, Default, Form, Schema, Section};
-use quorate_oauth2::settings::checks::web_url;
 
 /// Ways in which this server authenticates at a provider.
 const METHODS: &[&str] = &["CLIENT_SECRET_POST", "CLIENT_SECRET_BASIC", "PRIVATE_KEY_JWT", "NONE"];

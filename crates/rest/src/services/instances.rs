@@ -21,6 +21,7 @@ use quorate_app::{
     },
 };
 use quorate_authn::mail::{settings, templates};
+use quorate_base::text::uri::web_url;
 use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
     Shape, Totals,
@@ -28,7 +29,7 @@ use quorate_crest::{
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
 };
-use quorate_oauth2::{cors, scripts::jwt_issuer, settings::checks::web_url};
+use quorate_oauth2::{cors, scripts::jwt_issuer};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
 use serde_json::{Value, json};
 use std::sync::{Arc, LazyLock};

@@ -27,11 +27,12 @@ use super::{Defaults, OfUser, PROVIDER, Service};
 use quorate_app::{
     app::mail::{Security, message::is_sender},
     identity::base_url::is_fixed_value,
+    state::settings::SettingsGroup,
 };
 use quorate_authn::{
     journey::objects::settings as managed_users, mail::settings as mail, providers::settings as providers, things,
 };
-use quorate_base::text::web::is_context_path;
+use quorate_base::text::{uri::web_url, web::is_context_path};
 use quorate_crest::{
     self as crest, Object,
     schema::{Attribute as A, Schema, Section},
@@ -40,7 +41,7 @@ use quorate_crypto::authorities::is_authority;
 use quorate_oauth2::{
     cors,
     microservices::settings as microservices,
-    settings::{checks::web_url, provider_schema},
+    settings::config::{global::GlobalConfig, provider},
     uma::{schema as uma, settings::SERVICE as UMA},
 };
 use quorate_pages::theme;
@@ -97,11 +98,11 @@ pub static TABLE: &[Service] = &[
     Service {
         id: PROVIDER,
         name: "OAuth2 Provider",
-        realm: Some(provider_schema::SCHEMA),
-        global: with_defaults(&[flat(PROVIDERS)]),
+        realm: Some(provider::SCHEMA),
+        global: with_defaults(&[GlobalConfig::SECTION]),
         defaults: Defaults::Apart,
         of_user: OfUser::Never,
-        complete: provider_schema::complete,
+        complete: provider::complete,
     },
     Service {
         id: "session",
@@ -179,31 +180,12 @@ pub(super) fn is_security(name: &str) -> bool {
     Security::named(name).is_some()
 }
 
-const PROVIDERS: &[A] = &[
-    A::int("blacklistCacheSize", "Token Blacklist Cache Size", 0, 10_000),
-    A::int("blacklistPollInterval", "Blacklist Poll Interval (seconds)", 0, 60),
-    A::int("blacklistPurgeDelay", "Blacklist Purge Delay (minutes)", 0, 1),
-    A::flag(
-        "statelessGrantTokenUpgradeCompatibilityMode",
-        "Client-Based Grant Token Upgrade Compatibility Mode",
-        false,
-    ),
-    A::choice(
-        "storageScheme",
-        "CTS Storage Scheme",
-        &["CTS_ONE_TO_ONE_MODEL", "CTS_GRANT_SET_MODEL"],
-        "CTS_ONE_TO_ONE_MODEL",
-    ),
-    A::flag("jwtTokenLifetimeValidationEnabled", "Enforce JWT Unreasonable Lifetime", true),
-    A::int("jwtTokenUnreasonableLifetime", "JWT Unreasonable Lifetime (seconds)", 1, 1800),
-    A::list("jwtTokenRequiredClaims", "Required Claims in JWTs"),
-    A::flag("allowUnauthorisedAccessToUserCodeForm", "Allow Unauthorised Access To User Code Form", false),
-];
-
 /// Unit: minutes.
 const SESSION_DYNAMIC: &[A] = &[
-    A::int("maxSessionTime", "Maximum Session Time", 1, 120),
-    A::int("maxIdleTime", "Maximum Idle Time", 1, 30),
+    A::int("maxSessionTime", "Maximum Session Time", 1, 120)
+        .help("Time after which a session expires even if it is in use, in minutes."),
+    A::int("maxIdleTime", "Maximum Idle Time", 1, 30)
+        .help("Time without use after which a session expires, in minutes."),
     A::int("maxCachingTime", "Maximum Caching Time", 0, 3),
     A::int("quotaLimit", "Active User Sessions", 0, 5),
 ];

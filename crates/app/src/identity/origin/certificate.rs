@@ -48,15 +48,16 @@ impl Certificate {
     }
 }
 
-/// Form in which a proxy writes a certificate into a header.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
-    /// PEM, percent-encoded as by nginx's `$ssl_client_escaped_cert`, or with spaces for line breaks as by Apache.
-    UrlEncodedPem,
-    /// DER in base64, perhaps between colons: the header `Client-Cert` (RFC 9440 §2.1).
-    Base64,
-    /// Envoy's `x-forwarded-client-cert`.
-    ForwardedClientCert,
+crate::settings_enum! {
+    /// Form in which a proxy writes a certificate into a header.
+    pub enum Format {
+        /// PEM, percent-encoded as by nginx's `$ssl_client_escaped_cert`, or with spaces for line breaks as by Apache.
+        UrlEncodedPem = "URLENCODED_PEM",
+        /// DER in base64, perhaps between colons: the header `Client-Cert` (RFC 9440 §2.1).
+        Base64 = "BASE64_ENCODED_CERT",
+        /// Envoy's `x-forwarded-client-cert`.
+        ForwardedClientCert = "X_FORWARDED_CLIENT_CERT",
+    }
 }
 
 impl Format {

@@ -134,6 +134,7 @@ macro_rules! settings_group {
         }
     ) => {
         $(#[$meta])*
+        #[allow(dead_code, reason = "some attributes are only stored, or are read through their key")]
         $vis struct $group {
             $(
                 /// Included attributes.

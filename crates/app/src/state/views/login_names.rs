@@ -14,6 +14,9 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
 };
 
+/// Section and name of the provider's attribute that lists the indexed user attributes.
+pub const LOGIN_ATTRIBUTES: (&str, &str) = ("advancedOAuth2Config", "authenticationAttributes");
+
 /// Login names of the realms that have any.
 #[derive(Default)]
 pub struct LoginNames(RwLock<HashMap<RealmPath, Index>>);
@@ -27,7 +30,7 @@ struct Index {
 /// Returns the attributes by which a realm's users sign in. `uid` stands for the user name, which always counts.
 fn attributes(views: &Views, realm: &RealmPath) -> Vec<String> {
     let provider = Layers::of(views, realm, PROVIDER);
-    let named = provider.value("advancedOAuth2Config", "authenticationAttributes").and_then(Value::as_array);
+    let named = provider.value(LOGIN_ATTRIBUTES.0, LOGIN_ATTRIBUTES.1).and_then(Value::as_array);
     let known = named.into_iter().flatten().filter_map(Value::as_str).filter_map(crate::state::attributes::canonical);
     known.filter(|name| name != "uid").map(String::from).collect()
 }

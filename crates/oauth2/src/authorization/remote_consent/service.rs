@@ -65,7 +65,7 @@ impl<'a> ConsentService<'a> {
     }
 
     fn chosen(&self, setting: &AlgorithmSetting, usual: &'static str) -> Result<&str> {
-        let AlgorithmSetting { of_agent, of_provider, .. } = setting;
+        let (of_agent, of_provider) = (setting.of_agent, setting.of_provider.name());
         let name = Attributes::of(&self.agent).text(of_agent).unwrap_or(usual);
         if self.asked.provider.consent_algorithms.allows(setting, name) {
             return Ok(name);

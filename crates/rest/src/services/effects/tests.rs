@@ -1,5 +1,4 @@
 use super::*;
-use crate::services::{TABLE, instances::INSTANCES};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -7,11 +6,7 @@ use std::{
 
 /// Attributes that are only stored, but share their name with something that these files read.
 const HOMONYMS: &[(&str, &[&str])] = &[
-    (
-        "jwkStoreCacheMissCacheTime",
-        &["crates/app/src/identity/party_keys.rs", "crates/oauth2/src/scripts/jwt_issuer.rs"],
-    ), // of a client
-    ("defaultScopes", &["crates/oauth2/src/settings/client.rs", "crates/oauth2/src/scripts/scope.rs"]), // of a client
+    ("jwkStoreCacheMissCacheTime", &["crates/app/src/identity/party_keys/config.rs"]), // of a client
     // Of nodes of journeys.
     (
         "usernameAttribute",
@@ -45,9 +40,9 @@ fn root() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
 }
 
-/// Returns service, section and name of every attribute.
+/// Returns service, section and name of every attribute that has no typed declaration.
 fn served() -> Vec<(String, &'static str, &'static str)> {
-    let of_services = TABLE.iter().flat_map(|service| {
+    let of_services = TABLE.iter().filter(|service| service.id != PROVIDER).flat_map(|service| {
         let schemas = [Some(&service.global), service.realm.as_ref()].into_iter().flatten();
         schemas.flat_map(|schema| schema.sections).map(|section| (service.id.to_owned(), section))
     });
@@ -77,8 +72,7 @@ fn every_attribute_has_one_row_and_every_row_attributes() {
         assert_ne!(pair[0], pair[1], "told twice");
     }
     assert_eq!(told, served());
-    let (service, section, name) = (PROVIDER, "coreOAuth2Config", "issueRefreshToken");
-    assert_eq!(effect(service, section, name), Some(OF_PROVIDER));
+    assert_eq!(effect("session", "dynamic", "quotaLimit"), Some(OF_SESSIONS));
     assert_eq!(
         (effect("baseurl", "", "source"), effect("baseurl", "x", "source")),
         (Some(Honoured("crates/app/src/identity/base_url.rs")), None)
@@ -95,7 +89,7 @@ fn sources(dir: &Path, found: &mut Vec<(String, String)>) {
         let apart = [
             "crates/rest/src/services",
             "crates/rest/src/agents",
-            "crates/oauth2/src/settings/provider_schema",
+            "crates/oauth2/src/settings/config",
             "crates/oauth2/src/uma/schema",
             "crates/migrate",
             "src/server/cli",

@@ -1,12 +1,14 @@
 //! Alice lets Bob act for her: a policy says so, and a service exchanges their tokens (RFC 8693).
 
-use hyper::Method;
-use serde_json::{Value, json};
-
-use super::super::Broken;
-use super::super::nodes::random;
-use super::super::talk::{Answer, Call, Kept};
 use super::{Application, POLICIES, REDIRECT_URI, Story, USERS, in_realm, set};
+use crate::server::cli::demo::{
+    Broken,
+    nodes::random,
+    talk::{Answer, Call, Kept},
+};
+use hyper::Method;
+use quorate_oauth2::settings::grant_type::GrantType;
+use serde_json::{Value, json};
 
 /// Application to which people sign in.
 const PORTAL: Application = Application { client: "portal", secret: "PORTAL_SECRET", scope: "invoices" };
@@ -16,7 +18,7 @@ const SERVICE: &str = "accounting";
 /// Resource type of scopes, which every realm has.
 const SCOPES: &str = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
 /// Grant type of an exchange.
-const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
+const EXCHANGE: &str = GrantType::TokenExchange.name();
 /// Kind of the exchanged tokens.
 const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
 
