@@ -16,7 +16,7 @@ pub(crate) struct Browser<'a> {
 
 /// A response, and what its form would send.
 pub(crate) struct Page {
-    response: Response,
+    pub response: Response,
     pub action: String,
     pub fields: BTreeMap<String, String>,
 }
