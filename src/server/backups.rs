@@ -89,7 +89,7 @@ impl Job {
                 Err(error) if self.is_due() => {
                     counter!(BACKUPS, label::OUTCOME => "failed").increment(1);
                     let (place, again_in_seconds) = (self.place.to_string(), pause.as_secs());
-                    tracing::error!(place, %error, again_in_seconds, "no backup was made: repair its place, or the settings");
+                    tracing::error!(place, %error, again_in_seconds, "scheduled backup failed; check `backups.place` and the other backup settings");
                     sleep(pause).await;
                     let every = Duration::from_secs(self.settings.schedule.every);
                     pause = (pause * 2).min(PAUSES.1).min(every);
@@ -99,7 +99,7 @@ impl Job {
                     if let Err(error) = self.remove_old().await {
                         counter!(BACKUPS, label::OUTCOME => "not_removed").increment(1);
                         let place = self.place.to_string();
-                        tracing::warn!(place, %error, "old backups stay: allow their removal, or set backups.keep to 0");
+                        tracing::warn!(place, %error, "could not delete old backups; grant delete permission, or set backups.keep to 0");
                     }
                 }
             }
@@ -110,7 +110,7 @@ impl Job {
     /// ledger wins.
     async fn attempt(&self) -> io::Result<()> {
         self.app.barrier().await.map_err(io::Error::other)?;
-        let cluster = self.node.cluster().ok_or_else(|| io::Error::other("the node is in no cluster"))?;
+        let cluster = self.node.cluster().ok_or_else(|| io::Error::other("the node is not a member of a cluster"))?;
         let ledger = match self.ledger() {
             Some(ledger) => ledger,
             None => Ledger::begin(&self.app, cluster, now()).await.map_err(io::Error::other)?,
@@ -128,7 +128,7 @@ impl Job {
         let latest = Latest { name, bytes, place: self.place.to_string() };
         ledger.record(&self.app, latest).await.map_err(io::Error::other)?;
         counter!(BACKUPS, label::OUTCOME => "written").increment(1);
-        tracing::info!(place = %self.place, %name, bytes, "a backup was written and checked");
+        tracing::info!(place = %self.place, %name, bytes, "backup written and verified");
         Ok(())
     }
 

@@ -67,21 +67,21 @@ pub struct Cli {
 pub enum Command {
     /// Run one node
     ///
-    /// With nothing else: one node on 127.0.0.1:8080, data in ./quorate-data, which initialises
+    /// By default: one node on 127.0.0.1:8080, data in ./quorate-data, which initialises
     /// itself and serves http://127.0.0.1:8080/am. The administrator is amAdmin; the first password
     /// comes from QUORATE_ADMIN_PASSWORD or is generated and printed once.
     #[command(after_long_help = settings_help())]
     Serve(Serve),
-    /// Start three nodes on this machine, walk through the main job, and stay up
+    /// Start a three-node demo cluster on this machine, run a walkthrough, and keep it running
     ///
     /// Uses temporary data and loopback ports. The service `orders` gets a token that a policy decides, and the
     /// called API `stock` verifies it on another node. Then the leader is killed, the token is revoked, and
     /// `stock` rejects it.
     Demo(Demo),
-    /// Look at a cluster and change it
+    /// Inspect and manage a cluster
     #[command(subcommand)]
     Cluster(Cluster),
-    /// List, check and fetch scheduled backups, and practise a restore
+    /// List, verify and fetch scheduled backups, and test a restore
     ///
     /// These commands read the settings of a node (`backups.place`), and need no running cluster.
     #[command(subcommand)]
@@ -89,19 +89,20 @@ pub enum Command {
     /// Check or show the configuration `serve` would run with
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Make a cluster CA and node certificates for mutual TLS between nodes
+    /// Create a cluster CA and node certificates for mutual TLS between nodes
     #[command(subcommand)]
     Certs(Certs),
-    /// Give amAdmin a new password when nobody knows the old one
+    /// Reset a lost amAdmin password
     ///
-    /// Run it on the machine of a node that works, as who may write to its data directory. The change goes through the cluster
-    /// like any other and is recorded in the audit log; sessions of amAdmin end.
+    /// Run it on the machine of a healthy node, as a user with write access to its data directory. The change is
+    /// replicated and recorded in the audit log; all sessions of amAdmin are revoked.
     ResetPassword(ResetPassword),
-    /// Bring configuration that administrators have in files into a running node
+    /// Import configuration files into a running node
     ///
     /// Reads exports of frodo (single objects, one kind, everything) and of Amster: realms, scripts, services, resource types,
-    /// policy sets, policies, agents, OAuth 2.0 clients, journeys, users and groups. What is there already is left alone;
-    /// nothing is deleted. Each object is reported as created, updated or unchanged, exact or adapted, unsupported or failed.
+    /// policy sets, policies, agents, OAuth 2.0 clients, journeys, users and groups. Objects that already match are
+    /// skipped; nothing is deleted. Each object is reported as created, updated or unchanged, exact or adapted,
+    /// unsupported or failed.
     #[command(
         after_long_help = "Exit status: 0 no object failed, 1 one did (with --strict: or is not exact), 2 wrong usage."
     )]
@@ -119,7 +120,7 @@ pub enum Command {
     #[command(after_long_help = "Exit status: 0 all realms match, 1 one was not applied, 2 wrong usage.")]
     Apply(Plan),
     /// Show how a running cluster differs from a directory of files, and who has changed what since `apply`
-    #[command(after_long_help = "Exit status: 0 no drift, 3 drift, 1 it cannot be told, 2 wrong usage.")]
+    #[command(after_long_help = "Exit status: 0 no drift, 3 drift, 1 the comparison failed, 2 wrong usage.")]
     Drift(Directory),
     /// Set variables and secrets for scripts, which read them with `systemEnv`
     ///
@@ -129,7 +130,7 @@ pub enum Command {
     /// Test scripts
     #[command(subcommand)]
     Script(Script),
-    /// Print what a shell needs to complete commands
+    /// Print a shell completion script
     ///
     /// Bash: quorate completions bash > ~/.local/share/bash-completion/completions/quorate
     Completions(Completions),
@@ -141,22 +142,22 @@ pub enum Command {
 /// [`Config::load`](crate::server::config::Config::load).
 #[derive(Clone, Debug, Default, Args)]
 pub struct Serve {
-    /// TOML file with settings; variables and flags win over it
+    /// TOML file with settings; environment variables and flags override it
     #[arg(long, value_name = "FILE", env = "QUORATE_CONFIG")]
     pub config: Option<PathBuf>,
-    /// Number of this node in the cluster, from 1 [default: 1]
+    /// ID of this node in the cluster, from 1 [default: 1]
     #[arg(long, value_name = "N")]
     pub node_id: Option<String>,
     /// Directory of the replicated state [default: ./quorate-data]
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<String>,
-    /// IP:PORT that clients talk to [default: 127.0.0.1:8080]
+    /// IP:PORT to listen on for clients [default: 127.0.0.1:8080]
     #[arg(long, value_name = "ADDR")]
     pub http: Option<String>,
-    /// IP:PORT that the other nodes talk to [default: 127.0.0.1:8090]
+    /// IP:PORT to listen on for other nodes [default: 127.0.0.1:8090]
     #[arg(long, value_name = "ADDR")]
     pub peer: Option<String>,
-    /// First members of a new cluster, the same line on every node; ignored once it exists
+    /// Initial members of a new cluster, the same list on every node; ignored once it exists
     ///
     /// The order in which the nodes start does not matter; the cluster forms once all of them run.
     /// Later changes: quorate cluster.
@@ -198,13 +199,13 @@ pub struct ResetPassword {
 /// `quorate demo`
 #[derive(Clone, Copy, Debug, Args)]
 pub struct Demo {
-    /// End after the walk-through: status 0 if every step held, 1 if not
+    /// Exit after the walkthrough: status 0 if every step passed, 1 if not
     #[arg(long)]
     pub exit: bool,
     /// HTTP on ports N+1 to N+3, peers on N+11 to N+13 [default: 8080, or free ports if those are taken]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=65_000))]
     pub port_base: Option<u16>,
-    /// Also decide by scripts, as AM does it, and compare
+    /// Also make the decisions with scripts, as AM does, and compare the results
     #[arg(long)]
     pub scripts: bool,
     /// Show every request as a curl command, with its response, timing and checks
@@ -215,10 +216,10 @@ pub struct Demo {
 /// `quorate cluster`
 #[derive(Clone, Debug, Subcommand)]
 pub enum Cluster {
-    /// Show every member's state, who leads, and what one more failure would mean
+    /// Show every member's state, the leader, and how many more failures the cluster tolerates
     ///
-    /// Any node answers, also one without a majority or without data. States: healthy; lagging (lacks
-    /// much of the log); not ready (with the reason); unreachable; empty (lost its data directory);
+    /// Works on any node, even without a quorum or without data. States: healthy; lagging (far behind
+    /// the leader's log); not ready (with the reason); unreachable; empty (lost its data directory);
     /// outdated (its data directory is an old copy, or its log has diverged); older build.
     Status {
         /// How to reach the cluster.
@@ -228,64 +229,64 @@ pub enum Cluster {
         #[arg(long)]
         json: bool,
     },
-    /// Add a node as a learner; it runs already, with `join` set and an empty data directory
+    /// Add a node as a learner; it must be running, with `join` set and an empty data directory
     Add {
         /// How to reach the cluster.
         #[command(flatten)]
         target: Target,
-        /// Number of the new node
+        /// ID of the new node
         #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         node: u64,
-        /// Where the others reach its peer port
+        /// Address at which other nodes reach its peer port
         #[arg(value_name = "HOST:PORT")]
         address: PeerAddress,
     },
-    /// Make a learner that has caught up a voter
+    /// Promote a learner that has caught up to voter
     Promote {
         /// How to reach the cluster.
         #[command(flatten)]
         target: Target,
-        /// Number of the node
+        /// ID of the node
         #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         node: u64,
     },
-    /// Bring back a node that lost its data directory, under its old number
+    /// Replace a node that lost its data directory, keeping its ID
     ///
-    /// Start the node with an empty data directory first. It is taken out of the cluster, gets all data
-    /// while the others go on working, and votes again. A replacement that was interrupted is
-    /// continued by the same command.
+    /// Start the node with an empty data directory first. It is removed from the cluster, added as a learner, and
+    /// promoted once it has caught up. The other nodes keep serving. Repeat the command to resume an interrupted
+    /// replacement.
     Replace {
         /// How to reach the cluster.
         #[command(flatten)]
         target: Target,
-        /// Number of the node
+        /// ID of the node
         #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         node: u64,
-        /// Address at which the others reach its peer port, if that is new
+        /// Address at which other nodes reach its peer port, if it has changed
         #[arg(value_name = "HOST:PORT")]
         address: Option<PeerAddress>,
     },
-    /// Take a node out of the cluster for good
+    /// Remove a node from the cluster permanently
     Remove {
         /// How to reach the cluster.
         #[command(flatten)]
         target: Target,
-        /// Number of the node
+        /// ID of the node
         #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         node: u64,
     },
-    /// Hand leadership to another node
+    /// Transfer leadership to another node
     TransferLeader {
         /// How to reach the cluster.
         #[command(flatten)]
         target: Target,
-        /// Number of the node that shall lead; without it, the voter that is furthest
+        /// ID of the new leader; by default, the most up-to-date voter
         #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         node: Option<u64>,
     },
-    /// Set log time right after wrong clocks have led it into the future; ends all tokens and sessions
+    /// Reset log time after wrong clocks have moved it into the future; revokes all tokens and sessions
     ///
-    /// Documents stay. Refused while log time is right, and while no majority of the nodes' clocks agrees.
+    /// Documents are kept. Rejected if log time is correct, or if the clocks of a quorum of nodes do not agree.
     ResetTime {
         /// How to reach the cluster.
         #[command(flatten)]
@@ -300,9 +301,9 @@ pub enum Cluster {
         #[command(flatten)]
         target: Target,
     },
-    /// Write a consistent copy of the replicated state to a file, while the cluster works
+    /// Write a consistent copy of the replicated state to a file, without downtime
     ///
-    /// The file holds hashes of tokens, verifiers of passwords, and private keys encrypted under the
+    /// The file contains token hashes, password hashes, and private keys encrypted under the
     /// master key; keep that key elsewhere. Only its owner can read it.
     ///
     /// Fails and writes no file if the node cannot confirm with a quorum that its data is current.
@@ -317,14 +318,14 @@ pub enum Cluster {
         #[arg(long)]
         allow_stale: bool,
     },
-    /// Fill an empty data directory from a backup, as the first node of a new cluster
+    /// Restore a backup into an empty data directory, as the first node of a new cluster
     ///
-    /// Everything revoked before the backup stays revoked. Tokens and sessions end, because they may
+    /// Everything revoked before the backup stays revoked. All tokens and sessions are revoked, because they may
     /// have been revoked since. The node must not be running. Bring the other nodes back with empty
     /// data directories and `quorate cluster replace`.
     ///
-    /// When a majority of the nodes is lost for good, give the data directory of a stopped node that is
-    /// left instead of a backup, best the one with the longest log.
+    /// If quorum is permanently lost, pass the data directory of a stopped surviving node instead of a backup,
+    /// preferably the one with the longest log.
     Restore {
         /// Backup, or data directory of a stopped node; it is only read
         #[arg(value_name = "FILE")]
@@ -333,7 +334,7 @@ pub enum Cluster {
         #[command(flatten)]
         node: Serve,
     },
-    /// Check a backup without using it
+    /// Verify a backup without restoring it
     Verify {
         /// File to read
         #[arg(value_name = "FILE")]
@@ -349,7 +350,7 @@ pub struct Target {
     /// Peer port of any node
     #[arg(long, value_name = "HOST:PORT", env = "QUORATE_PEER", default_value = "127.0.0.1:8090")]
     pub peer: String,
-    /// Data directory of a running node that is alone and has no certificates; takes the place of --peer
+    /// Data directory of a running single node without certificates; use instead of --peer
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
     /// The cluster's CA (PEM)
@@ -366,7 +367,7 @@ pub struct Target {
 /// `quorate config`
 #[derive(Clone, Debug, Subcommand)]
 pub enum ConfigCommand {
-    /// Report every mistake in the configuration, or none
+    /// Validate the configuration and report all errors
     #[command(after_long_help = settings_help())]
     Validate(Serve),
     /// Print the effective configuration as TOML, with the origin of each value and without secrets
@@ -377,16 +378,15 @@ pub enum ConfigCommand {
 /// `quorate certs`
 #[derive(Clone, Debug, Subcommand)]
 pub enum Certs {
-    /// Make a cluster CA: DIR/ca.pem and DIR/ca.key
+    /// Create a cluster CA: DIR/ca.pem and DIR/ca.key
     Init {
-        /// Directory to put it into; created if absent, nothing in it is overwritten
+        /// Output directory; created if absent, nothing in it is overwritten
         #[arg(value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Make a certificate for one node: DIR/NAME.pem and DIR/NAME.key, signed by DIR/ca.pem
+    /// Create a certificate for one node: DIR/NAME.pem and DIR/NAME.key, signed by DIR/ca.pem
     ///
-    /// It names NAME, the given hosts, localhost, 127.0.0.1 and ::1, and serves for both ends of a
-    /// connection.
+    /// It is valid for NAME, the given hosts, localhost, 127.0.0.1 and ::1, as both server and client certificate.
     Node {
         /// Directory with the CA
         #[arg(value_name = "DIR")]
@@ -406,7 +406,7 @@ pub enum Certs {
 /// Returns the description of all settings for `--help`.
 fn settings_help() -> String {
     let mut help = String::from(
-        "Settings, by TOML key (a.b is key b in table [a]) and variable. Later wins: default, file, variable, flag.\n\
+        "Settings, by TOML key (a.b is key b in table [a]) and variable. Precedence, lowest first: default, file, variable, flag.\n\
          Secrets are also read from files: <key>_file in TOML, <VARIABLE>_FILE in the environment.\n",
     );
     for setting in SETTINGS {

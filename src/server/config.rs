@@ -275,7 +275,7 @@ fn master_key(reader: &mut Reader<'_>, data_dir: Option<&Path>, peers: Option<&P
     let Some(name) = data_dir.file_name() else {
         reader.reject(
             "data_dir",
-            "has no name that a key file could be put beside: name a directory, or set `master_key`",
+            "has no directory name to derive the key file's name from: name a directory, or set `master_key`",
         );
         return None;
     };

@@ -67,9 +67,9 @@ async fn connect(target: &Target) -> Result<Client, AdminError> {
         _ => Security::PlaintextLoopback,
     };
     Client::connect(&target.peer, &security).await.map_err(|error| match error {
-        AdminError::Unreachable(why) if target.ca.is_none() => AdminError::Unreachable(format!(
-            "{why}; a node that is alone and has no certificates is reached by --data-dir"
-        )),
+        AdminError::Unreachable(why) if target.ca.is_none() => {
+            AdminError::Unreachable(format!("{why}; for a single node without certificates, use --data-dir"))
+        }
         other => other,
     })
 }
@@ -92,21 +92,23 @@ async fn perform(command: &Cluster) -> Outcome {
         }
         Cluster::Promote { target, node } => {
             connect(target).await?.promote(*node).await?;
-            Ok(format!("node {node} votes"))
+            Ok(format!("node {node} is now a voter"))
         }
         Cluster::Replace { target, node, address } => replace(target, *node, address.as_ref().map(place)).await,
         Cluster::Remove { target, node } => {
             connect(target).await?.remove(*node).await?;
-            Ok(format!("node {node} is no member any more; to bring it back, empty its data directory and replace it"))
+            Ok(format!(
+                "node {node} was removed from the cluster; to add it again, empty its data directory and replace it"
+            ))
         }
         Cluster::TransferLeader { target, node } => {
             let client = connect(target).await?;
             client.transfer_leader(*node).await?;
-            Ok("leadership was handed over".to_owned())
+            Ok("leadership was transferred".to_owned())
         }
         Cluster::ResetTime { target } => {
             connect(target).await?.reset_time().await?;
-            Ok("log time is right; all tokens and sessions have ended".to_owned())
+            Ok("log time was reset; all tokens and sessions are revoked".to_owned())
         }
         Cluster::Upgrade { target } => upgrade(target).await,
         Cluster::Backup { target, file, allow_stale } => {
@@ -119,7 +121,7 @@ async fn perform(command: &Cluster) -> Outcome {
                 ),
             })
         }
-        Cluster::Verify { file } => Ok(summary("whole", &backup::verify(file)?)),
+        Cluster::Verify { file } => Ok(summary("intact", &backup::verify(file)?)),
         Cluster::Restore { file, node } => restore(file, node).await,
     }
 }
@@ -193,13 +195,13 @@ async fn replace(target: &Target, node: u64, place: Option<Peer>) -> Outcome {
             Err(error) => Err(error),
         };
         match step {
-            Ok(Step::Complete) => return Ok(format!("node {node} has its data and votes")),
-            Ok(Step::Promoted) => return Ok(format!("node {node} votes again")),
-            Ok(Step::Removed) => say(&format!("node {node} lost its data: it was taken out of the cluster")),
-            Ok(Step::Added) => say(&format!("node {node} was added without a vote; it gets the data now")),
+            Ok(Step::Complete) => return Ok(format!("node {node} is up to date and a voter")),
+            Ok(Step::Promoted) => return Ok(format!("node {node} is a voter again")),
+            Ok(Step::Removed) => say(&format!("node {node} lost its data: it was removed from the cluster")),
+            Ok(Step::Added) => say(&format!("node {node} was added as a learner and is catching up")),
             Ok(Step::CatchingUp { lacks }) => {
                 if lacked != Some(lacks) {
-                    say(&format!("node {node} lacks {lacks} entries"));
+                    say(&format!("node {node} is {lacks} entries behind"));
                 }
                 if lacked.replace(lacks) == Some(lacks) {
                     ensure_progress(progress)?;
@@ -209,9 +211,9 @@ async fn replace(target: &Target, node: u64, place: Option<Peer>) -> Outcome {
             Err(error @ (AdminError::NotLeader(_) | AdminError::Unknown | AdminError::Unreachable(_))) => {
                 if progress.elapsed() > PATIENCE {
                     return Err(format!(
-                        "{error}. Repeat the command to go on. `quorate cluster status` says whether a majority is up; if it is \
-                         lost for good, see `quorate cluster restore --help`. If an older build leads, hand over to a node of \
-                         this one first: `quorate cluster transfer-leader`"
+                        "{error}. Repeat the command to resume. `quorate cluster status` shows whether there is a quorum; if it is \
+                         permanently lost, see `quorate cluster restore --help`. If the leader runs an older build, transfer \
+                         leadership to an upgraded node first: `quorate cluster transfer-leader`"
                     )
                     .into());
                 }
@@ -227,7 +229,7 @@ async fn replace(target: &Target, node: u64, place: Option<Peer>) -> Outcome {
 fn ensure_progress(last: Instant) -> Result<(), String> {
     match last.elapsed() < STALLED {
         true => Ok(()),
-        false => Err("the node does not catch up: look at its log, and repeat this command to go on".into()),
+        false => Err("the node is not catching up: check its log, then repeat this command to resume".into()),
     }
 }
 
@@ -248,13 +250,13 @@ async fn restore(file: &std::path::Path, node: &crate::server::cli::Serve) -> Ou
     let peer = Peer { addr, http: config.base_url() };
     let new = NewCluster { cluster: ClusterId(quorate_base::host::random_id()), node_id: config.node_id, peer };
     let restored = backup::restore(file, &config.data_dir, new).await?;
-    let mut report = summary("restored; tokens and sessions of the old cluster are dead", &restored);
+    let mut report = summary("restored; tokens and sessions of the old cluster are revoked", &restored);
     let id = config.node_id;
     // Writing to a String does not fail.
     if let Some(path) = new_key {
         let _ = write!(
             report,
-            "\na new master key was made, {}: what the old cluster encrypted cannot be read. If you have the old key, remove \
+            "\na new master key was generated, {}: what the old cluster encrypted cannot be read. If you have the old key, remove \
              this one and {}, set master_key, and restore again",
             path.display(),
             config.data_dir.display()
@@ -303,7 +305,7 @@ fn advice(seen: &MemberStatus) -> String {
         (Condition::Outdated, ..) => {
             format!("does not vote: read its log, move its data directory away, then quorate cluster replace {id}")
         }
-        (Condition::Lagging, _, Some(lacks)) => format!("lacks {lacks} entries"),
+        (Condition::Lagging, _, Some(lacks)) => format!("{lacks} entries behind"),
         (Condition::NotReady, Some(reason), _) => reason.label().to_owned(),
         _ => String::new(),
     }
@@ -319,17 +321,17 @@ fn outlook(cluster_status: &ClusterStatus) -> String {
         FaultTolerance::Lacks(more) => {
             let nodes = if more == 1 { "node" } else { "nodes" };
             format!(
-                "{up} of {voters} voters are up: no majority, nothing is served. {more} more {nodes} with data must come back"
+                "{up} of {voters} voters are up: no quorum, the cluster is unavailable. {more} more {nodes} with data must come back"
             )
         }
         FaultTolerance::Tolerates(0) if voters == 1 => {
-            "one voter: if it fails, nothing is served; if its disk is lost, so are the data".into()
+            "one voter: if it fails, the cluster is unavailable; if its disk is lost, so is the data".into()
         }
         FaultTolerance::Tolerates(0) => format!("{up} of {voters} voters are up: one more failure stops the cluster"),
         FaultTolerance::Tolerates(more) => {
             let failures = if more == 1 { "one more failure" } else { "more failures" };
             let left = if more == 1 { String::new() } else { format!(", up to {more}") };
-            format!("{up} of {voters} voters are up: the cluster goes on after {failures}{left}")
+            format!("{up} of {voters} voters are up: the cluster tolerates {failures}{left}")
         }
     }
 }

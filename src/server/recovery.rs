@@ -88,7 +88,7 @@ impl Request {
         let request: Self = serde_json::from_str(&text)?;
         match passwords::is_verifier(&request.verifier) {
             true => Ok(Some(request)),
-            false => Err(io::Error::other("no verifier of a password")),
+            false => Err(io::Error::other("not a valid password hash")),
         }
     }
 }
@@ -107,11 +107,11 @@ async fn look(app: &AppState, data_dir: &Path) {
         Ok(None) => return,
         Ok(Some(request)) if Stamp(request.until) >= host::now() => request,
         Ok(Some(_)) => {
-            tracing::warn!(file = %file.display(), "a new administrator's password came too late: ask for it again");
+            tracing::warn!(file = %file.display(), "password reset request expired; run `quorate reset-password` again");
             return remove(data_dir).await;
         }
         Err(error) => {
-            tracing::warn!(file = %file.display(), %error, "not a request of `quorate reset-password`");
+            tracing::warn!(file = %file.display(), %error, "invalid password reset request; run `quorate reset-password` again");
             return remove(data_dir).await;
         }
     };
@@ -142,7 +142,7 @@ async fn set(app: &AppState, verifier: &str) -> Result<(), WriteError> {
 
 async fn remove(data_dir: &Path) {
     if let Err(error) = blocking(data_dir, |dir| fs::remove_file(path(dir))).await {
-        tracing::error!(file = %path(data_dir).display(), %error, "cannot remove a request that is done: remove it");
+        tracing::error!(file = %path(data_dir).display(), %error, "cannot delete the password reset request; delete the file manually");
     }
 }
 

@@ -228,7 +228,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         web_client: WebClient::new(
             trusted.clone(),
             reach,
-            "the host has only addresses of this machine or link-local ones; see `compat.backchannel_to_loopback`",
+            "the host has only loopback or link-local addresses; see `compat.backchannel_to_loopback`",
         ),
         mailer: Mailer::new(config.mail.servers.clone(), mail_authorities),
         directories: Directories::new(config.directories.servers.clone(), directory_authorities),
@@ -298,7 +298,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
                 }
                 app.forget_secrets();
                 if let Err(error) = stores::advance(&app).await {
-                    tracing::debug!(error, "planned rotations of keys wait");
+                    tracing::debug!(error, "scheduled key rotation postponed");
                 }
                 app.scripts().tidy();
             }
@@ -326,7 +326,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     match &ended {
         Ok(()) => stop_gracefully(config, raft, &app, &node, &status, &servers, &connections).await,
         Err(error) => {
-            tracing::error!(%error, "cannot go on");
+            tracing::error!(%error, "fatal error; shutting down");
             for server in &servers {
                 server.stop(false).await;
             }
@@ -460,9 +460,9 @@ fn compare_base_url(app: &AppState, config: &Config) {
         tracing::warn!(
             %configured,
             %cluster,
-            "base_url differs from the cluster's, which issuers and links keep: cookies follow the setting; to change the \
+            "base_url differs from the cluster's, which issuers and links still use (cookies use the setting); to change the \
              cluster's, PUT {{\"defaults\":{{\"source\":\"FIXED_VALUE\",\"fixedValue\":\"{configured}\"}}}} to \
-             {}/json/global-config/services/baseurl; tokens of the former issuer end with it",
+             {}/json/global-config/services/baseurl; this invalidates tokens of the previous issuer",
             config.site.context_path
         );
     }
@@ -531,7 +531,7 @@ async fn stop_gracefully(
     };
     if timeout(config.shutdown, whole).await.is_err() {
         // Acknowledged writes are on disk, so no data are lost.
-        tracing::warn!("not stopped in time; leaving");
+        tracing::warn!("graceful shutdown timed out; exiting");
         app.audit().settle(Duration::from_secs(1));
         process::exit(0);
     }

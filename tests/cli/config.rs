@@ -313,7 +313,7 @@ fn validate_tells_all_mistakes_with_status_2() {
     let bad = quorate(&["config", "validate", "--http", "here"], &[("QUORATE_NODE_ID", "0")], dir.path());
     assert_eq!(bad.status.code(), Some(2));
     let told = stderr(&bad);
-    assert!(told.contains("2 mistakes") && told.contains("--http:") && told.contains("QUORATE_NODE_ID:"), "{told}");
+    assert!(told.contains("2 errors") && told.contains("--http:") && told.contains("QUORATE_NODE_ID:"), "{told}");
     assert!(bad.stdout.is_empty());
 }
 

@@ -224,7 +224,7 @@ async fn a_realm_changes_completely_or_not_at_all() {
     assert_eq!(realms().await, 2);
     assert_eq!(it.read("/json/realms/root/realms/good/policies/p").await.0, StatusCode::OK);
     it.run(&["plan", "--only", "good"], 0);
-    has(&it.run(&["plan", "--only", "other"], 1), &["has nothing of realm /other"]);
+    has(&it.run(&["plan", "--only", "other"], 1), &["has no objects of realm /other"]);
 }
 
 #[actix_web::test]

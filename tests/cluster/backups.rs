@@ -191,7 +191,7 @@ async fn a_store_that_spoils_copies_costs_no_good_one() {
     store.bucket().spoils = true;
     until("two failures", async || count(FAILED).await >= 2.0).await;
     let listed = backups(node, &settings, &["list", "--check"]).expect("none is damaged");
-    assert!(listed.contains("whole, "), "{listed}");
+    assert!(listed.contains("intact, "), "{listed}");
     assert!(node.log_text().contains("the copy differs from what was written"));
 
     store.bucket().refuses_removal = true;
@@ -287,8 +287,8 @@ async fn a_folder_keeps_the_newest_and_a_drill_tells_whether_they_are_of_use() {
     let mut bytes = fs::read(&newest).expect("read");
     bytes[100] ^= 1;
     fs::write(&newest, bytes).expect("written");
-    assert!(backups(node, &settings, &drill).expect_err("fails").contains("differs from its checksum"));
-    assert!(backups(node, &settings, &["list", "--check"]).expect_err("fails").contains("damaged: 1"));
+    assert!(backups(node, &settings, &drill).expect_err("fails").contains("does not match its checksum"));
+    assert!(backups(node, &settings, &["list", "--check"]).expect_err("fails").contains("damaged backups: 1"));
     backups(node, &settings, &[&drill[..], &["--name", whole[0]]].concat()).expect("the one before is whole");
     assert_eq!(fs::read_dir(&work).expect("a folder").count(), 0, "no drill leaves data behind");
 }

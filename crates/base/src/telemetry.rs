@@ -94,7 +94,7 @@ pub const MEMBER_LAG: &str = "quorate_member_lag_entries";
 pub const MEMBER_SILENCE: &str = "quorate_member_silence_seconds";
 /// Age of the keys that sign.
 pub const SIGNING_KEY_AGE: &str = "quorate_signing_key_age_seconds";
-/// Requests with forwarding headers from an address that `trusted_proxies` does not name.
+/// Requests with forwarding headers from an IP address that is not in `trusted_proxies`.
 pub const UNNAMED_PROXY_REQUESTS: &str = "quorate_unnamed_proxy_requests_total";
 /// Time until a certificate expires, by the setting that names its file.
 pub const CERTIFICATE_SECONDS_LEFT: &str = "quorate_certificate_left_seconds";
@@ -120,7 +120,7 @@ pub const AUDIT_EVENTS: &str = "quorate_audit_events_total";
 pub const PROPOSALS: &str = "quorate_proposals_total";
 /// Time from proposal to outcome.
 pub const PROPOSAL_SECONDS: &str = "quorate_proposal_seconds";
-/// Proposals that wait for their outcome.
+/// Proposals in flight.
 pub const PROPOSALS_IN_FLIGHT: &str = "quorate_proposals_in_flight";
 /// Time a read waited for its barrier.
 pub const READ_BARRIER_SECONDS: &str = "quorate_read_barrier_seconds";
@@ -150,7 +150,7 @@ pub const LIVE_RECORDS: &str = "quorate_live_records";
 pub const DISK_BYTES: &str = "quorate_disk_bytes";
 /// Free bytes on the disk of the data directory.
 pub const DISK_FREE_BYTES: &str = "quorate_disk_free_bytes";
-/// Free bytes below which writes are refused.
+/// Free bytes below which writes are rejected.
 pub const DISK_NEEDED_BYTES: &str = "quorate_disk_needed_bytes";
 /// Time since the cluster's last scheduled backup.
 pub const BACKUP_AGE: &str = "quorate_backup_age_seconds";
@@ -191,16 +191,16 @@ const fn metric(name: &'static str, kind: Kind, unit: Unit, help: &'static str) 
 
 /// All of them.
 pub const METRICS: &[Metric] = &[
-    metric(HTTP_REQUESTS, Kind::Counter, Unit::Count, "Requests answered, by route and status class"),
-    metric(HTTP_SECONDS, Kind::Seconds, Unit::Seconds, "Time to answer a request, by route"),
+    metric(HTTP_REQUESTS, Kind::Counter, Unit::Count, "HTTP requests, by route and status class"),
+    metric(HTTP_SECONDS, Kind::Seconds, Unit::Seconds, "Request duration, by route"),
     metric(
         REFUSALS,
         Kind::Counter,
         Unit::Count,
-        "Requests refused, by route and by cause: an OAuth 2.0 error code, or a word for the HTTP status",
+        "Rejected requests, by route and by cause: an OAuth 2.0 error code, or a word for the HTTP status",
     ),
     metric(HTTP_CONNECTIONS, Kind::Gauge, Unit::Count, "Open HTTP connections"),
-    metric(HTTP_CONNECTIONS_LIMIT, Kind::Gauge, Unit::Count, "HTTP connections beyond which idle ones are closed"),
+    metric(HTTP_CONNECTIONS_LIMIT, Kind::Gauge, Unit::Count, "Connection limit, above which idle ones are closed"),
     metric(
         HTTP_CONNECTIONS_CLOSED,
         Kind::Counter,
@@ -216,55 +216,55 @@ pub const METRICS: &[Metric] = &[
         Unit::Bytes,
         "Memory limit of the process: of its container or its machine",
     ),
-    metric(BUILD, Kind::Gauge, Unit::Count, "1, by version of the program and of the data directory that it writes"),
+    metric(BUILD, Kind::Gauge, Unit::Count, "Always 1; labels give the program and data directory versions"),
     metric(READY, Kind::Gauge, Unit::Count, "1 while this node is ready, else 0"),
     metric(NOT_READY, Kind::Gauge, Unit::Count, "1 while this node is not ready, by reason"),
     metric(
         MEMBER_LAG,
         Kind::Gauge,
         Unit::Count,
-        "Log entries that another member lacks, by member; only the leader knows this",
+        "Replication lag in log entries, by member; reported only by the leader",
     ),
     metric(
         MEMBER_SILENCE,
         Kind::Gauge,
         Unit::Seconds,
-        "Time since another member answered the leader, by member; only the leader knows this",
+        "Time since the last response to the leader, by member; reported only by the leader",
     ),
     metric(
         SIGNING_KEY_AGE,
         Kind::Gauge,
         Unit::Seconds,
-        "Age of the oldest key that signs, by algorithm; unknown for keys of release 0.1",
+        "Age of the oldest active signing key, by algorithm; unknown for keys of release 0.1",
     ),
     metric(
         UNNAMED_PROXY_REQUESTS,
         Kind::Counter,
         Unit::Count,
-        "Requests with forwarding headers from an address that `trusted_proxies` does not name",
+        "Requests with forwarding headers from an IP address that is not in `trusted_proxies`",
     ),
     metric(
         SCRIPT_REQUESTS,
         Kind::Counter,
         Unit::Count,
-        "HTTP requests of scripts, by outcome: home (answered by this node itself), answered, failed",
+        "HTTP requests of scripts, by outcome: home (handled by this node itself), answered, failed",
     ),
-    metric(MAILS, Kind::Counter, Unit::Count, "Attempts to send a mail, by outcome: sent, failed"),
+    metric(MAILS, Kind::Counter, Unit::Count, "Email delivery attempts, by outcome: sent, failed"),
     metric(
         SIGNALS,
         Kind::Counter,
         Unit::Count,
-        "Events for streams, by outcome: taken, refused, failed (sent again), lost (a receiver was told of a gap)",
+        "Shared Signals events, by outcome: taken, refused, failed (retried), lost (gap reported to the receiver)",
     ),
     metric(
         DIRECTORY_REQUESTS,
         Kind::Counter,
         Unit::Count,
-        "Requests to LDAP directories, by outcome: answered, failed (no server answers, or the settings are wrong)",
+        "Requests to LDAP directories, by outcome: answered, failed (no response, or wrong settings)",
     ),
     metric(AUTHENTICATIONS, Kind::Counter, Unit::Count, "Logins, by outcome: success, failure"),
     metric(POLICY_DECISIONS, Kind::Counter, Unit::Count, "Policy decisions, by outcome: allow, deny, none"),
-    metric(POLICY_SECONDS, Kind::Seconds, Unit::Seconds, "Time to decide one request over policies"),
+    metric(POLICY_SECONDS, Kind::Seconds, Unit::Seconds, "Policy evaluation time per request"),
     metric(
         DECISION_EVENTS,
         Kind::Counter,
@@ -279,22 +279,27 @@ pub const METRICS: &[Metric] = &[
     ),
     metric(PROPOSALS, Kind::Counter, Unit::Count, "Proposals, by outcome; `unknown` and `overloaded` included"),
     metric(PROPOSAL_SECONDS, Kind::Seconds, Unit::Seconds, "Time from proposal to outcome, consensus included"),
-    metric(PROPOSALS_IN_FLIGHT, Kind::Gauge, Unit::Count, "Proposals that wait for their outcome"),
-    metric(READ_BARRIER_SECONDS, Kind::Seconds, Unit::Seconds, "Time a read waited until it could be linearizable"),
-    metric(RAFT_LEADING, Kind::Gauge, Unit::Count, "1 while this node leads, else 0"),
+    metric(PROPOSALS_IN_FLIGHT, Kind::Gauge, Unit::Count, "Proposals in flight"),
+    metric(
+        READ_BARRIER_SECONDS,
+        Kind::Seconds,
+        Unit::Seconds,
+        "Time that a linearizable read waited at the read barrier",
+    ),
+    metric(RAFT_LEADING, Kind::Gauge, Unit::Count, "1 while this node is the leader, else 0"),
     metric(RAFT_TERM, Kind::Gauge, Unit::Count, "Raft term"),
     metric(RAFT_LAST_INDEX, Kind::Gauge, Unit::Count, "Index of the last log entry"),
     metric(RAFT_APPLIED_INDEX, Kind::Gauge, Unit::Count, "Index of the last applied entry"),
-    metric(CLOCK_ERROR, Kind::Gauge, Unit::Seconds, "Seconds that this node's clock is ahead of a majority's clocks"),
-    metric(LOG_TIME_ERROR, Kind::Gauge, Unit::Seconds, "Seconds that log time is ahead of a majority's clocks"),
+    metric(CLOCK_ERROR, Kind::Gauge, Unit::Seconds, "Seconds that this node's clock is ahead of a quorum's clocks"),
+    metric(LOG_TIME_ERROR, Kind::Gauge, Unit::Seconds, "Seconds that log time is ahead of a quorum's clocks"),
     metric(FORMAT_LEVEL, Kind::Gauge, Unit::Count, "Format level of the cluster"),
     metric(FORMAT_LEVEL_SUPPORTED, Kind::Gauge, Unit::Count, "Highest format level that this build supports"),
     metric(DIGEST_COMPARISONS, Kind::Counter, Unit::Count, "Comparisons of the state digest with another member's"),
     metric(DIGEST_MISMATCHES, Kind::Gauge, Unit::Count, "Members whose last state digest differed from this node's"),
-    metric(LIVE_RECORDS, Kind::Gauge, Unit::Count, "Records alive in the replicated state, by owner"),
+    metric(LIVE_RECORDS, Kind::Gauge, Unit::Count, "Live records in the replicated state, by owner"),
     metric(DISK_BYTES, Kind::Gauge, Unit::Bytes, "Bytes of the data directory on disk"),
     metric(DISK_FREE_BYTES, Kind::Gauge, Unit::Bytes, "Free bytes on the disk of the data directory"),
-    metric(DISK_NEEDED_BYTES, Kind::Gauge, Unit::Bytes, "Free bytes below which writes are refused"),
+    metric(DISK_NEEDED_BYTES, Kind::Gauge, Unit::Bytes, "Free bytes below which writes are rejected"),
     metric(
         CERTIFICATE_SECONDS_LEFT,
         Kind::Gauge,
@@ -305,7 +310,7 @@ pub const METRICS: &[Metric] = &[
         BACKUP_AGE,
         Kind::Gauge,
         Unit::Seconds,
-        "Age of the cluster's last backup that passed its check; before the first, time since backups were switched on",
+        "Age of the cluster's last verified backup; before the first one, time since backups were enabled",
     ),
     metric(BACKUP_INTERVAL, Kind::Gauge, Unit::Seconds, "Time between two scheduled backups"),
     metric(BACKUP_BYTES, Kind::Gauge, Unit::Bytes, "Size of the cluster's last scheduled backup"),
@@ -313,13 +318,13 @@ pub const METRICS: &[Metric] = &[
         BACKUPS,
         Kind::Counter,
         Unit::Count,
-        "Scheduled backups of this node, by outcome: written, failed, not_removed (old ones stay)",
+        "Scheduled backups of this node, by outcome: written, failed, not_removed (old backups could not be deleted)",
     ),
     metric(
         SPANS,
         Kind::Counter,
         Unit::Count,
-        "Spans of traces, by outcome: sent, dropped (too many wait), failed (the collector did not take them)",
+        "Trace spans, by outcome: sent, dropped (queue full), failed (not accepted by the collector)",
     ),
 ];
 
@@ -361,10 +366,10 @@ pub enum Error {
     #[error("log filter")]
     Filter(#[from] tracing_subscriber::filter::ParseError),
     /// This process has a log subscriber already.
-    #[error("logging was started before")]
+    #[error("logging is already initialized")]
     Log(#[from] tracing_subscriber::util::TryInitError),
     /// This process has a metrics recorder already.
-    #[error("metrics were started before")]
+    #[error("metrics are already initialized")]
     Metrics(#[from] metrics_exporter_prometheus::BuildError),
 }
 

@@ -37,7 +37,7 @@ pub struct Admin {
     /// Administrator to log in as, in the top-level realm
     #[arg(long, value_name = "NAME", default_value = "amAdmin")]
     pub user: String,
-    /// File with the password, `-` for standard input [default: QUORATE_ADMIN_PASSWORD, or it is asked for]
+    /// File with the password, `-` for standard input [default: QUORATE_ADMIN_PASSWORD, or a prompt]
     #[arg(long, value_name = "FILE")]
     pub password_file: Option<PathBuf>,
     /// PEM file with CAs to trust instead of the system's

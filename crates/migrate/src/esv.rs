@@ -46,7 +46,7 @@ pub enum Esv {
         #[command(flatten)]
         place: Place,
     },
-    /// Create a secret, or give it a new value; nobody but scripts can read it
+    /// Create a secret, or change its value; only scripts can read it
     ///
     /// The value comes from standard input or from a file, never from the command line.
     SetSecret {
@@ -127,7 +127,9 @@ pub fn run(esv: &Esv) -> Exit {
 fn given(file: Option<&Path>, name: &str, admin: &Admin) -> io::Result<Secret> {
     let is_input = file.is_none_or(|file| file == Path::new("-"));
     if is_input && admin.password_file.as_deref() == Some(Path::new("-")) {
-        return Err(io::Error::other("standard input has the password already: name a file for one of them"));
+        return Err(io::Error::other(
+            "standard input is already used for the password: pass the password or the value in a file",
+        ));
     }
     match file {
         Some(file) if !is_input => Secret::read(file),
@@ -228,5 +230,8 @@ fn delete(place: &Place, name: &str) -> Result<(), Stopped> {
             _ => return Err(Stopped::Refused { name: name.to_owned(), why: reply.message() }),
         }
     }
-    Err(Stopped::Refused { name: name.to_owned(), why: format!("realm {} has nothing with this name", place.realm) })
+    Err(Stopped::Refused {
+        name: name.to_owned(),
+        why: format!("realm {} has no variable or secret with this name", place.realm),
+    })
 }

@@ -52,7 +52,7 @@ pub struct Import {
     /// Report what would be done, and write nothing
     #[arg(long)]
     pub dry_run: bool,
-    /// End with status 1 unless everything is exactly as in the files
+    /// Exit with status 1 unless everything is exactly as in the files
     #[arg(long)]
     pub strict: bool,
     /// Print the report as JSON

@@ -47,7 +47,7 @@ pub struct Directory {
     /// Values that the files leave open.
     #[command(flatten)]
     pub options: FileOptions,
-    /// Leave out all other realms; may be repeated
+    /// Only this realm; may be repeated
     #[arg(long, value_name = "REALM")]
     pub only: Vec<String>,
     /// Print the report as JSON
@@ -64,7 +64,7 @@ pub struct Plan {
     /// Delete objects that were applied before and are no longer in the files
     #[arg(long)]
     pub prune: bool,
-    /// Leave such objects on the server for good
+    /// Keep such objects on the server and stop tracking them
     #[arg(long, conflicts_with = "prune")]
     pub forget: bool,
     /// Fail a realm unless everything in it can be exactly as in the files
@@ -188,7 +188,7 @@ fn by_realm(directory: &Directory, items: Vec<Item>, left: Vec<SkippedObject>) -
     let only: Vec<Realm> = directory.only.iter().map(|realm| realm_named(realm)).collect();
     let path = directory.path.display();
     if let Some(absent) = only.iter().find(|realm| !realms.contains_key(*realm)) {
-        return Err(vec![format!("{path} has nothing of realm {absent}")]);
+        return Err(vec![format!("{path} has no objects of realm {absent}")]);
     }
     if realms.values().all(|files| files.items.is_empty() && files.left.iter().all(|left| !left.broken)) {
         return Err(vec![format!("{path} has no objects: `quorate export --out DIR` writes a first set of files")]);

@@ -41,14 +41,14 @@ pub async fn run(
     passed: fn(&str),
 ) -> Result<(), Failure> {
     let (content, documents) = backup::read(file).map(|(content, state)| (content, state.documents))?;
-    passed(&summary("whole", &content));
+    passed(&summary("intact", &content));
 
     let ring = documents.get(&DocumentKey::new(&RealmPath::root(), Kind::Keys, RING));
-    let ring = serde_json::from_slice(&ring.ok_or("the backup is of a cluster that was not set up")?.body)?;
+    let ring = serde_json::from_slice(&ring.ok_or("the backup is from an uninitialized cluster")?.body)?;
     if let Err(error) = KeyRing::new(key.expose())?.load_watched(&ring) {
         return Err(format!("{}: a restored cluster could not read its secrets", error.reason()).into());
     }
-    passed("the master key opens it");
+    passed("the master key decrypts its secrets");
 
     let peer = Peer { addr: NOWHERE.to_string(), http: String::new() };
     let new = NewCluster { cluster: ClusterId(host::random_id()), node_id: 1, peer: peer.clone() };
@@ -56,7 +56,7 @@ pub async fn run(
     passed("restored to an empty data directory");
 
     let (arbiter, views) = (Arbiter::new(), Arc::new(Views::default()));
-    let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or("no thread for the state")?;
+    let actors = Actors::start(&[arbiter.handle()], views.clone()).ok_or("cannot start the state machine thread")?;
     let (clock, random) = (Arc::new(host::now), Arc::new(host::random_id));
     let settings = Settings::new(1, data_dir.into(), NOWHERE, peer, Security::Closed, clock, random);
     let node = raft.spawn(quorate_cluster::start(settings, Arc::new(actors))).await??;
@@ -71,7 +71,7 @@ pub async fn run(
 async fn serves(node: &Node<Actors>, views: &Views, documents: &Documents) -> Result<String, Failure> {
     let mut health = node.watch_health();
     let ready = timeout(PATIENCE, health.wait_for(|health| health.ready)).await;
-    drop(ready.map_err(|_| "the restored node does not get ready")??);
+    drop(ready.map_err(|_| "the restored node did not become ready")??);
     node.propose(Command::Tick).await?;
     node.read_barrier().await?;
     let mut kinds = Vec::new();
@@ -83,7 +83,7 @@ async fn serves(node: &Node<Actors>, views: &Views, documents: &Documents) -> Re
     }
     let count = |kind| kinds.iter().filter(|found| **found == kind).count();
     Ok(format!(
-        "a node started on it, took a change, and has all {} objects (realms: {}, users: {}, clients: {}, policies: {})",
+        "a node started from it, accepted a write, and has all {} objects (realms: {}, users: {}, clients: {}, policies: {})",
         kinds.len(),
         count(Kind::Realm) + 1,
         count(Kind::User),

@@ -128,7 +128,7 @@ impl Place {
         let found = self.tally(name, copy).await?;
         match found.line(name).as_bytes() == stated {
             true => Ok(found.1),
-            false => Err(io::Error::new(io::ErrorKind::InvalidData, format!("{name} differs from its checksum"))),
+            false => Err(io::Error::new(io::ErrorKind::InvalidData, format!("{name} does not match its checksum"))),
         }
     }
 

@@ -61,7 +61,7 @@ struct Call<'c> {
 }
 
 fn unexpected(what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("the store's answer {what}: is this an S3-compatible store?"))
+    io::Error::new(io::ErrorKind::InvalidData, format!("the store's response {what}: is this an S3-compatible store?"))
 }
 
 /// Whether an element has this name. Stores differ in whether they use a namespace.
@@ -83,12 +83,12 @@ fn refusal(method: &str, answer: &Response<Bytes>) -> io::Error {
     let advice = match &*code {
         "SignatureDoesNotMatch" | "InvalidAccessKeyId" => ": check backups.access_key_id and backups.secret_access_key",
         "AuthorizationHeaderMalformed" | "PermanentRedirect" => ": check backups.region",
-        "AccessDenied" => ": the access key needs the rights to list, get, put and delete",
+        "AccessDenied" => ": the access key needs list, get, put and delete permissions",
         "NoSuchBucket" => ": create the bucket",
         "RequestTimeTooSkewed" => ": the clock of this machine or of the store is wrong",
         _ => "",
     };
-    let told = format!("the store answered {method} with {} {code}", answer.status().as_u16());
+    let told = format!("the store responded to {method} with {} {code}", answer.status().as_u16());
     io::Error::other(format!("{}{advice}", told.trim_end()))
 }
 
@@ -107,15 +107,15 @@ impl Bucket {
             let mut query = vec![("list-type", "2"), ("max-keys", PAGE), ("prefix", &prefix)];
             query.extend(token.as_deref().map(|token| ("continuation-token", token)));
             let page = self.call(Call { method: "GET", query: &query, ..Call::default() }).await?;
-            let all = |name| texts(page.body(), "ListBucketResult", name).ok_or_else(|| unexpected("is no list"));
+            let all = |name| texts(page.body(), "ListBucketResult", name).ok_or_else(|| unexpected("is not a list"));
             names
                 .extend(all("Key")?.iter().filter_map(|key| Some(key.strip_prefix(&self.settings.prefix)?.to_owned())));
             if all("IsTruncated")? != ["true"] {
                 return Ok(names);
             }
-            token = Some(all("NextContinuationToken")?.pop().ok_or_else(|| unexpected("does not lead on"))?);
+            token = Some(all("NextContinuationToken")?.pop().ok_or_else(|| unexpected("has no continuation token"))?);
         }
-        Err(io::Error::other("the place holds more than 200000 files: remove old backups"))
+        Err(io::Error::other("the backup location has more than 200000 files: remove old backups"))
     }
 
     /// Writes an object. It appears as a whole or not at all.
@@ -126,7 +126,7 @@ impl Bucket {
         };
         let begun = self.call(Call { method: "POST", name, query: &[("uploads", "")], ..Call::default() }).await?;
         let id = texts(begun.body(), "InitiateMultipartUploadResult", "UploadId").and_then(|mut ids| ids.pop());
-        let id = id.ok_or_else(|| unexpected("begins no upload"))?;
+        let id = id.ok_or_else(|| unexpected("has no upload ID"))?;
         let uploaded = self.upload(name, &id, stream::iter([Ok(first), Ok(second)]).chain(pieces).boxed_local()).await;
         if uploaded.is_err() {
             // The first error is the one to report.
@@ -172,7 +172,8 @@ impl Bucket {
                 }
                 _ => (from == 0).then_some(end),
             };
-            let size = size.filter(|size| *size <= 2 * MAX_PARTS * PIECE).ok_or_else(|| unexpected("is no range"))?;
+            let size =
+                size.filter(|size| *size <= 2 * MAX_PARTS * PIECE).ok_or_else(|| unexpected("has an invalid range"))?;
             Ok(Some((answer.into_body(), (end < size).then_some((name, end)))))
         };
         stream::try_unfold(Some((name.to_owned(), 0)), next).boxed_local()
@@ -194,8 +195,8 @@ impl Bucket {
                     429 | 500.. => refusal(call.method, &answer),
                     _ => return Err(refusal(call.method, &answer)),
                 },
-                Ok(Err(error)) => io::Error::other(format!("the store gave no answer: {error}")),
-                Err(_) => io::Error::other("the store gave no answer within two minutes"),
+                Ok(Err(error)) => io::Error::other(format!("no response from the store: {error}")),
+                Err(_) => io::Error::other("no response from the store within two minutes"),
             };
             sleep(pauses.next().ok_or(error)?).await;
         }

@@ -23,7 +23,7 @@ use tokio::runtime::{Builder, Handle};
 /// `quorate backups`
 #[derive(Clone, Debug, Subcommand)]
 pub enum Backups {
-    /// List the backups in their place, oldest first
+    /// List the backups in `backups.place`, oldest first
     List {
         /// Read each one, and compare it with its checksum; status 1 if one is damaged
         #[arg(long)]
@@ -32,31 +32,31 @@ pub enum Backups {
         #[command(flatten)]
         node: Serve,
     },
-    /// Copy a backup from its place to a file, for `quorate cluster restore`
+    /// Copy a backup from `backups.place` to a file, for `quorate cluster restore`
     Fetch {
         /// File to write; must not exist
         #[arg(value_name = "FILE")]
         file: PathBuf,
-        /// Backup to take [default: the newest]
+        /// Backup to use [default: the newest]
         #[arg(long, value_name = "NAME")]
         name: Option<Name>,
         /// Sources of the settings.
         #[command(flatten)]
         node: Serve,
     },
-    /// Practise a restore: status 0 if a backup and the master key give a node that works
+    /// Test a restore: status 0 if a backup and the master key produce a working node
     ///
     /// Fetches a backup, checks it, restores it to a temporary directory, starts a node on it that
-    /// answers nobody, and compares that with the backup. The cluster and its data directories are not
+    /// serves no requests, and compares that with the backup. The cluster and its data directories are not
     /// touched. Needs as much memory as a node, and a bit more.
     Drill {
-        /// Backup to take [default: the newest]
+        /// Backup to use [default: the newest]
         #[arg(long, value_name = "NAME")]
         name: Option<Name>,
-        /// Take this file instead, such as one of `quorate cluster backup`
+        /// Use this file instead, such as one written by `quorate cluster backup`
         #[arg(long, value_name = "FILE", conflicts_with = "name")]
         file: Option<PathBuf>,
-        /// Directory for temporary files, with room for three times the backup [default: that of the system]
+        /// Directory for temporary files, with space for three times the backup [default: the system's]
         #[arg(long, value_name = "DIR")]
         work_dir: Option<PathBuf>,
         /// Sources of the settings.
@@ -92,7 +92,7 @@ pub fn run(command: &Backups) -> Exit {
 }
 
 fn place(config: &Config) -> Outcome<Place> {
-    let unset = "`backups.place` is not set: give the settings of a node, with --config or as variables";
+    let unset = "`backups.place` is not set: pass a node's settings with --config or as variables";
     Ok(Place::open(config.backups.as_ref().ok_or(unset)?)?)
 }
 
@@ -114,7 +114,7 @@ async fn list(place: &Place, check: bool) -> Outcome {
             (false, _) => "unfinished".to_owned(),
             (true, false) => "checked when written".to_owned(),
             (true, true) => match place.check(name, None).await {
-                Ok(bytes) => format!("whole, {bytes} bytes"),
+                Ok(bytes) => format!("intact, {bytes} bytes"),
                 Err(error) => {
                     damaged += 1;
                     format!("DAMAGED: {error}")
@@ -123,7 +123,7 @@ async fn list(place: &Place, check: bool) -> Outcome {
         };
         println!("{name}  {:>13}  {state}", age(name));
     }
-    if damaged == 0 { Ok(()) } else { Err(format!("backups that are damaged: {damaged}").into()) }
+    if damaged == 0 { Ok(()) } else { Err(format!("damaged backups: {damaged}").into()) }
 }
 
 async fn fetch(place: &Place, name: Option<Name>, file: &Path) -> Outcome {
@@ -133,7 +133,9 @@ async fn fetch(place: &Place, name: Option<Name>, file: &Path) -> Outcome {
     }
     let mut checked = place.list().await?.into_iter().filter(|found| found.is_checked).map(|found| found.name);
     let name = match name {
-        Some(name) => checked.find(|found| *found == name).ok_or_else(|| format!("{place} has no whole {name}"))?,
+        Some(name) => {
+            checked.find(|found| *found == name).ok_or_else(|| format!("{place} has no complete backup {name}"))?
+        }
         None => checked.next_back().ok_or_else(|| format!("{place} has no backup"))?,
     };
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -141,7 +143,7 @@ async fn fetch(place: &Place, name: Option<Name>, file: &Path) -> Outcome {
     let bytes = place.check(name, Some(copy.as_file())).await?;
     copy.as_file().sync_all().map_err(|error| about(&error))?;
     copy.persist_noclobber(file).map_err(|error| about(&error.error))?;
-    println!("fetched {name}: {}, {bytes} bytes, the checksum is right", age(name));
+    println!("fetched {name}: {}, {bytes} bytes, checksum verified", age(name));
     Ok(())
 }
 

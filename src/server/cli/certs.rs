@@ -55,16 +55,16 @@ pub enum Error {
     )]
     OtherCa(PathBuf),
     /// The certificate does not exist.
-    #[error("{} does not exist: make it with `quorate certs node`", .0.display())]
+    #[error("{} does not exist: create it with `quorate certs node`", .0.display())]
     NoCertificate(PathBuf),
     /// The names in a certificate cannot be copied to a new one.
-    #[error("the names in {} cannot be read: make a new certificate with `quorate certs node`", .0.display())]
+    #[error("the names in {} cannot be read: create a new certificate with `quorate certs node`", .0.display())]
     Names(PathBuf),
     /// Certificates of a former CA are still in use.
-    #[error("{} is still signed by a former CA: run `quorate certs renew --all` and hand out the certificates first", .0.display())]
+    #[error("{} is still signed by a former CA: run `quorate certs renew --all` and deploy the certificates first", .0.display())]
     StillUsed(PathBuf),
     /// The certificate generator failed.
-    #[error("cannot make a certificate")]
+    #[error("cannot create a certificate")]
     Certificate(#[from] rcgen::Error),
     /// The validity is outside the range of the calendar.
     #[error("date")]

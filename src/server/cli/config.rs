@@ -24,7 +24,7 @@ pub fn run(command: &ConfigCommand) -> Exit {
 /// Prints all mistakes to standard error, one per line.
 pub fn report(mistakes: &[Invalid]) -> Exit {
     let plural = if mistakes.len() == 1 { "" } else { "s" };
-    eprintln!("{} mistake{plural} in the configuration:", mistakes.len());
+    eprintln!("{} error{plural} in the configuration:", mistakes.len());
     for mistake in mistakes {
         eprintln!("  {mistake}");
     }

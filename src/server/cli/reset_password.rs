@@ -32,7 +32,7 @@ pub fn run(args: &ResetPassword) -> Exit {
         Ok(Some(password)) => (password, false),
         Ok(None) => (Secret::new(URL_SAFE_NO_PAD.encode(host::random::<18>())), true),
         Err(error) => {
-            eprintln!("the new password: {error}");
+            eprintln!("cannot use the new password: {error}");
             return Exit::Misused;
         }
     };
@@ -40,7 +40,7 @@ pub fn run(args: &ResetPassword) -> Exit {
         Ok(()) if is_generated => println!("{ADMINISTRATOR}'s password is {} (shown once)", password.expose()),
         Ok(()) => println!("{ADMINISTRATOR} has the new password"),
         Err(error) => {
-            eprintln!("{ADMINISTRATOR}'s password is as before: {error}");
+            eprintln!("{ADMINISTRATOR}'s password was not changed: {error}");
             return Exit::Failed;
         }
     }
@@ -61,10 +61,11 @@ fn given(file: &Path) -> io::Result<Secret> {
 fn ask(data_dir: &Path, password: &Secret) -> io::Result<()> {
     let about = |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", data_dir.display()));
     if !data_dir.join("LOCK").exists() {
-        let text = "no node has its data here: name the directory with --data-dir, or the node's file with --config";
+        let text =
+            "not a node's data directory: pass the directory with --data-dir, or the node's settings with --config";
         return Err(about(io::Error::other(text)));
     }
-    let request = Request::new(password.expose()).ok_or_else(|| io::Error::other("it cannot be hashed"))?;
+    let request = Request::new(password.expose()).ok_or_else(|| io::Error::other("cannot hash the password"))?;
     request.leave(data_dir).map_err(about)?;
     let (file, start) = (recovery::path(data_dir), Instant::now());
     while start.elapsed() < PATIENCE {
@@ -77,7 +78,7 @@ fn ask(data_dir: &Path, password: &Secret) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(about(error)),
         Ok(()) => Err(about(io::Error::other(
-            "the node of this directory did not take it: it must run, and a majority of the cluster with it; its log says more",
+            "the node did not process the request: check that it is running and has a quorum, and see its log",
         ))),
     }
 }

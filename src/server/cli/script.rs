@@ -15,7 +15,7 @@ use std::{fs, io, path::PathBuf};
 /// `quorate script`
 #[derive(Clone, Debug, Subcommand)]
 pub enum Script {
-    /// Run a script without effects, with bindings and HTTP responses from a file
+    /// Run a script without side effects, with bindings and HTTP responses from a file
     ///
     /// Prints the result as JSON, and log lines and HTTP requests to standard error. Needs no node.
     Run(Run),

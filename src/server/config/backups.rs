@@ -119,7 +119,7 @@ fn place(text: &str, data_dir: Option<&Path>) -> Result<Named, &'static str> {
         return Ok(Named::Bucket { name: name.to_owned(), prefix });
     }
     if text.is_empty() || text.contains("://") {
-        return Err("must be a folder or s3://BUCKET/PREFIX; the URL of a store belongs into `backups.endpoint`");
+        return Err("must be a folder or s3://BUCKET/PREFIX; the URL of a store belongs in `backups.endpoint`");
     }
     match (path::absolute(text), data_dir.map(path::absolute)) {
         (Ok(folder), Some(Ok(data))) if folder.starts_with(&data) => Err("must not be inside of `data_dir`"),

@@ -9,8 +9,7 @@ pub(super) fn read(reader: &mut Reader<'_>, peers: Option<&Peers>) -> Option<Aut
     let fewest_voters = reader.number("members.fewest_voters", 1..=99);
     let peers = peers?;
     if join_after?.is_some() && peers.own.is_none() {
-        reader
-            .reject("members.join_after_seconds", "needs `cluster` to list this node, and the nodes that it shall ask");
+        reader.reject("members.join_after_seconds", "needs `cluster` to list this node, and the nodes to join through");
         return None;
     }
     let contacts = peers.others.iter().map(ToString::to_string).collect();

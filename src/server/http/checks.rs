@@ -96,7 +96,7 @@ impl Checks {
         if !unaware() {
             return;
         }
-        tracing::info!("not ready; going on until those who check this node have noticed");
+        tracing::info!("not ready; serving until load balancer health checks have noticed");
         let all = async {
             while unaware() {
                 drop(timeout(DELAY, self.heard.notified()).await);

@@ -233,7 +233,7 @@ impl Shared {
                 limit = self.bounds.most,
                 %address,
                 held,
-                "too many HTTP connections: closing those idle longest, first of the address that holds most. If these are \
+                "too many HTTP connections: closing the longest idle ones, starting with the IP address that has the most. If these are \
                  your clients, raise the limit of open files (ulimit -n) and limits.connections; if not, block the address"
             );
         }

@@ -26,7 +26,7 @@ const MAX_DEPTH: usize = 16;
 /// Values that files leave open.
 #[derive(Clone, Debug, Default, Args)]
 pub struct FileOptions {
-    /// Realm of files that name none
+    /// Realm for files that do not specify one
     #[arg(long, value_name = "REALM", default_value = "/")]
     pub realm: String,
     /// Value for the placeholder &{NAME} in the files; may be repeated

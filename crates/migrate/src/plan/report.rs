@@ -212,7 +212,7 @@ impl RealmReport {
             (RealmResult::Applied, _) => "was applied",
             (RealmResult::Failed, Mode::Apply) => "was not applied, and nothing in it has changed",
             (RealmResult::Failed, _) => "cannot be applied",
-            (RealmResult::Unknown, _) => "was applied completely or not at all, which `quorate plan` tells",
+            (RealmResult::Unknown, _) => "was applied completely or not at all (run `quorate plan` to check)",
         };
         let counts: Vec<String> =
             counts.iter().map(|(action, count)| format!("{} {count}", action.word(mode))).collect();

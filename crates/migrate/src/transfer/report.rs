@@ -174,7 +174,7 @@ impl Report {
         match &self.unfinished {
             None => counted,
             Some(Unfinished { why, remaining }) => format!(
-                "{counted}\nstopped before {}: {}\n{} objects are missing; the same command goes on from there",
+                "{counted}\nstopped before {}: {}\n{} objects are missing; repeat the command to resume",
                 printable(remaining.first().map_or("the end", String::as_str)),
                 printable(why),
                 remaining.len(),
@@ -222,7 +222,7 @@ mod tests {
         half.unfinished =
             Some(Unfinished { why: "no answer".into(), remaining: vec!["user ann".into(), "user bob".into()] });
         assert!(!half.is_ok() && !half.is_exact());
-        let last = "stopped before user ann: no answer\n2 objects are missing; the same command goes on from there";
+        let last = "stopped before user ann: no answer\n2 objects are missing; repeat the command to resume";
         assert!(half.summary().ends_with(last), "{}", half.summary());
         assert_eq!(half.to_json()["unfinished"]["remaining"][1], "user bob");
     }

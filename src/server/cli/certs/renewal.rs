@@ -27,33 +27,34 @@ use std::{
 pub enum Renewal {
     /// Renew node certificates that expire soon, under the same names
     ///
-    /// Replaces DIR/NAME.pem and DIR/NAME.key. Give both files to the node: it uses them within seconds, without a restart.
+    /// Replaces DIR/NAME.pem and DIR/NAME.key. Copy both files to the node: it loads them within seconds, without a
+    /// restart.
     Renew {
         /// Directory with the CA and the certificates
         #[arg(value_name = "DIR")]
         dir: PathBuf,
-        /// Renew these now, whenever they expire
+        /// Renew these now, regardless of their expiry
         #[arg(value_name = "NAME")]
         names: Vec<String>,
         /// Renew all certificates now
         #[arg(long, conflicts_with = "names")]
         all: bool,
-        /// Renew those that expire within so many days
+        /// Renew those that expire within this many days
         #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(u32).range(..=36_500))]
         days: u32,
     },
-    /// Begin to replace the CA: DIR/ca.pem holds the new and the former one, DIR/ca.key the new key
+    /// Start a CA rotation: DIR/ca.pem holds the new and the former one, DIR/ca.key the new key
     ///
-    /// Give DIR/ca.pem to every node. Then run `quorate certs renew --all DIR`, give the nodes their certificates, and finish
+    /// Copy DIR/ca.pem to every node. Then run `quorate certs renew --all DIR`, deploy the certificates, and finish
     /// with `quorate certs retire-ca DIR`.
     NewCa {
         /// Directory with the CA
         #[arg(value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Finish replacing the CA: DIR/ca.pem holds the new one only
+    /// Finish a CA rotation: DIR/ca.pem holds the new one only
     ///
-    /// Give DIR/ca.pem to every node: certificates of the former CA are refused from then on.
+    /// Copy DIR/ca.pem to every node: certificates of the former CA are rejected from then on.
     RetireCa {
         /// Directory with the CA and the certificates
         #[arg(value_name = "DIR")]

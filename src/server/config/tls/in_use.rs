@@ -434,7 +434,7 @@ impl State {
                 tracing::error!(
                     port,
                     %error,
-                    "certificates not reloaded; the former ones stay in use: correct the files, then send SIGHUP"
+                    "certificates not reloaded; the previous ones stay in use: correct the files, then send SIGHUP"
                 );
             }
         }
@@ -462,7 +462,7 @@ impl State {
                 match (setting.ends_with("ca"), left < 0) {
                     (true, _) => tracing::warn!(
                         setting, %file, %until, days,
-                        "a CA certificate in this file expires soon or has expired: replace the CA, or take the certificate out"
+                        "a CA certificate in this file expires soon or has expired: replace the CA, or remove the certificate"
                     ),
                     (false, false) => tracing::warn!(
                         setting, %file, %until, days,
@@ -470,7 +470,7 @@ impl State {
                     ),
                     (false, true) => tracing::error!(
                         setting, %file, %until,
-                        "certificate has expired and is refused by others: renew the file; no restart is needed"
+                        "certificate has expired and will be rejected: renew the file; no restart is needed"
                     ),
                 }
             }
