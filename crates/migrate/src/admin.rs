@@ -59,7 +59,7 @@ pub struct Admin {
 pub enum Unreachable {
     /// The server did not respond.
     #[error("{url}: {source}")]
-    NoAnswer {
+    NoResponse {
         /// URL of the server.
         url: String,
         /// Cause.
@@ -70,7 +70,7 @@ pub enum Unreachable {
     Password(io::Error),
     /// The server rejected the login.
     #[error("{user} cannot log in at {url}: {message}")]
-    Refused {
+    LoginRejected {
         /// Name of the administrator.
         user: String,
         /// URL of the server.
@@ -80,7 +80,7 @@ pub enum Unreachable {
     },
     /// The URL belongs to another kind of server.
     #[error("{0} is not a Quorate or AM server: check --url, including the context path")]
-    Stranger(String),
+    UnknownServer(String),
     /// The server cannot decide now: it is busy, or the cluster has no quorum.
     #[error("{url}: {message}")]
     Busy {
@@ -117,7 +117,7 @@ impl RetryTimer {
     /// # Errors
     /// Returns `error` if waiting does not help, or after the time limit.
     pub fn wait_after(&mut self, error: Unreachable) -> Result<(), Unreachable> {
-        if !matches!(error, Unreachable::NoAnswer { .. } | Unreachable::Busy { .. }) {
+        if !matches!(error, Unreachable::NoResponse { .. } | Unreachable::Busy { .. }) {
             return Err(error);
         }
         if self.since.is_none() {
@@ -183,9 +183,9 @@ impl Session {
     pub fn start(admin: &Admin) -> Result<Self, Unreachable> {
         let Admin { url, user, ca, cert, key, plaintext, .. } = admin;
         let url = url.trim_end_matches('/').to_owned();
-        let silent = |source| Unreachable::NoAnswer { url: url.clone(), source };
+        let no_response = |source| Unreachable::NoResponse { url: url.clone(), source };
         let tls = TlsOptions { ca: ca.clone(), identity: cert.clone().zip(key.clone()), plaintext: *plaintext };
-        let remote = Remote::new(&url, &tls).map_err(silent)?;
+        let remote = Remote::new(&url, &tls).map_err(no_response)?;
         let authority = url.find("://").map_or(0, |at| at + 3);
         let path = url.get(authority..).and_then(|rest| rest.find('/')).map_or(url.len(), |at| at + authority);
         let (base, context) = url.split_at(path);
@@ -200,8 +200,9 @@ impl Session {
             trial: String::new(),
             purpose: Purpose::DryRun,
         };
-        let info = session.ask("GET", "/json/serverinfo/*", &[("Accept-API-Version", "resource=1.1")], None)?;
-        let cookie = info.json.get("cookieName").and_then(Value::as_str).ok_or(Unreachable::Stranger(url.clone()))?;
+        let info = session.request("GET", "/json/serverinfo/*", &[("Accept-API-Version", "resource=1.1")], None)?;
+        let cookie =
+            info.json.get("cookieName").and_then(Value::as_str).ok_or(Unreachable::UnknownServer(url.clone()))?;
         session.cookie = cookie.to_owned();
         session.password = password(admin).map_err(Unreachable::Password)?;
         session.log_in()?;
@@ -230,21 +231,21 @@ impl Session {
             ("X-OpenAM-Password", password.expose()),
             ("Accept-API-Version", "protocol=1.0,resource=2.0"),
         ];
-        let mut ask = |query: &str| {
-            self.ask("POST", &format!("/json/realms/root/authenticate{query}"), &headers, Some(&json!({})))
+        let mut authenticate = |query: &str| {
+            self.request("POST", &format!("/json/realms/root/authenticate{query}"), &headers, Some(&json!({})))
         };
         // The realm's default may be a directory, which does not know `amAdmin`. Release 0.1 has only the default.
         let own = format!("?authIndexType=service&authIndexValue={ADMIN_SERVICE}");
-        let login = match user.eq_ignore_ascii_case(ADMINISTRATOR).then(|| ask(&own)).transpose()? {
+        let login = match user.eq_ignore_ascii_case(ADMINISTRATOR).then(|| authenticate(&own)).transpose()? {
             Some(login) if login.status != 400 => login,
-            _ => ask("")?,
+            _ => authenticate("")?,
         };
         match login.json.get("tokenId").and_then(Value::as_str).filter(|token| !token.is_empty()) {
             Some(token) => {
                 self.token = token.to_owned();
                 Ok(())
             }
-            None => Err(Unreachable::Refused { user, url: self.url(), message: login.message() }),
+            None => Err(Unreachable::LoginRejected { user, url: self.url(), message: login.message() }),
         }
     }
 
@@ -283,7 +284,7 @@ impl Session {
         format!("{}{}", self.base, self.context)
     }
 
-    fn ask(
+    fn request(
         &mut self,
         method: &str,
         path: &str,
@@ -297,7 +298,7 @@ impl Session {
         }
         let target = format!("{}{path}", self.context);
         let response = self.http.send(method, &target, &all, body.as_deref());
-        let response = response.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?;
+        let response = response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?;
         for warning in &response.warnings {
             eprintln!("{path}: {warning}");
         }
@@ -342,7 +343,7 @@ impl Session {
         let (cookie, token) = (self.cookie.clone(), self.token.clone());
         let headers =
             [(cookie.as_str(), token.as_str()), ("Accept-API-Version", version), ("X-Requested-With", "quorate")];
-        self.ask(method, &format!("/json{}{path}", self.trial), &headers, body)
+        self.request(method, &format!("/json{}{path}", self.trial), &headers, body)
     }
 
     /// Whether `secret` is the secret of an OAuth 2.0 client, checked by the service itself.
@@ -355,7 +356,7 @@ impl Session {
         let target = format!("{}/oauth2{}/introspect", self.context, crate::transfer::realm_path(realm));
         let headers = [("Content-Type", "application/x-www-form-urlencoded")];
         let response = self.http.send("POST", &target, &headers, Some(form.as_bytes()));
-        Ok(response.map_err(|source| Unreachable::NoAnswer { url: self.base.clone(), source })?.status == 200)
+        Ok(response.map_err(|source| Unreachable::NoResponse { url: self.base.clone(), source })?.status == 200)
     }
 
     /// Whether `password` is the password of a user or agent. Logs in with `service`, without starting a session.
@@ -380,7 +381,7 @@ impl Session {
             ("X-OpenAM-Password", password),
             ("Accept-API-Version", "protocol=1.0,resource=2.0"),
         ];
-        let reply = self.ask("POST", &format!("/json{realm}/authenticate?{query}"), &headers, Some(&json!({})))?;
+        let reply = self.request("POST", &format!("/json{realm}/authenticate?{query}"), &headers, Some(&json!({})))?;
         Ok(reply.is_ok())
     }
 }
