@@ -38,11 +38,11 @@ use actix_web::{
     web,
 };
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     audit::context,
     identity::{
         base_url::BaseUrl,
-        caller::{self, Caller},
+        caller::{self, Accept, Caller},
         realms::{self, InPath, NoRealm},
     },
     state::consensus::Unavailable,
@@ -96,7 +96,7 @@ async fn console(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let context = &app.front().context_path;
     let has_duties = |caller: Caller| !caller.privileges_in(caller.realm()).is_empty();
     // Without a session, the console asks for a login. If the session cannot be checked, it says so.
-    let is_for_caller = caller::authenticated(&app, &http).await.ok().flatten().is_none_or(has_duties);
+    let is_for_caller = signed_in(&app, &http).await.ok().flatten().is_none_or(|(_, caller)| has_duties(caller));
     if app.front().console && is_for_caller {
         console::page(context)
     } else {
@@ -126,7 +126,7 @@ async fn logo(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     };
     let realm = match realm {
         Ok(realm) if edition == Edition::Live => Ok(Some(realm)),
-        Ok(realm) => app.barrier().await.map(|()| preview::is_allowed(&app, &http, &realm).then_some(realm)),
+        Ok(realm) => app.read_barrier().await.map(|state| preview::is_allowed(state, &http, &realm).then_some(realm)),
         Err(NoRealm::Unavailable(unavailable)) => Err(unavailable),
         Err(_) => Ok(None),
     };
@@ -146,6 +146,15 @@ async fn logo(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
         // An SVG is a document that could hold scripts.
         .insert_header((header::CONTENT_SECURITY_POLICY, "default-src 'none'; sandbox"))
         .body(logo.bytes)
+}
+
+/// Authenticates the user of a browser. A request without a token costs no read barrier.
+async fn signed_in<'a>(app: &'a AppState, http: &HttpRequest) -> Result<Option<(Consistent<'a>, Caller)>, Unavailable> {
+    if !caller::has_token(app, http) {
+        return Ok(None);
+    }
+    let state = app.read_barrier().await?;
+    Ok(state.authenticate(http, Accept::Session).map(|caller| (state, caller)))
 }
 
 /// Name and value pairs of a query or a form.

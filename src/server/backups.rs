@@ -109,7 +109,7 @@ impl Job {
     /// Makes the backup of this period. A former leader may still be at work, under another name: the first to change the
     /// ledger wins.
     async fn attempt(&self) -> io::Result<()> {
-        self.app.barrier().await.map_err(io::Error::other)?;
+        self.app.read_barrier().await.map_err(io::Error::other)?;
         let cluster = self.node.cluster().ok_or_else(|| io::Error::other("the node is not a member of a cluster"))?;
         let ledger = match self.ledger() {
             Some(ledger) => ledger,

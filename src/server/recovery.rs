@@ -126,7 +126,7 @@ async fn look(app: &AppState, data_dir: &Path) {
 
 /// Sets the administrator's password and ends the existing sessions.
 async fn set(app: &AppState, verifier: &str) -> Result<(), WriteError> {
-    app.barrier().await?;
+    app.read_barrier().await?;
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID);
     let entry = app.views().entry(&key);
     let mut body = entry.as_ref().and_then(|entry| entry.json().as_object().cloned()).unwrap_or_default();
@@ -154,10 +154,7 @@ async fn blocking<T: Send + 'static>(dir: &Path, work: fn(&Path) -> io::Result<T
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_app::{
-        identity::caller,
-        testing::{self, PASSWORD},
-    };
+    use quorate_app::testing::{self, PASSWORD};
     use tempfile::tempdir;
 
     fn verifier(app: &AppState) -> String {
@@ -177,7 +174,10 @@ mod tests {
         look(&app, dir.path()).await;
         assert!(!path(dir.path()).exists());
         assert_eq!(app.passwords().verify(Some(&verifier(&app)), "another horse").await, Ok(true));
-        assert!(caller::session(&app, &session).is_none(), "sessions under the former password end");
+        assert!(
+            quorate_app::testing::lookup_session(&app, &session).is_none(),
+            "sessions under the former password end"
+        );
     }
 
     #[actix_web::test]

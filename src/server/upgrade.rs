@@ -16,7 +16,7 @@ const MEMBERS_INTERVAL: Duration = Duration::from_secs(10);
 /// Runs until the cluster is at this build's level. Raises the level when all members have supported it for `after`.
 pub async fn run(app: AppState, node: Node<Actors>, data_dir: PathBuf, after: Option<Duration>) {
     // Until then the views may show an outdated level.
-    while app.barrier().await.is_err() || !bootstrap::is_done(&app) {
+    while app.read_barrier().await.is_err() || !bootstrap::is_done(&app) {
         sleep(INTERVAL).await;
     }
     let raise = async {

@@ -13,13 +13,13 @@
 
 mod sharing;
 
-use super::{Fields, Visit};
+use super::{Fields, Visit, signed_in};
 use actix_web::{HttpMessage, HttpRequest, HttpResponse, http::StatusCode, web};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     identity::{
-        caller::{self, Caller, Role, SessionStorage},
+        caller::{Caller, Role, SessionStorage},
         sessions::{self, properties, settings::SessionSettings},
     },
     state::actors::sessions::SessionSelection,
@@ -53,7 +53,7 @@ const DONE: &str = "done";
 
 /// Shows the page.
 pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    let mine = match AccountVisit::of(app, http).await {
+    let mine = match AccountVisit::of(&app, http).await {
         Ok(mine) => mine,
         Err(page) => return page,
     };
@@ -63,7 +63,7 @@ pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 
 /// Makes a change.
 pub async fn change(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
-    let mine = match AccountVisit::of(app, http).await {
+    let mine = match AccountVisit::of(&app, http).await {
         Ok(mine) => mine,
         Err(page) => return page,
     };
@@ -157,21 +157,22 @@ fn session_id(hash: &TokenHash) -> String {
 }
 
 /// Somebody who is signed in.
-struct AccountVisit {
+struct AccountVisit<'a> {
+    state: Consistent<'a>,
     visit: Visit,
     caller: Caller,
     params: Params,
 }
 
-impl AccountVisit {
+impl<'a> AccountVisit<'a> {
     /// Recognizes the user. `Err` leads to the login.
-    async fn of(app: web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
-        let visit = Visit::of(app, http).await?;
-        match caller::authenticated(&visit.app, &visit.http).await {
-            Ok(Some(caller)) if caller.role != Role::Agent => {
+    async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
+        let visit = Visit::of(app.clone(), http).await?;
+        match signed_in(app, &visit.http).await {
+            Ok(Some((state, caller))) if caller.role != Role::Agent => {
                 // A query for everything.
                 let params = Params::parse("_queryFilter=true").unwrap_or_default();
-                Ok(Self { visit: visit.of_caller(&caller), caller, params })
+                Ok(Self { state, visit: visit.of_caller(&caller), caller, params })
             }
             Ok(_) => {
                 let account = format!("{}/account", visit.app.front().context_path);
@@ -193,6 +194,7 @@ impl AccountVisit {
     fn call(&self, version: Version) -> Call<'_> {
         Call {
             app: &self.visit.app,
+            consistent: Some(self.state),
             realm: self.caller.realm(),
             caller: Some(&self.caller),
             params: &self.params,

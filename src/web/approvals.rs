@@ -1,11 +1,8 @@
 //! Backchannel requests on the account page: lists those that wait, and takes the user's answer.
 
-use super::{Fields, Visit, unavailable_page};
+use super::{Fields, Visit, signed_in, unavailable_page};
 use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
-use quorate_app::{
-    app::AppState,
-    identity::caller::{self, Caller},
-};
+use quorate_app::{app::AppState, identity::caller::Caller};
 use quorate_base::text::locales::Locales;
 use quorate_crypto::keys::KeyError;
 use quorate_oauth2::{
@@ -53,8 +50,8 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
         Err(page) => return page,
     };
     let account = format!("{}/account", visit.app.front().context_path);
-    let caller = match caller::authenticated(&visit.app, &visit.http).await {
-        Ok(Some(caller)) => caller,
+    let caller = match signed_in(&visit.app, &visit.http).await {
+        Ok(Some((_, caller))) => caller,
         Ok(None) => return visit.leave(&account),
         Err(unavailable) => return visit.unavailable(unavailable),
     };

@@ -22,9 +22,9 @@ use actix_web::{
 };
 use page::Step;
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     identity::{
-        caller,
+        caller::Accept,
         request_filter::WAITING_COOKIE,
         sessions::{self, cookies},
     },
@@ -74,7 +74,7 @@ pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     if let Some(response) = social_login::forward(&app, &http) {
         return response;
     }
-    match Login::of(app, http).await {
+    match Login::of(&app, http).await {
         Ok(login) if social_login::is_answer(&login.visit.query) => match login.come_back().await {
             Some((reply, journey)) => {
                 let response = login.react(reply, Some(&journey), &Fields(Vec::new())).await;
@@ -97,7 +97,7 @@ pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 
 /// Answers a step.
 pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::Payload) -> HttpResponse {
-    let login = match Login::of(app, http).await {
+    let login = match Login::of(&app, http).await {
         Ok(login) => login,
         Err(page) => return page,
     };
@@ -145,7 +145,8 @@ const CODE: &str = "Code";
 const PASSKEY: &str = "Passkey";
 
 /// A request to the login page.
-struct Login {
+struct Login<'a> {
+    state: Consistent<'a>,
     visit: Visit,
     browser: Browser,
     /// Parameters as the engine knows them.
@@ -157,15 +158,13 @@ struct Login {
     home: Option<String>,
 }
 
-impl Login {
-    async fn of(app: web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
-        let mut visit = Visit::of(app, http).await?;
-        if let Err(unavailable) = visit.app.barrier().await {
-            return Err(visit.unavailable(unavailable));
-        }
+impl<'a> Login<'a> {
+    async fn of(app: &'a web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
+        let mut visit = Visit::of(app.clone(), http).await?;
+        let state = app.read_barrier().await.map_err(|unavailable| visit.unavailable(unavailable))?;
         let Visit { app, http, query, .. } = &visit;
         let destination = query.get("goto").and_then(|goto| Destination::of(app, http, goto, query.get("locale")));
-        let created = || Some(caller::session(app, &caller::presented_token(app, http)?)?.session.created);
+        let created = || Some(state.authenticate(http, Accept::PassiveSession)?.session.created);
         // A client that wants a new login gets one. Its owner may be somebody else than before.
         let is_due = destination.as_ref().and_then(|it| it.after).is_some_and(|after| created() <= Some(after));
         let is_fresh = is_due || query.get("arg") == Some("newsession");
@@ -185,7 +184,7 @@ impl Login {
             }
             None => None,
         };
-        Ok(Self { browser, params, destination, is_fresh, home, visit })
+        Ok(Self { state, browser, params, destination, is_fresh, home, visit })
     }
 
     /// Returns the journey that waits in this browser, if the request asks for it.
@@ -361,7 +360,7 @@ impl Login {
         let Visit { app, http, .. } = &self.visit;
         let Success { session, success_url, cookies: customs, .. } = success;
         let mut response = self.visit.leave(&success_url);
-        let former = self.is_fresh.then(|| caller::session(app, &caller::presented_token(app, http)?)).flatten();
+        let former = self.is_fresh.then(|| self.state.authenticate(http, Accept::PassiveSession)).flatten();
         let mut cookies: Vec<_> = customs.into_iter().map(custom).collect();
         if let Some(session) = session {
             cookies.extend(cookies::grant(app, http, &session.reveal()));

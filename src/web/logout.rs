@@ -1,12 +1,12 @@
 //! Signing out. GET asks and POST ends the session, so that no link and no picture can end one.
 
-use super::{Fields, Visit};
+use super::{Fields, Visit, signed_in};
 use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
 use quorate_app::{
     app::AppState,
     identity::{
         base_url::BaseUrl,
-        caller::{self, Caller},
+        caller::Caller,
         sessions::{self, cookies},
     },
 };
@@ -72,9 +72,9 @@ impl LogoutVisit {
     /// Recognizes the session. `Err` is the answer for whoever has none. Their cookies stay: a browser may have left them
     /// out, because another site has sent it here.
     async fn of(app: web::Data<AppState>, http: HttpRequest) -> Result<Self, HttpResponse> {
-        let visit = Visit::of(app, http).await?;
-        match caller::authenticated(&visit.app, &visit.http).await {
-            Ok(Some(caller)) => Ok(Self { visit: visit.of_caller(&caller), caller }),
+        let visit = Visit::of(app.clone(), http).await?;
+        match signed_in(&app, &visit.http).await {
+            Ok(Some((_, caller))) => Ok(Self { visit: visit.of_caller(&caller), caller }),
             Ok(None) => Err(signed_out(&visit)),
             Err(unavailable) => Err(visit.unavailable(unavailable)),
         }

@@ -4,8 +4,8 @@ use super::Visit;
 use crate::web::login::page::Step;
 use actix_web::{HttpRequest, HttpResponse, guard::GuardContext, http::StatusCode, web};
 use quorate_app::{
-    app::AppState,
-    identity::caller,
+    app::{AppState, consistent::Consistent},
+    identity::caller::Accept,
     state::privileges::{Endpoint, Right},
 };
 use quorate_authn::journey::{callback::Callback, nodes::Prompt};
@@ -17,22 +17,24 @@ pub fn is_asked(context: &GuardContext<'_>) -> bool {
     form_urlencoded::parse(context.head().uri.query().unwrap_or_default().as_bytes()).any(|(name, _)| name == "preview")
 }
 
-/// Whether the caller may read the realm's draft. Call the read barrier first.
-pub fn is_allowed(app: &AppState, http: &HttpRequest, realm: &RealmPath) -> bool {
-    caller::of_request(app, http).is_some_and(|caller| caller.may(Endpoint::Configuration, Right::Read, realm))
+/// Whether the caller may read the realm's draft.
+pub fn is_allowed(state: Consistent<'_>, http: &HttpRequest, realm: &RealmPath) -> bool {
+    let caller = state.authenticate(http, Accept::Session);
+    caller.is_some_and(|caller| caller.may(Endpoint::Configuration, Right::Read, realm))
 }
 
 /// Shows a form for name and password, as the client `client` would get it. No journey starts, and its answers are not read.
 pub async fn show(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    let visit = match Visit::of(app, http).await {
+    let visit = match Visit::of(app.clone(), http).await {
         Ok(visit) => visit,
         Err(page) => return page,
     };
-    if let Err(unavailable) = visit.app.barrier().await {
-        return visit.unavailable(unavailable);
-    }
-    let Visit { app, http, realm, query, frame } = visit;
-    if !is_allowed(&app, &http, &realm) {
+    let state = match app.read_barrier().await {
+        Ok(state) => state,
+        Err(unavailable) => return visit.unavailable(unavailable),
+    };
+    let Visit { http, realm, query, frame, .. } = visit;
+    if !is_allowed(state, &http, &realm) {
         return frame.note(StatusCode::FORBIDDEN, Text::ClientErrorTitle, Text::PreviewRefused, None);
     }
     let (client, here) = (query.get("client"), format!("{}?{}", http.path(), http.query_string()));

@@ -1,7 +1,10 @@
 //! Tests of client addresses and pauses over HTTP, with headers from proxies and attackers.
 
 use crate::support::{Options, Request, TestServer};
-use quorate_app::{app::login_limits::Guard, testing};
+use quorate_app::{
+    app::login_limits::Guard,
+    testing::{self, lookup_session},
+};
 use quorate_authn::attempts::{Attempt, failed};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
@@ -101,7 +104,7 @@ async fn policies_and_sessions_see_the_clients_address() {
         let (status, session) = login(&server, PROXY, &client(address), "amAdmin", testing::PASSWORD).await;
         assert_eq!(status, 200, "{session}");
         let token = session["tokenId"].as_str().expect("a token");
-        let caller = quorate_app::identity::caller::session(&server.app, token).expect("a session");
+        let caller = lookup_session(&server.app, token).expect("a session");
         assert_eq!(caller.session.data.properties.get("Host").map(|host| &**host), Some(address));
         let question = json!({"resources": ["https://a.example:443/x"], "application": "iPlanetAMWebAgentService"});
         let request = server

@@ -5,7 +5,7 @@ use crate::support::{
     browser::{Browser, LOGIN, Page, attribute},
     journeys::{PASSWORD, Plan},
 };
-use quorate_app::{app::mail::mock_smtp::ReceivedMail, identity::caller};
+use quorate_app::{app::mail::mock_smtp::ReceivedMail, testing::lookup_session};
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
 use std::{collections::BTreeSet, sync::atomic::Ordering};
@@ -50,7 +50,7 @@ async fn signing_out_is_asked_for_and_final() {
     let token = browser.cookies.borrow()["iPlanetDirectoryPro"].clone();
     let done = browser.fill(&page, &[]).await;
     done.assert_says("You are signed out");
-    assert!(caller::session(&server.app, &token).is_none());
+    assert!(lookup_session(&server.app, &token).is_none());
     assert!(!browser.cookies.borrow().contains_key("iPlanetDirectoryPro"));
     browser.open("/am/UI/Logout").await.assert_says("You are signed out");
 

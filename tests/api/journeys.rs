@@ -4,7 +4,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{PASSWORD, Plan, named, token, types},
 };
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
@@ -61,7 +61,7 @@ async fn names_and_passwords_are_collected() {
     assert_eq!(types(&again), ["NameCallback"], "an empty name is asked for again");
     let step = server.submit(&again, &[json!("DEMO")]).await;
     let reply = server.submit(&step, &[json!(PASSWORD)]).await;
-    let caller = caller::session(&server.app, &token(&reply)).expect("a session");
+    let caller = lookup_session(&server.app, &token(&reply)).expect("a session");
     assert_eq!(caller.name(), "demo");
     // A tree that collects no password is configured incorrectly.
     let decide = next("decide");
@@ -421,7 +421,10 @@ async fn accounts_and_levels_decide() {
         )
         .await;
     let agent = token(&server.login_with_headers(&named("Agent"), "gate", "agent secret").await);
-    assert_eq!(caller::session(&server.app, &agent).expect("a session").role, caller::Role::Agent);
+    assert_eq!(
+        lookup_session(&server.app, &agent).expect("a session").role,
+        quorate_app::identity::caller::Role::Agent
+    );
     assert_eq!(server.login_with_headers(&named("Agent"), "demo", PASSWORD).await.error(), (401, "Login failure"));
     assert_eq!(server.start_journey("Agent").await.error(), (401, "Login failure"));
     // This node has more outcomes than true and false.
@@ -451,7 +454,7 @@ async fn a_name_without_proof_changes_nothing() {
     plan.push(("claim", "SetStateNode", json!({"attributes": {"username": "amAdmin"}}), &[("outcome", "SUCCESS")]));
     server.tree("Claim", &plan).await;
     let reply = sign_in(&server, "Claim", PASSWORD).await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "demo");
 }
 
 #[actix_web::test]
@@ -485,7 +488,7 @@ async fn data_moves_as_configured() {
     let request = request.header("X-OpenAM-Username", "demo").header("X-OpenAM-Password", PASSWORD);
     let reply = request.send().await;
     assert_eq!(reply.json["successUrl"], "/from-the-header");
-    let session = caller::session(&server.app, &token(&reply)).expect("a session").session.clone();
+    let session = lookup_session(&server.app, &token(&reply)).expect("a session").session.clone();
     let property = |name: &str| session.data.properties.get(name).map(|value| value.to_string());
     assert_eq!((property("a"), property("b")), (Some("1".to_owned()), None));
     assert_eq!(session.data.max_life, quorate_raft::Span::from_secs(7 * 60));
@@ -537,7 +540,7 @@ async fn ends_are_told_as_configured() {
         .await;
     let reply = server.start_journey("Tells").await;
     assert_eq!(reply.json["greeting"], "hello");
-    let session = caller::session(&server.app, &token(&reply)).expect("the real token").session.clone();
+    let session = lookup_session(&server.app, &token(&reply)).expect("the real token").session.clone();
     assert_eq!(session.data.properties.get("c").map(|value| &**value), Some("d"));
     // A tree without session.
     let plan: &[Plan<'_>] = &[("who", "AnonymousUserNode", json!({"anonymousUserName": "demo"}), &success)];

@@ -5,7 +5,7 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::{identity::caller, state::actors::policy_sets::set_id};
+use quorate_app::{state::actors::policy_sets::set_id, testing::lookup_session};
 use quorate_oauth2::oidc::session_reference::SessionReference;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
@@ -280,7 +280,7 @@ async fn a_token_ends_with_the_session_of_its_actor() {
         let token = [("token", answer["access_token"].as_str().unwrap_or_else(|| panic!("{answer}")))];
         assert_eq!(post_with_token(&server, "/service/introspect", &own, &token).await.1["act"], json!({"sub": "bob"}));
         if by == "logout" {
-            let caller = caller::session(&server.app, &bob).expect("a session");
+            let caller = lookup_session(&server.app, &bob).expect("a session");
             let owner = (caller.realm(), quorate_raft::events::Whose::User(caller.name().into()));
             assert!(SessionReference::of(&caller).end(&server.app, owner).await.expect("decides"));
         } else {
@@ -293,7 +293,7 @@ async fn a_token_ends_with_the_session_of_its_actor() {
         );
     }
     let of_client = server.session(&"/".into(), Kind::OAuth2Client, "portal").await;
-    assert!(caller::session(&server.app, &of_client).is_some());
+    assert!(lookup_session(&server.app, &of_client).is_some());
     let form = [asked[0], asked[1], ("subject_token", &of_client)];
     assert_eq!(post_with_token(&server, "/service/tokensts", &own, &form).await.0, 400, "not a user");
 }

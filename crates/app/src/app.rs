@@ -1,7 +1,9 @@
 //! Application state shared by request handlers: consensus, read views, passwords and keys.
 //!
-//! Rule (G2): a handler that makes a security decision calls [`AppState::barrier`] once, before it reads views.
+//! Rule (G2): a handler that makes a security decision calls [`AppState::read_barrier`] once, before it reads
+//! views. The result, [`Consistent`](consistent::Consistent), is required to authenticate a caller.
 
+pub mod consistent;
 pub mod difference;
 pub mod directory;
 pub mod login_limits;
@@ -242,14 +244,6 @@ impl AppState {
     /// Returns the external appearance.
     pub fn front(&self) -> &SiteSettings {
         &self.0.front
-    }
-
-    /// Waits until the views show everything that was acknowledged before this call (read barrier).
-    ///
-    /// # Errors
-    /// Without quorum: respond with 503 (G7), and do not use the views.
-    pub async fn barrier(&self) -> Result<(), Unavailable> {
-        self.0.consensus.barrier().await
     }
 
     /// Proposes a command to the log. Its changes are recorded in the audit once the log has accepted them.

@@ -48,7 +48,7 @@ pub async fn run(
     password: &str,
     built_in: impl FnOnce(&RealmPath) -> Vec<Write>,
 ) -> Result<bool, BootstrapError> {
-    app.barrier().await?;
+    app.read_barrier().await?;
     if is_done(app) {
         return Ok(false);
     }

@@ -12,7 +12,7 @@
 //! | strict mode, in which such a policy is an error       | [`rules::Rules::strict`](crate::app::rules::Rules::strict) |
 //! | limit for dry runs                                    | [`DryRuns`](crate::app::rules::DryRuns)                    |
 //!
-//! Callers pass the read barrier first (G2). A decision then reflects every policy that was acknowledged before.
+//! A decision reads the local views. It is as current as the request for which it is made (G2).
 
 mod effects;
 pub mod exchange;
@@ -24,9 +24,9 @@ pub mod trail;
 
 use self::services::{RequestServices, Transactions};
 use crate::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     audit::{DecisionEvent as Event, Full, Principal, Purpose, context},
-    identity::caller::{self, Caller},
+    identity::caller::Caller,
     state::{
         consensus::Unavailable,
         principal::{named_user, universal_id},
@@ -88,10 +88,10 @@ impl DecisionSubject {
     }
 
     /// Creates the subject that a request presents; `None` if the token belongs to no valid session.
-    pub fn presented(app: &AppState, sso_token: Option<&str>, claims: Option<Claims>) -> Option<Self> {
+    pub fn presented(state: Consistent<'_>, sso_token: Option<&str>, claims: Option<Claims>) -> Option<Self> {
         let who = match sso_token {
             None => Self::default(),
-            Some(token) => Self::session(app, &caller::session(app, token)?, None),
+            Some(token) => Self::session(&state, &state.lookup_session(token)?, None),
         };
         Some(who.and_claims(claims))
     }

@@ -32,7 +32,7 @@ use model::Script;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use std::sync::Arc;
 
-/// Returns a script of a realm, its own or a shipped one. Call the read barrier first.
+/// Returns a script of a realm, its own or a shipped one.
 pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<Arc<Script>> {
     match app.document(realm, Kind::Script, id) {
         Some(entry) => Option::clone(&entry.typed(|json| json.as_object().and_then(Script::of_stored).map(Arc::new))),

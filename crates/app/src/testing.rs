@@ -1,10 +1,10 @@
 //! In-memory cluster of one node for tests of the layers above consensus: the same actors and views, with a lock
 //! instead of a log.
 
-use crate::state::actors::policy_sets::set_id;
 use crate::{
     app::{
         AppState, Parts,
+        consistent::Consistent,
         directory::{self, Directories},
         login_limits::Guard,
         mail::{self, Mailer},
@@ -16,9 +16,9 @@ use crate::{
     },
     audit::Audit,
     bootstrap,
-    identity::base_url::ClusterSettings,
+    identity::{base_url::ClusterSettings, caller::Caller},
     state::{
-        actors::Actors,
+        actors::{Actors, policy_sets::set_id},
         consensus::{Consensus, Solo, Unavailable},
         principal::universal_id,
         views::Views,
@@ -93,6 +93,16 @@ impl Consensus for TestConsensus {
     fn barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
         self.catch_up().boxed()
     }
+}
+
+/// Passes the read barrier without waiting, which a cluster of one can do.
+pub fn consistent(app: &AppState) -> Consistent<'_> {
+    app.read_barrier().now_or_never().expect("no pending command").expect("a quorum")
+}
+
+/// Returns the valid session of `token`.
+pub fn lookup_session(app: &AppState, token: &str) -> Option<Caller> {
+    consistent(app).lookup_session(token)
 }
 
 /// Site settings for tests.

@@ -29,7 +29,7 @@
 use crate::{lockout, settings::AuthenticationSettings};
 use actix_web::rt::time::sleep_until;
 use quorate_app::{
-    app::{AppState, WriteError, login_limits::AttemptLimits},
+    app::{AppState, WriteError, consistent::Consistent, login_limits::AttemptLimits},
     identity::{origin, sessions},
     state::{consensus::Unavailable, principal::is_administrator},
 };
@@ -259,7 +259,7 @@ pub fn network(address: IpAddr) -> String {
     }
 }
 
-/// Returns how long attempts like this one are still blocked, if they are. Pass [`AppState::barrier`] first.
+/// Returns how long attempts like this one are still blocked, according to the local views.
 pub fn blocked(app: &AppState, attempt: &Attempt) -> Option<Span> {
     if SuccessCache::holds(app, attempt) {
         return None;
@@ -367,17 +367,17 @@ async fn remember(app: &AppState, attempt: &Attempt, counts: &Counts) {
 }
 
 /// Runs `verify` with brute-force protection, and returns whether the attempt succeeded. If the attempt is blocked,
-/// `verify` does not run. The result is returned only after it has been counted. Pass [`AppState::barrier`] first.
+/// `verify` does not run. The result is returned only after it has been counted.
 ///
 /// # Errors
 /// [`Stopped`] if the attempt is blocked or was not decided.
 pub async fn guarded(
-    app: &AppState,
+    state: Consistent<'_>,
     attempt: &Attempt,
     verify: impl Future<Output = Result<bool, Unavailable>>,
 ) -> Result<bool, Stopped> {
     let start = Instant::now();
-    let decided = decide(app, attempt, verify).await;
+    let decided = decide(&state, attempt, verify).await;
     if matches!(decided, Err(Stopped::Paused(_))) {
         sleep_until(start + TURNED_AWAY_AFTER).await;
     }

@@ -21,6 +21,7 @@ use actix_web::rt::time::sleep_until;
 use quorate_app::{
     app::{
         AppState,
+        consistent::Consistent,
         directory::{Failure, Notice, Person, Refusal, Verdict},
     },
     identity::caller::is_active,
@@ -96,7 +97,7 @@ impl Answer {
 
 /// Runs `verify` unless attempts are blocked. Returns its answer once it is counted.
 async fn limited(
-    app: &AppState,
+    state: Consistent<'_>,
     attempt: &Attempt,
     verify: impl Future<Output = Result<Answer, Undecided>>,
 ) -> Result<Answer, Undecided> {
@@ -108,7 +109,7 @@ async fn limited(
         given = Some(answer);
         is_right
     };
-    let counted = attempts::guarded(app, attempt, is_right).await;
+    let counted = attempts::guarded(state, attempt, is_right).await;
     match given {
         Some(Err(undecided)) => Err(undecided),
         Some(Ok(answer)) => counted.map(|_| answer).map_err(Undecided::from),
@@ -129,10 +130,10 @@ pub async fn prove(
     from: Option<IpAddr>,
 ) -> Result<Checked, Undecided> {
     let start = Instant::now();
-    app.barrier().await?;
+    let state = app.read_barrier().await?;
     let mut user = user_key(app.views(), realm, name);
     let attempt = Attempt::new(user.clone(), from);
-    let answer = limited(app, &attempt, check(app, realm, source, name, password, &mut user)).await?;
+    let answer = limited(state, &attempt, check(state, realm, source, name, password, &mut user)).await?;
     if !answer.is_right() {
         sleep_until(start + REFUSED_AFTER).await;
     }
@@ -141,13 +142,14 @@ pub async fn prove(
 
 /// Asks the directory. Sets `user` to the one whom it means by `name`.
 async fn check(
-    app: &AppState,
+    state: Consistent<'_>,
     realm: &RealmPath,
     source: &Source,
     name: &str,
     password: &str,
     user: &mut DocumentKey,
 ) -> Result<Answer, Undecided> {
+    let app = state.app();
     let (directory, directories) = (&source.directory, app.directories());
     let password = spelling::password(password);
     if !is_name(name) || password.is_empty() {
@@ -187,7 +189,7 @@ async fn check(
     // A person may have several names, and directories ignore some differences. The limits of the account hold for all.
     match typed == *user {
         true => verify.await,
-        false => limited(app, &Attempt::new(user.clone(), None), verify).await,
+        false => limited(state, &Attempt::new(user.clone(), None), verify).await,
     }
 }
 

@@ -62,9 +62,9 @@ use self::{
 use crate::settings::AuthenticationSettings;
 use actix_web::HttpRequest;
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     identity::{
-        caller::{self, Caller},
+        caller::{Accept, Caller},
         realms,
         request_filter::RequestFilter,
     },
@@ -123,18 +123,19 @@ pub async fn authenticate(
     params: Params,
     body: &Object,
 ) -> Result<Reply, Failure> {
-    app.barrier().await?;
-    answer(app, realm, request, Incoming::of(app, realm, request, params), body).await
+    let state = app.read_barrier().await?;
+    answer(state, realm, request, Incoming::of(state, realm, request, params), body).await
 }
 
-/// Starts or continues a journey. Call [`AppState::barrier`] first.
+/// Starts or continues a journey.
 async fn answer(
-    app: &AppState,
+    state: Consistent<'_>,
     realm: &RealmPath,
     request: &HttpRequest,
     incoming: Incoming,
     body: &Object,
 ) -> Result<Reply, Failure> {
+    let app = &state;
     if !realms::standing(app.views(), realm).active {
         return Err(Failure::plain(Code::OrgInactive));
     }
@@ -184,18 +185,18 @@ async fn follow_link(scene: &JourneyContext<'_>, id: &str) -> Result<Reply, Fail
 }
 
 /// Returns the session that the request belongs to, and its token. With `arg=newsession`, it belongs to none.
-async fn existing(scene: &JourneyContext<'_>, request: &HttpRequest) -> Result<Option<(Caller, String)>, Failure> {
+fn existing(scene: &JourneyContext<'_>, request: &HttpRequest) -> Result<Option<(Caller, String)>, Failure> {
     if scene.request.params.get("arg") == Some("newsession") {
         return Ok(None);
     }
     let (caller, token) = match &scene.request.upgrade_token {
         Some(token) => {
-            let caller = caller::session(scene.app, token);
+            let caller = scene.app.lookup_session(token);
             (Some(caller.ok_or_else(|| Failure::bad_request("Invalid SSO token to upgrade"))?), token.to_owned())
         }
         None => {
-            let token = caller::presented_token(scene.app, request).unwrap_or_default();
-            (caller::authenticated(scene.app, request).await?, token)
+            let token = scene.app.presented_token(request).unwrap_or_default();
+            (scene.app.authenticate(request, Accept::Session), token)
         }
     };
     Ok(caller.filter(|caller| caller.realm() == scene.realm).map(|caller| (caller, token)))
@@ -205,10 +206,10 @@ async fn existing(scene: &JourneyContext<'_>, request: &HttpRequest) -> Result<O
 async fn begin(scene: &JourneyContext<'_>, request: &HttpRequest, body: &Object) -> Result<Reply, Failure> {
     let params = &scene.request.params;
     let Index { wanted, told } = Index::of(scene, params)?;
-    let existing = existing(scene, request).await?;
+    let existing = existing(scene, request)?;
     let forced = params.get("ForceAuth") == Some("true");
     // It becomes a session property, which scripts read.
-    let in_body = || body.get("goto")?.as_str().filter(|url| RequestFilter::new(scene.app, scene.realm).allows(url));
+    let in_body = || body.get("goto")?.as_str().filter(|url| RequestFilter::new(*scene.app, scene.realm).allows(url));
     let goto = scene.valid_goto(params.get("goto").or_else(in_body));
     let (wanted, transaction) = match wanted {
         RequestedService::Transaction(id) => (confirm::wanted(scene, &id, existing.as_ref())?, Some(id)),

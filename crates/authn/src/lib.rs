@@ -104,7 +104,7 @@ pub async fn prove(
     password: &str,
     from: Option<IpAddr>,
 ) -> Result<Verdict, Stopped> {
-    app.barrier().await.map_err(Stopped::from)?;
+    let state = app.read_barrier().await.map_err(Stopped::from)?;
     let (key, entry) = identities.find(app, realm, name);
     let verifier =
         entry.as_ref().and_then(|entry| entry.json().get(identities.verifier())?.as_str().map(str::to_owned));
@@ -120,7 +120,7 @@ pub async fn prove(
         };
         Ok(fits && !locked)
     };
-    let proved = attempts::guarded(app, &Attempt::new(key.clone(), from), verify).await?;
+    let proved = attempts::guarded(state, &Attempt::new(key.clone(), from), verify).await?;
     Ok(match entry {
         Some(entry) if proved => Verdict::Right(Proved { key, entry }),
         Some(_) if locked => Verdict::Locked,

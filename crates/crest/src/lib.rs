@@ -137,7 +137,7 @@ pub use version::{Accepted, Protocol, Version};
 
 use actix_web::HttpRequest;
 use quorate_app::{
-    app::{AppState, WriteError},
+    app::{AppState, WriteError, consistent::Consistent},
     identity::caller::{Caller, Role},
     state::{consensus::Unavailable, privileges::Endpoint},
 };
@@ -160,6 +160,8 @@ pub enum Shape {
 pub struct Call<'c> {
     /// Shared application state.
     pub app: &'c AppState,
+    /// Proof that the read barrier was passed; `None` for a [public](Resource::is_public) resource.
+    pub consistent: Option<Consistent<'c>>,
     /// Realm of the request; it exists.
     pub realm: &'c RealmPath,
     /// Caller; `None` only if the resource is open to unauthenticated callers.
@@ -208,7 +210,15 @@ impl Create<'_> {
     }
 }
 
-impl Call<'_> {
+impl<'c> Call<'c> {
+    /// Returns the state in which credentials can be checked.
+    ///
+    /// # Errors
+    /// 401 in a [public](Resource::is_public) resource, which runs without the read barrier.
+    pub fn state(&self) -> Result<Consistent<'c>, Error> {
+        self.consistent.ok_or_else(Error::unauthenticated)
+    }
+
     /// Serializes the result of an action immediately, with or without line breaks as requested. The framework does not
     /// process the result any further.
     pub fn text(&self, value: &impl serde::Serialize) -> Returned {

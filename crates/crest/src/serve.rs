@@ -13,10 +13,7 @@ use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
     app::AppState,
     audit::context,
-    identity::{
-        base_url::BaseUrl,
-        caller::{self, Caller},
-    },
+    identity::{base_url::BaseUrl, caller::Accept},
 };
 use quorate_base::text::percent;
 use quorate_raft::RealmPath;
@@ -69,7 +66,8 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
             Some(own) if error == body::absent() => own,
             _ => error,
         })?;
-        let caller = session(app, request, resource.is_public()).await?;
+        let consistent = if resource.is_public() { None } else { Some(app.read_barrier().await?) };
+        let caller = consistent.and_then(|state| state.authenticate(request, Accept::Session));
         // The first CSRF check may have used stale settings. The read barrier has passed now, except for public resources,
         // so the check is repeated.
         if request::is_unproven(request) && RestSettings::of(app).csrf {
@@ -80,6 +78,7 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
         }
         let call = Call {
             app,
+            consistent,
             realm,
             caller: caller.as_ref(),
             params: &head.params,
@@ -119,15 +118,6 @@ fn url(call: &Call<'_>) -> String {
     let path = call.request.uri().path();
     let below = path.strip_prefix(call.app.front().context_path.as_str()).unwrap_or(path);
     format!("{}{below}", BaseUrl::in_realm(call.app, call.realm, call.request).deployment())
-}
-
-/// Returns the caller after the read barrier. For a public resource there is neither a barrier nor a caller.
-async fn session(app: &AppState, request: &HttpRequest, public: bool) -> Result<Option<Caller>, Error> {
-    if public {
-        return Ok(None);
-    }
-    app.barrier().await?;
-    Ok(caller::of_request(app, request))
 }
 
 /// Runs the requested operation.

@@ -33,12 +33,12 @@ use actix_web::{
     web,
 };
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     audit::Purpose,
     decisions::{DecisionSubject, NoDecision, Question},
     identity::{
         base_url::BaseUrl,
-        caller,
+        caller::Accept,
         realms::{self, Addressed, InPath},
     },
     state::{
@@ -186,12 +186,12 @@ impl<'b> Evaluation<'b> {
         })
     }
 
-    fn who(&self, app: &AppState) -> Result<DecisionSubject, Failure> {
+    fn who(&self, state: Consistent<'_>) -> Result<DecisionSubject, Failure> {
         if self.subject_type == "session" {
-            let owner = caller::session(app, self.subject_id);
+            let owner = state.lookup_session(self.subject_id);
             let owner = owner.ok_or_else(|| Failure::bad("subject is no live session"))?;
             let claims = (!self.claims.is_empty()).then(|| self.claims.clone());
-            return Ok(DecisionSubject::session(app, &owner, None).and_claims(claims));
+            return Ok(DecisionSubject::session(&state, &owner, None).and_claims(claims));
         }
         let mut claims = self.claims.clone();
         for (name, value) in [("sub", self.subject_id), ("subject", self.subject_id), ("type", self.subject_type)] {
@@ -201,7 +201,13 @@ impl<'b> Evaluation<'b> {
     }
 
     /// Returns the decision as JSON, and whether it permits the action.
-    async fn decide(&self, app: &AppState, http: &HttpRequest, realm: &RealmPath) -> Result<(Value, bool), Failure> {
+    async fn decide(
+        &self,
+        state: Consistent<'_>,
+        http: &HttpRequest,
+        realm: &RealmPath,
+    ) -> Result<(Value, bool), Failure> {
+        let app = state.app();
         let Some(set) = app.policy_set(realm, self.set) else {
             return Ok((json!({"decision": false}), false));
         };
@@ -211,7 +217,7 @@ impl<'b> Evaluation<'b> {
             realm,
             name: self.set,
             set: &set,
-            who: &self.who(app)?,
+            who: &self.who(state)?,
             environment: &self.environment,
             purpose: Purpose::AuthZen,
         };
@@ -253,10 +259,15 @@ fn properties(member: &str, prefix: &str, value: Option<&Value>) -> Result<Prope
 }
 
 /// Handles a request to the Access Evaluations API.
-async fn evaluations(app: &AppState, http: &HttpRequest, realm: &RealmPath, body: &Object) -> Result<Value, Failure> {
+async fn evaluations(
+    state: Consistent<'_>,
+    http: &HttpRequest,
+    realm: &RealmPath,
+    body: &Object,
+) -> Result<Value, Failure> {
     let all = match body.get("evaluations") {
-        None | Some(Value::Null) => return single(app, http, realm, body).await,
-        Some(Value::Array(all)) if all.is_empty() => return single(app, http, realm, body).await,
+        None | Some(Value::Null) => return single(state, http, realm, body).await,
+        Some(Value::Array(all)) if all.is_empty() => return single(state, http, realm, body).await,
         Some(Value::Array(all)) if all.len() <= MAX_EVALUATIONS => all,
         Some(Value::Array(_)) => return Err(Failure::bad(format!("more than {MAX_EVALUATIONS} evaluations"))),
         Some(_) => return Err(Failure::bad("evaluations must be an array")),
@@ -266,7 +277,7 @@ async fn evaluations(app: &AppState, http: &HttpRequest, realm: &RealmPath, body
     for evaluation in all {
         let own = evaluation.as_object().ok_or_else(|| Failure::bad("an evaluation must be an object"))?;
         let decided = match Evaluation::of(own, body) {
-            Ok(evaluation) => evaluation.decide(app, http, realm).await,
+            Ok(evaluation) => evaluation.decide(state, http, realm).await,
             Err(failure) => Err(failure),
         };
         let (decision, permitted) = match decided {
@@ -284,22 +295,22 @@ async fn evaluations(app: &AppState, http: &HttpRequest, realm: &RealmPath, body
 }
 
 /// Handles a request to the Access Evaluation API.
-async fn single(app: &AppState, http: &HttpRequest, realm: &RealmPath, body: &Object) -> Result<Value, Failure> {
+async fn single(state: Consistent<'_>, http: &HttpRequest, realm: &RealmPath, body: &Object) -> Result<Value, Failure> {
     let none = Object::new();
-    Evaluation::of(body, &none)?.decide(app, http, realm).await.map(|(decision, _)| decision)
+    Evaluation::of(body, &none)?.decide(state, http, realm).await.map(|(decision, _)| decision)
 }
 
 /// Checks that the caller may evaluate policies of the realm.
-async fn authorize(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> Result<(), Failure> {
+async fn authorize(state: Consistent<'_>, realm: &RealmPath, request: &HttpRequest) -> Result<(), Failure> {
     let unknown = || Failure::new(401, "Access Denied");
-    let header = request.headers().get(app.front().cookie_name.as_str()).and_then(|value| value.to_str().ok());
+    let header = request.headers().get(state.front().cookie_name.as_str()).and_then(|value| value.to_str().ok());
     let presented = header.or_else(|| bearer::from_header(request)).ok_or_else(unknown)?;
     let forbidden = || Failure::new(403, "The user has insufficient privileges");
-    if let Some(caller) = caller::of_token(app, presented) {
+    if let Some(caller) = state.authenticate(request, Accept::Token(presented)) {
         let may = caller.may(Endpoint::Policies, Right::Evaluate, realm);
         return may.then_some(()).ok_or_else(forbidden);
     }
-    let token = proof_of_possession::find(app, request, presented)
+    let token = proof_of_possession::find(state, request, presented)
         .await
         .map_err(|_| Failure::new(500, "Internal Server Error"))?;
     let token = token.ok_or_else(unknown)?;
@@ -310,12 +321,12 @@ async fn authorize(app: &AppState, realm: &RealmPath, request: &HttpRequest) -> 
     facts.scope.iter().any(|scope| **scope == *EVALUATE).then_some(()).ok_or_else(forbidden)
 }
 
-/// Returns the realm that a path names, if it exists. The caller has passed the read barrier.
-fn realm(app: &AppState, levels: Option<&str>) -> Result<RealmPath, Failure> {
+/// Returns the realm that a path names, if it exists.
+fn realm(state: Consistent<'_>, levels: Option<&str>) -> Result<RealmPath, Failure> {
     let named = match levels {
         None => Some(RealmPath::root()),
         Some(levels) => match realms::address(&format!("realms/{levels}"), |_| false) {
-            Some(Addressed { realm: InPath::Absolute(realm), rest: "" }) => app.views().realms.path(realm.as_str()),
+            Some(Addressed { realm: InPath::Absolute(realm), rest: "" }) => state.views().realms.path(realm.as_str()),
             _ => None,
         },
     };
@@ -337,14 +348,14 @@ async fn answer(app: &AppState, request: &HttpRequest, payload: web::Payload) ->
         return Err(Failure::bad("Content-Type must be application/json"));
     }
     let body = body::read(payload).await?;
-    app.barrier().await?;
-    let realm = realm(app, request.match_info().get("levels"))?;
-    authorize(app, &realm, request).await?;
+    let state = app.read_barrier().await?;
+    let realm = realm(state, request.match_info().get("levels"))?;
+    authorize(state, &realm, request).await?;
     revision::at_least(app, request).await?;
     let Some(Value::Object(body)) = parse(&body)? else {
         return Err(Failure::bad("the body must be a JSON object"));
     };
-    if several { evaluations(app, request, &realm, &body).await } else { single(app, request, &realm, &body).await }
+    if several { evaluations(state, request, &realm, &body).await } else { single(state, request, &realm, &body).await }
 }
 
 /// Echoes the request id of the caller, unless it is too long, and sets the standard headers.
@@ -382,7 +393,7 @@ async fn serve(app: web::Data<AppState>, request: HttpRequest, payload: web::Pay
 async fn metadata(app: web::Data<AppState>, request: HttpRequest) -> HttpResponse {
     let path = request.match_info().get("pdp").unwrap_or_default().trim_end_matches('/').to_owned();
     let found = async {
-        app.barrier().await?;
+        let state = app.read_barrier().await?;
         let context = app.front().context_path.as_str();
         let below = match path.strip_prefix(context) {
             Some(below) if below.is_empty() || below.starts_with('/') => below,
@@ -393,7 +404,7 @@ async fn metadata(app: web::Data<AppState>, request: HttpRequest) -> HttpRespons
             "" => None,
             below => Some(below.strip_prefix("/realms/").ok_or_else(|| Failure::new(404, "Not Found"))?),
         };
-        realm(&app, levels)
+        realm(state, levels)
     };
     let realm = match found.await {
         Ok(realm) => realm,

@@ -201,8 +201,7 @@ pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Client>,
     client.active.then_some((client, fence))
 }
 
-/// Authenticates the client of this request. The caller passes [`AppState::barrier`] first, or confirms afterwards that
-/// the data was up to date (`reads`).
+/// Authenticates the client of this request. A failure is counted and reported only if `reads` are confirmed.
 ///
 /// # Errors
 /// `invalid_client` with the same text for an unknown or inactive client and a wrong or missing secret;
@@ -213,7 +212,7 @@ pub async fn authenticate(
     realm: &RealmPath,
     http: &HttpRequest,
     params: &Params<'_>,
-    reads: Reads,
+    reads: Reads<'_>,
 ) -> Result<AuthenticatedClient> {
     let (client, assertion) = check(app, realm, http, params, reads).await?;
     if let Some(Spend { hash, until }) = assertion
@@ -231,7 +230,7 @@ pub async fn authenticate(
 /// # Errors
 /// As [`authenticate`].
 pub async fn authenticate_for_token(request: &Request<'_>) -> Result<(AuthenticatedClient, Option<Spend>)> {
-    let checked = check(request.app, &request.realm, request.http, request.params, Reads::ToBeConfirmed).await?;
+    let checked = check(request.app, &request.realm, request.http, request.params, request.reads).await?;
     context::client(&request.realm, &checked.0.id.0);
     Ok(checked)
 }
@@ -243,10 +242,10 @@ fn rejected(
     http: &HttpRequest,
     (client, is_in_header): (&str, bool),
     doubt: RejectionReason,
-    reads: Reads,
+    reads: Reads<'_>,
 ) -> Error {
     // The data may have been stale. In that case the request is handled again, and only that result is reported.
-    if reads == Reads::Confirmed {
+    if reads.are_confirmed() {
         report(app, realm, http, client, (doubt.reason(), doubt.text()));
     }
     match doubt {
@@ -261,14 +260,14 @@ async fn check(
     realm: &RealmPath,
     http: &HttpRequest,
     params: &Params<'_>,
-    reads: Reads,
+    reads: Reads<'_>,
 ) -> Result<(AuthenticatedClient, Option<Spend>)> {
     let presented = Presented::of(realm, http, params)?;
     let doubted = |doubt| rejected(app, realm, http, (&presented.id, presented.proof.is_in_header()), doubt, reads);
     let assertion = match &presented.proof {
         Proof::Assertion(assertion) => {
             let accepted = assertion.check(app, realm).map_err(|says| {
-                if reads == Reads::Confirmed {
+                if reads.are_confirmed() {
                     report(app, realm, http, &presented.id, (FailureReason::LoginFailed, says));
                 }
                 Error::new(Code::InvalidClient, says)
@@ -301,10 +300,10 @@ async fn check(
             Ok(fits && active)
         };
         let proved = match reads {
-            Reads::Confirmed => attempts::guarded(app, &attempt, verify).await?,
+            Reads::Confirmed(state) => attempts::guarded(state, &attempt, verify).await?,
             // If this fails, the request is handled again after the barrier, and the failure is counted then. The same
             // happens if the client gets blocked before the success is recorded.
-            Reads::ToBeConfirmed => {
+            Reads::Unconfirmed => {
                 attempts::blocked(app, &attempt).is_none()
                     && verify.await?
                     && attempts::succeeded(app, &attempt).await.is_ok()

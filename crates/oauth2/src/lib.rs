@@ -35,6 +35,7 @@ pub mod external_jwt;
 pub mod grants;
 pub mod microservices;
 pub mod oidc;
+mod optimistic;
 pub mod params;
 pub mod request;
 pub mod response;

@@ -100,13 +100,13 @@ async fn answer(app: &AppState, http: &HttpRequest, payload: web::Payload) -> Re
     let body = receive_body(payload).await?;
     let params = parameters(http, &body)?;
     context::asked(|name| params.get(name));
-    app.barrier().await?;
+    let reads = Reads::Confirmed(app.read_barrier().await?);
     let realm = realms::find(app, http, &addressed.realm, None)?;
     context::in_realm(&realm);
     provider::check(app.views(), &realm)?;
     let settings = MicroserviceSettings::of(app, &realm).ok_or(Error::of(Code::NotFound))?;
     let form = RealmForm::of(&addressed.realm);
-    let request = Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
+    let request = Request { app, http, realm, form, params: &params, reference: None, reads };
     match service {
         Service::Authentication => authentication::answer(&request, &settings).await,
         Service::Validation => validation::answer(&request, &settings).await,

@@ -8,7 +8,7 @@ use crate::{
 };
 use actix_web::{HttpRequest, error::PayloadError, http::header, web};
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     identity::{
         base_url::{BaseUrl, RealmForm},
         realms::{self, InPath},
@@ -179,7 +179,7 @@ pub struct Request<'r> {
     /// Reference by which the browser carries the parameters, if it does.
     pub reference: Option<&'r Reference>,
     /// Whether the read barrier has been passed.
-    pub reads: Reads,
+    pub reads: Reads<'r>,
 }
 
 impl<'r> Request<'r> {
@@ -214,14 +214,45 @@ impl<'r> Request<'r> {
     }
 }
 
-/// Freshness of the data behind an answer (G2).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reads {
-    /// The barrier was passed: views are up to date.
-    Confirmed,
-    /// The barrier was not passed, so views may be stale. The endpoint must commit a log entry or pass the barrier.
-    /// After that, the caller checks that nothing it read has changed (ADR 8).
-    ToBeConfirmed,
+/// Freshness of the data behind a response (G2).
+#[derive(Clone, Copy)]
+pub enum Reads<'r> {
+    /// The read barrier was passed: the views are up to date.
+    Confirmed(Consistent<'r>),
+    /// The views may be stale, so no session or bearer token is accepted. The response is public metadata, or
+    /// [`optimistic`](crate::optimistic) confirms the reads afterwards (ADR 8).
+    Unconfirmed,
+}
+
+impl<'r> Reads<'r> {
+    /// Returns the proof of the read barrier, if it was passed.
+    pub const fn consistent(self) -> Option<Consistent<'r>> {
+        match self {
+            Self::Confirmed(state) => Some(state),
+            Self::Unconfirmed => None,
+        }
+    }
+
+    /// Whether the read barrier was passed.
+    pub const fn are_confirmed(self) -> bool {
+        matches!(self, Self::Confirmed(_))
+    }
+}
+
+/// Reason why a request that was handled without the read barrier has no response (ADR 8).
+#[derive(Debug)]
+pub(crate) enum Unconfirmed {
+    /// The request must be handled again, behind the read barrier.
+    NeedsBarrier,
+    /// The cluster made no decision. A second attempt would only delay the same error.
+    Unavailable(Error),
+}
+
+/// A rejection may rest on stale data, so it is never final.
+impl From<Error> for Unconfirmed {
+    fn from(error: Error) -> Self {
+        if error.is_unavailable() { Self::Unavailable(error) } else { Self::NeedsBarrier }
+    }
 }
 
 /// Returns the part of an issuer's path that names the realm; `None` if no issuer has such a path.
@@ -258,12 +289,12 @@ pub fn is_form(http: &HttpRequest) -> bool {
 
 /// Returns the realm that the request names, if it exists. Order of precedence: path, query, host, top-level realm.
 /// Passes the read barrier; metadata endpoints need it only before they answer that a realm does not exist.
-pub(crate) async fn realm_of(
-    app: &AppState,
+pub(crate) async fn realm_of<'a>(
+    app: &'a AppState,
     endpoint: Endpoint,
     in_path: InPath,
     http: &HttpRequest,
-) -> Result<RealmPath> {
+) -> Result<(RealmPath, Reads<'a>)> {
     let query = http.query_string();
     let read = match in_path {
         InPath::Nothing if !query.is_empty() => Some(Params::parse(&[query.as_bytes()])?),
@@ -275,10 +306,10 @@ pub(crate) async fn realm_of(
         && (is_named || realms::is_certain(app, http, &in_path, parameter))
         && let Ok(realm) = realms::find(app, http, &in_path, parameter)
     {
-        return Ok(realm);
+        return Ok((realm, Reads::Unconfirmed));
     }
-    app.barrier().await?;
-    realms::find(app, http, &in_path, parameter).map_err(Error::from)
+    let state = app.read_barrier().await?;
+    Ok((realms::find(app, http, &in_path, parameter)?, Reads::Confirmed(state)))
 }
 
 /// Rejects requests to a realm that is inactive or has no provider. Metadata needs the barrier only before a rejection.
@@ -287,6 +318,6 @@ pub(crate) async fn check_provider(app: &AppState, endpoint: Endpoint, realm: &R
     if checked.is_ok() || !endpoint.is_metadata() {
         return checked;
     }
-    app.barrier().await?;
+    app.read_barrier().await?;
     provider::check(app.views(), realm)
 }

@@ -8,7 +8,6 @@
 //! | a security decision follows a barrier | G2              | `serve_path`   |
 //! | no decision without quorum            | G7              | [`Error`]      |
 
-use crate::request::{check_provider, realm_of};
 use crate::{
     authorization::consent,
     endpoints::{
@@ -16,20 +15,16 @@ use crate::{
         introspect, par, revoke, token, tokeninfo, userinfo, webfinger,
     },
     error::{Code, Error, Result},
+    optimistic::OptimisticWrite,
     params::Params,
-    request::{Endpoint, Reads, Request, Source, addressed, is_form, realm_in_issuer, receive_body},
-    settings::{grant_type::GrantType, provider},
+    request::{
+        Endpoint, Request, Source, Unconfirmed, addressed, check_provider, is_form, realm_in_issuer, realm_of,
+        receive_body,
+    },
 };
 use actix_web::{HttpRequest, HttpResponse, http::Method, web};
 use futures_util::future::LocalBoxFuture;
-use quorate_app::{
-    app::AppState,
-    audit::context,
-    identity::{
-        base_url::RealmForm,
-        realms::{self, InPath},
-    },
-};
+use quorate_app::{app::AppState, audit::context, identity::base_url::RealmForm};
 use quorate_base::text::web::{answered_as, reading};
 use quorate_raft::RealmPath;
 
@@ -100,21 +95,25 @@ async fn serve_path(
         Err(error) => return fail(endpoint, app, http, None, &error, None),
     };
     context::asked(|name| params.get(name));
-    if writes_anyway(app, endpoint, &params)
-        && let Some(answer) = Box::pin(answer_at_once(app, endpoint, http, &realm, &params)).await
-    {
-        return answer;
+    // The token endpoint echoes `state` in errors.
+    let state = if endpoint == Endpoint::AccessToken { params.get("state") } else { None };
+    if let Some(write) = OptimisticWrite::of(app, endpoint, &params) {
+        match Box::pin(write.handle(app, http, &realm, &params)).await {
+            Ok(response) => return response,
+            Err(Unconfirmed::Unavailable(error)) => return error.response(state),
+            Err(Unconfirmed::NeedsBarrier) => {}
+        }
     }
     let form = RealmForm::of(&realm);
-    let realm = match realm_of(app, endpoint, realm, http).await {
-        Ok(realm) => realm,
+    let (realm, reads) = match realm_of(app, endpoint, realm, http).await {
+        Ok(found) => found,
         Err(error) => return fail(endpoint, app, http, None, &error, None),
     };
     context::in_realm(&realm);
     if let Err(error) = check_provider(app, endpoint, &realm).await {
         return fail(endpoint, app, http, Some(&realm), &error, None);
     }
-    let request = Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
+    let request = Request { app, http, realm, form, params: &params, reference: None, reads };
     // Boxed, because a future is as large as its largest branch, and every request copies it.
     let answer = match endpoint {
         Endpoint::AccessToken => Box::pin(token::answer(&request)).await,
@@ -137,53 +136,7 @@ async fn serve_path(
         Endpoint::Jwks | Endpoint::ConsentJwks => discovery::keys(&request),
         Endpoint::OpenIdConfiguration | Endpoint::AuthorizationServer => Ok(discovery::metadata(&request)),
     };
-    // The token endpoint echoes `state` in errors.
-    let state = if endpoint == Endpoint::AccessToken { params.get("state") } else { None };
     answer.unwrap_or_else(|error| fail(endpoint, app, http, Some(&request.realm), &error, state))
-}
-
-/// Whether a request, if it succeeds, writes an entry that can confirm its reads, and can be handled twice without harm.
-fn writes_anyway(app: &AppState, endpoint: Endpoint, params: &Params<'_>) -> bool {
-    let is_grant = |grant: GrantType| params.get("grant_type") == Some(grant.name());
-    match endpoint {
-        Endpoint::AccessToken => is_grant(GrantType::ClientCredentials) || is_grant(GrantType::TokenExchange),
-        Endpoint::Revoke => revoke::is_for_stored_token(app, params),
-        _ => false,
-    }
-}
-
-/// Issues or revokes a token without waiting for the read barrier first.
-///
-/// The log entry that does it comes after everything that was acknowledged before the request. If no document has
-/// changed by the time this node has applied the entry, then client, provider and policies were read as they were at
-/// that entry (ADR 8). Returns `None` if a document has changed, or if the request would be refused: the caller then
-/// handles the request again, after the barrier.
-async fn answer_at_once(
-    app: &AppState,
-    endpoint: Endpoint,
-    http: &HttpRequest,
-    in_path: &InPath,
-    params: &Params<'_>,
-) -> Option<HttpResponse> {
-    if *in_path == InPath::Nothing && !http.query_string().is_empty() {
-        return None;
-    }
-    let epoch = app.views().documents_epoch();
-    let realm = realms::find(app, http, in_path, None).ok()?;
-    provider::check(app.views(), &realm).ok()?;
-    context::in_realm(&realm);
-    let (form, reads) = (RealmForm::of(in_path), Reads::ToBeConfirmed);
-    let request = Request { app, http, realm, form, params, reference: None, reads };
-    let (answer, state) = match endpoint {
-        Endpoint::Revoke => (revoke::answer(&request).await, None),
-        _ => (token::answer(&request).await, params.get("state")),
-    };
-    match answer {
-        Ok(answer) if app.views().documents_epoch() == epoch => Some(answer),
-        // Without quorum, a second attempt would only delay the same error.
-        Err(error) if error.is_unavailable() => Some(error.response(state)),
-        Ok(_) | Err(_) => None,
-    }
 }
 
 fn fail(

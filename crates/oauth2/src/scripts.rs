@@ -30,7 +30,7 @@ use crate::{
     tokens::issue::now,
 };
 use quorate_app::{
-    identity::{caller, request_filter::RequestFilter},
+    identity::{caller::Accept, request_filter::RequestFilter},
     scripts::{NoResult, Runner, identities, sessions},
     state::{consensus::Unavailable, principal::user_key},
 };
@@ -66,7 +66,7 @@ pub fn runner<'r>(request: &'r Request<'_>) -> Runner<'r> {
         app: request.app,
         realm: &request.realm,
         http: request.http,
-        policies: Some(quorate_app::decisions::for_scripts::evaluate),
+        policies: request.reads.consistent().map(quorate_app::decisions::for_scripts::access),
     }
 }
 
@@ -102,15 +102,15 @@ fn input(request: &Request<'_>, id: &str, owner: Option<&str>) -> Map<String, Va
 
 /// Returns the session of a request as scripts see it, if it is the session of `owner`.
 fn session(request: &Request<'_>, owner: &DocumentKey) -> Value {
-    let token = caller::presented_token(request.app, request.http);
-    let caller = token.and_then(|token| caller::session(request.app, &token));
+    let caller = request.reads.consistent().and_then(|state| state.authenticate(request.http, Accept::PassiveSession));
     let caller = caller.filter(|caller| caller.session.data.subject == *owner);
     caller.map_or(Value::Null, |caller| sessions::session(&caller, now(request.app)))
 }
 
 /// Returns `requestProperties`: what passes the [`RequestFilter`], without this realm's own credentials.
 pub fn request_properties(request: &Request<'_>) -> Value {
-    let (filter, cookie) = (RequestFilter::new(request.app, &request.realm), &request.app.front().cookie_name);
+    let Some(state) = request.reads.consistent() else { return Value::Null };
+    let (filter, cookie) = (RequestFilter::new(state, &request.realm), &request.app.front().cookie_name);
     let mut named: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (name, value) in request.params.iter() {
         if !SECRET_PARAMETERS.contains(&name) && filter.allows_parameter(name, value) {

@@ -104,12 +104,12 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload, pat
     }
     let body = oauth2::request::receive_body(payload).await?;
     let params = Params::parse(&[http.query_string().as_bytes()])?;
-    app.barrier().await?;
+    let reads = Reads::Confirmed(app.read_barrier().await?);
     let realm = realms::find(app, http, &addressed.realm, params.get("realm"))?;
     context::in_realm(&realm);
     provider::check(app.views(), &realm)?;
     let form = RealmForm::of(&addressed.realm);
-    let request = &Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
+    let request = &Request { app, http, realm, form, params: &params, reference: None, reads };
     if endpoint == METADATA {
         return Ok(metadata(request));
     }

@@ -91,13 +91,13 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload) -> 
     let body = oauth2::request::receive_body(payload).await?;
     let form: &[u8] = if endpoint == GATHERING && oauth2::request::is_form(http) { &body } else { &[] };
     let params = Params::parse(&[http.query_string().as_bytes(), form])?;
-    app.barrier().await?;
+    let reads = Reads::Confirmed(app.read_barrier().await?);
     let realm = realms::find(app, http, &addressed.realm, params.get("realm"))?;
     context::in_realm(&realm);
     provider::check(app.views(), &realm)?;
     let settings = UmaSettings::of(app, &realm).ok_or_else(|| Error::new(Code::NotFound, settings::UNSUPPORTED))?;
     let form = RealmForm::of(&addressed.realm);
-    let request = Request { app, http, realm, form, params: &params, reference: None, reads: Reads::Confirmed };
+    let request = Request { app, http, realm, form, params: &params, reference: None, reads };
     match (endpoint, http.method().as_str(), id) {
         (METADATA, "GET" | "HEAD", _) => Ok(metadata(&request, &settings)),
         (METADATA, ..) => Ok(other_method("GET, HEAD")),

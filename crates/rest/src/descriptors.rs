@@ -8,7 +8,7 @@ use crate::Routes;
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
     app::AppState,
-    identity::{base_url::BaseUrl, caller},
+    identity::{base_url::BaseUrl, caller::Accept},
 };
 use quorate_base::text::web::answered_as;
 use quorate_crest::{
@@ -61,12 +61,12 @@ pub(super) async fn answer(
 ) -> Result<HttpResponse, Error> {
     let params = Params::parse(request.query_string())?;
     let (named, below) = routes.at_or_below(path)?;
-    app.barrier().await?;
+    let state = app.read_barrier().await?;
     let settings = RestSettings::of(app);
     if !settings.described {
         return Err(Error::plain(501));
     }
-    caller::authenticated(app, request).await?.ok_or_else(Error::unauthenticated)?;
+    state.authenticate(request, Accept::Session).ok_or_else(Error::unauthenticated)?;
     let realm = named.resolve(app, request, &params).await?;
     let endpoints = below.endpoints(&realm);
     let document = match wanted {

@@ -188,7 +188,7 @@ async fn check_origin(app: &AppState, request: &HttpRequest) -> Result<(), Error
         return Err(Error::plain(403));
     }
     if is_unproven(request) {
-        app.barrier().await?;
+        app.read_barrier().await?;
         if forgeable(request) {
             return Err(Error::plain(403));
         }

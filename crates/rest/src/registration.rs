@@ -95,7 +95,7 @@ async fn registrant(request: &Request<'_>, provider: &Provider) -> Result<Regist
         return if rules.open { Ok(Registrant::Anyone) } else { Err(Error::no_bearer(&request.realm)) };
     };
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
-    let token = proof_of_possession::find(request.app, request.http, token).await?.ok_or_else(invalid)?;
+    let token = proof_of_possession::find_in(request, token).await?.ok_or_else(invalid)?;
     let facts = token.facts();
     if facts.realm != request.realm.as_str() {
         return Err(invalid());
@@ -339,6 +339,7 @@ async fn delete(request: &Request<'_>) -> Result<HttpResponse> {
 fn call<'c>(request: &'c Request<'_>, params: &'c Params, fields: &'c Fields) -> Call<'c> {
     Call {
         app: request.app,
+        consistent: request.reads.consistent(),
         realm: &request.realm,
         caller: None,
         params,

@@ -3,8 +3,11 @@
 use actix_web::{HttpRequest, HttpResponse, web::Bytes};
 use futures_util::future::LocalBoxFuture;
 use quorate_app::{
-    app::AppState,
-    identity::realms::{self, Addressed, InPath, NoRealm, address},
+    app::{AppState, consistent::Consistent},
+    identity::{
+        caller::{self, Accept, Caller},
+        realms::{self, Addressed, InPath, NoRealm, address},
+    },
 };
 use quorate_base::text::percent;
 use quorate_crest::{
@@ -36,7 +39,7 @@ pub enum Csrf {
     Own,
 }
 
-/// Input of a plain handler. The handler authenticates the caller and calls the read barrier itself.
+/// Input of a plain handler. The handler authenticates the caller itself, for example with [`require_session`].
 pub struct PlainCall {
     /// Shared application state.
     pub app: AppState,
@@ -48,6 +51,21 @@ pub struct PlainCall {
     pub body: Bytes,
     /// Decoded path elements below the endpoint.
     pub rest: Vec<String>,
+}
+
+/// Authenticates the caller of a handler that is not a resource. A request without a token costs no read barrier.
+///
+/// # Errors
+/// 401 without a valid session, 503 without quorum.
+pub(crate) async fn require_session<'a>(
+    app: &'a AppState,
+    request: &HttpRequest,
+) -> Result<(Consistent<'a>, Caller), Error> {
+    if !caller::has_token(app, request) {
+        return Err(Error::unauthenticated());
+    }
+    let state = app.read_barrier().await?;
+    Ok((state, state.authenticate(request, Accept::Session).ok_or_else(Error::unauthenticated)?))
 }
 
 type Handler = Rc<dyn Fn(PlainCall) -> LocalBoxFuture<'static, HttpResponse>>;

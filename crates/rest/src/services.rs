@@ -133,8 +133,7 @@ pub fn routes(routes: Routes) -> Routes {
     })
 }
 
-/// Configuration of a service that applies in a realm. It comes from this node's views: call [`AppState::barrier`]
-/// first if a decision depends on it.
+/// Configuration of a service that applies in a realm, according to this node's views.
 pub struct Effective {
     service: Option<&'static Service>,
     said: Layers,

@@ -23,7 +23,7 @@ mod query;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{
     identity::{
-        caller::{self, Caller, SessionStorage},
+        caller::{Caller, SessionStorage},
         sessions::{
             self,
             properties::{self, MAX_NAME_BYTES, is_protected},
@@ -75,13 +75,13 @@ struct Target {
 impl Target {
     /// Looks up the session of a token.
     fn of(call: &Call<'_>, token: Option<&str>) -> Self {
-        Self { owner: token.and_then(|token| caller::session(call.app, token)), named: token.is_some() }
+        Self { owner: token.and_then(|token| call.consistent?.lookup_session(token)), named: token.is_some() }
     }
 
     /// Uses `tokenId` in the body, else the token that the request carries.
     fn read(call: &Call<'_>, content: &Object) -> Result<Self, Error> {
         match content.get("tokenId") {
-            None | Some(Value::Null) => Ok(Self::of(call, caller::presented_token(call.app, call.request).as_deref())),
+            None | Some(Value::Null) => Ok(Self::of(call, call.state()?.presented_token(call.request).as_deref())),
             Some(Value::String(token)) => Ok(Self::of(call, Some(token))),
             Some(_) => Err(Error::bad_request("tokenId must be a string")),
         }

@@ -17,10 +17,10 @@ use actix_web::{
     web::{Data, Payload},
 };
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     identity::{
         base_url::{BaseUrl, RealmForm},
-        caller::{self, BOUND_TO, Caller},
+        caller::{Accept, BOUND_TO, Caller},
         sessions,
     },
     state::views::Entry,
@@ -79,13 +79,10 @@ pub async fn session(request: HttpRequest, payload: Payload, app: Data<AppState>
         let (app, realm) = (AppState::clone(&app), RealmPath::root());
         let call = PlainCall { app, realm, request, body, rest: Vec::new() };
         let thing = Thing::of(&call).await?;
-        thing.content(&call).await?;
+        thing.authenticate(&call).await?;
         let (app, caller) = (&call.app, &thing.caller);
         match Params::parse(call.request.query_string())?.get("_action").unwrap_or_default() {
-            "validate" => {
-                caller::touch(app, caller);
-                Ok(json!({"valid": true, "uid": caller.name(), "realm": caller.realm().as_str()}))
-            }
+            "validate" => Ok(json!({"valid": true, "uid": caller.name(), "realm": caller.realm().as_str()})),
             "logout" => Ok(match sessions::end(app, caller).await? {
                 true => json!({"result": "Successfully logged out"}),
                 false => json!({"result": "Token has expired"}),
@@ -97,35 +94,39 @@ pub async fn session(request: HttpRequest, payload: Payload, app: Data<AppState>
 }
 
 /// Thing that calls.
-struct Thing {
+struct Thing<'c> {
+    state: Consistent<'c>,
     caller: Caller,
     entry: Arc<Entry>,
     token: String,
 }
 
-impl Thing {
-    async fn of(call: &PlainCall) -> Result<Self, Error> {
+impl<'c> Thing<'c> {
+    /// Finds the thing that a request names. [`authenticate`](Self::authenticate) checks that it has sent the request.
+    async fn of(call: &'c PlainCall) -> Result<Self, Error> {
         let PlainCall { app, request, .. } = call;
-        app.barrier().await?;
-        let token = caller::presented_token(app, request).ok_or_else(Error::unauthenticated)?;
-        let caller = caller::bound_session(app, &token).ok_or_else(Error::unauthenticated)?;
+        let state = app.read_barrier().await?;
+        let token = state.presented_token(request).ok_or_else(Error::unauthenticated)?;
+        let caller = state.lookup_bound_session(&token).ok_or_else(Error::unauthenticated)?;
         let entry = app.views().entry(&caller.session.data.subject).filter(|entry| is_thing(entry.json()));
         let entry = entry.ok_or_else(|| Error::new(403, "The session is not that of a thing"))?;
-        Ok(Self { caller, entry, token })
+        Ok(Self { state, caller, entry, token })
     }
 
-    /// Returns the content of the request, after a check of its signature if it has one or needs one.
-    async fn content(&self, call: &PlainCall) -> Result<Object, Error> {
+    /// Checks the signature of the request if it has one or needs one, and returns its content.
+    async fn authenticate(&self, call: &PlainCall) -> Result<Object, Error> {
         let media_type = call.request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let media_type = media_type.unwrap_or_default().split(';').next().unwrap_or_default().trim();
         let bound_to = self.caller.session.data.properties.get(BOUND_TO);
-        match media_type.eq_ignore_ascii_case("application/jose") {
+        let content = match media_type.eq_ignore_ascii_case("application/jose") {
             true => self.signed(call, bound_to.map(|key| &**key)).await,
             false if bound_to.is_some() => {
                 Err(Error::new(401, "The request has to be signed with the key of the session"))
             }
             false => body::optional_object(&call.body),
-        }
+        }?;
+        self.state.authenticate(&call.request, Accept::SignedSession).ok_or_else(Error::unauthenticated)?;
+        Ok(content)
     }
 
     async fn signed(&self, call: &PlainCall, bound_to: Option<&str>) -> Result<Object, Error> {
@@ -195,7 +196,7 @@ impl Thing {
             form: RealmForm::Long,
             params: &params,
             reference: None,
-            reads: Reads::Confirmed,
+            reads: Reads::Confirmed(self.state),
         };
         let response = grants::thing::grant(&request, &self.caller, &self.client(call)).await.map_err(told)?;
         serde_json::to_value(response).map_err(|_| Error::plain(500))
@@ -238,8 +239,7 @@ async fn answer(call: &PlainCall) -> Result<Value, Error> {
     if *thing.caller.realm() != call.realm {
         return Err(Error::unauthenticated());
     }
-    let content = thing.content(call).await?;
-    caller::touch(&call.app, &thing.caller);
+    let content = thing.authenticate(call).await?;
     match (answered_as(&call.request), action) {
         (&Method::GET, "") => thing.attributes(call),
         (&Method::POST, "get_access_token") => thing.access_token(call, &content).await,

@@ -19,6 +19,7 @@
 //! Callers with any administrative privilege in the top-level realm may start a dry run. Within a trial they have the same
 //! privileges as outside. Only the session that started a trial can use it.
 
+use crate::routes::require_session;
 use actix_web::{HttpRequest, HttpResponse, http::Method};
 use quorate_app::{
     app::{
@@ -26,7 +27,7 @@ use quorate_app::{
         staged::MAX_STAGED_BYTES,
         trial::{ENDED, NotBegun, PATH, Purpose, TrialState},
     },
-    identity::caller::{self, SessionStorage},
+    identity::caller::{Caller, SessionStorage},
     state::{applied, consensus::Unavailable},
 };
 use quorate_base::text::{file::Size, web::answered_as};
@@ -76,17 +77,13 @@ pub fn asked(path: &str) -> Option<TrialRequest<'_>> {
     })
 }
 
-async fn caller(app: &AppState, request: &HttpRequest) -> Result<caller::Caller, Error> {
-    caller::authenticated(app, request).await?.ok_or_else(Error::unauthenticated)
-}
-
 /// Returns the state of a trial that the caller's session started.
 ///
 /// # Errors
 /// 401 without a session, 404 for a trial that has ended or belongs to another session.
 pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<TrialState, Error> {
-    let owner = caller(app, request).await?.hash;
-    app.trials().find(id, &owner).ok_or_else(|| Error::new(404, ENDED))
+    let (_, owner) = require_session(app, request).await?;
+    app.trials().find(id, &owner.hash).ok_or_else(|| Error::new(404, ENDED))
 }
 
 /// Starts or ends a trial, or acts on it.
@@ -94,7 +91,7 @@ pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<Tri
 /// # Errors
 /// 401, 403, 404; 503 if too many trials are running.
 pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<'_>) -> Result<HttpResponse, Error> {
-    let caller = caller(app, request).await?;
+    let (state, caller) = require_session(app, request).await?;
     let action = Params::parse(request.query_string())?;
     match asked {
         TrialRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
@@ -103,7 +100,7 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<
             let purpose = purpose.ok_or_else(|| Error::bad_request("The purpose is dryRun, plan or apply"))?;
             permit(&caller, purpose)?;
             let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
-            match app.trials().begin(app, caller.hash, session, purpose).await {
+            match app.trials().begin(state, caller.hash, session, purpose).await {
                 Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),
                 Err(NotBegun::Unavailable(unavailable)) => Err(unavailable.into()),
                 Err(error) => Err(Error::new(503, error.to_string())),
@@ -138,7 +135,7 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<
     }
 }
 
-fn permit(caller: &caller::Caller, purpose: Purpose) -> Result<(), Error> {
+fn permit(caller: &Caller, purpose: Purpose) -> Result<(), Error> {
     let may = match purpose {
         Purpose::DryRun => !caller.privileges_in(caller.realm()).is_empty(),
         Purpose::Plan | Purpose::Apply => caller.administers(&RealmPath::root()),

@@ -206,7 +206,7 @@ impl Users {
 async fn is_password(call: &Call<'_>, stored: &Stored, given: &str) -> Result<bool, Error> {
     let verifier = stored.body.get(PASSWORD).and_then(Value::as_str);
     let attempt = Attempt::new(stored.key.clone(), origin::address(call.app, call.request));
-    Ok(attempts::guarded(call.app, &attempt, call.app.passwords().verify(verifier, given).err_into()).await?)
+    Ok(attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, given).err_into()).await?)
 }
 
 /// Checks the caller's own password before a change that the session alone must not be enough for.

@@ -10,7 +10,7 @@ use actix_http::{
 use actix_service::Service;
 use actix_web::{HttpMessage, HttpRequest, body::to_bytes, rt, web};
 use quorate_app::{
-    identity::{base_url::BaseUrl, caller, origin::transaction::TransactionId},
+    identity::{base_url::BaseUrl, origin::transaction::TransactionId},
     scripts::http::{HttpClient, home::Application},
 };
 use quorate_crest::{ActionDescription, Call, Description, Error, Object, Resource, Returned, Shape, Verb};
@@ -123,7 +123,7 @@ async fn session(call: &Call<'_>) -> Option<Session> {
             drop(request.reply.send(answered.unwrap_or(refused)));
         }
     });
-    let (front, token) = (call.app.front(), caller::presented_token(call.app, call.request)?);
+    let (front, token) = (call.app.front(), call.consistent?.presented_token(call.request)?);
     let url = BaseUrl::in_realm(call.app, call.realm, call.request).deployment();
     let base = url.strip_suffix(front.context_path.as_str()).unwrap_or(url.as_str());
     Some(Session::borrowed(Transport::Local(sender), base, &front.context_path, &front.cookie_name, token))

@@ -20,7 +20,7 @@ use quorate_raft::Stamp;
 /// Number of resources on one page, and of requests.
 const PAGE: usize = 20;
 
-impl AccountVisit {
+impl AccountVisit<'_> {
     fn sharer(&self) -> Result<Sharer<'_>, Error> {
         Sharer::of(&self.visit.app, self.caller.realm(), self.user())
     }

@@ -119,7 +119,7 @@ pub async fn receive(
     response::redirect(StatusCode::SEE_OTHER, &response::with_query(next, [("state", &*state), (POSTED, &*entry)]))
 }
 
-impl Login {
+impl Login<'_> {
     /// Sends the browser to a provider if that is all that a step asks for. `problem` is what went wrong before.
     pub(super) fn send_away(&self, auth_id: &str, prompt: &Prompt, problem: Option<&str>) -> Option<HttpResponse> {
         let [only] = prompt.callbacks.as_slice() else { return None };

@@ -13,7 +13,7 @@ use quorate_authn::journey::{
 use quorate_pages::i18n::Text;
 use serde_json::Value;
 
-impl Login {
+impl Login<'_> {
     /// Returns the id of the link that was followed.
     pub(super) fn link(&self) -> Option<&str> {
         self.visit.query.get(SUSPENDED_ID)
@@ -22,7 +22,7 @@ impl Login {
     /// Asks whether to go on.
     pub(super) fn ask_to_go_on(&self, id: &str, problem: Option<Text>) -> HttpResponse {
         let frame = &self.visit.frame;
-        if !suspended::waits(&self.visit.app, id) {
+        if !suspended::waits(self.state, id) {
             let anew = self.visit.link("UI/Login", &[]);
             let again = Some((frame.say(Text::SignIn), &*anew));
             return frame.note(StatusCode::OK, Text::LinkOverTitle, Text::LinkOver, again);

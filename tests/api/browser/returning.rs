@@ -2,6 +2,7 @@
 
 use super::{Browser, LOGIN, page_tree};
 use crate::support::{TestServer, journeys::PASSWORD};
+use quorate_app::testing::lookup_session;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
@@ -89,7 +90,7 @@ async fn somebody_else_signs_in_and_the_former_session_ends() {
     let babs = [("IDToken1", "babs"), ("IDToken2", PASSWORD)];
     browser.fill(&page, &babs).await;
     assert_eq!(browser.user().as_deref(), Some("babs"));
-    assert!(quorate_app::identity::caller::session(&server.app, &former).is_none());
+    assert!(lookup_session(&server.app, &former).is_none());
 
     // A login that renews a session is for its owner, and says so.
     let page = browser.open("/am/UI/Login?service=Page&arg=newsession").await;

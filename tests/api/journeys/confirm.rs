@@ -5,6 +5,7 @@ use crate::support::{
     journeys::{PASSWORD, Plan, named, token, types},
 };
 use futures_util::future::join_all;
+use quorate_app::testing::lookup_session;
 use quorate_raft::{
     Command, Kind, RealmPath,
     limits::{MAX_STRATEGY_BYTES, MAX_TRANSACTIONS_OF},
@@ -236,7 +237,7 @@ async fn a_failed_journey_confirms_nothing() {
     let id = server.required(&owner, "pay").await;
     let step = server.confirming(&owner, &id).await;
     let step = server.submit_as(&owner, &step, json!("demo")).await;
-    let caller = quorate_app::identity::caller::session(&server.app, &owner).expect("a session");
+    let caller = lookup_session(&server.app, &owner).expect("a session");
     assert_eq!(quorate_app::identity::sessions::end(&server.app, &caller).await, Ok(true));
     assert_eq!(
         server
@@ -474,7 +475,7 @@ async fn idle_deadlines_move() {
         json!({"type": "AuthScheme", "authScheme": ["LDAP"], "applicationName": "till", "applicationIdleTimeout": 10});
     server.policy("till", scheme).await;
     let owner = server.login().await;
-    let hash = quorate_app::identity::caller::session(&server.app, &owner).expect("a session").hash;
+    let hash = lookup_session(&server.app, &owner).expect("a session").hash;
     let name = "am.protected.policy.AppIdleTimesoutAt.till";
     let deadline = || {
         let session = server.app.views().session(&hash).expect("a session");

@@ -5,7 +5,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{PASSWORD, Plan, token, types},
 };
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_authn::questions;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
@@ -145,5 +145,5 @@ async fn answers_prove_whose_questions_they_are() {
     let step = server.submit(&step, &[json!("ann@example.com"), json!(false)]).await;
     assert_eq!(asked(&step), "Where?");
     let reply = server.submit(&step, &[json!("bergen")]).await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "ann");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "ann");
 }

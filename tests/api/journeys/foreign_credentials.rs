@@ -5,7 +5,7 @@ use crate::support::{
     journeys::{PASSWORD, Plan, named, output, token},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::identity::{caller, sessions::client_based};
+use quorate_app::{identity::sessions::client_based, testing::lookup_session};
 use quorate_base::text::percent;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::json;
@@ -53,7 +53,7 @@ async fn foreign_session_tokens_are_withheld_wherever_the_request_has_them() {
     server.create_realm("alpha").await;
     server.store_user_in(&alpha, "alice", json!({})).await;
     let stored = server.session(&alpha, Kind::User, "alice").await;
-    let data = caller::session(app, &stored).expect("a session").session.data.clone();
+    let data = lookup_session(app, &stored).expect("a session").session.data.clone();
     let client_based = client_based::seal(app, &data, app.views().now()).expect("keys").expect("fits");
     for (version, token) in [("1.0", &server.admin), ("2.0", &server.admin), ("2.0", &stored), ("2.0", &client_based)] {
         look(&server, version).await;

@@ -18,8 +18,8 @@ use serde_json::{Value, json};
 
 /// Runs `test` as a node would, in the top-level realm.
 async fn on_scene<T>(server: &TestServer, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
-    let (app, realm) = (&server.app, RealmPath::root());
-    let request = Incoming::of(app, &realm, &TestRequest::default().to_http_request(), Params::default());
+    let (app, realm) = (&quorate_app::testing::consistent(&server.app), RealmPath::root());
+    let request = Incoming::of(*app, &realm, &TestRequest::default().to_http_request(), Params::default());
     let settings = AuthenticationSettings::of(app, &realm);
     test(&JourneyContext { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
 }

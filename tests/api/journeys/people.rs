@@ -5,7 +5,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{PASSWORD, Plan, named, token, types},
 };
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
@@ -49,7 +49,7 @@ async fn people_register_themselves() {
     assert!(failed[0].as_str().is_some_and(|text| text.contains("VALID_EMAIL_ADDRESS_FORMAT")), "{failed}");
 
     let reply = server.submit(&step, &answers("nora", "nora@example.com", "long enough")).await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "nora");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "nora");
     let profile = server.profile("nora");
     assert_eq!((&profile["givenName"], &profile["mail"]), (&json!(["Nora"]), &json!(["nora@example.com"])));
     assert_eq!(
@@ -225,7 +225,7 @@ async fn identified_is_not_authenticated() {
     {
         let step = server.start_journey("Careless").await;
         let reply = server.submit(&step, &[json!(mail), json!(false)]).await;
-        let name = reply.json["tokenId"].as_str().and_then(|token| caller::session(&server.app, token));
+        let name = reply.json["tokenId"].as_str().and_then(|token| lookup_session(&server.app, token));
         assert_eq!(name.map(|caller| caller.name().to_owned()).as_deref(), user, "{mail}");
     }
 
@@ -245,7 +245,7 @@ async fn identified_is_not_authenticated() {
     let before = server.profile("victim");
     let step = super::sign_in(&server, "Renew", PASSWORD).await;
     let reply = server.submit(&step, &[json!("victim@example.com"), json!(false)]).await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "demo");
     assert_eq!(server.profile("victim"), before);
     assert_eq!(server.profile("demo")["mail"], json!(["victim@example.com"]), "one's own address is free to choose");
 
@@ -261,7 +261,7 @@ async fn identified_is_not_authenticated() {
     let step = server.start_journey("Rename").await;
     let step = server.submit(&step, &[json!("ann@example.com"), json!(false)]).await;
     let reply = server.submit(&step, &[json!("victim")]).await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "ann");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "ann");
 }
 
 /// A new password ends all sessions, also the one with which the journey began. The user gets a new one.
@@ -299,8 +299,8 @@ async fn profiles_are_changed() {
     assert_eq!(server.submit(&step, &[json!("short")]).await.error(), (401, "Minimum password length is 8."));
     let step = server.authenticate(&format!("{}&ForceAuth=true", named("Password"))).session(&session).send().await;
     let reply = server.submit(&step, &[json!("a new password")]).await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
-    assert!(caller::session(&server.app, &session).is_none(), "whoever had the password is out");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "demo");
+    assert!(lookup_session(&server.app, &session).is_none(), "whoever had the password is out");
     assert_eq!(server.login_with_headers(&named("Example"), "demo", "a new password").await.status, 200);
     // Without anybody to write to, the node says so.
     let step = server.start_journey("Password").await;
@@ -394,7 +394,7 @@ async fn accounts_come_from_other_providers() {
     ];
     server.tree("Provision", &plan).await;
     let reply = server.start_journey("Provision").await;
-    assert_eq!(caller::session(&server.app, &token(&reply)).expect("a session").name(), "kim");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "kim");
     let profile = server.profile("kim");
     assert_eq!(profile["mail"], json!(["kim@example.com"]));
     assert!(profile.get("employeeType").is_none() && profile.get("iplanet-am-user-alias-list").is_none());

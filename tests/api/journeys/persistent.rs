@@ -7,7 +7,7 @@ use crate::{
         journeys::{PASSWORD, Plan, named, types},
     },
 };
-use quorate_app::app::put;
+use quorate_app::{app::put, testing::lookup_session};
 use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
@@ -74,7 +74,7 @@ async fn whoever_has_a_cookie_is_known() {
 
     let known = with(&server, value).await;
     assert!(is_known(&known));
-    let caller = quorate_app::identity::caller::session(&server.app, known.json["tokenId"].as_str().expect("a token"));
+    let caller = lookup_session(&server.app, known.json["tokenId"].as_str().expect("a token"));
     assert_eq!(caller.expect("a session").name(), "demo");
     let again = given(&known).expect("the cookie is set again");
     assert!(!again.starts_with(value) && again.ends_with("Max-Age=18000"), "{again}");

@@ -5,7 +5,10 @@ use crate::support::{
     journeys::{PASSWORD, named, token, types},
 };
 use futures_util::future::join_all;
-use quorate_app::app::mail::mock_smtp::{MockSmtpServer, ReceivedMail};
+use quorate_app::{
+    app::mail::mock_smtp::{MockSmtpServer, ReceivedMail},
+    testing::lookup_session,
+};
 use quorate_authn::{
     journey::{nodes::mail::SUSPENDED, suspended::key},
     mail::limits::Kind,
@@ -150,7 +153,7 @@ async fn the_session_that_started_a_journey_stays_behind() {
     server.submit(&step, &["demo".into()]).await;
     let step = follow(&server, &id(&smtp.message(1).await)).await;
     token(&server.submit(&step, &[PASSWORD.into()]).await);
-    assert!(quorate_app::identity::caller::session(&server.app, &token(&other)).is_some(), "it goes on");
+    assert!(lookup_session(&server.app, &token(&other)).is_some(), "it goes on");
 }
 
 #[actix_web::test]
@@ -224,7 +227,7 @@ async fn forgotten_passwords_are_replaced() {
     let step = follow(&server, &id(&smtp.message(1).await)).await;
     let step = server.submit(&step, &["victim@example.com".into(), false.into()]).await;
     let reply = server.submit(&step, &["a new password".into()]).await;
-    assert_eq!(quorate_app::identity::caller::session(&server.app, &token(&reply)).expect("a session").name(), "demo");
+    assert_eq!(lookup_session(&server.app, &token(&reply)).expect("a session").name(), "demo");
     assert_eq!(server.login_with_headers(&named("Example"), "demo", "a new password").await.status, 200);
     assert_eq!(server.login_with_headers(&named("Example"), "victim", PASSWORD).await.status, 200, "as before");
     server.app.mailer().settle(std::time::Duration::from_secs(5)).await;

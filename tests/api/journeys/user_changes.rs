@@ -5,10 +5,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{PASSWORD, Plan, token, types},
 };
-use quorate_app::{
-    app::mail::mock_smtp::MockSmtpServer,
-    identity::caller::{self, Caller},
-};
+use quorate_app::{app::mail::mock_smtp::MockSmtpServer, identity::caller::Caller, testing::lookup_session};
 use serde_json::{Value, json};
 
 const NAME: &str = "UsernameCollectorNode";
@@ -43,7 +40,7 @@ async fn code(smtp: &MockSmtpServer, n: usize, user: &str) -> String {
 }
 
 fn session(server: &TestServer, reply: &Response) -> Caller {
-    caller::session(&server.app, &token(reply)).expect("a session")
+    lookup_session(&server.app, &token(reply)).expect("a session")
 }
 
 /// Stores a script, and returns the configuration of a node that runs it.

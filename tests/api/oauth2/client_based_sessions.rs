@@ -3,10 +3,11 @@
 use super::*;
 use quorate_app::{
     identity::{
-        caller::{self, Caller, SessionStorage},
+        caller::{Caller, SessionStorage},
         sessions::{self, New},
     },
     state::views::EndedSession,
+    testing::lookup_session,
 };
 use quorate_oauth2::oidc::logout_token::Notice;
 
@@ -26,13 +27,13 @@ pub(super) async fn sign_in(server: &TestServer, upgraded: Option<Caller>) -> (S
         upgraded,
     };
     let token = sessions::start(&server.app, new).await.expect("starts").reveal();
-    let caller = caller::session(&server.app, &token).expect("live");
+    let caller = lookup_session(&server.app, &token).expect("live");
     (token, caller)
 }
 
 /// Returns the clients that learn of it when the session with this token ends.
 pub(super) fn clients_to_tell(server: &TestServer, token: &str) -> Vec<String> {
-    let hash = caller::session(&server.app, token).expect("live").hash;
+    let hash = lookup_session(&server.app, token).expect("live").hash;
     let session = server.app.views().session(&hash).expect("stored");
     let ended = EndedSession { hash, at: session.created, session };
     Notice::of(&ended).map(|notice| notice.client().to_owned()).collect()
@@ -67,7 +68,7 @@ async fn every_end_reaches_tokens_and_clients() {
             "upgrade" => assert_eq!(clients_to_tell(&server, &sign_in(&server, Some(owner.clone())).await.0), ["c"]),
             _ => server.advance_clock(660).await,
         }
-        assert!(caller::session(app, &session).is_none() && !server.is_active("c", token).await, "{way}");
+        assert!(lookup_session(app, &session).is_none() && !server.is_active("c", token).await, "{way}");
         assert!(app.views().session(&owner.hash).is_none(), "{way}: the end of the copy tells the clients");
     }
 }

@@ -1,6 +1,7 @@
 //! Tests of `connect/endSession` and `connect/checkSession`.
 
 use super::*;
+use quorate_app::testing::lookup_session;
 
 const HOME: &str = "https://rp.example.com/bye?x=1";
 const END: &str = "connect/endSession";
@@ -28,7 +29,7 @@ fn end(server: &TestServer, pairs: &[(&str, &str)], session: &str) -> Request {
 
 impl TestServer {
     fn is_alive(&self, session: &str) -> bool {
-        quorate_app::identity::caller::session(&self.app, session).is_some()
+        lookup_session(&self.app, session).is_some()
     }
 }
 

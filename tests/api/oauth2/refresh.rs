@@ -1,6 +1,7 @@
 //! Refresh tokens at the token endpoint (RFC 6749 §6).
 
 use super::*;
+use quorate_app::testing::lookup_session;
 
 /// Client that may use refresh tokens; `over` changes its settings.
 async fn client(server: &TestServer, id: &str, over: Value) {
@@ -220,7 +221,7 @@ async fn signing_out_ends_tokens_where_the_realm_says_so() {
             let reply = server.redeem(id, &code, &[]).await.json();
             let reply = refresh(&server, id, &reply["refresh_token"], &[]).await.json();
             assert!(server.is_active(id, text(&reply["access_token"])).await, "{id} {scope}");
-            let caller = quorate_app::identity::caller::session(&server.app, &session).expect("a session");
+            let caller = lookup_session(&server.app, &session).expect("a session");
             assert!(quorate_app::identity::sessions::end(&server.app, &caller).await.expect("decides"));
             assert_eq!(server.is_active(id, text(&reply["access_token"])).await, lives, "{id} {scope}");
             assert_eq!(server.is_active(id, text(&reply["refresh_token"])).await, lives, "{id} {scope}");

@@ -4,7 +4,7 @@ use super::*;
 use actix_web::{App, web};
 use actix_web::{HttpRequest, HttpResponse, HttpServer};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::identity::{caller, sessions};
+use quorate_app::{identity::sessions, testing::lookup_session};
 use quorate_crypto::{
     keys::Purpose,
     secrets::{self, HandleKind},
@@ -266,7 +266,7 @@ async fn agents_learn_of_sessions_passwords_and_policies() {
         (Listener::with(&server, of_gate, json!({})).await, Listener::of(&server, "shop", json!({})).await);
 
     let session = server.alpha_session("Demo").await;
-    sessions::end(&server.app, &caller::session(&server.app, &session).expect("live")).await.expect("ends");
+    sessions::end(&server.app, &lookup_session(&server.app, &session).expect("live")).await.expect("ends");
     let sid = quorate_oauth2::oidc::session_reference::sid(&secrets::hash(HandleKind::Session, &session), "gate");
     let (kind, subject, members) = gate.take().await.remove(0);
     assert_eq!((&*kind, &subject["session"]["id"], &subject["user"]), ("session-revoked", &json!(sid), &demo()));

@@ -4,7 +4,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{PASSWORD, filled_in, named, token, types},
 };
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_raft::{Kind, RealmPath};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
@@ -166,7 +166,7 @@ async fn parameters_choose_the_journey() {
     assert_eq!(failed(&server.authenticate(&level("8")).send().await), none);
     let step = server.authenticate(&level("5")).send().await;
     let strong = token(&server.submit(&step, &[json!("demo"), json!(PASSWORD)]).await);
-    let caller = caller::session(&server.app, &strong).expect("a session");
+    let caller = lookup_session(&server.app, &strong).expect("a session");
     assert_eq!(caller.session.data.auth_level, 7);
     // Several services fulfil the condition.
     let choice = server.authenticate(&level("0")).send().await;
@@ -366,7 +366,7 @@ async fn headers_log_in() {
 async fn existing_sessions_count() {
     let server = TestServer::for_journeys().await;
     let app = &server.app;
-    let alive = |token: &str| caller::session(app, token).is_some();
+    let alive = |token: &str| lookup_session(app, token).is_some();
     let first = server.login().await;
     // A missing or invalid session is ignored. A session given explicitly must be valid.
     let invalid = server.authenticate(&named("Example")).session("nonsense").send().await;
@@ -402,12 +402,12 @@ async fn existing_sessions_count() {
     assert!(alive(&first), "an upgrade that failed leaves the session alone");
     let second = token(&upgrade("Stronger", &first, PASSWORD).await);
     assert!(alive(&second) && !alive(&first), "an upgrade replaces it");
-    let data = caller::session(app, &second).expect("a session").session.data.clone();
+    let data = lookup_session(app, &second).expect("a session").session.data.clone();
     assert_eq!((data.auth_level, data.properties.get("colour").map(|v| &**v)), (5, Some("red")));
     assert_eq!(data.properties.get("Service").map(|v| &**v), Some("Stronger"));
     // A second upgrade keeps the data of the first.
     let third = token(&upgrade("Example", &second, PASSWORD).await);
-    let data = caller::session(app, &third).expect("a session").session.data.clone();
+    let data = lookup_session(app, &third).expect("a session").session.data.clone();
     assert_eq!((data.auth_level, data.properties.get("colour").map(|v| &**v)), (5, Some("red")));
     let forced = server.authenticate(&format!("{}&ForceAuth=true", named("Example"))).session(&third);
     let forced = forced.header("X-OpenAM-Username", "demo").header("X-OpenAM-Password", PASSWORD).send().await;

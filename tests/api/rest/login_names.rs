@@ -1,6 +1,7 @@
 //! Signing in with a mail address instead of a user name.
 
 use crate::support::TestServer;
+use quorate_app::testing::lookup_session;
 use quorate_raft::Kind;
 use serde_json::{Value, json};
 
@@ -32,8 +33,7 @@ async fn setup() -> TestServer {
 async fn who(server: &TestServer, typed: &str) -> String {
     let by = async |service| {
         let reply = server.sign_in(ALPHA, service, typed, PASSWORD).await;
-        let caller =
-            reply.json["tokenId"].as_str().and_then(|token| quorate_app::identity::caller::session(&server.app, token));
+        let caller = reply.json["tokenId"].as_str().and_then(|token| lookup_session(&server.app, token));
         caller.map(|caller| caller.name().to_owned()).unwrap_or_default()
     };
     let name = by("ldapService").await;

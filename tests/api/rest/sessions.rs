@@ -3,11 +3,9 @@
 use crate::support::{Request, Response, TestServer};
 use quorate_app::{
     app,
-    identity::{
-        caller,
-        sessions::{self, New},
-    },
+    identity::sessions::{self, New},
     state::actors::sessions::{PIECE, SessionSelection},
+    testing::lookup_session,
 };
 use quorate_raft::{Command, DocumentKey, Kind, Precondition, RealmPath};
 use serde_json::{Value, json};
@@ -202,7 +200,7 @@ async fn uses_are_noted_at_most_once_a_minute_and_refresh_is_for_owners() {
         assert_eq!(&refreshed.json[member], value, "{member}");
     }
     assert!((7190..=7200).contains(&refreshed.json["maxtime"].as_u64().expect("seconds")), "{}", refreshed.text);
-    let used = |token: &str| caller::session(&server.app, token).expect("live").session.used;
+    let used = |token: &str| lookup_session(&server.app, token).expect("live").session.used;
     let first = used(&token);
     later(&server, 59).await;
     assert_eq!(on(&server, "4.0", "refresh", &token).await.status, 200);

@@ -2,7 +2,7 @@
 
 use super::{journeys::PASSWORD, request::Request, response::Response, server::TestServer};
 use actix_web::cookie::Cookie;
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use std::{cell::RefCell, collections::BTreeMap, ops::Deref};
 
 /// Address of the login page.
@@ -121,6 +121,6 @@ impl<'a> Browser<'a> {
     /// Returns the name of the signed-in user.
     pub fn user(&self) -> Option<String> {
         let token = self.cookies.borrow().get("iPlanetDirectoryPro").cloned()?;
-        caller::session(&self.server.app, &token).map(|caller| caller.name().to_owned())
+        lookup_session(&self.server.app, &token).map(|caller| caller.name().to_owned())
     }
 }

@@ -61,6 +61,6 @@ impl Retries<'_> {
         if self.turn.is_none() {
             self.turn = timeout(TURN, self.line.lock()).await.ok();
         }
-        self.app.barrier().await
+        self.app.read_barrier().await.map(drop)
     }
 }

@@ -10,6 +10,7 @@
 
 pub mod writes;
 
+use super::consistent::Consistent;
 use crate::{
     app::AppState,
     state::{
@@ -118,19 +119,19 @@ impl Trials {
     }
 
     /// Begins a trial on the current state of `app`, for `owner`. Returns its id. `session` is the owner's session,
-    /// unless it is client-based. Pass the read barrier first.
+    /// unless it is client-based.
     ///
     /// # Errors
     /// See [`NotBegun`].
     pub async fn begin(
         &self,
-        app: &AppState,
+        app: Consistent<'_>,
         owner: TokenHash,
         session: Option<Arc<SessionData>>,
         purpose: Purpose,
     ) -> Result<String, NotBegun> {
         let room = self.0.room.clone().try_acquire_owned().map_err(|_| NotBegun::Full)?;
-        let state = copy(app, purpose).await?;
+        let state = copy(&app, purpose).await?;
         if let Some(data) = session {
             state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
         }

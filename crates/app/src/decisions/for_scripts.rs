@@ -1,7 +1,11 @@
 //! `policy.evaluate` and `policy.evaluateTree` of scripts: the REST actions, for the script's own realm.
 
 use super::{DecisionSubject, Question};
-use crate::{audit::Purpose, scripts::run::Runner};
+use crate::{
+    app::consistent::Consistent,
+    audit::Purpose,
+    scripts::run::{PolicyAccess, Runner},
+};
 use futures_util::future::LocalBoxFuture;
 use quorate_policy::{
     self as policy,
@@ -10,12 +14,24 @@ use quorate_policy::{
 use serde_json::{Value, json};
 use std::error::Error;
 
-/// Returns the rows of the decisions, or the message of an exception for the script.
-pub fn evaluate<'r>(runner: Runner<'r>, action: &'r str, body: Value) -> LocalBoxFuture<'r, Result<Value, String>> {
-    Box::pin(async move { rows(runner, action == "evaluateTree", &body).await.map_err(|error| error.to_string()) })
+/// Lets scripts evaluate policies.
+pub fn access(state: Consistent<'_>) -> PolicyAccess<'_> {
+    PolicyAccess { state, evaluate }
 }
 
-async fn rows(runner: Runner<'_>, is_tree: bool, body: &Value) -> Result<Value, Box<dyn Error>> {
+/// Returns the rows of the decisions, or the message of an exception for the script.
+fn evaluate<'r>(
+    state: Consistent<'r>,
+    runner: Runner<'r>,
+    action: &'r str,
+    body: Value,
+) -> LocalBoxFuture<'r, Result<Value, String>> {
+    Box::pin(
+        async move { rows(state, runner, action == "evaluateTree", &body).await.map_err(|error| error.to_string()) },
+    )
+}
+
+async fn rows(state: Consistent<'_>, runner: Runner<'_>, is_tree: bool, body: &Value) -> Result<Value, Box<dyn Error>> {
     let Runner { app, realm, http, .. } = runner;
     let body = body.as_object().ok_or("Invalid request")?;
     let (Evaluate { resources, application, subject, environment }, purpose) = if is_tree {
@@ -25,7 +41,7 @@ async fn rows(runner: Runner<'_>, is_tree: bool, body: &Value) -> Result<Value, 
         (Evaluate::of(body)?, Purpose::Evaluate)
     };
     let who = match subject {
-        Presented::Principals { sso_token, claims } => DecisionSubject::presented(app, sso_token.as_deref(), claims),
+        Presented::Principals { sso_token, claims } => DecisionSubject::presented(state, sso_token.as_deref(), claims),
         Presented::Caller => None,
     };
     let who = who.ok_or("Invalid value subject")?;

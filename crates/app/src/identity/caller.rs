@@ -2,17 +2,22 @@
 //! name.
 //!
 //! A session is valid while it has not expired in log time, its subject's document exists with the same fence as at
-//! login, and that subject is active (G3).
+//! login, and that subject is active (G3). Only [`Consistent`] can validate one, so no caller is authenticated from
+//! stale views (G2):
+//!
+//! ```text
+//! let state = app.read_barrier().await?;
+//! let caller = state.authenticate(request, Accept::Session);
+//! ```
 
 use crate::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     audit::context,
     identity::{
         realms,
         sessions::{self, client_based, settings::touch_after, token},
     },
     state::{
-        consensus::Unavailable,
         inheritance::{self, Standing},
         principal::{ADMINISTRATOR_ID, is_administrator},
         privileges::{self, Endpoint, Privileges, Right, of_user},
@@ -54,7 +59,7 @@ pub enum SessionStorage {
     ByClient,
 }
 
-/// Proof that a valid session's token was presented. Only [`bound_session`] creates one, and nothing can change it.
+/// Proof that a valid session's token was presented. Only [`Consistent`] creates one, and nothing can change it.
 #[derive(Clone, Debug)]
 pub struct Caller(CallerData);
 
@@ -127,6 +132,20 @@ impl Caller {
         let theirs = of_user(views, &user.realm, &user.id).implied();
         theirs.without(self.privileges_in(&user.realm)).is_empty()
     }
+
+    /// Records a use of the session, without delaying the request. Not every use causes a write: the realm configures
+    /// how often it is recorded (`latestAccessTimeUpdateFrequency`).
+    pub fn record_use(&self, app: &AppState) {
+        let (now, used) = (sessions::now(app), self.session.used);
+        if self.kept == SessionStorage::ByClient || now < used + TOUCH_AT_MOST {
+            return;
+        }
+        if now >= used + touch_after(app, self.realm()) {
+            let (app, hash) = (app.clone(), self.hash);
+            // If this write is lost, the session may idle out earlier; the next use is recorded again.
+            actix_web::rt::spawn(async move { drop(app.propose(Command::TouchSession(TouchSession(hash))).await) });
+        }
+    }
 }
 
 /// Whether a stored user or agent is active according to its own document: `inetUserStatus` of users, `status` of
@@ -168,99 +187,93 @@ fn presented(app: &AppState, request: &HttpRequest) -> Vec<String> {
     tokens.into_iter().filter(|token| !token.is_empty()).take(MAX_TOKENS).collect()
 }
 
-/// Returns the token of a request, according to the local views: call [`AppState::barrier`] first.
-///
-/// Browsers send a cookie for the host alone together with one for its domain, the older one first, and servers should
-/// not rely on the order (RFC 6265 §4.2.2). With several tokens, the one with the newest valid session is used.
-pub fn presented_token(app: &AppState, request: &HttpRequest) -> Option<String> {
-    let mut tokens = presented(app, request);
-    if tokens.len() > 1 {
-        let created = |token: &String| session(app, token).map(|caller| caller.session.created);
-        let ages: Vec<_> = tokens.iter().map(created).collect();
-        let youngest =
-            (0..tokens.len()).filter(|at| ages.get(*at).is_some_and(Option::is_some)).max_by_key(|at| ages.get(*at));
-        tokens.swap(0, youngest.unwrap_or_default());
+/// Whether a request carries a session token. One that does not can be rejected without a read barrier.
+pub fn has_token(app: &AppState, request: &HttpRequest) -> bool {
+    !presented(app, request).is_empty()
+}
+
+/// Credentials that an endpoint accepts.
+#[derive(Clone, Copy)]
+pub enum Accept<'a> {
+    /// A session token in the cookie, or in the header of the same name.
+    Session,
+    /// Like [`Session`](Self::Session), if the session meets a condition of the endpoint.
+    SessionIf(&'a dyn Fn(&Caller) -> bool),
+    /// Like [`Session`](Self::Session), for a request that ends, replaces or only inspects the session. This is not
+    /// recorded as a use, and the audit record does not name the session's owner as the caller.
+    PassiveSession,
+    /// Like [`Session`](Self::Session), even if the session is bound to a key ([`BOUND_TO`]). The endpoint has verified
+    /// that the request is signed with that key.
+    SignedSession,
+    /// This session token, which the endpoint took from a header. Cookies are ignored.
+    Token(&'a str),
+}
+
+impl Consistent<'_> {
+    /// Authenticates the caller of a request: selects the token, validates its session, names the caller in the audit
+    /// record, and records the use of the session.
+    pub fn authenticate(self, request: &HttpRequest, accept: Accept<'_>) -> Option<Caller> {
+        let token = || self.presented_token(request);
+        let caller = match accept {
+            Accept::Session => self.lookup_session(&token()?),
+            Accept::SessionIf(condition) => self.lookup_session(&token()?).filter(condition),
+            Accept::PassiveSession => return self.lookup_session(&token()?),
+            Accept::SignedSession => self.lookup_bound_session(&token()?),
+            Accept::Token(token) => self.lookup_session(token),
+        }?;
+        context::called_by(&caller.hash, &caller.session.data);
+        caller.record_use(&self);
+        Some(caller)
     }
-    tokens.into_iter().next()
-}
 
-/// Returns the valid session of `token`, according to the local views: call [`AppState::barrier`] first. The token of a
-/// session that is bound to a key is not enough, so there is none for it: see [`bound_session`].
-pub fn session(app: &AppState, presented: &str) -> Option<Caller> {
-    bound_session(app, presented).filter(|caller| !caller.session.data.properties.contains_key(BOUND_TO))
-}
+    /// Returns the valid session of a token that a request merely names, such as the subject of a policy decision.
+    /// Nothing is recorded. A session that is bound to a key is not found, because its token alone proves nothing.
+    pub fn lookup_session(self, token: &str) -> Option<Caller> {
+        self.lookup_bound_session(token).filter(|caller| !caller.session.data.properties.contains_key(BOUND_TO))
+    }
 
-/// Returns the valid session of `token`, even if it is bound to a key ([`BOUND_TO`]). In that case, the caller of this
-/// function checks that the request is signed with the key.
-pub fn bound_session(app: &AppState, presented: &str) -> Option<Caller> {
-    let token = token::normal(presented)?;
-    let (hash, session, kept) = match client_based::looks_like(&token) {
-        true => {
+    /// Like [`lookup_session`](Self::lookup_session), even if the session is bound to a key. Use it to find the key
+    /// that must have signed the request, then authenticate with [`Accept::SignedSession`].
+    pub fn lookup_bound_session(self, token: &str) -> Option<Caller> {
+        let (app, token) = (self.app(), token::normal(token)?);
+        let (hash, session, kept) = if client_based::looks_like(&token) {
             let (hash, session) = client_based::open(app, &token)?;
             let alive = !client_based::SessionLife::of(&session).has_ended(app, &hash);
             // Sessions of the administrator are always stored in the cluster; any other token is rejected.
             (alive && !is_administrator(&session.data.subject)).then_some((hash, session, SessionStorage::ByClient))?
-        }
-        false => {
+        } else {
             let Presented { hash, .. } = Presented::parse(HandleKind::Session, &token)?;
             (hash, app.views().session(&hash)?, SessionStorage::ByCluster)
+        };
+        let data = &session.data;
+        let entry = app.views().entry(&data.subject)?;
+        if standing(app.views(), &data.subject, &entry) != (Standing { active: true, fence: data.fence }) {
+            return None;
         }
-    };
-    let data = &session.data;
-    let entry = app.views().entry(&data.subject)?;
-    if standing(app.views(), &data.subject, &entry) != (Standing { active: true, fence: data.fence }) {
-        return None;
+        let role = match data.subject.kind {
+            _ if is_administrator(&data.subject) => Role::Administrator,
+            Kind::User => Role::User,
+            _ => Role::Agent,
+        };
+        let privileges = match role {
+            Role::User => privileges::held(app.views(), data),
+            // Their rights do not come from groups: see [`Caller::may`].
+            Role::Administrator | Role::Agent => Privileges::NONE,
+        };
+        Some(Caller(CallerData { hash, session, kept, role, privileges }))
     }
-    let role = match data.subject.kind {
-        _ if is_administrator(&data.subject) => Role::Administrator,
-        Kind::User => Role::User,
-        _ => Role::Agent,
-    };
-    let privileges = match role {
-        Role::User => privileges::held(app.views(), data),
-        // Their rights do not come from groups: see [`Caller::may`].
-        Role::Administrator | Role::Agent => Privileges::NONE,
-    };
-    Some(Caller(CallerData { hash, session, kept, role, privileges }))
-}
 
-/// Returns the caller of `request`, if it has a valid session. Includes the read barrier, and records the use of the
-/// session.
-///
-/// # Errors
-/// Without quorum, no caller can be authenticated (G7).
-pub async fn authenticated(app: &AppState, request: &HttpRequest) -> Result<Option<Caller>, Unavailable> {
-    if presented(app, request).is_empty() {
-        return Ok(None);
-    }
-    app.barrier().await?;
-    Ok(of_request(app, request))
-}
-
-/// Like [`authenticated`], for handlers that have called [`AppState::barrier`] already.
-pub fn of_request(app: &AppState, request: &HttpRequest) -> Option<Caller> {
-    of_token(app, &presented_token(app, request)?)
-}
-
-/// Authenticates the caller that presents `token`: checks the session, names it in the audit record, and records its use.
-/// Call [`AppState::barrier`] first.
-pub fn of_token(app: &AppState, token: &str) -> Option<Caller> {
-    let caller = session(app, token)?;
-    context::called_by(&caller.hash, &caller.session.data);
-    touch(app, &caller);
-    Some(caller)
-}
-
-/// Records the use of a session, without delaying the request. Not every read causes a write: the realm configures how
-/// often the use is recorded (`latestAccessTimeUpdateFrequency`).
-pub fn touch(app: &AppState, caller: &Caller) {
-    let (now, used) = (sessions::now(app), caller.session.used);
-    if caller.kept == SessionStorage::ByClient || now < used + TOUCH_AT_MOST {
-        return;
-    }
-    if now >= used + touch_after(app, caller.realm()) {
-        let (app, hash) = (app.clone(), caller.hash);
-        // If this write is lost, the session may idle out earlier; the next use is recorded again.
-        actix_web::rt::spawn(async move { drop(app.propose(Command::TouchSession(TouchSession(hash))).await) });
+    /// Returns the session token that [`authenticate`](Self::authenticate) selects. It may be invalid.
+    ///
+    /// Browsers send a cookie for the host alone together with one for its domain, the older one first, and servers
+    /// should not rely on the order (RFC 6265 §4.2.2). Of several tokens, that of the newest valid session is selected.
+    pub fn presented_token(self, request: &HttpRequest) -> Option<String> {
+        let mut tokens = presented(&self, request);
+        if tokens.len() > 1 {
+            let created = |(at, token): (usize, &String)| Some((self.lookup_session(token)?.session.created, at));
+            let newest = tokens.iter().enumerate().filter_map(created).max();
+            tokens.swap(0, newest.map_or(0, |(_, at)| at));
+        }
+        tokens.into_iter().next()
     }
 }

@@ -212,8 +212,7 @@ fn below_host(app: &AppState, request: &HttpRequest, path: &RealmPath) -> Option
     })
 }
 
-/// Returns the realm that a request names, according to the local views. The caller must have passed the read barrier,
-/// or must confirm the result later.
+/// Returns the realm that a request names, according to the local views. [`resolve`] also sees the latest writes.
 ///
 /// # Errors
 /// All variants of [`NoRealm`] except the last.
@@ -278,7 +277,7 @@ pub async fn resolve(
     parameter: Option<&str>,
 ) -> Result<RealmPath, NoRealm> {
     if !is_certain(app, request, in_path, parameter) {
-        app.barrier().await.map_err(NoRealm::Unavailable)?;
+        app.read_barrier().await.map_err(NoRealm::Unavailable)?;
     }
     find(app, request, in_path, parameter)
 }

@@ -11,7 +11,7 @@
 //! | any value with a persistent cookie                             | JWE header; its realm is encrypted           |
 
 use crate::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     identity::sessions::{client_based, token},
     state::principal::is_administrator,
 };
@@ -43,7 +43,7 @@ const JOSE_START: &str = "eyJ";
 /// Length of the authentication tag at the end of a client-based session, characters.
 const TAG_CHARS: usize = 22;
 
-/// Decides which parts of a request the scripts and nodes of a realm may read. Call [`AppState::barrier`] first.
+/// Decides which parts of a request the scripts and nodes of a realm may read.
 #[derive(Clone, Copy)]
 pub struct RequestFilter<'f> {
     app: &'f AppState,
@@ -52,8 +52,8 @@ pub struct RequestFilter<'f> {
 
 impl<'f> RequestFilter<'f> {
     /// Creates the filter for `realm`.
-    pub const fn new(app: &'f AppState, realm: &'f RealmPath) -> Self {
-        Self { app, realm }
+    pub const fn new(state: Consistent<'f>, realm: &'f RealmPath) -> Self {
+        Self { app: state.app(), realm }
     }
 
     /// Returns the headers that the realm may read. `Cookie` keeps the cookies that it may read.

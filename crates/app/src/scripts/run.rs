@@ -20,7 +20,10 @@ use super::{
     model::Script,
     variables::property::{DEFAULT_PREFIX, Property, answer, property_in},
 };
-use crate::{app::AppState, identity::origin::TransactionId};
+use crate::{
+    app::{AppState, consistent::Consistent},
+    identity::origin::TransactionId,
+};
 use actix_web::HttpRequest;
 use futures_util::future::LocalBoxFuture;
 use quorate_base::telemetry::trace;
@@ -36,18 +39,28 @@ use std::{
 /// Request for which scripts run.
 #[derive(Clone, Copy)]
 pub struct Runner<'r> {
-    /// Shared application state. Its views are confirmed: see [`AppState::barrier`].
+    /// Shared application state.
     pub app: &'r AppState,
     /// Realm of the scripts.
     pub realm: &'r RealmPath,
     /// HTTP request whose answer waits for the scripts.
     pub http: &'r HttpRequest,
     /// Access to the realm's policies; `None` for scripts that are part of a policy.
-    pub policies: Option<PolicyEvaluator>,
+    pub policies: Option<PolicyAccess<'r>>,
+}
+
+/// Access of scripts to policy evaluation.
+#[derive(Clone, Copy)]
+pub struct PolicyAccess<'r> {
+    /// State in which the sessions that scripts name as subjects are looked up.
+    pub(crate) state: Consistent<'r>,
+    /// Evaluates policies.
+    pub(crate) evaluate: PolicyEvaluator,
 }
 
 /// Function that answers the action `evaluate` or `evaluateTree` with this body for a script.
-pub type PolicyEvaluator = for<'r> fn(Runner<'r>, &'r str, Value) -> LocalBoxFuture<'r, Result<Value, String>>;
+type PolicyEvaluator =
+    for<'r> fn(Consistent<'r>, Runner<'r>, &'r str, Value) -> LocalBoxFuture<'r, Result<Value, String>>;
 
 /// Member of the input with texts that must not appear in log lines.
 pub const CONFIDENTIAL: &str = "confidential";
@@ -234,9 +247,10 @@ impl Host for Services<'_> {
                 serde_json::to_value(response).map_err(|error| error.to_string())
             }
             "evaluate" | "evaluateTree" => {
-                let evaluate = self.runner.policies.ok_or("Conditions of policies cannot evaluate policies")?;
+                let PolicyAccess { state, evaluate } =
+                    self.runner.policies.ok_or("Conditions of policies cannot evaluate policies")?;
                 let _waiting = http::WaitingScript::of(self.runner.http);
-                evaluate(*self.runner, name, input).await
+                evaluate(state, *self.runner, name, input).await
             }
             "user" => Ok(identities::user(app, realm, text("name"))?.into()),
             "attributes" => Ok(identities::attributes(app, realm, text("universalId")).into()),

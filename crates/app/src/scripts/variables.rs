@@ -165,13 +165,13 @@ fn parsed(entry: &Entry) -> Option<Arc<Stored>> {
     Option::clone(&parsed)
 }
 
-/// Returns the variable or secret `name` of a realm, with its revision. Call the read barrier first.
+/// Returns the variable or secret `name` of a realm, with its revision.
 pub fn find(app: &AppState, realm: &RealmPath, name: &str) -> Option<(Seq, Arc<Stored>)> {
     let entry = app.views().entry(&key(realm, name))?;
     Some((entry.document.revision, parsed(&entry)?))
 }
 
-/// Returns the variables and secrets of a realm, sorted by name. Call the read barrier first.
+/// Returns the variables and secrets of a realm, sorted by name.
 pub fn all(app: &AppState, realm: &RealmPath) -> Vec<(String, Seq, Arc<Stored>)> {
     let rows = app.rows(realm, Kind::Settings);
     let own = rows.since(FOLDER).map_while(|row| Some((row.id.strip_prefix(FOLDER)?, &row.entry)));

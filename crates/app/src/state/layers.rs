@@ -40,8 +40,7 @@ pub fn cluster_key(id: &str) -> DocumentKey {
     DocumentKey::new(&RealmPath::root(), Kind::GlobalService, id)
 }
 
-/// Settings about one topic in one realm, according to the local views: pass the read barrier first if they decide
-/// anything. Needs two lookups and copies nothing.
+/// Settings about one topic in one realm, according to the local views. Needs two lookups and copies nothing.
 pub struct Layers {
     own: Option<Arc<Entry>>,
     cluster: Option<Arc<Entry>>,

@@ -236,7 +236,7 @@ async fn a_right_guess_does_not_outrun_the_wrong_ones_beside_it() {
         fail(&app, "demo", "192.0.2.1", 5).await; // meanwhile
         Ok(true)
     };
-    assert!(matches!(guarded(&app, &attempt, verify).await, Err(Stopped::Paused(_))));
+    assert!(matches!(guarded(testing::consistent(&app), &attempt, verify).await, Err(Stopped::Paused(_))));
 }
 
 /// G7: a failure that could not be counted is not reported.
@@ -250,7 +250,10 @@ async fn without_quorum_nothing_is_said_about_a_password() {
         cut_off.cut_off.store(true, Ordering::Relaxed);
         Ok(false)
     };
-    assert_eq!(guarded(&app, &attempt, verify).await, Err(Stopped::Unavailable(Unavailable::NoQuorum)));
+    assert_eq!(
+        guarded(testing::consistent(&app), &attempt, verify).await,
+        Err(Stopped::Unavailable(Unavailable::NoQuorum))
+    );
 }
 
 #[test]

@@ -17,11 +17,7 @@ use super::{
 };
 use crate::events::{AuthenticationEvent, record};
 use quorate_app::{
-    identity::{
-        caller::{self, Caller},
-        sessions::NotStarted,
-        transactions,
-    },
+    identity::{caller::Caller, sessions::NotStarted, transactions},
     state::principal::universal_id,
 };
 
@@ -55,7 +51,7 @@ pub async fn begin(scene: &JourneyContext<'_>, id: &str, caller: &Caller) -> Res
 /// Returns the session that started the journey, if it is still valid, and its token.
 fn owner(scene: &JourneyContext<'_>, journey: &Journey) -> Option<(Caller, String)> {
     let token = journey.upgrades.clone()?;
-    Some((caller::session(scene.app, &token)?, token))
+    Some((scene.app.lookup_session(&token)?, token))
 }
 
 /// Completes a successful journey: confirms the transaction if its owner has authenticated.

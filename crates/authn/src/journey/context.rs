@@ -7,7 +7,7 @@ use crate::{
 };
 use actix_web::{HttpRequest, http::header::HeaderMap};
 use quorate_app::{
-    app::AppState,
+    app::consistent::Consistent,
     identity::{base_url::BaseUrl, origin, request_filter::RequestFilter, sessions::cookies},
     scripts::Runner,
 };
@@ -39,16 +39,16 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Reads a request to `realm`. Call [`AppState::barrier`] first.
-    pub fn of(app: &AppState, realm: &RealmPath, request: &HttpRequest, mut params: Params) -> Self {
-        let filter = RequestFilter::new(app, realm);
+    /// Reads a request to `realm`.
+    pub fn of(state: Consistent<'_>, realm: &RealmPath, request: &HttpRequest, mut params: Params) -> Self {
+        let filter = RequestFilter::new(state, realm);
         let mut cookies = cookies_of(request);
         cookies.retain(|(name, value)| filter.allows_cookie(name, value));
         let upgrade_token = params.get("sessionUpgradeSSOTokenId").map(str::to_owned);
         params.retain(|name, value| filter.allows_parameter(name, value));
         let headers = filter.headers(request.headers());
         let locales = Locales::of(&headers, params.get("locale"));
-        let from = origin::address(app, request);
+        let from = origin::address(&state, request);
         Self { http: request.clone(), headers, params, cookies, upgrade_token, from, unattended: None, locales }
     }
 
@@ -85,8 +85,8 @@ fn choose<'t>(locales: &Locales, texts: &'t Map<String, Value>) -> Option<&'t st
 
 /// Context of a request.
 pub struct JourneyContext<'s> {
-    /// Shared application state.
-    pub app: &'s AppState,
+    /// Shared application state, behind the read barrier.
+    pub app: &'s Consistent<'s>,
     /// Realm in which the caller authenticates.
     pub realm: &'s RealmPath,
     /// The request.
@@ -109,7 +109,7 @@ impl JourneyContext<'_> {
             app: self.app,
             realm: self.realm,
             http: &self.request.http,
-            policies: Some(quorate_app::decisions::for_scripts::evaluate),
+            policies: Some(quorate_app::decisions::for_scripts::access(*self.app)),
         }
     }
 
@@ -150,12 +150,13 @@ mod tests {
     #[actix_web::test]
     async fn texts_come_in_the_language_that_is_wanted_most() {
         let (app, _) = quorate_app::testing::app().await;
+        let state = quorate_app::testing::consistent(&app);
         let texts = json!({"en": "Sign in", "de-AT": "Servus", "fr_CA": "Bonjour"});
         let texts = texts.as_object().expect("an object");
         let chosen = |header: &str, query: &str| {
             let request = TestRequest::default().insert_header(("Accept-Language", header)).to_http_request();
             let params = Params::parse(query).expect("parameters");
-            Incoming::of(&app, &RealmPath::root(), &request, params).localized(texts, "default").to_owned()
+            Incoming::of(state, &RealmPath::root(), &request, params).localized(texts, "default").to_owned()
         };
         assert_eq!(chosen("de-AT", ""), "Servus");
         assert_eq!(chosen("de", ""), "Servus");
@@ -165,7 +166,7 @@ mod tests {
         assert_eq!(chosen("it, *;q=0.1", ""), "Sign in");
         assert_eq!(chosen("de;q=0, ;q=x,,", ""), "Sign in");
         let request =
-            Incoming::of(&app, &RealmPath::root(), &TestRequest::default().to_http_request(), Params::default());
+            Incoming::of(state, &RealmPath::root(), &TestRequest::default().to_http_request(), Params::default());
         assert_eq!(request.localized(&Map::new(), "default"), "default");
     }
 }

@@ -42,12 +42,12 @@ pub async fn identify(
     if let Some(service) = service {
         query.append_pair("authIndexType", "service").append_pair("authIndexValue", service);
     }
-    app.barrier().await?;
-    let mut incoming = Incoming::of(app, realm, request, Params::parse(&query.finish())?);
+    let state = app.read_barrier().await?;
+    let mut incoming = Incoming::of(state, realm, request, Params::parse(&query.finish())?);
     for (name, value) in [(zero_page::USERNAME, username), (zero_page::PASSWORD, password)] {
         set(&mut incoming.headers, name, value)?;
     }
-    match answer(app, realm, request, incoming, &Default::default()).await? {
+    match answer(state, realm, request, incoming, &Default::default()).await? {
         Reply::Success(success) => Ok(Some(success.identity)),
         Reply::Step { .. } | Reply::Suspended(_) | Reply::Kept(_) | Reply::Unconfirmed(_) => Ok(None),
     }

@@ -104,7 +104,7 @@ fn failure_url(scene: &JourneyContext<'_>, journey: &Journey) -> Option<String> 
 fn upgraded(scene: &JourneyContext<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
     match &journey.upgrades {
         None => Ok(None),
-        Some(token) => caller::session(scene.app, token).map(Some).ok_or(NotStarted::Ended),
+        Some(token) => scene.app.lookup_session(token).map(Some).ok_or(NotStarted::Ended),
     }
 }
 

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{profile::MANAGED, questions::QUESTIONS};
 use quorate_app::{
-    identity::caller::{self, user_status},
+    identity::caller::user_status,
     state::{
         attributes::{self, STATUS, canonical},
         principal::user_key,
@@ -210,7 +210,7 @@ impl Visit<'_, '_> {
     /// Whether the caller has proved to be this user: in this journey, or with the session that it is to renew.
     pub fn is_proved(&self, key: &DocumentKey) -> bool {
         let (app, journey) = (self.scene.app, &self.journey);
-        let session = || caller::session(app, journey.upgrades.as_ref()?);
+        let session = || app.lookup_session(journey.upgrades.as_ref()?);
         journey.subject.as_ref().is_some_and(|(kind, id)| *kind == key.kind && **id == *key.id)
             || session().is_some_and(|caller| caller.session.data.subject == *key)
     }

@@ -28,7 +28,7 @@ use crate::{
     profile::pretend,
 };
 use quorate_app::{
-    app::AppState,
+    app::{AppState, consistent::Consistent},
     state::{consensus::Unavailable, views::Object},
 };
 use quorate_crypto::{
@@ -204,8 +204,8 @@ pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Fai
     Ok(journey)
 }
 
-/// Whether the link with this id still leads on. Call [`AppState::barrier`] first.
-pub fn waits(app: &AppState, id: &str) -> bool {
+/// Whether the link with this id still leads on.
+pub fn waits(state: Consistent<'_>, id: &str) -> bool {
     let presented = Presented::parse(HandleKind::Journey, id);
-    presented.is_some_and(|presented| app.views().suspended_journey(&presented.hash).is_some())
+    presented.is_some_and(|presented| state.views().suspended_journey(&presented.hash).is_some())
 }

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::settings::AuthenticationSettings;
 use actix_web::HttpRequest;
-use quorate_app::app::AppState;
+use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_crest::Params;
 use quorate_raft::{RealmPath, Span, Stamp, TokenHash};
 use serde::{Deserialize, Serialize};
@@ -100,21 +100,22 @@ impl Unattended {
         extend(journey, self.expires.secs());
     }
 
-    /// Starts the journey, or continues the one that has `waited`. Call [`AppState::barrier`] first.
+    /// Starts the journey, or continues the one that has `waited`.
     ///
     /// # Errors
     /// The [`Failure`] of the journey.
     pub async fn step(
         &self,
-        app: &AppState,
+        state: Consistent<'_>,
         realm: &RealmPath,
         request: &HttpRequest,
         waited: Option<Journey>,
     ) -> Result<Progress, Failure> {
         let pairs = [("noSession", "true"), ("authIndexType", "service"), ("authIndexValue", &self.service)];
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        let mut incoming = Incoming::of(app, realm, request, Params::parse(&query)?);
+        let mut incoming = Incoming::of(state, realm, request, Params::parse(&query)?);
         incoming.unattended = Some(self.clone());
+        let app = &state;
         let settings = AuthenticationSettings::of(app, realm);
         let scene = JourneyContext { app, realm, request: &incoming, settings, now: app.views().now() };
         let reply = match waited {

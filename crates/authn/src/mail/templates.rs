@@ -181,7 +181,7 @@ mod tests {
 
     fn reader(app: &AppState, languages: &str) -> Incoming {
         let request = TestRequest::default().insert_header(("Accept-Language", languages)).to_http_request();
-        Incoming::of(app, &RealmPath::root(), &request, Params::default())
+        Incoming::of(quorate_app::testing::consistent(app), &RealmPath::root(), &request, Params::default())
     }
 
     #[test]

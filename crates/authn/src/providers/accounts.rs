@@ -76,6 +76,6 @@ pub async fn can_link(
         return Ok(false);
     }
     // An earlier journey has finished its write by now.
-    app.barrier().await?;
+    app.read_barrier().await?;
     Ok(holders(app, realm, account).await?.iter().all(|(holder, _)| holder == user))
 }

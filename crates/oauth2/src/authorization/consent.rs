@@ -23,10 +23,7 @@ use actix_web::{
 };
 use quorate_app::{
     app::AppState,
-    identity::{
-        base_url::BaseUrl,
-        caller::{self, Caller},
-    },
+    identity::{base_url::BaseUrl, caller::Caller},
     state::attributes::canonical,
 };
 use quorate_base::text::locales::Locales;
@@ -58,7 +55,7 @@ pub fn is_authentic(request: &Request<'_>, token: Option<&str>) -> Option<Origin
     if secrets::equal(csrf.as_bytes(), token.as_bytes()) {
         return Some(Origin::Headless);
     }
-    let session = caller::session(request.app, token)?.hash;
+    let session = request.reads.consistent()?.lookup_session(token)?.hash;
     decision(&session, &asked(request)).is_proved(request.app, csrf).then_some(Origin::Page)
 }
 
@@ -183,7 +180,7 @@ fn other_owner(request: &Request<'_>) -> Option<String> {
 /// Sends the caller to the client. A browser that has sent the form of [`page`] gets a page that leads on; everybody
 /// else gets a redirect.
 pub fn leave(request: &Request<'_>, location: &str) -> HttpResponse {
-    let token = || caller::presented_token(request.app, request.http);
+    let token = || request.reads.consistent()?.presented_token(request.http);
     if request.http.method() == Method::POST && is_authentic(request, token().as_deref()) == Some(Origin::Page) {
         return onward(&frame(request), location);
     }

@@ -105,7 +105,7 @@ pub async fn ask(
 pub fn fetch_cookies(request: &Request<'_>) -> Option<HttpResponse> {
     let Request { app, http, params, .. } = request;
     let is_first = http.method() == Method::POST && params.get(RESPONSE).is_some() && params.get(REPOSTED).is_none();
-    (is_first && caller::presented_token(app, http).is_none()).then(|| {
+    (is_first && !caller::has_token(app, http)).then(|| {
         let fields: Vec<_> = params.iter().chain([(REPOSTED, "true")]).collect();
         form_post(&consent::frame(request), &request.path(Endpoint::Authorize), &fields)
     })
@@ -130,7 +130,7 @@ impl ConsentResponse {
     pub async fn read(asked: &AuthorizeRequest<'_>, token: Option<&str>) -> Result<Self> {
         let Request { app, http, params, .. } = asked.request;
         let sent = params.get(RESPONSE).ok_or_else(|| refused("only the remote consent service takes decisions"))?;
-        let owner = token.and_then(|token| caller::session(app, token));
+        let owner = token.and_then(|token| asked.request.reads.consistent()?.lookup_session(token));
         let owner = owner.ok_or_else(|| refused("the session has ended; start again in the application"))?;
         let service = ConsentService::of(asked)?;
         let claims = service.open(sent).await?;

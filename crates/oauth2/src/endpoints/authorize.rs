@@ -68,7 +68,7 @@ use crate::{
 use actix_web::{HttpResponse, http::Method};
 use quorate_app::{
     identity::{
-        caller::{self, Caller},
+        caller::{Accept, Caller},
         origin,
         sessions::browser_state,
     },
@@ -419,7 +419,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     let prompt = checked.prompt;
 
     // A POST without a consent decision is treated like a GET (OpenID Connect Core §3.1.2.1).
-    let token = caller::presented_token(app, asked.request.http);
+    let token = asked.request.reads.consistent().and_then(|state| state.presented_token(asked.request.http));
     let decision = Decision::of(asked, token.as_deref()).await.map_err(Failure::Page)?;
     // Consent is asked in a session only after the checks of its login, and the decision proves that.
     let was_checked = decision.as_ref().is_some_and(|decision| decision.was_asked);
@@ -429,7 +429,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     let returned_after = if prompt.login { None } else { Marker::read(asked.request) };
     let freshness = if was_checked { Freshness::Any } else { freshness(asked, prompt)? };
     let hint = hint(asked)?;
-    let owner = session(asked, token.as_deref(), freshness, returned_after);
+    let owner = session(asked, freshness, returned_after);
     let classes = checked.claims.classes.take();
     let wanted = RequestedClasses::of(classes, params.get("acr_values"), &asked.client, &asked.provider);
     let login = owner.as_ref().map(|owner| acr::Login {
@@ -571,19 +571,13 @@ pub fn journey(owner: &Caller) -> &str {
 }
 
 /// Returns the resource owner: a user of this realm whose session is valid and recent enough.
-fn session(
-    asked: &AuthorizeRequest<'_>,
-    token: Option<&str>,
-    freshness: Freshness,
-    returned_after: Option<Stamp>,
-) -> Option<Caller> {
-    let app = asked.request.app;
-    let caller = caller::session(app, token?)?;
-    let subject = &caller.session.data.subject;
-    let is_owner = subject.kind == Kind::User && subject.realm == asked.request.realm;
-    if !is_owner || !freshness.accepts(&caller.session, returned_after, now(app)) {
-        return None;
-    }
-    caller::touch(app, &caller);
-    Some(caller)
+fn session(asked: &AuthorizeRequest<'_>, freshness: Freshness, returned_after: Option<Stamp>) -> Option<Caller> {
+    let Request { app, http, realm, reads, .. } = asked.request;
+    let is_owner = |caller: &Caller| {
+        let subject = &caller.session.data.subject;
+        subject.kind == Kind::User
+            && subject.realm == *realm
+            && freshness.accepts(&caller.session, returned_after, now(app))
+    };
+    reads.consistent()?.authenticate(http, Accept::SessionIf(&is_owner))
 }

@@ -29,9 +29,10 @@ use actix_web::{
     http::{Method, StatusCode},
 };
 use quorate_app::{
+    app::consistent::Consistent,
     decisions::tokens::Login,
     identity::{
-        caller::{self, Caller},
+        caller::{Accept, Caller},
         origin,
     },
     state::layers::{Layers, PROVIDER},
@@ -59,16 +60,15 @@ use std::sync::Arc;
 /// Errors to show on a page.
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, params) = (request.app, request.params);
-    let token = caller::presented_token(app, request.http);
-    let Some(caller) =
-        token.as_deref().and_then(|token| caller::session(app, token)).filter(|it| is_owner(request, it))
-    else {
+    let accept = Accept::SessionIf(&|caller| is_owner(request, caller));
+    let authenticated = |state| Some((state, Consistent::authenticate(state, request.http, accept)?));
+    let Some((state, caller)) = request.reads.consistent().and_then(authenticated) else {
         if params.get("user_code").is_none() && asks_for_code_first(request) {
             return Ok(page::enter(&consent::frame(request), &request.path(Endpoint::DeviceUser), "", None));
         }
         return Ok(login(request));
     };
-    caller::touch(app, &caller);
+    let token = state.presented_token(request.http);
     let provider = Provider::of(app, &request.realm);
     let locale = params.get("ui_locales").or_else(|| params.get("locale"));
     let frame = Frame::of(app, &request.realm, request.http, locale);
@@ -77,7 +77,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         return Ok(page::enter(&frame, &action, "", None));
     };
     let code = provider.device.normal(typed);
-    let (hash, device) = match find(request, &caller, &code).await {
+    let (hash, device) = match find(state, request, &caller, &code).await {
         Ok(Some(found)) => found,
         Ok(None) => return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown))),
         Err(Stopped::Paused(pause)) => {
@@ -149,6 +149,7 @@ fn is_owner(request: &Request<'_>, caller: &Caller) -> bool {
 
 /// Returns the device that waits with this code. Wrong codes are counted for the user and the address.
 async fn find(
+    state: Consistent<'_>,
     request: &Request<'_>,
     caller: &Caller,
     code: &str,
@@ -163,7 +164,7 @@ async fn find(
     let account = DocumentKey::new(&subject.realm, subject.kind, &format!("{}\ndevice code", subject.id));
     let attempt = Attempt::new(account, origin::address(app, request.http));
     let is_right = found.is_some();
-    attempts::guarded(app, &attempt, async move { Ok(is_right) }).await?;
+    attempts::guarded(state, &attempt, async move { Ok(is_right) }).await?;
     Ok(found)
 }
 

@@ -23,7 +23,7 @@ use actix_web::{
     http::{StatusCode, header},
 };
 use quorate_app::identity::{
-    caller,
+    caller::Accept,
     sessions::{self, cookies},
 };
 use quorate_pages::{Frame, csrf::Decision, logout, redirect_page::onward};
@@ -41,8 +41,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let hint = hint.transpose()?;
     let destination = destination(request, client_of(request, hint.as_ref())?)?;
 
-    let token = caller::presented_token(app, http);
-    let browser = token.and_then(|token| caller::session(app, &token)).filter(|caller| caller.realm() == realm);
+    let browser = request.reads.consistent().and_then(|state| state.authenticate(http, Accept::PassiveSession));
+    let browser = browser.filter(|caller| caller.realm() == realm);
     let hinted = hint.as_ref().and_then(|hint| hint.session);
     let mut is_confirmed = false;
     if let Some(caller) = &browser {

@@ -17,7 +17,7 @@ use crate::{
     error::{Code, Error, Result, unexpected},
     exchange::behind,
     params::Params,
-    request::{Reads, Request},
+    request::Request,
     response as http_answer,
     tokens::{
         client_based::{self, Read},
@@ -83,7 +83,7 @@ async fn opaque(request: &Request<'_>, client: &AuthenticatedClient, token: &str
     let Some(Presented { hash, hint }) = Presented::parse(HandleKind::Access, token) else {
         return Ok(());
     };
-    if request.reads == Reads::Confirmed && views.access(&hash).is_none() {
+    if request.reads.are_confirmed() && views.access(&hash).is_none() {
         let code = Presented::parse(HandleKind::Code, token).and_then(|code| views.code(&code.hash));
         let own = code
             .is_some_and(|code| code.authorization.client == client.id && code.authorization.realm == request.realm);

@@ -18,7 +18,7 @@ use crate::{
         authorization_code, backchannel, client_credentials, device_code, jwt_bearer, password, refresh_token,
         saml2_bearer, token_exchange,
     },
-    request::{Reads, Request},
+    request::{Request, Unconfirmed},
     response as http_answer,
     settings::{
         client::Client,
@@ -88,10 +88,6 @@ impl<'r> TokenRequest<'r> {
         let provider = Provider::of(request.app, &request.realm);
         check_grant_type(&provider, &client.client, grant_type, scope)?;
         let settings = provider.settings(&client.client);
-        if request.reads == Reads::ToBeConfirmed && settings.run_scripts(request, grant_type) {
-            // A script must not run twice, so it runs once the barrier is passed.
-            return Err(Error::of(Code::ServerError));
-        }
         let binding = match grant_type {
             // The browser gets the token, and has no key of the client.
             GrantType::Implicit if Binding::is_required(&provider, &client.client) => {
@@ -146,22 +142,13 @@ pub fn check_grant_type(
 /// # Errors
 /// See RFC 6749 §5.2.
 pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
-    let Some(name) = request.params.get("grant_type") else {
-        return Err(Error::invalid_request("Grant type is not set"));
-    };
-    // Tokens of the implicit grant come from the authorization endpoint.
-    let grant_type = GrantType::parse(name).filter(|grant| *grant != GrantType::Implicit);
-    let grant_type = grant_type.filter(|grant| grant.is_served(request.app, &request.realm));
-    let grant_type = grant_type.ok_or(Error::of(Code::UnsupportedGrantType))?;
-    let (client, assertion) = match (grant_type, request.reads) {
-        (GrantType::ClientCredentials, Reads::ToBeConfirmed) => authenticate_for_token(request).await?,
-        _ => (authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?, None),
-    };
+    let grant_type = requested_grant_type(request)?;
+    let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
     let mut asked = TokenRequest::admit(request, client, grant_type).await?;
     // All but the most frequent are boxed: a future is as large as its largest branch.
     let response = match grant_type {
         GrantType::AuthorizationCode => Box::pin(authorization_code::grant(&asked)).await?,
-        GrantType::ClientCredentials => client_credentials::grant(&asked, assertion).await?,
+        GrantType::ClientCredentials => client_credentials::grant(&asked, None).await?,
         GrantType::RefreshToken => refresh_token::grant(&mut asked).await?,
         GrantType::Password => Box::pin(password::grant(&asked)).await?,
         GrantType::Backchannel => Box::pin(backchannel::grant(&asked)).await?,
@@ -173,4 +160,37 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         GrantType::Implicit => return Err(Error::of(Code::UnsupportedGrantType)),
     };
     Ok(http_answer::json(StatusCode::OK, &response))
+}
+
+/// Handles a request for client credentials or a token exchange without the read barrier (ADR 8).
+///
+/// # Errors
+/// See [`Unconfirmed`].
+pub(crate) async fn issue_optimistically(request: &Request<'_>) -> std::result::Result<HttpResponse, Unconfirmed> {
+    let grant_type = requested_grant_type(request)?;
+    let (client, assertion) = match grant_type {
+        GrantType::ClientCredentials => authenticate_for_token(request).await?,
+        _ => (authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?, None),
+    };
+    let asked = TokenRequest::admit(request, client, grant_type).await?;
+    if asked.settings.run_scripts(request, grant_type) {
+        // A script must not run twice.
+        return Err(Unconfirmed::NeedsBarrier);
+    }
+    let response = match grant_type {
+        GrantType::ClientCredentials => client_credentials::grant(&asked, assertion).await?,
+        GrantType::TokenExchange => Box::pin(token_exchange::grant_optimistically(asked)).await?,
+        _ => return Err(Unconfirmed::NeedsBarrier),
+    };
+    Ok(http_answer::json(StatusCode::OK, &response))
+}
+
+fn requested_grant_type(request: &Request<'_>) -> Result<GrantType> {
+    let Some(name) = request.params.get("grant_type") else {
+        return Err(Error::invalid_request("Grant type is not set"));
+    };
+    // Tokens of the implicit grant come from the authorization endpoint.
+    let grant_type = GrantType::parse(name).filter(|grant| *grant != GrantType::Implicit);
+    let grant_type = grant_type.filter(|grant| grant.is_served(request.app, &request.realm));
+    grant_type.ok_or(Error::of(Code::UnsupportedGrantType))
 }

@@ -54,7 +54,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         return Err(Error::bearer_in_query(&request.realm));
     }
     let presented = presented.or(in_query).ok_or_else(|| Error::no_bearer(&request.realm))?;
-    let token = proof_of_possession::find(app, request.http, presented).await?.ok_or_else(invalid)?;
+    let token = proof_of_possession::find_in(request, presented).await?.ok_or_else(invalid)?;
     let facts = token.facts();
     let realm = RealmPath::from(facts.realm);
     let mut body = members(&token);

@@ -76,7 +76,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     };
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let presented = presented.ok_or_else(|| Error::no_bearer(&request.realm))?;
-    let token = proof_of_possession::find(app, request.http, presented).await?.ok_or_else(invalid)?;
+    let token = proof_of_possession::find_in(request, presented).await?.ok_or_else(invalid)?;
     let facts = token.facts();
     if facts.realm != request.realm.as_str() {
         return Err(invalid());

@@ -2,11 +2,7 @@
 //! every reason; audit events, the log and `explainExchange` have the reason.
 
 use super::presented::Presented;
-use crate::{
-    client_auth,
-    error::Error,
-    request::{Reads, Request},
-};
+use crate::{client_auth, error::Error, request::Request};
 use quorate_app::{
     audit::{authentication::FailureReason, context},
     decisions::trail::PolicyTrail,
@@ -56,7 +52,7 @@ impl ExchangeRecord {
     /// Writes the record of an exchange by `client`, which got a token or an `error`.
     pub fn write(self, request: &Request<'_>, client: &str, error: Option<&Error>) {
         // Before the barrier, a refusal is not final.
-        if let Some(cause) = self.cause.get().filter(|_| request.reads == Reads::Confirmed) {
+        if let Some(cause) = self.cause.get().filter(|_| request.reads.are_confirmed()) {
             client_auth::report(request.app, &request.realm, request.http, client, (FailureReason::LoginFailed, cause));
         }
         context::exchange(|| {

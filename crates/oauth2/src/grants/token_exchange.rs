@@ -11,10 +11,11 @@ use super::basis::{Approval, Basis};
 use crate::{
     authorization::authorization_details,
     endpoints::token::TokenRequest,
-    error::{Code, Error, Result},
+    error::{Error, Result},
     exchange::{
         Exchanged,
         decision::{AllowedExchange, ExchangeRequest},
+        origin::Origin,
         presented::Presented,
         record::ExchangeRecord,
     },
@@ -22,7 +23,7 @@ use crate::{
         id_token::{self, IdToken},
         signer::Signer,
     },
-    request::Reads,
+    request::Unconfirmed,
     settings::{exchange::TokenType, grant_type::GrantType},
     tokens::{
         details::Details,
@@ -41,24 +42,45 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// See RFC 8693 §2.2.2.
-pub async fn grant(mut asked: TokenRequest<'_>) -> Result<TokenResponse> {
-    let request = asked.http;
-    if request.app.format_level() < FormatLevel::L2 {
-        // They would not notice the end of the subject's token.
-        return Err(Error::upgrading());
-    }
-    if request.reads == Reads::ToBeConfirmed && request.params.get("requested_token_type") == Some(TokenType::Id.name())
-    {
-        // No log entry follows that would confirm what was read.
-        return Err(Error::of(Code::ServerError));
-    }
-    let record = ExchangeRecord::default();
-    let answered = answer(&mut asked, &record).await;
-    record.write(request, asked.client.id.as_str(), answered.as_ref().err());
-    answered
+pub async fn grant(asked: TokenRequest<'_>) -> Result<TokenResponse> {
+    check_format_level(&asked)?;
+    Ok(recorded(asked).await?.0)
 }
 
-async fn answer(asked: &mut TokenRequest<'_>, record: &ExchangeRecord) -> Result<TokenResponse> {
+/// Like [`grant`], without the read barrier (ADR 8).
+///
+/// # Errors
+/// See [`Unconfirmed`].
+pub(crate) async fn grant_optimistically(asked: TokenRequest<'_>) -> std::result::Result<TokenResponse, Unconfirmed> {
+    let request = asked.http;
+    check_format_level(&asked)?;
+    if request.params.get("requested_token_type") == Some(TokenType::Id.name()) {
+        // No log entry follows that would confirm what was read.
+        return Err(Unconfirmed::NeedsBarrier);
+    }
+    let (response, origins) = recorded(asked).await?;
+    // Tokens are not documents, so the epoch does not show that one was revoked before the log entry.
+    if origins.iter().any(|origin| origin.is_revoked(request.app)) {
+        return Err(Unconfirmed::NeedsBarrier);
+    }
+    Ok(response)
+}
+
+/// Nodes at a lower format level would not notice the end of the subject's token.
+fn check_format_level(asked: &TokenRequest<'_>) -> Result<()> {
+    if asked.http.app.format_level() < FormatLevel::L2 { Err(Error::upgrading()) } else { Ok(()) }
+}
+
+/// Runs the exchange, and writes its audit record.
+async fn recorded(mut asked: TokenRequest<'_>) -> Result<(TokenResponse, Vec<Origin>)> {
+    let record = ExchangeRecord::default();
+    let result = answer(&mut asked, &record).await;
+    record.write(asked.http, asked.client.id.as_str(), result.as_ref().err());
+    result
+}
+
+/// Returns the response, and the tokens from which the new one derives.
+async fn answer(asked: &mut TokenRequest<'_>, record: &ExchangeRecord) -> Result<(TokenResponse, Vec<Origin>)> {
     let (request, client) = (asked.http, (asked.client.id.as_str(), &*asked.client.client));
     let exchange = ExchangeRequest { request, client, provider: &asked.provider, settings: &asked.settings, record };
     let AllowedExchange { wanted, subject, actor, scope, approval, exchanged } = exchange.decide().await?;
@@ -67,14 +89,10 @@ async fn answer(asked: &mut TokenRequest<'_>, record: &ExchangeRecord) -> Result
         asked.binding = Some(Binding::Proved(key.clone()));
     }
     let mut response = Exchange { asked, wanted, subject: &subject, approval, record }.issue(scope, exchanged).await?;
-    let mut origins = actor.iter().flat_map(|actor| &actor.origins).chain(&subject.origins);
-    if request.reads == Reads::ToBeConfirmed && origins.any(|origin| origin.is_revoked(request.app)) {
-        // The token has ended before the log entry: the caller handles the request again, and refuses it. It also
-        // does so after any change of a client or user.
-        return Err(Error::of(Code::ServerError));
-    }
     response.issued_token_type = Some(wanted.name());
-    Ok(response)
+    let mut origins = subject.origins;
+    origins.extend(actor.into_iter().flat_map(|actor| actor.origins));
+    Ok((response, origins))
 }
 
 /// An exchange that is allowed.

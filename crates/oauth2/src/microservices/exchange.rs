@@ -45,10 +45,7 @@ use crate::{
     },
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::{
-    decisions::{DecisionSubject, exchange::Exchange},
-    identity::caller,
-};
+use quorate_app::decisions::{DecisionSubject, exchange::Exchange};
 use quorate_crypto::secrets;
 use quorate_policy::exchange::{self as policy, RequestedExchange};
 use quorate_raft::{FormatLevel, Kind, Span};
@@ -148,7 +145,8 @@ pub async fn decide(
 fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Result<Shown, &'static str>>> {
     let Some(token) = request.params.get(name) else { return Ok(None) };
     let (app, realm) = (request.app, &request.realm);
-    if let Some(caller) = caller::session(app, token).filter(|caller| caller.session.data.realm == *realm) {
+    let session = request.reads.consistent().and_then(|state| state.lookup_session(token));
+    if let Some(caller) = session.filter(|caller| caller.session.data.realm == *realm) {
         if caller.session.data.subject.kind != Kind::User {
             return Ok(Some(Err("the session is not that of a user")));
         }

@@ -15,7 +15,6 @@ use crate::{
     },
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::identity::caller;
 use serde_json::{Value, json};
 
 /// Answers what the token says, if it is active. The hint is not needed: every token shows what it is.
@@ -55,7 +54,8 @@ fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
         let valid = claims.filter(|claims| Presented::of_id_token(request, claims.clone()).is_ok());
         return Ok(with_active(valid.map(Value::Object)));
     }
-    let caller = caller::session(app, token).filter(|caller| caller.session.data.realm == *realm);
+    let session = request.reads.consistent().and_then(|state| state.lookup_session(token));
+    let caller = session.filter(|caller| caller.session.data.realm == *realm);
     Ok(caller.map(|caller| {
         let data = &caller.session.data;
         let uid = data.properties.get("AMCtxId").map_or("", |id| &**id);

@@ -105,7 +105,7 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
 /// Pushes the events of a stream, until the future is dropped.
 async fn deliver(app: &AppState, realm: &RealmPath, id: StreamId) {
     // The views of a new leader may still show what was deleted.
-    while app.barrier().await.is_err() {
+    while app.read_barrier().await.is_err() {
         sleep(FIRST_PAUSE).await;
     }
     let mut pause = FIRST_PAUSE;

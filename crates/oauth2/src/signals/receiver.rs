@@ -17,7 +17,7 @@ use crate::{
 };
 use quorate_app::{
     app::AppState,
-    identity::caller::{self, Role},
+    identity::caller::{Accept, Role},
     state::inheritance,
 };
 use quorate_raft::{
@@ -82,7 +82,8 @@ impl Receiver {
         let Request { app, http, realm, .. } = request;
         let key = match http.headers().get(app.front().cookie_name.as_str()) {
             Some(session) => {
-                let caller = session.to_str().ok().and_then(|token| caller::of_token(app, token));
+                let token = session.to_str().ok().map(Accept::Token);
+                let caller = token.and_then(|token| request.reads.consistent()?.authenticate(http, token));
                 let caller = caller.ok_or_else(|| Error::bearer(Code::InvalidToken, realm))?;
                 (caller.role == Role::Agent).then(|| caller.session.data.subject.clone())
             }

@@ -7,7 +7,7 @@
 //! | AM            | a JWT: signature, `cts`, `tokenName`, `iss`, time, blacklist   | [`client_based::read`], [`find`] |
 //! | AM            | a macaroon: signature, discharges, caveats                     | [`macaroon::unwrap`], [`find`]   |
 //! | G3            | client and owner still exist, are active and were not replaced | `principals_stand`               |
-//! | G2            | callers have passed the read barrier                           | `oauth2::serve_path`             |
+//! | G2            | the read barrier, or the request's log entry, confirms this    | `request::Reads`                 |
 
 use super::{
     caveats::Caveats,
@@ -151,7 +151,7 @@ impl Active {
     }
 }
 
-/// Returns the token if it is active, narrowed by its caveats if it is a macaroon. Call [`AppState::barrier`] first.
+/// Returns the token if it is active in the local views, narrowed by its caveats if it is a macaroon.
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures.

@@ -118,7 +118,7 @@ impl Grant<'_> {
     ///
     /// # Errors
     /// `server_error` if no token can be issued in the configured format, or as [`commit`].
-    pub async fn issue(&self, reads: Reads) -> Result<(TokenResponse, Stamp)> {
+    pub async fn issue(&self, reads: Reads<'_>) -> Result<(TokenResponse, Stamp)> {
         let prepared = self.prepare()?;
         let (issued, expires) = self.store(&prepared, reads).await?;
         Ok((self.finish(prepared, issued, expires)?, issued))
@@ -154,15 +154,15 @@ impl Grant<'_> {
     ///
     /// # Errors
     /// As [`commit`].
-    pub async fn store(&self, prepared: &Prepared, reads: Reads) -> Result<(Stamp, Stamp)> {
+    pub async fn store(&self, prepared: &Prepared, reads: Reads<'_>) -> Result<(Stamp, Stamp)> {
         match prepared {
             Prepared::Opaque(minted, access) => {
                 commit(self.app, Command::IssueAccess(self.command(minted, access))).await
             }
             // A client-based token is not stored; only its revocation would be.
             Prepared::ClientBased(..) => {
-                if reads == Reads::ToBeConfirmed {
-                    self.app.barrier().await?;
+                if !reads.are_confirmed() {
+                    self.app.read_barrier().await?;
                 }
                 let issued = now(self.app);
                 Ok((issued, issued + self.content.ttl))

@@ -22,16 +22,20 @@ use crate::{
 };
 use actix_web::HttpRequest;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::{app::AppState, audit::context};
+use quorate_app::{
+    app::{AppState, consistent::Consistent},
+    audit::context,
+};
 use quorate_raft::RealmPath;
 use serde::{Deserialize, Serialize};
 
 /// Returns the access token that a request presents as its credentials, if it is active, and the request proves to hold
-/// the key to which it is bound. Call [`AppState::barrier`] first.
+/// the key to which it is bound.
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures; `invalid_dpop_proof`.
-pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
+pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
+    let app = state.app();
     let Some(found) = active::find(app, http, token)? else { return Ok(None) };
     let key = found.confirmation();
     // A token that needs a proof is no bearer token, and the other way round (RFC 9449 §7.1).
@@ -44,6 +48,15 @@ pub async fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Opt
         Proof::present(app, &realm, http, Some(token), false).await.map_err(Error::at_resource)?;
     }
     Ok(key.is_none_or(|key| proves(app, &realm, http, &key)).then_some(found))
+}
+
+/// Like [`find`], for a request to the provider.
+///
+/// # Errors
+/// As [`find`].
+pub async fn find_in(request: &Request<'_>, token: &str) -> Result<Option<Active>> {
+    let Some(state) = request.reads.consistent() else { return Ok(None) };
+    find(state, request.http, token).await
 }
 
 /// Returns the token with which a client calls a service, if it has the scope for it (RFC 6750).
@@ -61,7 +74,7 @@ pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
 pub async fn authorized_for_any(request: &Request<'_>, scopes: &[&str]) -> Result<Active> {
     let presented = bearer::from_header(request.http).ok_or_else(|| Error::no_bearer(&request.realm))?;
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
-    let token = find(request.app, request.http, presented).await?.ok_or_else(invalid)?;
+    let token = find_in(request, presented).await?.ok_or_else(invalid)?;
     let facts = token.facts();
     if facts.realm != request.realm.as_str() {
         return Err(invalid());

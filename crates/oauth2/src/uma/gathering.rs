@@ -23,7 +23,7 @@ use actix_web::{
     HttpResponse,
     http::{Method, StatusCode},
 };
-use quorate_app::identity::caller::{self, Caller};
+use quorate_app::identity::caller::{Accept, Caller};
 use quorate_base::text::locales::Locales;
 use quorate_pages::{Frame, consent::Consent, csrf, i18n::Text, redirect_page::onward};
 use quorate_raft::{Kind, Span};
@@ -47,7 +47,7 @@ fn return_address<'c>(request: &Request<'_>, client: &'c Client) -> Result<&'c s
 
 /// Returns the user of this realm who has signed in by the required journey.
 fn signed_in(request: &Request<'_>, settings: &UmaSettings) -> Option<Caller> {
-    let caller = caller::of_request(request.app, request.http)?;
+    let caller = request.reads.consistent()?.authenticate(request.http, Accept::Session)?;
     let subject = &caller.session.data.subject;
     let fits = subject.kind == Kind::User
         && subject.realm == request.realm

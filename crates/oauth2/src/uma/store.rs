@@ -78,7 +78,7 @@ fn relations(resource: Option<&ProtectedResource>) -> BTreeSet<(Relation, &Strin
     all
 }
 
-/// Resources of a realm. Pass the read barrier first.
+/// Resources of a realm.
 #[derive(Clone, Copy)]
 pub struct UmaStore<'s> {
     /// Shared application state.

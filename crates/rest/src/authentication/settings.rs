@@ -138,8 +138,7 @@ fn stored(app: &AppState, key: &DocumentKey) -> (Option<Seq>, Object) {
     }
 }
 
-/// Returns the settings that apply in a realm: every attribute with a value, without secrets. Call the read barrier
-/// first.
+/// Returns the settings that apply in a realm: every attribute with a value, without secrets.
 pub fn effective(app: &AppState, realm: &RealmPath) -> Object {
     SCHEMA.service(&Layers::of(app.views(), realm, SETTINGS).merged())
 }

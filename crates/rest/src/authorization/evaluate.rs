@@ -62,7 +62,7 @@ fn who(call: &Call<'_>, presented: Presented) -> Result<DecisionSubject, Error> 
             Ok(DecisionSubject::session(call.app, call.signed_in()?, address))
         }
         Presented::Principals { sso_token, claims } => {
-            DecisionSubject::presented(call.app, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
+            DecisionSubject::presented(call.state()?, sso_token.as_deref(), claims).ok_or_else(|| invalid("subject"))
         }
     }
 }

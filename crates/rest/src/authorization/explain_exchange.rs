@@ -35,7 +35,8 @@ pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Erro
         Some(_) => return Err(invalid("endpoint")),
     };
     let (app, http, realm) = (call.app, call.request, call.realm.clone());
-    let request = Request { app, http, realm, form: RealmForm::Long, params, reference: None, reads: Reads::Confirmed };
+    let reads = Reads::Confirmed(call.state()?);
+    let request = Request { app, http, realm, form: RealmForm::Long, params, reference: None, reads };
     let record = ExchangeRecord::dry_run();
     let decided = Box::pin(decide(&request, client, is_grant, &record)).await;
     Ok(record.explanation(decided.err().as_ref()).into())

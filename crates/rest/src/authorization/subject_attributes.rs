@@ -1,12 +1,9 @@
 //! `subjectattributes`: profile attributes that a policy may return. It only supports a query whose results are plain
 //! strings. Resources of the framework cannot return these, so it is a plain endpoint that follows the same rules.
 
-use crate::{PlainCall, users};
+use crate::{PlainCall, routes::require_session, users};
 use actix_web::HttpResponse;
-use quorate_app::{
-    identity::caller,
-    state::privileges::{Endpoint, Right},
-};
+use quorate_app::state::privileges::{Endpoint, Right};
 use quorate_crest::{
     Error, Head, Verb, Version,
     request::forgeable,
@@ -33,10 +30,9 @@ async fn answer(call: &PlainCall, manner: &mut ResponseFormat) -> Result<Value, 
     (manner.pretty, manner.protocol) = (head.pretty, head.accepted.protocol);
     manner.version = Some(head.settings.select(&VERSIONS, head.accepted.resource)?);
     let verb = head.verb(&call.body)?;
-    match caller::authenticated(&call.app, &call.request).await? {
-        None => return Err(Error::unauthenticated()),
-        Some(caller) if caller.may(Endpoint::SubjectAttributes, Right::Read, &call.realm) => {}
-        Some(_) => return Err(Error::insufficient_privileges()),
+    let (_, caller) = require_session(&call.app, &call.request).await?;
+    if !caller.may(Endpoint::SubjectAttributes, Right::Read, &call.realm) {
+        return Err(Error::insufficient_privileges());
     }
     match (call.rest.as_slice(), verb) {
         ([], Verb::Query(_)) => Ok(json!({

@@ -54,6 +54,7 @@ fn place(call: &Call<'_>, id: &str) -> Result<RealmPath, Error> {
 fn of_all<'c>(call: &Call<'c>, top: &'c RealmPath) -> Call<'c> {
     Call {
         app: call.app,
+        consistent: call.consistent,
         realm: top,
         caller: call.caller,
         params: call.params,

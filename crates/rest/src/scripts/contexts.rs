@@ -88,13 +88,12 @@ fn known(content: &Object, names: &[&str]) -> Result<(), Error> {
     }
 }
 
-/// Returns all attributes of a context's `engineConfiguration`, which limits its script engine. Call the read barrier
-/// first.
+/// Returns all attributes of a context's `engineConfiguration`, which limits its script engine.
 pub fn engine_configuration(app: &AppState, context: &Context) -> Object {
     ENGINE_SCHEMA.service(&stored(app, &engine_key(context)).1)
 }
 
-/// Returns the script that runs in a context if none is selected. Call the read barrier first.
+/// Returns the script that runs in a context if none is selected.
 pub fn default_script(app: &AppState, context: &Context) -> Option<String> {
     let (_, stored) = stored(app, &context_key(context));
     let script = stored.get("defaultScript").and_then(Value::as_str).unwrap_or(context.default_script);

@@ -8,7 +8,7 @@ use futures_util::future::try_join_all;
 use quorate_app::{
     app::AppState,
     identity::{
-        caller::{self, Caller},
+        caller::Caller,
         sessions::{self, cookies, properties, settings::SessionSettings},
     },
     state::{principal::user_id, privileges::Endpoint},
@@ -45,7 +45,7 @@ pub(super) fn validate(call: &Call<'_>, target: &Target) -> Result<Value, Error>
         return Ok(json!({ "valid": false }));
     };
     if call.params.get("refresh") != Some("false") {
-        caller::touch(call.app, owner);
+        owner.record_use(call.app);
     }
     let data = &owner.session.data;
     Ok(match call.version.0 {

@@ -25,7 +25,7 @@ use super::{
 };
 use quorate_app::{
     identity::{
-        caller::{self, Caller},
+        caller::Caller,
         sessions::{self, properties, settings::SessionSettings},
     },
     state::{actors::sessions::SessionSelection, privileges::Endpoint},
@@ -40,7 +40,7 @@ const SERVER: &str = "01";
 
 /// Runs an action.
 pub(super) async fn act(call: &Call<'_>, id: Option<&str>, name: &str, content: &Object) -> Result<Value, Error> {
-    let carried = || caller::presented_token(call.app, call.request);
+    let carried = || call.consistent?.presented_token(call.request);
     let token = call.params.get("tokenId").or(id).map(str::to_owned).or_else(carried);
     let target = Target::of(call, token.as_deref());
     let owner = target.owner.as_ref();

@@ -65,7 +65,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     outranked(call, &key)?;
     let verifier = body.get(PASSWORD).and_then(Value::as_str);
     let attempt = Attempt::new(key.clone(), origin::address(call.app, call.request));
-    if !attempts::guarded(call.app, &attempt, call.app.passwords().verify(verifier, old).err_into()).await? {
+    if !attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, old).err_into()).await? {
         return Err(Error::bad_request("Old password is incorrect."));
     }
     if !is_secret(new) {

@@ -3,7 +3,7 @@ use crate::support::{
     journeys::{DeviceKey, PASSWORD, output, token},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::identity::caller::{self, Role};
+use quorate_app::{identity::caller::Role, testing::lookup_session};
 use quorate_base::host;
 use serde_json::{Value, json};
 
@@ -38,7 +38,7 @@ async fn the_owner_of_a_key_signs_in() {
         server.submit(&step, &[signed(key, &step, &more).into()]).await
     };
     let session = token(&send(&key, json!({})).await);
-    assert_eq!(caller::session(&server.app, &session).expect("a session").role, Role::Administrator);
+    assert_eq!(lookup_session(&server.app, &session).expect("a session").role, Role::Administrator);
     assert_eq!(send(&other, json!({})).await.status, 401);
     for wrong in [
         json!({"nonce": "mine"}),

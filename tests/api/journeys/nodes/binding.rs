@@ -2,7 +2,7 @@ use crate::support::{
     Response, TestServer,
     journeys::{DeviceKey, Plan, output, token, types},
 };
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_authn::profile::BOUND_DEVICES;
 use quorate_base::host;
 use quorate_raft::{Kind, RealmPath};
@@ -205,7 +205,7 @@ async fn an_app_signs_in_its_own_user_only() {
         server.submit(&step, &[key.sign(json!({"kid": "k"}), &claims).into(), "".into()]).await
     };
     let session = token(&sign("id=demo,ou=user,ou=am-config").await);
-    let caller = caller::session(&server.app, &session).expect("a session");
+    let caller = lookup_session(&server.app, &session).expect("a session");
     assert_eq!(caller.name(), "demo");
     for user in
         ["id=babs,ou=user,ou=am-config", "id=amadmin,ou=user,ou=am-config", "id=k,ou=agent,ou=am-config", "demo"]

@@ -6,7 +6,7 @@ use crate::support::{
 };
 use quorate_app::{
     app::directory::mock_ldap::{Entry, InjectedFault, MockLdapServer, PASSWORD, PEOPLE, SERVICE, TlsMode, element},
-    identity::caller,
+    testing::lookup_session,
 };
 use quorate_crypto::encrypted_attribute::EncryptedAttribute;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -67,7 +67,7 @@ async fn user(server: &TestServer, name: &str, more: Value) {
 
 /// Returns the id of the user who has signed in.
 fn who(server: &TestServer, reply: &Response) -> String {
-    let session = caller::session(&server.app, &token(reply)).expect("a session");
+    let session = lookup_session(&server.app, &token(reply)).expect("a session");
     session.session.data.subject.id.to_string()
 }
 

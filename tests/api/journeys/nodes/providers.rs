@@ -3,7 +3,7 @@ use crate::support::{
     journeys::{PASSWORD, Plan, named, token, types},
     provider::{FakeProvider, setup},
 };
-use quorate_app::{identity::caller, state::attributes::ALIASES};
+use quorate_app::{state::attributes::ALIASES, testing::lookup_session};
 use quorate_raft::Kind;
 use reqwest::Url;
 use serde_json::{Value, json};
@@ -35,7 +35,7 @@ async fn back(server: &TestServer, step: &Response, to: &str) -> Response {
 }
 
 fn name(server: &TestServer, reply: &Response) -> String {
-    caller::session(&server.app, &token(reply)).expect("a session").name().to_owned()
+    lookup_session(&server.app, &token(reply)).expect("a session").name().to_owned()
 }
 
 #[actix_web::test]

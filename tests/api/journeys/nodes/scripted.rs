@@ -4,6 +4,7 @@ use crate::support::{
     TestServer,
     journeys::{PASSWORD, Plan, named, token, types},
 };
+use quorate_app::testing::lookup_session;
 use serde_json::{Value, json};
 
 const DECISION: &str = "AUTHENTICATION_TREE_DECISION_NODE";
@@ -222,6 +223,6 @@ async fn a_session_names_the_nodes_that_were_passed_and_no_others() {
         )
         .await;
     let done = server.start_journey("Lax").await;
-    let caller = quorate_app::identity::caller::session(&server.app, done.json["tokenId"].as_str().expect("a token"));
+    let caller = lookup_session(&server.app, done.json["tokenId"].as_str().expect("a token"));
     assert_eq!(&*caller.expect("a session").session.data.properties["AuthType"], "ScriptedDecisionNode");
 }

@@ -4,7 +4,7 @@ use crate::support::{
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
 use futures_util::future::join;
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_base::host;
 use quorate_raft::{Kind, RealmPath};
 use rcgen::{
@@ -82,8 +82,8 @@ async fn a_thing_registers_once_and_is_known_from_then_on() {
     assert_eq!((&profile["thingProperties"][0], &profile["uid"]), (&json!("{\"mac\":\"00:25\"}"), &json!(["Lamp"])));
     assert_eq!(profile["inetUserStatus"], json!(["Active"]), "claims do not decide who can log in");
     // The token alone is worth nothing.
-    assert!(caller::session(&server.app, &session).is_none());
-    let bound = caller::bound_session(&server.app, &session).expect("a session");
+    assert!(lookup_session(&server.app, &session).is_none());
+    let bound = quorate_app::testing::consistent(&server.app).lookup_bound_session(&session).expect("a session");
     assert_eq!(bound.name(), "Lamp");
     assert_eq!(server.rest("GET", "/realms/root/users/lamp").session(&session).send().await.status, 401);
 
@@ -94,7 +94,7 @@ async fn a_thing_registers_once_and_is_known_from_then_on() {
     assert_ne!(server.submit(&step, &[answer(&key, "lamp", &step, json!({}))]).await.status, 200);
     things(&server, json!({"issueRestrictedToken": false}), json!({})).await;
     let free = token(&enter(&server, &key, "lamp", json!({})).await);
-    assert!(caller::session(&server.app, &free).is_some());
+    assert!(lookup_session(&server.app, &free).is_some());
 }
 
 #[actix_web::test]
@@ -290,7 +290,7 @@ async fn a_publisher_vouches_for_the_keys_in_its_statement() {
     server.tree("Bare", &[("new", "IotRegistrationNode", config, &[success, failure])]).await;
     let bare = async |whole: String| server.submit(&server.start_journey("Bare").await, &[whole.into()]).await;
     let session = token(&bare(statement(&publisher, Value::Null)).await);
-    let caller = caller::session(&server.app, &session).expect("a session without a key");
+    let caller = lookup_session(&server.app, &session).expect("a session without a key");
     assert_eq!(caller.name().len(), 36, "a name of its own: {}", caller.name());
     assert_eq!(bare(statement(&publisher, "lamp".into())).await.status, 401, "it proves no key of the lamp");
     token(&bare(statement(&publisher, "heater".into())).await);

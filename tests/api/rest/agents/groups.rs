@@ -3,7 +3,7 @@
 use super::{AGENTS, CLIENTS, set, setup};
 use crate::support::{Response, TestServer};
 use proptest::prelude::*;
-use quorate_app::identity::caller;
+use quorate_app::testing::lookup_session;
 use quorate_oauth2::settings::client::Client;
 use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
 use serde_json::{Value, json};
@@ -190,7 +190,7 @@ async fn a_session_dies_with_the_status_of_the_group() {
         let reply = server.sign_in("/realms/root/realms/alpha", "Agent", "ig", "gateway-secret").await;
         reply.json["tokenId"].as_str().map(str::to_owned)
     };
-    let alive = |token: &str| caller::session(&server.app, token).is_some();
+    let alive = |token: &str| lookup_session(&server.app, token).is_some();
     let first = login().await.expect("logs in");
     assert!(alive(&first));
     group("Inactive").await;

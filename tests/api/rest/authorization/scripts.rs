@@ -132,7 +132,8 @@ async fn scripts_ask_the_policies_of_their_realm() {
     service.script(OTHER, CONTEXT, source).await;
     let (http, realm) =
         (actix_web::test::TestRequest::default().to_http_request(), quorate_raft::RealmPath::from("/alpha"));
-    let runner = Runner { app: &service.server.app, realm: &realm, http: &http, policies: Some(for_scripts::evaluate) };
+    let policies = Some(for_scripts::access(quorate_app::testing::consistent(&service.server.app)));
+    let runner = Runner { app: &service.server.app, realm: &realm, http: &http, policies };
     let expected = json!({"office": "true", "home": "false", "nobody": "Invalid value subject", "tree": "api://w/r"});
     assert_eq!(runner.run(&[CONTEXT], OTHER, serde_json::Map::new()).await, Ok(expected));
     assert_eq!(depth(&http), 0);

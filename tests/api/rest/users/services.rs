@@ -1,5 +1,8 @@
 use crate::support::TestServer;
-use quorate_app::identity::sessions::{self, New};
+use quorate_app::{
+    identity::sessions::{self, New},
+    testing::lookup_session,
+};
 use quorate_crest::Object;
 use quorate_raft::{DocumentKey, Kind, RealmPath, Span};
 use serde_json::{Value, json};
@@ -36,7 +39,7 @@ fn new(server: &TestServer, max_life: Option<Span>) -> New {
 async fn limits(server: &TestServer) -> (u64, u64) {
     let token =
         sessions::start(&server.app, new(server, Some(Span::from_secs(45 * 60)))).await.expect("starts").reveal();
-    let caller = quorate_app::identity::caller::session(&server.app, &token).expect("lives");
+    let caller = lookup_session(&server.app, &token).expect("lives");
     let data = &caller.session.data;
     (data.max_life.0 / 60_000, data.max_idle.0 / 60_000)
 }

@@ -1,10 +1,10 @@
 //! Tests of starting and ending sessions, on a cluster of one node.
 
 use super::*;
-use crate::app;
 use crate::{
-    identity::caller::{self, Role},
-    testing,
+    app,
+    identity::caller::Role,
+    testing::{self, lookup_session},
 };
 use quorate_raft::Precondition;
 use serde_json::{Value, json};
@@ -78,14 +78,14 @@ fn universal_ids_are_spelled_as_in_am() {
 async fn what_is_explicit_wins_over_what_the_realm_says() {
     let (app, _consensus) = world(&[("session", json!({"dynamic": {"maxSessionTime": 10, "maxIdleTime": 5}}))]).await;
     let token = started(&app, new(&app, &demo("demo"))).await;
-    let caller = caller::session(&app, &token).expect("live");
+    let caller = lookup_session(&app, &token).expect("live");
     let data = &caller.session.data;
     assert_eq!((data.max_life, data.max_idle), (Span::from_secs(600), Span::from_secs(300)));
     assert_eq!((caller.name(), caller.role, caller.kept), ("Demo", Role::User, SessionStorage::ByCluster));
     assert_eq!(property(&caller, "Host").as_deref(), Some("192.0.2.1"));
     let explicit =
         New { max_life: Some(Span::from_secs(60)), max_idle: Some(Span::from_secs(30)), ..new(&app, &demo("demo")) };
-    let caller = caller::session(&app, &started(&app, explicit).await).expect("live");
+    let caller = lookup_session(&app, &started(&app, explicit).await).expect("live");
     assert_eq!(
         (caller.session.data.max_life, caller.session.data.max_idle),
         (Span::from_secs(60), Span::from_secs(30))
@@ -99,11 +99,11 @@ async fn an_upgrade_takes_the_place_of_the_session_of_the_same_user() {
     let (app, _consensus) = world(&[]).await;
     let given = BTreeMap::from([("colour".to_owned(), "red".to_owned()), ("AMCtxId".to_owned(), "forged".to_owned())]);
     let first = started(&app, New { auth_level: 3, properties: given, ..new(&app, &demo("demo")) }).await;
-    let former = caller::session(&app, &first).expect("live");
+    let former = lookup_session(&app, &first).expect("live");
     assert_ne!(property(&former, "AMCtxId").as_deref(), Some("forged"));
     let by_other = New { upgraded: Some(former.clone()), ..new(&app, &demo("other")) };
     assert_eq!(start(&app, by_other).await.err(), Some(NotStarted::OtherSubject));
-    assert!(caller::session(&app, &first).is_some(), "nothing happened to it");
+    assert!(lookup_session(&app, &first).is_some(), "nothing happened to it");
 
     let given = BTreeMap::from([("shape".to_owned(), "round".to_owned())]);
     let upgraded = || New {
@@ -115,8 +115,8 @@ async fn an_upgrade_takes_the_place_of_the_session_of_the_same_user() {
     };
     let second = started(&app, upgraded()).await;
     assert_ne!(first, second);
-    assert!(caller::session(&app, &first).is_none());
-    let caller = caller::session(&app, &second).expect("live");
+    assert!(lookup_session(&app, &first).is_none());
+    let caller = lookup_session(&app, &second).expect("live");
     assert_eq!(caller.session.data.auth_level, 3, "what was reached stays reached");
     for (name, value) in [("colour", "red"), ("shape", "round"), ("Service", "mfa")] {
         assert_eq!(property(&caller, name).as_deref(), Some(value));
@@ -139,7 +139,7 @@ async fn a_quota_of_the_realm_is_kept_for_users() {
     started(&app, new(&app, &demo("demo"))).await;
     assert_eq!(start(&app, new(&app, &demo("demo"))).await.err(), Some(NotStarted::Quota));
     started(&app, new(&app, &demo("other"))).await;
-    let former = caller::session(&app, &first);
+    let former = lookup_session(&app, &first);
     assert!(start(&app, New { upgraded: former, ..new(&app, &demo("demo")) }).await.is_ok(), "one for one");
     let agent = DocumentKey::new(&RealmPath::from(ALPHA), Kind::IdentityGateway, "gateway");
     store(&app, agent.clone(), json!({}), false).await;
@@ -171,34 +171,34 @@ async fn a_client_based_session_is_signed_and_encrypted_and_ends_at_once() {
     assert!(parts[2].starts_with("eyJ") && parts[2].split('.').count() == 5, "a compact JWE");
     assert!(!token.contains("demo") && token.len() <= client_based::MAX_BYTES);
 
-    let caller = caller::session(&app, &token).expect("live");
+    let caller = lookup_session(&app, &token).expect("live");
     assert_eq!((caller.name(), caller.kept, caller.session.data.auth_level), ("Demo", SessionStorage::ByClient, 2));
     assert_eq!(property(&caller, "colour").as_deref(), Some("red"));
     // Forms in which clients of AM return the token.
     let raw = token.replacen('*', "@", 1).replace('*', "#").replace('-', "+").replace('_', "/").replace('.', "=");
-    assert!(caller::session(&app, &raw).is_some());
-    assert!(caller::session(&app, &quorate_base::text::percent::encode(&token)).is_some());
+    assert!(lookup_session(&app, &raw).is_some());
+    assert!(lookup_session(&app, &quorate_base::text::percent::encode(&token)).is_some());
 
     // It has no idle timeout, and expires after its maximum lifetime.
     let second = started(&app, new(&app, &demo("demo"))).await;
     let third = started(&app, new(&app, &demo("demo"))).await;
     consensus.clock_offset_ms.store(119 * 60_000, Ordering::Relaxed);
     app.propose(Command::Tick).await.expect("ticks");
-    assert!(caller::session(&app, &token).is_some());
+    assert!(lookup_session(&app, &token).is_some());
     assert_eq!(end(&app, &caller).await, Ok(true));
-    assert!(caller::session(&app, &token).is_none(), "ended");
-    let caller = caller::session(&app, &second).expect("the others live");
+    assert!(lookup_session(&app, &token).is_none(), "ended");
+    let caller = lookup_session(&app, &second).expect("the others live");
     let upgraded = started(&app, New { upgraded: Some(caller), ..new(&app, &demo("demo")) }).await;
-    assert!(caller::session(&app, &second).is_none(), "upgraded");
-    assert!(caller::session(&app, &upgraded).is_some());
+    assert!(lookup_session(&app, &second).is_none(), "upgraded");
+    assert!(lookup_session(&app, &upgraded).is_some());
     store(&app, demo("demo"), json!({"username": "Demo", "inetUserStatus": ["Inactive"]}), true).await;
-    assert!(caller::session(&app, &third).is_none(), "disabled");
+    assert!(lookup_session(&app, &third).is_none(), "disabled");
     store(&app, demo("demo"), json!({"username": "Demo", "inetUserStatus": ["Active"]}), true).await;
-    assert!(caller::session(&app, &third).is_none(), "and stays dead");
+    assert!(lookup_session(&app, &third).is_none(), "and stays dead");
     let fourth = started(&app, new(&app, &demo("demo"))).await;
     consensus.clock_offset_ms.fetch_add(121 * 60_000, Ordering::Relaxed);
     app.propose(Command::Tick).await.expect("ticks");
-    assert!(caller::session(&app, &fourth).is_none(), "over");
+    assert!(lookup_session(&app, &fourth).is_none(), "over");
 }
 
 /// G3: ends all earlier sessions, server-side and client-based, and no later ones.
@@ -211,7 +211,7 @@ async fn all_sessions_of_a_user_end_at_once() {
     let by_client = started(&app, new(&app, &demo("demo"))).await;
     let other = started(&app, new(&app, &demo("other"))).await;
     end_all(&app, &demo("demo")).await.expect("ends");
-    let lives = |token: &str| caller::session(&app, token).is_some();
+    let lives = |token: &str| lookup_session(&app, token).is_some();
     assert_eq!((lives(&by_cluster), lives(&by_client), lives(&other)), (false, false, true));
     consensus.clock_offset_ms.fetch_add(10, Ordering::Relaxed);
     let later = started(&app, new(&app, &demo("demo"))).await;
@@ -219,7 +219,7 @@ async fn all_sessions_of_a_user_end_at_once() {
     end_all(&app, &demo("demo")).await.expect("ends");
     assert_eq!((lives(&later), lives(&by_client), lives(&other)), (false, false, true));
     let for_ever = New { max_life: Some(Span::from_secs(500 * 86_400)), ..new(&app, &demo("demo")) };
-    let kept = caller::session(&app, &started(&app, for_ever).await).map(|caller| caller.kept);
+    let kept = lookup_session(&app, &started(&app, for_ever).await).map(|caller| caller.kept);
     assert_eq!(kept, Some(SessionStorage::ByCluster), "what lives too long is kept");
 }
 
@@ -234,19 +234,19 @@ async fn no_other_text_is_a_client_based_session() {
         for part in ["", "AAAA", "!!!!"] {
             let mut parts = parts.clone();
             parts[n] = part;
-            assert!(caller::session(&app, &format!("{prefix}*{}", parts.join("."))).is_none(), "{n} {part}");
+            assert!(lookup_session(&app, &format!("{prefix}*{}", parts.join("."))).is_none(), "{n} {part}");
         }
     }
     for other in
         [jwe.to_owned(), format!("{token}.x"), format!("{prefix}.*"), format!("a.*b.*{}", parts[..3].join("."))]
     {
-        assert!(caller::session(&app, &other).is_none(), "{other}");
+        assert!(lookup_session(&app, &other).is_none(), "{other}");
     }
     // A token signed for another purpose is not a session, even in the same envelope.
     let ring = app.ring().expect("keys");
     let key = quorate_crypto::keys::signing_key(&ring, quorate_crypto::keys::Algorithm::HS256).expect("a key");
     let jws = key.sign(&json!({"typ": "session", "jti": "x"})).expect("signs");
-    assert!(caller::session(&app, &format!("{prefix}*{jws}")).is_none(), "signed and not encrypted");
+    assert!(lookup_session(&app, &format!("{prefix}*{jws}")).is_none(), "signed and not encrypted");
 }
 
 #[actix_web::test]
@@ -256,14 +256,14 @@ async fn the_administrator_has_server_side_sessions_and_so_has_what_does_not_fit
     let body = json!({"general": {"statelessSessionsEnabled": true}});
     store(&app, DocumentKey::new(&root, Kind::Service, "authentication"), body, false).await;
     let admin = DocumentKey::new(&root, Kind::User, crate::state::principal::ADMINISTRATOR_ID);
-    let caller = caller::session(&app, &started(&app, new(&app, &admin)).await).expect("live");
+    let caller = lookup_session(&app, &started(&app, new(&app, &admin)).await).expect("live");
     assert_eq!((caller.kept, caller.role), (SessionStorage::ByCluster, Role::Administrator));
     // A client-based token for the administrator is rejected, even if someone managed to create one.
     let forged = client_based::seal(&app, &caller.session.data, caller.session.created).expect("keys").expect("fits");
-    assert!(caller::session(&app, &forged).is_none());
+    assert!(lookup_session(&app, &forged).is_none());
     let much = BTreeMap::from([("note".to_owned(), "x".repeat(4000))]);
     let token = started(&app, New { properties: much, ..new(&app, &demo("demo")) }).await;
-    assert_eq!(caller::session(&app, &token).map(|caller| caller.kept), Some(SessionStorage::ByCluster));
+    assert_eq!(lookup_session(&app, &token).map(|caller| caller.kept), Some(SessionStorage::ByCluster));
 }
 
 /// G3: a request that was under way when its session ended does not bring it back.
@@ -271,7 +271,7 @@ async fn the_administrator_has_server_side_sessions_and_so_has_what_does_not_fit
 async fn a_session_that_another_has_ended_cannot_spare_itself() {
     let (app, _consensus) = world(&client_based()).await;
     let tokens = [started(&app, new(&app, &demo("demo"))).await, started(&app, new(&app, &demo("demo"))).await];
-    let live = || tokens.each_ref().map(|token| caller::session(&app, token));
+    let live = || tokens.each_ref().map(|token| lookup_session(&app, token));
     let [first, second] = live().map(|caller| caller.expect("live"));
     for _ in 0..2 {
         assert_eq!(end_others(&app, &first).await, Ok(()));

@@ -67,7 +67,7 @@ impl fmt::Debug for Property {
     }
 }
 
-/// Returns the property `name` for scripts of `realm`. Call the read barrier first.
+/// Returns the property `name` for scripts of `realm`.
 pub fn property(app: &AppState, realm: &RealmPath, name: &str) -> Option<Property> {
     property_in(app, realm, DEFAULT_PREFIX, name)
 }

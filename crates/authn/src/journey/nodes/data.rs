@@ -2,7 +2,7 @@
 
 use super::{Fault, Node, Step, Visit};
 use crate::journey::state::{CustomCookie, Journey};
-use quorate_app::identity::{caller, sessions::properties::is_default};
+use quorate_app::identity::sessions::properties::is_default;
 use quorate_base::text::web::is_token;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -71,7 +71,7 @@ impl Default for SessionData {
 
 impl Node for SessionData {
     async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let caller = visit.journey.upgrades.as_ref().and_then(|token| caller::session(visit.scene.app, token));
+        let caller = visit.journey.upgrades.as_ref().and_then(|token| visit.scene.app.lookup_session(token));
         let value =
             caller.as_ref().map(|caller| &caller.session).and_then(|session| match self.session_data_key.as_str() {
                 "UserToken" | "UserId" => Some(session.data.name.to_string()),

@@ -78,13 +78,13 @@ fn parsed(entry: &Entry) -> Option<Arc<NodeType>> {
     Option::clone(&parsed)
 }
 
-/// Returns the type that trees call `node_type`, if administrators have designed it. Call the read barrier first.
+/// Returns the type that trees call `node_type`, if administrators have designed it.
 pub fn find(app: &AppState, node_type: &str) -> Option<Arc<NodeType>> {
     let id = id_of(node_type.strip_prefix(PREFIX)?);
     parsed(&*app.views().entry(&key(&id))?)
 }
 
-/// Returns the documents of all types: id, revision and content. Call the read barrier first.
+/// Returns the documents of all types: id, revision and content.
 pub fn all(app: &AppState) -> Vec<(String, Seq, Map<String, Value>)> {
     let rows = app.rows(&RealmPath::root(), Kind::Settings);
     let own = rows.since(FOLDER).map_while(|row| Some((row.id.strip_prefix(FOLDER)?, &row.entry)));

@@ -9,10 +9,7 @@ use crate::journey::{
     },
     state::Inputs,
 };
-use quorate_app::{
-    identity::caller,
-    state::attributes::{canonical, is_own},
-};
+use quorate_app::state::attributes::{canonical, is_own};
 use quorate_raft::Kind;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -45,7 +42,7 @@ fn note(visit: &mut Visit<'_, '_>, written: Written) -> bool {
     match written {
         Written::Done { key, ends } => {
             // A new password has ended the session that this journey was to renew. A new one starts instead.
-            let session = |token: &String| caller::session(visit.scene.app, token);
+            let session = |token: &String| visit.scene.app.lookup_session(token);
             if ends && visit.journey.upgrades.as_ref().is_some_and(|token| session(token).is_none()) {
                 visit.journey.upgrades = None;
             }

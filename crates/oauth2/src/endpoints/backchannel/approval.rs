@@ -40,7 +40,7 @@ pub struct Approval<'a> {
 }
 
 impl<'a> Approval<'a> {
-    /// Returns the requests that wait for the caller, the oldest first. Call [`AppState::barrier`] first.
+    /// Returns the requests that wait for the caller, the oldest first.
     pub fn all(app: &AppState, caller: &'a Caller) -> Vec<Self> {
         let session = &caller.session.data;
         let mut all = BackchannelRequest::pending(app, &session.subject);

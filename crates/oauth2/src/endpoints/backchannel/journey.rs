@@ -9,7 +9,7 @@ use super::{
     worker::Job,
 };
 use crate::error::{Error, Result};
-use quorate_app::app::AppState;
+use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_authn::journey::{
     direct::Identified,
     state::Journey,
@@ -31,7 +31,7 @@ const LABEL: &str = "backchannel journeys";
 ///
 /// # Errors
 /// Without a decision, or if this node no longer leads.
-pub async fn run(job: &Job, request: &BackchannelRequest) -> Result<()> {
+pub async fn run<'j>(job: &'j Job, mut state: Consistent<'j>, request: &BackchannelRequest) -> Result<()> {
     let (app, contents) = (&job.app, &request.contents);
     let Some((reaches, service)) = contents.unattended() else { return Ok(()) };
     let about = json!({ "id": request.name(), "client_id": request.client_id(), "scope": contents.scope,
@@ -46,7 +46,7 @@ pub async fn run(job: &Job, request: &BackchannelRequest) -> Result<()> {
     let mut checkpoints: Vec<_> = (0..MAX_CHECKPOINTS).map_while(|n| load(app, request, n)).collect();
     let mut waited = checkpoints.last().cloned();
     while request.is_pending(app) && request.client(app).is_some() && !request.has_reached(app, Milestone::LeftToUser) {
-        let (journey, wait) = match unattended.step(app, request.realm(), &job.http, waited.take()).await {
+        let (journey, wait) = match unattended.step(state, request.realm(), &job.http, waited.take()).await {
             Ok(Progress::Waits(journey, wait)) => (*journey, wait),
             Ok(Progress::Succeeded(identity)) => return conclude(job, request, &identity).await,
             Ok(Progress::Asks) if *reaches == Reaches::ByItself => {
@@ -64,7 +64,7 @@ pub async fn run(job: &Job, request: &BackchannelRequest) -> Result<()> {
         }
         waited = Some(journey);
         let due = app.views().now() + wait.min(request.record.request.ttl);
-        job.wait_while(|| app.views().now() < due && request.is_pending(app)).await?;
+        state = job.wait_while(|| app.views().now() < due && request.is_pending(app)).await?;
     }
     Ok(())
 }

@@ -22,7 +22,7 @@ use crate::{
 };
 use actix_web::rt::time::sleep;
 use quorate_app::{
-    app::{AppState, web_client::NoResponse},
+    app::{AppState, consistent::Consistent, web_client::NoResponse},
     identity::base_url::RealmForm,
 };
 use serde_json::{Value, json};
@@ -38,11 +38,12 @@ const PAUSES: [u64; 5] = [0, 1, 5, 15, 40];
 pub async fn deliver(job: &Job, request: &BackchannelRequest) -> Result<()> {
     let (app, contents) = (&job.app, &request.contents);
     let (Some(token), Some(id)) = (&contents.notification_token, &contents.auth_req_id) else { return Ok(()) };
-    job.wait_while(|| request.is_pending(app)).await?;
+    let state = job.wait_while(|| request.is_pending(app)).await?;
     let Some(client) = AuthenticatedClient::of_backchannel(app, request) else { return Ok(()) };
     let url = client.client.backchannel.endpoint.clone().filter(|url| app.front().may_call(url));
     let Some(url) = url.filter(|_| !request.has_reached(app, Milestone::Notified)) else { return Ok(()) };
-    let mut body = if contents.mode == DeliveryMode::Push { result(job, request, client).await? } else { json!({}) };
+    let mut body =
+        if contents.mode == DeliveryMode::Push { result(job, state, request, client).await? } else { json!({}) };
     body["auth_req_id"] = json!(id);
     // Only this node has pushed tokens, so it goes on even if another one becomes the leader.
     for pause in PAUSES {
@@ -65,7 +66,12 @@ pub async fn deliver(job: &Job, request: &BackchannelRequest) -> Result<()> {
 }
 
 /// Returns the tokens, or the error that the client gets instead.
-async fn result(job: &Job, stored: &BackchannelRequest, client: AuthenticatedClient) -> Result<Value> {
+async fn result(
+    job: &Job,
+    state: Consistent<'_>,
+    stored: &BackchannelRequest,
+    client: AuthenticatedClient,
+) -> Result<Value> {
     let request = Request {
         app: &job.app,
         http: &job.http,
@@ -73,7 +79,7 @@ async fn result(job: &Job, stored: &BackchannelRequest, client: AuthenticatedCli
         form: RealmForm::default(),
         params: &Params::default(),
         reference: None,
-        reads: Reads::Confirmed,
+        reads: Reads::Confirmed(state),
     };
     let tokens = async { redeem(&TokenRequest::admit(&request, client, GrantType::Backchannel).await?, stored).await };
     match Box::pin(tokens).await {

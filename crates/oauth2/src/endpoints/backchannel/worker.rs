@@ -5,7 +5,10 @@ use super::{journey, notification, stored::BackchannelRequest};
 use crate::error::{Error, Result};
 use actix_service::{IntoServiceFactory, Service, ServiceFactory};
 use actix_web::{App, HttpRequest, dev::AppConfig, rt::time::sleep, web};
-use quorate_app::{app::AppState, scripts::http::HttpClient};
+use quorate_app::{
+    app::{AppState, consistent::Consistent},
+    scripts::http::HttpClient,
+};
 use quorate_raft::TokenHash;
 use std::{collections::HashSet, rc::Rc, time::Duration};
 use tokio::task::JoinSet;
@@ -64,9 +67,9 @@ pub async fn run(app: AppState, scripts: Option<HttpClient>, leads: Rc<dyn Fn() 
 
 impl Job {
     async fn work(&self, hash: TokenHash) -> Result<()> {
-        self.confirm_lead().await?;
+        let state = self.confirm_lead().await?;
         let Some(request) = BackchannelRequest::find(&self.app, hash) else { return Ok(()) };
-        journey::run(self, &request).await?;
+        journey::run(self, state, &request).await?;
         notification::deliver(self, &request).await
     }
 
@@ -74,7 +77,7 @@ impl Job {
     ///
     /// # Errors
     /// Without quorum, or if this node no longer leads.
-    pub async fn wait_while(&self, condition: impl Fn() -> bool) -> Result<()> {
+    pub async fn wait_while(&self, condition: impl Fn() -> bool) -> Result<Consistent<'_>> {
         while condition() {
             self.check_lead()?;
             sleep(TICK).await;
@@ -82,9 +85,9 @@ impl Job {
         self.confirm_lead().await
     }
 
-    async fn confirm_lead(&self) -> Result<()> {
-        self.app.barrier().await?;
-        self.check_lead()
+    async fn confirm_lead(&self) -> Result<Consistent<'_>> {
+        let state = self.app.read_barrier().await?;
+        self.check_lead().map(|()| state)
     }
 
     fn check_lead(&self) -> Result<()> {

@@ -21,10 +21,7 @@ use crate::{
     },
     providers::{self, Found, Profile, accounts},
 };
-use quorate_app::{
-    identity::caller,
-    state::{attributes::ALIASES, principal::universal_id},
-};
+use quorate_app::state::{attributes::ALIASES, principal::universal_id};
 use quorate_raft::Kind;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -218,7 +215,7 @@ pub(super) async fn signed_in(visit: &mut Visit<'_, '_>, account: String, profil
     }
     elsewhere.mail = profile.trusted_mail(app, realm).map(str::to_owned);
     // A caller with a session is that user, and can get the account.
-    let session = visit.journey.upgrades.as_ref().and_then(|token| caller::session(app, token));
+    let session = visit.journey.upgrades.as_ref().and_then(|token| app.lookup_session(token));
     if let Some(caller) = session.filter(|caller| caller.session.data.subject.kind == Kind::User) {
         let id = caller.session.data.subject.id.to_string();
         visit.journey.identified = Some(id.clone());

@@ -3,7 +3,7 @@
 use super::profiles::{self, ProfileChange};
 use crate::journey::nodes::{Fault, Visit};
 use quorate_app::{
-    identity::{caller, sessions::properties},
+    identity::sessions::properties,
     scripts::{NoResult, model, run::CONFIDENTIAL},
     state::consensus::Unavailable,
 };
@@ -126,7 +126,7 @@ impl Script<'_> {
             parameters.entry(name).or_default().push(value);
         }
         let cookies: BTreeMap<_, _> = scene.request.cookies.iter().map(|(name, value)| (name, value)).collect();
-        let existing = journey.upgrades.as_ref().and_then(|token| caller::session(scene.app, token));
+        let existing = journey.upgrades.as_ref().and_then(|token| scene.app.lookup_session(token));
         let answered = visit.answers.iter().filter(|answer| !answer.script().is_empty());
         let callbacks = answered.map(|answer| {
             let mut callback = answer.script().clone();
