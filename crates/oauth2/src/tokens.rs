@@ -10,6 +10,7 @@ pub mod dpop;
 pub mod issue;
 pub mod macaroon;
 pub mod modification;
+pub(crate) mod new_authorization;
 pub mod proof_of_possession;
 pub mod refresh;
 pub mod token_subject;

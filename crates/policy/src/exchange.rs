@@ -9,7 +9,7 @@
 //! | policies of a policy set, with response attributes   | [`attributes`]     |
 //! | Open Policy Agent: request and response              | [`opa`]            |
 //! | wrong members of a rule are errors, never ignored    | [`Rule::parse`]    |
-//! | a policy cannot change whose token it is             | [`is_protected`]   |
+//! | a policy cannot change whose token it is             | `protected_claims` |
 //! | only "no rule matches" lets the next back end answer | [`Error::NoMatch`] |
 //! | a scope is valid only where each audience grants it  | [`Terms::scopes`]  |
 
@@ -17,6 +17,7 @@ use crate::{
     condition::scope::is_scope,
     error::excerpt,
     members::{Members, WrongType},
+    protected_claims::is_protected_from_policies,
 };
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -105,50 +106,6 @@ pub struct Rule {
 /// Members of a rule. `patterns` says when it matches, which is decided elsewhere.
 const MEMBERS: [&str; 6] = ["patterns", "audience", "scopes", "expirationSeconds", "allowedActors", "additionalClaims"];
 
-/// Claims that say what a token is, and the members of its introspection.
-const PROTECTED: [&str; 35] = [
-    "act",
-    "active",
-    "aud",
-    "auditTrackingId",
-    "authGrantId",
-    "auth_level",
-    "auth_time",
-    "cid",
-    "client_id",
-    "cnf",
-    "cts",
-    "era",
-    "exp",
-    "expires_in",
-    "grant_type",
-    "iat",
-    "iss",
-    "jti",
-    "may_act",
-    "nbf",
-    "origins",
-    "policyResult",
-    "realm",
-    "scope",
-    "scp",
-    "session",
-    "sub",
-    "sub_fence",
-    "subname",
-    "tokenName",
-    "tokenType",
-    "token_type",
-    "user_id",
-    "userinfo",
-    "username",
-];
-
-/// Whether no policy may set the claim `name`.
-pub fn is_protected(name: &str) -> bool {
-    PROTECTED.contains(&name)
-}
-
 impl Rule {
     /// Parses a rule, whether it comes from an administrator or from a policy engine.
     ///
@@ -180,7 +137,7 @@ impl Rule {
             None => Map::new(),
             Some(claims) => Members::of(claims, "additionalClaims")?.0.clone(),
         };
-        if let Some(name) = claims.keys().find(|name| is_protected(name)) {
+        if let Some(name) = claims.keys().find(|name| is_protected_from_policies(name)) {
             return Err(Malformed(format!("Member 'additionalClaims' must not contain '{name}'")));
         }
         Ok(Self { audience, scopes: scopes.into_iter().collect(), lifetime, actors, claims })

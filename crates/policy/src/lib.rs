@@ -48,6 +48,7 @@ mod logic;
 mod members;
 pub mod model;
 pub mod properties;
+pub mod protected_claims;
 pub mod resource;
 pub mod subject;
 pub mod trace;

@@ -361,7 +361,10 @@ impl Views {
 
     /// Returns the format level of the cluster.
     pub fn format_level(&self) -> FormatLevel {
-        FormatLevel::of(self.documents.pin().get(formats::key()).map(|entry| &*entry.document))
+        match self.documents.pin().get(formats::key()) {
+            Some(entry) => *entry.typed(|_| FormatLevel::of(Some(&*entry.document))),
+            None => FormatLevel::of(None),
+        }
     }
 
     /// Returns all current documents of a kind in a realm. Costs only a lookup, see [`Ordered`].

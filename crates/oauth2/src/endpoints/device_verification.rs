@@ -22,7 +22,7 @@ use crate::{
         config::{global::GlobalConfig, provider::DeviceConfig},
         provider::Provider,
     },
-    tokens::details::Details,
+    tokens::{details::Details, new_authorization::without_redirect},
 };
 use actix_web::{
     HttpResponse,
@@ -185,22 +185,17 @@ fn authorize(
     let challenge = wishes.challenge();
     let request = &device.request;
     Authorization {
-        realm: request.realm.clone(),
-        client: request.client.clone(),
-        client_fence: request.client_fence,
-        owner: OwnerId::from(caller.name()),
-        owner_fence: caller.session.data.fence,
-        scope,
-        issuer: wishes.issuer,
-        grant: secrets::new_grant_id(request.client_fence),
-        redirect_uri: "".into(),
-        redirect_uri_sent: false,
         challenge,
         nonce: wishes.nonce.map(Into::into),
         details,
-        acr: None,
-        auth_level: caller.session.data.auth_level,
-        auth_time: caller.session.created.unix_secs(),
+        ..without_redirect(
+            &request.realm,
+            wishes.issuer,
+            (request.client.clone(), request.client_fence),
+            (OwnerId::from(caller.name()), caller.session.data.fence),
+            scope,
+            (caller.session.data.auth_level, caller.session.created.unix_secs()),
+        )
     }
 }
 

@@ -11,11 +11,11 @@ use crate::{
     error::{Code, Error, Result},
     external_jwt,
     grants::trusted_issuer::{TrustedIssuer, Vouched},
-    tokens::{issue::TokenResponse, user_tokens::UserTokens},
+    tokens::{issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens},
 };
 use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller, state::views::Entry};
-use quorate_crypto::{jose::UnverifiedJwt, keys::Algorithm, secrets::new_grant_id};
-use quorate_raft::{DocumentKey, OwnerId, grant_sets::Authorization};
+use quorate_crypto::{jose::UnverifiedJwt, keys::Algorithm};
+use quorate_raft::{DocumentKey, OwnerId};
 use std::sync::Arc;
 
 /// Issues tokens for an assertion of a trusted issuer.
@@ -58,23 +58,13 @@ pub async fn issue(
     let TokenRequest { http: request, client, .. } = asked;
     let app = request.app;
     let (name, login) = (entry.user_name(&key.id), login(app));
-    let authorization = Arc::new(Authorization {
-        realm: request.realm.clone(),
-        client: client.id.clone(),
-        client_fence: client.fence,
-        owner: OwnerId::from(name),
-        owner_fence: caller::standing(app.views(), key, &entry).fence,
-        scope: scope.clone(),
-        issuer: request.issuer().into(),
-        grant: new_grant_id(client.fence),
-        redirect_uri: "".into(),
-        redirect_uri_sent: false,
-        challenge: None,
-        nonce: None,
-        details: None,
-        acr: None,
-        auth_level: login.level,
-        auth_time: login.time,
-    });
+    let authorization = Arc::new(without_redirect(
+        &request.realm,
+        request.issuer().into(),
+        (client.id.clone(), client.fence),
+        (OwnerId::from(name), caller::standing(app.views(), key, &entry).fence),
+        scope.clone(),
+        (login.level, login.time),
+    ));
     UserTokens::prepare(asked, authorization, entry, scope).await?.issue().await
 }

@@ -15,7 +15,7 @@ use crate::{
     grants::basis::{Approval, Basis},
     scope::{self, scope_policy},
     scripts::scope::Purpose,
-    tokens::{details::Details, issue::TokenResponse, user_tokens::UserTokens},
+    tokens::{details::Details, issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens},
 };
 use quorate_app::{decisions::tokens::Login, identity::caller};
 use quorate_authn::{
@@ -25,7 +25,7 @@ use quorate_authn::{
     },
     settings::AuthenticationSettings,
 };
-use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
+use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint};
 use quorate_raft::{FormatLevel, OwnerId, Span, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
 use std::sync::Arc;
 
@@ -58,22 +58,15 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let owner = OwnerId::from(name);
     let hint = grant_set_hint(realm, &client.id, &owner);
     let authorization = Arc::new(Authorization {
-        realm: realm.clone(),
-        client: client.id.clone(),
-        client_fence: client.fence,
-        owner,
-        owner_fence: caller::standing(app.views(), &key, &entry).fence,
-        scope: scope.clone(),
-        issuer: request.issuer().into(),
-        grant: new_grant_id(client.fence),
-        redirect_uri: "".into(),
-        redirect_uri_sent: false,
-        challenge: None,
-        nonce: None,
         details: Details { basis, ..Details::default() }.to_text()?,
-        acr: None,
-        auth_level: level,
-        auth_time: login.time,
+        ..without_redirect(
+            realm,
+            request.issuer().into(),
+            (client.id.clone(), client.fence),
+            (owner, caller::standing(app.views(), &key, &entry).fence),
+            scope.clone(),
+            (level, login.time),
+        )
     });
     let tokens = UserTokens::prepare(asked, authorization.clone(), entry, scope).await?;
     tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(PROPOSAL_WINDOW_MS)).await

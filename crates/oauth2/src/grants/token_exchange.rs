@@ -29,6 +29,7 @@ use crate::{
         details::Details,
         issue::{self, Grant, Owner, TokenResponse},
         modification::Draft,
+        new_authorization::without_redirect,
         proof_of_possession::Binding,
         user_tokens::{self, UserTokens},
     },
@@ -107,13 +108,12 @@ struct Exchange<'e> {
 impl Exchange<'_> {
     async fn issue(&self, scope: Vec<Arc<str>>, exchanged: Exchanged) -> Result<TokenResponse> {
         let client = &self.asked.client;
-        let id = new_grant_id(client.fence);
         let gets_id_token = self.wanted == TokenType::Id || scope.iter().any(|scope| **scope == *"openid");
         match &self.subject.owner {
             Owner::User(name, fence) if gets_id_token || client.client.exchange.outlives_subject => {
-                Box::pin(self.with_authorization((name, *fence), id, scope, exchanged)).await
+                Box::pin(self.with_authorization((name, *fence), scope, exchanged)).await
             }
-            _ => self.access_token_alone(id, scope, exchanged).await,
+            _ => self.access_token_alone(new_grant_id(client.fence), scope, exchanged).await,
         }
     }
 
@@ -121,7 +121,6 @@ impl Exchange<'_> {
     async fn with_authorization(
         &self,
         (owner, owner_fence): (&OwnerId, Seq),
-        grant: GrantId,
         scope: Vec<Arc<str>>,
         exchanged: Exchanged,
     ) -> Result<TokenResponse> {
@@ -140,22 +139,16 @@ impl Exchange<'_> {
             ..Details::default()
         };
         let authorization = Arc::new(Authorization {
-            realm: request.realm.clone(),
-            client: client.id.clone(),
-            client_fence: client.fence,
-            owner: owner.clone(),
-            owner_fence,
-            scope: scope.clone(),
-            issuer: request.issuer().into(),
-            grant,
-            redirect_uri: "".into(),
-            redirect_uri_sent: false,
-            challenge: None,
-            nonce: None,
             details: details.to_text()?,
             acr: subject.acr.clone(),
-            auth_level: self.auth_level(),
-            auth_time: subject.auth_time,
+            ..without_redirect(
+                &request.realm,
+                request.issuer().into(),
+                (client.id.clone(), client.fence),
+                (owner.clone(), owner_fence),
+                scope.clone(),
+                (self.auth_level(), subject.auth_time),
+            )
         });
         let user = user_tokens::owner(asked, &authorization).map_err(|cause| self.record.refuse(cause))?;
         if wanted == TokenType::Id {

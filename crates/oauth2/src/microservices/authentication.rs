@@ -11,7 +11,6 @@ use crate::{
     response as http_answer, scope,
     scripts::{self, scope::Purpose},
     settings::{
-        claims::is_protected,
         grant_type::GrantType,
         provider::{self, Format, Provider},
     },
@@ -19,6 +18,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_crypto::keys::Algorithm;
+use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::Span;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
@@ -52,7 +52,7 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
 
     let mut fields = scripts::properties(request, id);
     let is_wanted = |name: &str| settings.additional_claims.iter().any(|wanted| **wanted == *name);
-    fields.retain(|name, _| is_wanted(name) && !is_protected(name));
+    fields.retain(|name, _| is_wanted(name) && !is_protected_from_scripts(name));
     fields.append(&mut grant.content.modification.fields);
     fields.extend(spellings(id, &grant.content.scope));
     grant.content.modification.fields = fields;

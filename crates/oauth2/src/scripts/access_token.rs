@@ -13,13 +13,13 @@ use super::{input, refused, run, scopes};
 use crate::{
     error::Result,
     exchange::may_act,
-    settings::claims::PROTECTED,
     tokens::{
         audience_claim::Addressees,
         issue::now,
         modification::{Content, Draft, Modification, failed},
     },
 };
+use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::Span;
 use serde_json::{Map, Value, json};
 
@@ -100,9 +100,9 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
         }
         None => settings.access_ttl,
     };
-    let fields = allowed(fields, &PROTECTED, &mut ignored);
+    let fields = allowed(fields, is_protected_from_scripts, &mut ignored);
     let response = result.get("response").and_then(Value::as_object).cloned().unwrap_or_default();
-    let response = allowed(response, &RESPONSE, &mut ignored);
+    let response = allowed(response, |name| RESPONSE.contains(&name), &mut ignored);
     if !ignored.is_empty() {
         tracing::warn!(target: "scripts", script = id, realm = %request.realm, ?ignored, "a script cannot set these");
     }
@@ -111,11 +111,13 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
 }
 
 /// Returns the members that a script may set. Null removes a member that is not there yet: it is left out.
-fn allowed(members: Map<String, Value>, protected: &[&str], ignored: &mut Vec<String>) -> Map<String, Value> {
-    let (refused, allowed): (Vec<_>, Vec<_>) = members
-        .into_iter()
-        .filter(|(_, value)| !value.is_null())
-        .partition(|(name, _)| protected.contains(&name.as_str()));
+fn allowed(
+    members: Map<String, Value>,
+    is_protected: fn(&str) -> bool,
+    ignored: &mut Vec<String>,
+) -> Map<String, Value> {
+    let (refused, allowed): (Vec<_>, Vec<_>) =
+        members.into_iter().filter(|(_, value)| !value.is_null()).partition(|(name, _)| is_protected(name));
     ignored.extend(refused.into_iter().map(|(name, _)| name));
     Map::from_iter(allowed)
 }

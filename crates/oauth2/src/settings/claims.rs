@@ -3,45 +3,6 @@
 /// Name of the claim and of the request parameter of RFC 9396.
 pub const AUTHORIZATION_DETAILS: &str = "authorization_details";
 
-/// Claims and stored members that decide what a token is. Scripts cannot replace them.
-pub(crate) const PROTECTED: [&str; 30] = [
-    "active",
-    "auditTrackingId",
-    "authGrantId",
-    "auth_level",
-    "auth_time",
-    "client_id",
-    "cnf",
-    "cts",
-    "era",
-    "exp",
-    "expires_in",
-    "grant_type",
-    "iat",
-    "iss",
-    "jti",
-    "nbf",
-    "origins",
-    "realm",
-    "scope",
-    "session",
-    "sub",
-    "sub_fence",
-    "subname",
-    "tokenName",
-    "token_type",
-    "user_id",
-    "userinfo",
-    "username",
-    "act",
-    "access_token",
-];
-
-/// Whether scripts cannot set a claim with this name.
-pub fn is_protected(name: &str) -> bool {
-    PROTECTED.contains(&name)
-}
-
 /// Claims that say who, for whom, from whom and how long, or on which the server relies when a token comes back.
 const FIXED: [&str; 17] = [
     "act",

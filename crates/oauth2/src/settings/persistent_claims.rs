@@ -2,13 +2,10 @@
 //! unless the script sets them again. They travel in the refresh token, so they need no room in the log, which refuses
 //! a token that was changed.
 
-use super::{
-    claims::{AUTHORIZATION_DETAILS, is_protected},
-    config::provider::AdvancedConfig,
-    may_act,
-};
+use super::{claims::AUTHORIZATION_DETAILS, config::provider::AdvancedConfig, may_act};
 use crate::error::{Code, Error, Result};
 use quorate_crypto::refresh::RefreshToken;
+use quorate_policy::protected_claims::is_protected_from_scripts;
 use serde_json::{Map, Value};
 
 /// Largest size of the claims as JSON, bytes.
@@ -21,7 +18,8 @@ pub struct PersistentClaims(Vec<String>);
 impl PersistentClaims {
     /// Only custom claims persist: permissions are decided again for each token.
     pub(super) fn compile(advanced: &AdvancedConfig) -> Self {
-        let is_custom = |name: &str| !is_protected(name) && ![may_act::CLAIM, AUTHORIZATION_DETAILS].contains(&name);
+        let is_custom =
+            |name: &str| !is_protected_from_scripts(name) && ![may_act::CLAIM, AUTHORIZATION_DETAILS].contains(&name);
         Self(advanced.persistent_claims.iter().filter(|name| is_custom(name)).cloned().collect())
     }
 

@@ -16,7 +16,7 @@ use super::{audience_claim::Addressees, confirmation::Confirmation};
 use crate::{
     exchange::origin::{self, Origin},
     oidc::{claims::Requested, session_reference::SessionReference},
-    settings::{claims::is_protected, provider::TokenSettings},
+    settings::provider::TokenSettings,
 };
 use quorate_app::{
     app::AppState,
@@ -29,6 +29,7 @@ use quorate_crypto::{
     keys::{self, Algorithm, KeyError, Purpose, Ring, SignError, SigningKey, encrypted_jwt},
     secrets::{self, HandleKind},
 };
+use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::{GrantId, RealmPath, Seq, Stamp, TokenHash};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -263,7 +264,7 @@ pub fn read(app: &AppState, jwt: &str) -> Result<Option<Read>, KeyError> {
 /// Returns the claims that are not the server's own.
 fn added_fields(claims: Value) -> Map<String, Value> {
     let Value::Object(mut claims) = claims else { return Map::new() };
-    claims.retain(|name, _| !is_protected(name) && name != "aud" && name != "policyResult");
+    claims.retain(|name, _| !is_protected_from_scripts(name) && name != "aud" && name != "policyResult");
     claims
 }
 

@@ -353,7 +353,8 @@ fn date(millis: i64) -> String {
     format!("{}.{}Z", utc.strftime("%Y-%m-%dT%H:%M:%S"), utc.millisecond())
 }
 
-fn parse_date(text: &str) -> Option<i64> {
+/// Parses the date of a policy into milliseconds since the epoch. The digits after the dot are a count: `.93` is 93 ms.
+pub fn parse_date(text: &str) -> Option<i64> {
     let (seconds, millis) = text.strip_suffix('Z')?.split_once('.')?;
     let seconds = Offset::UTC.to_timestamp(seconds.parse::<DateTime>().ok()?).ok()?;
     let millis = millis.parse::<u16>().ok().filter(|millis| *millis < 1000)?;

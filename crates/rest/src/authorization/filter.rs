@@ -12,13 +12,14 @@
 
 pub use super::regex::BUDGET;
 use super::regex::Regex;
-use jiff::{Timestamp, civil::DateTime, tz::Offset};
+use jiff::Timestamp;
 use quorate_crest::{
     Error, Item, Listing, Object, Query, Totals,
     filter::{Assertion, Filter, Operator},
     pointer::{Names, Pointer},
     query::Select,
 };
+use quorate_policy::model::parse_date;
 use serde_json::Value;
 use std::cell::Cell;
 
@@ -213,7 +214,7 @@ impl Test {
                 Self::Contains { text: part, any_case } => folded(text, *any_case).contains(part),
                 Self::Begins { text: start, any_case } => folded(text, *any_case).starts_with(start),
                 Self::Wildcard(parts) => wildcard(parts, &text.to_lowercase()),
-                Self::Date(operator, date) => policy_date(text).is_some_and(|stored| compare(stored, operator, *date)),
+                Self::Date(operator, date) => parse_date(text).is_some_and(|stored| compare(stored, operator, *date)),
                 Self::Never => false,
             };
             if passes {
@@ -260,14 +261,6 @@ fn wildcard(parts: &[String], text: &str) -> bool {
         }
     }
     rest.ends_with(last.as_str())
-}
-
-/// Parses the date of a policy as the API shows it. The digits after the dot are a number of milliseconds: `.93` means
-/// 93 ms.
-fn policy_date(text: &str) -> Option<i64> {
-    let (seconds, millis) = text.strip_suffix('Z')?.split_once('.')?;
-    let seconds = Offset::UTC.to_timestamp(seconds.parse::<DateTime>().ok()?).ok()?;
-    Some(seconds.as_millisecond() + i64::from(millis.parse::<u16>().ok()?))
 }
 
 /// Returns the only element of a pointer; `None` if it has more.

@@ -9,6 +9,23 @@
 //! | `uma/pendingrequests`     | requests for access                                 | `requests`     |
 //! | `uma/auditHistory`        | latest events of the user's resources               | `history`      |
 
+/// Implements the methods of `Resource` that all collections here share. The collection's first field is a [`PathUser`].
+macro_rules! collection_of_user {
+    (put_creates: $put_creates:literal) => {
+        fn shape(&self) -> quorate_crest::Shape {
+            quorate_crest::Shape::Collection
+        }
+
+        fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &quorate_crest::Verb) -> Result<(), Error> {
+            self.0.permit(call, verb)
+        }
+
+        fn put_creates(&self) -> bool {
+            $put_creates
+        }
+    };
+}
+
 mod history;
 mod labels;
 mod permissions;

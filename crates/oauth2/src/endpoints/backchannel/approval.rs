@@ -17,7 +17,7 @@ use crate::{
     oidc::logout_token,
     scope::scope_policy::{self, PolicySubject},
     settings::{client::Client, provider::Provider},
-    tokens::details::Details,
+    tokens::{details::Details, new_authorization::without_redirect},
 };
 use actix_web::HttpRequest;
 use quorate_app::{
@@ -26,7 +26,6 @@ use quorate_app::{
     identity::{caller::Caller, origin},
 };
 use quorate_authn::journey::unattended::Reaches;
-use quorate_crypto::secrets::new_grant_id;
 use quorate_raft::{Kind, OwnerId, Stamp, grant_sets::Authorization};
 use std::sync::Arc;
 
@@ -118,22 +117,16 @@ impl Approver<'_> {
         details.exchanged = Exchanged::addressed(contents.audience.clone()).map(Box::new);
         let client_fence = request.record.request.client_fence;
         let authorization = Authorization {
-            realm: realm.clone(),
-            client: id.into(),
-            client_fence,
-            owner: OwnerId::from(self.name),
-            owner_fence,
-            scope,
-            issuer: contents.issuer.clone(),
-            grant: new_grant_id(client_fence),
-            redirect_uri: "".into(),
-            redirect_uri_sent: false,
-            challenge: None,
-            nonce: None,
             details: details.to_text()?,
             acr: contents.acr.as_deref().map(Into::into),
-            auth_level: self.level,
-            auth_time: self.at.unix_secs(),
+            ..without_redirect(
+                realm,
+                contents.issuer.clone(),
+                (id.into(), client_fence),
+                (OwnerId::from(self.name), owner_fence),
+                scope,
+                (self.level, self.at.unix_secs()),
+            )
         };
         request.decide(app, Some(authorization)).await
     }

@@ -2,8 +2,7 @@
 
 use super::{PathUser, item, search};
 use quorate_crest::{
-    ActionDescription, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned, Shape,
-    Verb,
+    ActionDescription, Call, Description, Error, Item, Listing, Object, Operation, Query, Resource, Returned,
 };
 use serde_json::json;
 
@@ -30,13 +29,7 @@ impl History {
 }
 
 impl Resource for History {
-    fn shape(&self) -> Shape {
-        Shape::Collection
-    }
-
-    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        self.0.permit(call, verb)
-    }
+    collection_of_user!(put_creates: true);
 
     fn describe(&self) -> Description {
         Description::of(self.shape())

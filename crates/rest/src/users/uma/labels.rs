@@ -3,7 +3,7 @@
 use super::{PathUser, item, search, unchanged};
 use quorate_app::{app::put, state::principal::is_name};
 use quorate_crest::{
-    Call, Create, Description, Error, Item, Listing, Match, Operation, Query, Resource, Shape, Verb, describe::Ids,
+    Call, Create, Description, Error, Item, Listing, Match, Operation, Query, Resource, describe::Ids,
 };
 use quorate_oauth2::uma::{
     resource::ProtectedResource,
@@ -77,17 +77,7 @@ pub(super) async fn change(
 }
 
 impl Resource for Labels {
-    fn shape(&self) -> Shape {
-        Shape::Collection
-    }
-
-    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        self.0.permit(call, verb)
-    }
-
-    fn put_creates(&self) -> bool {
-        false
-    }
+    collection_of_user!(put_creates: false);
 
     fn describe(&self) -> Description {
         Description::of(self.shape())

@@ -1,7 +1,7 @@
 //! `uma/policies`: all shares that the user has made of one resource. The id is that of the resource.
 
 use super::{PathUser, item, search, unchanged};
-use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Verb};
+use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource};
 use quorate_oauth2::uma::{
     resource::{ProtectedResource, Scopes},
     sharing::{MAX_SHARES, Sharer},
@@ -81,13 +81,7 @@ fn replace(sharer: &Sharer<'_>, resource: &mut ProtectedResource, grants: &Grant
 }
 
 impl Resource for UmaPolicies {
-    fn shape(&self) -> Shape {
-        Shape::Collection
-    }
-
-    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        self.0.permit(call, verb)
-    }
+    collection_of_user!(put_creates: true);
 
     fn describe(&self) -> Description {
         Description::of(self.shape()).titled("UMA policies", "Users with whom a user shares a resource")

@@ -2,7 +2,7 @@
 //! `condition`. The owner also sees what others have passed on, and can delete that.
 
 use super::{PathUser, item, search, unchanged};
-use quorate_crest::{Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Shape, Verb};
+use quorate_crest::{Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource};
 use quorate_oauth2::uma::{
     policies::{name_of, policy_of},
     resource::{ProtectedResource, Scopes, Share},
@@ -76,17 +76,7 @@ fn parse(content: &Object, current: &Item) -> Result<(Scopes, bool, Option<Value
 }
 
 impl Resource for SharePolicies {
-    fn shape(&self) -> Shape {
-        Shape::Collection
-    }
-
-    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        self.0.permit(call, verb)
-    }
-
-    fn put_creates(&self) -> bool {
-        false
-    }
+    collection_of_user!(put_creates: false);
 
     fn describe(&self) -> Description {
         Description::of(self.shape()).titled("Policies of a user", "UMA shares with their conditions").can([

@@ -7,7 +7,6 @@ use super::{
 };
 use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
-    Shape, Verb,
 };
 use quorate_oauth2::uma::{
     resource::ProtectedResource,
@@ -46,17 +45,7 @@ fn shown(sharer: &Sharer<'_>, resource: &ProtectedResource, own: &[Label]) -> It
 }
 
 impl Resource for Sets {
-    fn shape(&self) -> Shape {
-        Shape::Collection
-    }
-
-    fn permit(&self, call: &Call<'_>, _: Option<&str>, verb: &Verb) -> Result<(), Error> {
-        self.0.permit(call, verb)
-    }
-
-    fn put_creates(&self) -> bool {
-        false
-    }
+    collection_of_user!(put_creates: false);
 
     fn describe(&self) -> Description {
         Description::of(self.shape())
