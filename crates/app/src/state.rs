@@ -4,6 +4,7 @@
 pub mod actors;
 pub mod applied;
 pub mod attributes;
+pub mod authentication;
 pub mod consensus;
 pub mod groups;
 pub mod history;

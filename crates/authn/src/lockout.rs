@@ -15,11 +15,10 @@
 use crate::{
     events::{AuthenticationEvent, record},
     profile::{Amended, INVALID_ATTEMPTS, amend, is_never_locked, pretend},
-    settings::Lockout,
 };
 use quorate_app::{
     app::{AppState, WriteError},
-    state::{principal::universal_id, views::Entry},
+    state::{authentication::Lockout, principal::universal_id, views::Entry},
 };
 use quorate_raft::{DocumentKey, Kind, Stamp};
 use serde::{Deserialize, Serialize};

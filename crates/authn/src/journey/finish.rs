@@ -71,7 +71,7 @@ pub fn success_url(scene: &JourneyContext<'_>, journey: &Journey, profile: Optio
         .or_else(|| journey.goto.clone())
         .or_else(|| said(profile.and_then(|entry| attribute(entry, "iplanet-am-user-success-url"))))
         .or_else(of_chain)
-        .or_else(|| first(&scene.settings.postauthprocess.login_success_url))
+        .or_else(|| first(scene.settings.postauthprocess.login_success_url.as_deref()?))
         .unwrap_or_else(|| default_url(scene))
 }
 

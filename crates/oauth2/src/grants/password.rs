@@ -79,7 +79,7 @@ fn service<'r>(asked: &'r TokenRequest<'_>) -> Result<Option<&'r str>> {
     let Some(named) = asked.http.params.get("auth_chain") else { return Ok(configured) };
     let is_usual = match configured {
         Some(configured) => named == configured,
-        None => named == AuthenticationSettings::of(app, &asked.http.realm).core.org_config,
+        None => *named == *AuthenticationSettings::of(app, &asked.http.realm).core.org_config,
     };
     if is_usual || app.front().compat.auth_chain_any {
         return Ok(Some(named));

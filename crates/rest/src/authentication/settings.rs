@@ -12,11 +12,15 @@
 use super::secrets;
 use quorate_app::{
     app::{AppState, put},
-    state::layers::{self, Layers},
+    state::{
+        authentication::{SECTIONS, Security},
+        layers::{self, Layers},
+        settings::Key,
+    },
 };
 use quorate_crest::{
     Call, Error, Item, Match, Object, Resource, Returned, Shape, Version,
-    schema::{Attribute as A, LeftOut, Schema, Section},
+    schema::{LeftOut, Schema},
     unchanged,
 };
 use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
@@ -38,94 +42,7 @@ pub enum SettingsScope {
 /// Attributes of the settings.
 pub static SCHEMA: Schema = Schema { sections: SECTIONS, opaque: &[] };
 
-const fn section(name: &'static str, title: &'static str, attributes: &'static [A]) -> Section {
-    Section { name, title, bare: false, attributes }
-}
-
-const SECTIONS: &[Section] = &[
-    section("core", "Core", CORE),
-    section("userprofile", "User Profile", PROFILE),
-    section("accountlockout", "Account Lockout", LOCKOUT),
-    section("general", "General", GENERAL),
-    section("security", "Security", SECURITY),
-    section("trees", "Trees", TREES),
-    section("postauthprocess", "Post Authentication Processing", AFTERWARDS),
-];
-
-const CORE: &[A] = &[
-    A::default_text("adminAuthModule", "Administrator Authentication Configuration", "ldapService"),
-    A::default_text("orgConfig", "Organization Authentication Configuration", "ldapService"),
-];
-
-const PROFILE: &[A] = &[
-    A::choice("dynamicProfileCreation", "User Profile", &["false", "true", "createAlias", "ignore"], "false"),
-    A::list("defaultRole", "User Profile Dynamic Creation Default Roles"),
-    A::list_of("aliasAttributeName", "Alias Search Attribute Name", quorate_crest::schema::any, &["uid"]),
-];
-
-const LOCKOUT: &[A] = &[
-    A::flag("loginFailureLockoutMode", "Login Failure Lockout Mode", false),
-    A::int("loginFailureCount", "Login Failure Lockout Count", 1, 5),
-    A::int("loginFailureDuration", "Login Failure Lockout Interval", 1, 300),
-    A::text("lockoutEmailAddress", "Email Address to Send Lockout Notification"),
-    A::int("lockoutWarnUserCount", "Warn User After N Failures", 0, 0),
-    A::int("lockoutDuration", "Login Failure Lockout Duration", 0, 0),
-    A::int("lockoutDurationMultiplier", "Lockout Duration Multiplier", 1, 1),
-    A::text("lockoutAttributeName", "Lockout Attribute Name"),
-    A::text("lockoutAttributeValue", "Lockout Attribute Value"),
-    A::text("invalidAttemptsDataAttributeName", "Invalid Attempts Data Attribute Name"),
-    A::flag("storeInvalidAttemptsInDataStore", "Store Invalid Attempts in Data Store", true),
-];
-
-const GENERAL: &[A] = &[
-    A::default_text("locale", "Default Authentication Locale", "en_US"),
-    A::list_of("identityType", "Identity Types", quorate_crest::schema::any, &["agent", "user"]),
-    A::list("userStatusCallbackPlugins", "Pluggable User Status Event Classes"),
-    A::flag("statelessSessionsEnabled", "Use Client-Side Sessions", false),
-    A::flag("twoFactorRequired", "Two Factor Authentication Mandatory", false),
-    A::int("defaultAuthLevel", "Default Authentication Level", 0, 0),
-    A::text("externalLoginPageUrl", "External Login Page URL"),
-];
-
-const SECURITY: &[A] = &[
-    A::flag("moduleBasedAuthEnabled", "Module Based Authentication", true),
-    A::text("keyAlias", "Persistent Cookie Encryption Certificate Alias"),
-    A::flag("zeroPageLoginEnabled", "Zero Page Login", false),
-    A::list("zeroPageLoginReferrerWhiteList", "Zero Page Login Referer Whitelist"),
-    A::flag("zeroPageLoginAllowedWithoutReferrer", "Zero Page Login Allowed without Referer?", true),
-    A::secret("sharedSecret", "Organization Authentication Signing Secret"),
-    A::flag("addClearSiteDataHeader", "Add clear-site-data Header on Logout", true),
-];
-
-const TREES: &[A] = &[
-    // AM's third value keeps the state in the memory of one node, so that no other node could continue the login. It is
-    // not supported.
-    A::choice(
-        "authenticationSessionsStateManagement",
-        "Authentication session state management scheme",
-        &["JWT", "CTS"],
-        "JWT",
-    ),
-    A::int("authenticationSessionsMaxDuration", "Max duration (minutes)", 1, 5),
-    A::int("suspendedAuthenticationTimeout", "Suspended authentication duration (minutes)", 1, 5),
-    A::flag("authenticationSessionsWhitelist", "Enable allowlisting", false),
-    A::flag("authenticationTreeCookieHttpOnly", "Enforce HttpOnly Protection of the Session Cookie", true),
-];
-
-const AFTERWARDS: &[A] = &[
-    A::list_of("loginSuccessUrl", "Default Success Login URL", quorate_crest::schema::any, &["/am/console"]),
-    A::list("loginFailureUrl", "Default Failure Login URL"),
-    A::list("loginPostProcessClass", "Authentication Post Processing Classes"),
-    A::flag("usernameGeneratorEnabled", "Generate UserID Mode", true),
-    A::default_text(
-        "usernameGeneratorClass",
-        "Pluggable User Name Generator Class",
-        "com.sun.identity.authentication.spi.DefaultUserIDGenerator",
-    ),
-    A::list("userAttributeSessionMapping", "User Attribute Mapping to Session Attribute"),
-];
-
-const SECRET: (&str, &str) = ("security", "sharedSecret");
+const SECRET: Key<()> = Security::shared_secret();
 
 fn marker() -> Value {
     json!({"_id": "EMPTY", "name": "Core", "collection": false})
@@ -178,8 +95,8 @@ impl SettingsScope {
             }
             Self::Global => SCHEMA.service(own),
         };
-        if let Some(Value::Object(security)) = groups.get_mut(SECRET.0) {
-            security.insert(SECRET.1.into(), Value::Null);
+        if let Some(Value::Object(security)) = groups.get_mut(SECRET.section) {
+            security.insert(SECRET.name().into(), Value::Null);
         }
         let mut content = match self {
             Self::Realm => groups,
@@ -235,16 +152,15 @@ impl Resource for SettingsScope {
             None => unchanged(when, SETTINGS, Seq(0)).map(|_| Precondition::Absent)?,
         };
         let mut groups = self.groups(content)?;
-        let secret =
-            secrets::taken(&mut groups, Some(SECRET.0), SECRET.1, "Organization Authentication Signing Secret")?;
+        let secret = secrets::taken(&mut groups, Some(SECRET.section), SECRET.name(), SECRET.attribute.label)?;
         let mut said = read(&groups, &former)?;
         if let Some(secret) = secret {
-            let place = EncryptedAttribute { key: &key, attribute: SECRET.1 };
-            let Value::Object(security) = said.entry(SECRET.0).or_insert_with(|| json!({})) else {
+            let place = EncryptedAttribute { key: &key, attribute: SECRET.name() };
+            let Value::Object(security) = said.entry(SECRET.section).or_insert_with(|| json!({})) else {
                 return Err(Error::plain(500));
             };
             security.insert(
-                encrypted_name(SECRET.1),
+                encrypted_name(SECRET.name()),
                 place.encrypt(call.app.keys(), &secret).map_err(|_| Error::plain(500))?.into(),
             );
         }
@@ -254,11 +170,35 @@ impl Resource for SettingsScope {
 
     async fn action(&self, _: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match name {
-            "schema" => Ok(SCHEMA.json_schema().into()),
+            "schema" => Ok(SCHEMA.explained(|_| None).into()),
             "template" => Ok(Value::Object(SCHEMA.service(&Object::new())).into()),
             "getType" => Ok(marker().into()),
             "nextdescendents" => Ok(json!({"result": []}).into()),
             _ => Err(Error::unsupported_action(name)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_crest::schema::reference;
+    use std::{fs, path::Path};
+
+    /// `QUORATE_WRITE_DOCS=1 cargo test authentication_reference` updates the page.
+    #[test]
+    fn authentication_reference_is_generated_from_the_declaration() {
+        let page = format!(
+            "# Authentication settings\n\n\
+             <!-- Generated from the code by `QUORATE_WRITE_DOCS=1 cargo test authentication_reference`. Do not edit. -->\n\n\
+             These are the attributes of `/json/{{realm}}/realm-config/authentication`, by section. A PUT changes only the\n\
+             attributes that it names. Those that a realm does not set come from `/json/global-config/authentication`.\n{}",
+            reference::tables(SECTIONS, 2, |_| None)
+        );
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/authentication-settings.md");
+        if std::env::var_os("QUORATE_WRITE_DOCS").is_some() {
+            fs::write(&path, &page).unwrap();
+        }
+        assert_eq!(fs::read_to_string(&path).unwrap_or_default(), page);
     }
 }

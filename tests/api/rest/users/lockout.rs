@@ -1,9 +1,8 @@
 use crate::support::TestServer;
-use quorate_app::identity::sessions;
+use quorate_app::{identity::sessions, state::authentication::Lockout};
 use quorate_authn::{
     attempts::{self, Attempt},
     lockout,
-    settings::Lockout,
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::json;

@@ -16,6 +16,7 @@
 use crate::{
     app::AppState,
     state::{
+        authentication::{General, Security},
         layers::{AUTHENTICATION, Layers, SESSION, said},
         views::{Entry, Remembered},
     },
@@ -92,7 +93,6 @@ struct PartialSettings {
     exceeded: Option<Exceeded>,
     touch_after: Option<Span>,
     listed: Option<u64>,
-    client_based: Option<bool>,
     shown: Option<BTreeSet<String>>,
     queried: Option<BTreeSet<String>>,
 }
@@ -135,7 +135,7 @@ impl SessionSettings {
             max_idle: first(&session, |said| said.max_idle).unwrap_or(minutes(30)),
             quota: on.then_some(quota),
             listed: usize::try_from(listed).unwrap_or(usize::MAX),
-            client_based: first(&authentication, |said| said.client_based).unwrap_or(false),
+            client_based: authentication.get(&General::stateless_sessions_enabled()),
             shown: first(&whitelist, |said| said.shown.clone()).unwrap_or_else(|| names(&["AMCtxId"])),
             queried: first(&whitelist, |said| said.queried.clone()).unwrap_or_default(),
         }
@@ -154,10 +154,9 @@ pub fn locale(app: &AppState) -> String {
     said.filter(|locale| !locale.is_empty()).unwrap_or("en_US").to_owned()
 }
 
-/// Whether a logout clears browser data (`security.addClearSiteDataHeader`). Enabled by default.
+/// Whether a logout clears browser data.
 pub fn clears_site_data(app: &AppState, realm: &RealmPath) -> bool {
-    let said = Layers::of(app.views(), realm, AUTHENTICATION);
-    said.value("security", "addClearSiteDataHeader").and_then(Value::as_bool).unwrap_or(true)
+    Layers::of(app.views(), realm, AUTHENTICATION).get(&Security::add_clear_site_data_header())
 }
 
 const fn minutes(minutes: u64) -> Span {
@@ -180,7 +179,6 @@ impl PartialSettings {
             exceeded: quotas("behaviourWhenQuotaExhausted").and_then(exceeded),
             touch_after: number("general", "latestAccessTimeUpdateFrequency").map(Span::from_secs),
             listed: number("search", "maxSessionListSize"),
-            client_based: said(body, "general", "statelessSessionsEnabled").and_then(Value::as_bool),
             shown: texts(said(body, "", "sessionPropertyWhitelist")),
             queried: texts(said(body, "", "whitelistedQueryProperties")),
         }
