@@ -13,6 +13,7 @@ use quorate_app::{
     state::{
         attributes::stamped,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
+        user_profile::{self, Status},
     },
 };
 use quorate_base::{host, secret::write_private};
@@ -130,9 +131,9 @@ async fn set(app: &AppState, verifier: &str) -> Result<(), WriteError> {
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, ADMINISTRATOR_ID);
     let entry = app.views().entry(&key);
     let mut body = entry.as_ref().and_then(|entry| entry.json().as_object().cloned()).unwrap_or_default();
-    body.insert("username".into(), ADMINISTRATOR.into());
-    body.insert("userpassword".into(), verifier.into());
-    body.insert("inetUserStatus".into(), json!(["Active"]));
+    user_profile::USERNAME.set(&mut body, ADMINISTRATOR);
+    user_profile::PASSWORD.set_hash(&mut body, verifier.to_owned());
+    user_profile::STATUS.set(&mut body, Status::Active);
     stamped(&mut body);
     // If the cluster is not set up yet, this fails: the setup creates the administrator.
     let when = entry.as_ref().map_or(Precondition::Present, |entry| Precondition::Revision(entry.document.revision));

@@ -22,7 +22,7 @@ use quorate_app::{
         caller::{Caller, Role, SessionStorage},
         sessions::{self, properties, settings::SessionSettings},
     },
-    state::actors::sessions::SessionSelection,
+    state::{actors::sessions::SessionSelection, user_profile},
 };
 use quorate_authn::{
     journey::nodes::recovery,
@@ -246,7 +246,8 @@ impl<'a> AccountVisit<'a> {
         match change {
             Change::Profile => {
                 let (name, mail): (Vec<&str>, Vec<&str>) = (texts("name"), texts("mail"));
-                let content: Object = object(json!({ "cn": name, "mail": mail }));
+                let content: Object =
+                    object(json!({ (user_profile::COMMON_NAME.name): name, (user_profile::MAIL.name): mail }));
                 self.visit.http.extensions_mut().insert(Confirmation(current.to_owned()));
                 Users.update(&call, self.user(), &content, &Match::Any).await?;
             }
@@ -254,7 +255,7 @@ impl<'a> AccountVisit<'a> {
             Change::Password => {
                 let content = object(json!({
                     "currentpassword": current,
-                    "userpassword": form.get("new").unwrap_or_default(),
+                    (user_profile::PASSWORD.name): form.get("new").unwrap_or_default(),
                 }));
                 Users.action(&call, Some(self.user()), "changePassword", &content).await?;
             }
@@ -378,8 +379,8 @@ impl<'a> AccountVisit<'a> {
             message,
             approvals: super::approvals::waiting(&self.visit, &self.caller).map_err(|_| Error::plain(500))?,
             user: self.caller.name(),
-            name: first("cn"),
-            mail: first("mail"),
+            name: first(user_profile::COMMON_NAME.name),
+            mail: first(user_profile::MAIL.name),
             sessions: self.sessions().await?.iter().map(session).collect(),
             has_unlisted_sessions: self.caller.kept == SessionStorage::ByClient
                 || SessionSettings::of(app, self.caller.realm()).client_based,

@@ -8,6 +8,7 @@ use crate::{
     state::{
         consensus::Unavailable,
         principal::{ADMINISTRATOR, ADMINISTRATOR_ID},
+        user_profile::{self, Status},
     },
 };
 use quorate_crypto::keys::{KeyError, RING};
@@ -60,11 +61,11 @@ pub async fn run(
     let founding = !is_founded(app);
     if founding {
         let administrator = json!({
-            "username": ADMINISTRATOR,
+            (user_profile::USERNAME.name): ADMINISTRATOR,
             "universalid": [format!("id={ADMINISTRATOR_ID},ou=user,ou=am-config")],
-            "inetUserStatus": ["Active"],
+            (user_profile::STATUS.name): Status::Active.to_json(),
             "roles": ["ui-global-admin", "ui-realm-admin"],
-            "userpassword": app.passwords().hash_verbatim(password).await.map_err(Unavailable::from)?,
+            (user_profile::PASSWORD.name): app.passwords().hash_verbatim(password).await.map_err(Unavailable::from)?,
         });
         writes.push(first(Kind::Settings, SETTINGS, &json!(settings)));
         writes.push(first(Kind::User, ADMINISTRATOR_ID, &administrator));

@@ -13,4 +13,5 @@ pub mod layers;
 pub mod principal;
 pub mod privileges;
 pub mod settings;
+pub mod user_profile;
 pub mod views;

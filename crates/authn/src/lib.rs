@@ -32,7 +32,7 @@ use crate::attempts::{Attempt, Stopped};
 use quorate_app::{
     app::AppState,
     identity::agents,
-    state::{principal::user_key, views::Entry},
+    state::{principal::user_key, user_profile, views::Entry},
 };
 use quorate_base::host;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -86,7 +86,7 @@ impl Identities {
     /// Member of the document that holds the password hash.
     const fn verifier(self) -> &'static str {
         match self {
-            Self::Users => "userpassword",
+            Self::Users => user_profile::PASSWORD.name,
             Self::Agents => "_verifier",
         }
     }

@@ -18,7 +18,12 @@ use crate::{
 };
 use quorate_app::{
     app::{AppState, WriteError},
-    state::{authentication::Lockout, principal::universal_id, views::Entry},
+    state::{
+        authentication::Lockout,
+        principal::universal_id,
+        user_profile::{self, Status},
+        views::Entry,
+    },
 };
 use quorate_raft::{DocumentKey, Kind, Stamp};
 use serde::{Deserialize, Serialize};
@@ -107,7 +112,7 @@ pub async fn failed(app: &AppState, rules: &Lockout, key: &DocumentKey, now: Sta
         let counted = count(rules, &mut attempts, now);
         let for_good = counted == Counted::Locked && attempts.locked_until == 0;
         if for_good {
-            body.insert("inetUserStatus".into(), json!(["Inactive"]));
+            user_profile::STATUS.set(body, Status::Inactive);
             body.remove(INVALID_ATTEMPTS);
         } else {
             body.insert(INVALID_ATTEMPTS.into(), json!(attempts));

@@ -1,12 +1,12 @@
 //! Security questions for forgotten passwords. An answer is a secret like a password, so only its hash is stored (G5).
 
-use quorate_app::state::consensus::Unavailable;
+use quorate_app::state::{consensus::Unavailable, user_profile};
 use quorate_base::text::spelling;
 use quorate_crypto::passwords::{NewPasswordError, Passwords, is_secret};
 use serde_json::{Value, json};
 
 /// Attribute of a user with the questions and hashes of the answers.
-pub const QUESTIONS: &str = "kbaInfo";
+pub const QUESTIONS: &str = user_profile::QUESTIONS.name;
 
 /// Maximum number of security questions of a user, and maximum size of each text in bytes.
 pub const MAX_QUESTIONS: usize = 32;

@@ -5,7 +5,7 @@
 
 use quorate_app::{
     app::AppState,
-    state::{attributes, layers::Layers},
+    state::{attributes, layers::Layers, user_profile},
 };
 use quorate_base::text::json;
 use quorate_crypto::{
@@ -19,13 +19,13 @@ use serde_json::{Value, json};
 pub const SERVICE: &str = "iot";
 
 /// Attribute with the kind of thing. Only things have it.
-pub const KIND: &str = "thingType";
+pub const KIND: &str = user_profile::THING_TYPE.name;
 
 /// Attribute with the public keys of a thing, as JWK sets.
-pub const KEYS: &str = "thingKeys";
+pub const KEYS: &str = user_profile::THING_KEYS.name;
 
 /// Attribute with the OAuth 2.0 client that gets the tokens of a thing.
-pub const CLIENT: &str = "thingOAuth2ClientName";
+pub const CLIENT: &str = user_profile::THING_CLIENT.name;
 
 /// Kinds of things.
 pub const KINDS: [&str; 3] = ["device", "service", "gateway"];
@@ -64,12 +64,12 @@ impl ThingKey {
 
 /// Whether the document of a user is that of a thing.
 pub fn is_thing(body: &Value) -> bool {
-    body.get(KIND).and_then(|kind| kind.get(0)).is_some_and(|kind| kind != "")
+    user_profile::THING_TYPE.first(body).is_some()
 }
 
 /// Returns the keys in the document of a thing, the oldest first.
 pub fn keys(body: &Value) -> Vec<ThingKey> {
-    let sets = body.get(KEYS).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
+    let sets = user_profile::THING_KEYS.all(body);
     let sets = sets.filter_map(|set| json::object(set.as_bytes(), MAX_VALUES));
     sets.flat_map(|set| ThingKey::of_set(&Value::Object(set))).collect()
 }
@@ -101,7 +101,7 @@ impl ThingSettings {
 
     /// Returns the attributes that things may read about themselves.
     pub fn readable(&self) -> Vec<&str> {
-        self.texts("attributeAllowlist").map_or_else(|| vec!["thingConfig"], Iterator::collect)
+        self.texts("attributeAllowlist").map_or_else(|| vec![user_profile::THING_CONFIG.name], Iterator::collect)
     }
 
     /// Returns the OAuth 2.0 client for things that name none.

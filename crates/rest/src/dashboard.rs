@@ -8,7 +8,7 @@
 //! | `assigned`   | those that the caller's own service names (see [`crate::users::services`])     |
 
 use crate::{serverinfo, services};
-use quorate_app::state::{layers::cluster_instances, views::Entry};
+use quorate_app::state::{layers::cluster_instances, user_profile, views::Entry};
 use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Shape, Verb};
 use serde_json::{Value, json};
 
@@ -42,8 +42,7 @@ fn application(entry: &Entry) -> Value {
 fn own(call: &Call<'_>) -> Result<Vec<String>, Error> {
     let subject = &call.signed_in()?.session.data.subject;
     let entry = call.app.views().entry(subject);
-    let named = entry.as_ref().and_then(|entry| entry.json().get(ASSIGNED)?.as_array());
-    Ok(named.into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect())
+    Ok(entry.iter().flat_map(|entry| user_profile::ASSIGNED_DASHBOARD.all(entry.json())).map(str::to_owned).collect())
 }
 
 impl Resource for Dashboard {

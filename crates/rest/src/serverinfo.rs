@@ -1,10 +1,13 @@
 //! `/json/{realm}/serverinfo`: information that clients and pages need before the login.
 
 use crate::services;
-use quorate_app::identity::{
-    base_url::BaseUrl,
-    realms,
-    sessions::{cookies, settings},
+use quorate_app::{
+    identity::{
+        base_url::BaseUrl,
+        realms,
+        sessions::{cookies, settings},
+    },
+    state::user_profile,
 };
 use quorate_crest::{Call, Description, Error, Item, Object, Operation, Resource, Returned, Shape, Verb, Version};
 use quorate_crypto::secrets::sha256;
@@ -84,7 +87,7 @@ impl Resource for ServerInfo {
                 id,
                 &json!({
                     "domains": domains,
-                    "protectedUserAttributes": ["telephoneNumber", "mail"],
+                    "protectedUserAttributes": [user_profile::TELEPHONE_NUMBER.name, user_profile::MAIL.name],
                     "cookieName": front.cookie_name,
                     "secureCookie": cookies::is_secure(call.app, call.request),
                     "forgotPassword": "false",

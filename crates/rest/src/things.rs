@@ -23,9 +23,9 @@ use quorate_app::{
         caller::{Accept, BOUND_TO, Caller},
         sessions,
     },
-    state::views::Entry,
+    state::{user_profile, views::Entry},
 };
-use quorate_authn::things::{CLIENT, ThingSettings, is_thing, keys};
+use quorate_authn::things::{ThingSettings, is_thing, keys};
 use quorate_base::text::web::answered_as;
 use quorate_crest::{
     Error, Object, Params, RestSettings, Version, body,
@@ -171,8 +171,7 @@ impl<'c> Thing<'c> {
 
     /// Returns the name of the client that gets the thing's tokens.
     fn client(&self, call: &PlainCall) -> String {
-        let own =
-            self.entry.json().get(CLIENT).and_then(|names| names.get(0)?.as_str()).filter(|name| !name.is_empty());
+        let own = user_profile::THING_CLIENT.first(self.entry.json());
         own.map_or_else(|| ThingSettings::of(&call.app, &call.realm).client().to_owned(), str::to_owned)
     }
 

@@ -32,15 +32,13 @@ pub mod profile;
 pub mod services;
 pub mod uma;
 
-pub use quorate_app::state::attributes::ATTRIBUTES;
-
 use crate::{
     groups,
     identity::{self, NotCreated, is_taken},
 };
 use actix_web::HttpMessage;
 use futures_util::TryFutureExt;
-use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, status, text};
+use profile::{Changes, PASSWORD, Profiles, is_administrator, own, shown, text};
 use quorate_app::{
     app::{WriteError, delete, put},
     identity::{caller::Role, names::Named, origin},
@@ -48,6 +46,7 @@ use quorate_app::{
         attributes::{self, stamped},
         principal::{user_id, user_key},
         privileges::Endpoint,
+        user_profile::{self, Status},
     },
 };
 use quorate_authn::attempts::{self, Attempt};
@@ -204,7 +203,7 @@ impl Users {
 
 /// Whether `given` is the user's current password. Limits the number of attempts.
 async fn is_password(call: &Call<'_>, stored: &Stored, given: &str) -> Result<bool, Error> {
-    let verifier = stored.body.get(PASSWORD).and_then(Value::as_str);
+    let verifier = user_profile::PASSWORD.hash(&stored.body);
     let attempt = Attempt::new(stored.key.clone(), origin::address(call.app, call.request));
     Ok(attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, given).err_into()).await?)
 }
@@ -242,8 +241,8 @@ impl Resource for Users {
             .action(ActionDescription::new("lockout", "Until when failed logins keep the user out").on_instance())
             .action(ActionDescription::new("unlock", "Ends a temporary lockout").on_instance())
             .action(ActionDescription::new("changePassword", "Changes the caller's own password").on_instance().takes(
-                json!({"type": "object", "required": ["currentpassword", "userpassword"], "properties": {
-                    "currentpassword": {"type": "string"}, "userpassword": {"type": "string"},
+                json!({"type": "object", "required": ["currentpassword", PASSWORD], "properties": {
+                    "currentpassword": {"type": "string"}, (PASSWORD): {"type": "string"},
                 }}),
             ))
     }
@@ -276,7 +275,8 @@ impl Resource for Users {
             return Err(create.taken(call, "Resource already exists"));
         }
         call.administrator()?; // a PUT of one's own, just deleted profile also comes here
-        let name = create.id.or_else(|| create.content.get("username").and_then(text)).unwrap_or_default();
+        let name =
+            create.id.or_else(|| user_profile::USERNAME.stored(create.content).and_then(text)).unwrap_or_default();
         let key = DocumentKey::new(call.realm, Kind::User, &user_id(name));
         let mut content = create.content.clone();
         // `null` creates a user without a password, who cannot sign in with one until it is set.
@@ -313,7 +313,7 @@ impl Resource for Users {
         let mut body = attributes::of_new_user(new_name);
         changes.apply(&mut body)?;
         if let Some(password) = password {
-            body.insert(PASSWORD.into(), call.app.passwords().verifier(password).await?.into());
+            user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().verifier(password).await?);
         }
         stamped(&mut body);
         let write = put(key.clone(), Precondition::Absent, &Value::Object(body.clone()), Vec::new(), false);
@@ -359,10 +359,10 @@ impl Resource for Users {
         changes.differing(&stored.body);
         self.may_write(call, &stored, &changes).await?;
         let Stored { key, mut body, .. } = stored;
-        let before = status(&body).map(str::to_owned);
+        let before = user_profile::STATUS.stored(&body).cloned();
         changes.apply(&mut body)?;
-        body.entry("inetUserStatus").or_insert_with(|| json!(["Active"]));
-        let turned = status(&body).map(str::to_owned) != before;
+        body.entry(user_profile::STATUS.name).or_insert_with(|| Status::Active.to_json());
+        let turned = user_profile::STATUS.stored(&body).cloned() != before;
         if turned && is_administrator(&key) {
             return Err(Error::plain(403)); // nobody could sign in to undo it
         }
@@ -370,8 +370,8 @@ impl Resource for Users {
         if let Some(password) = password {
             check_password(password)?;
             let passwords = call.app.passwords();
-            if !passwords.is_unchanged(body.get(PASSWORD).and_then(Value::as_str), password).await? {
-                body.insert(PASSWORD.into(), passwords.verifier(password).await?.into());
+            if !passwords.is_unchanged(user_profile::PASSWORD.hash(&body), password).await? {
+                user_profile::PASSWORD.set_hash(&mut body, passwords.verifier(password).await?);
                 new_generation = true;
             }
         }

@@ -2,6 +2,7 @@
 //!
 //! The names of the fields are those of the JSON (`IDToken1`), so a form says the same as an SDK.
 
+use quorate_app::state::user_profile;
 use quorate_authn::journey::{
     callback::{Callback, Kind, Purpose},
     nodes::providers::LOCAL,
@@ -231,11 +232,11 @@ impl Asking<'_> {
             Kind::TextInput => Control::Line(self.line()),
             Kind::StringAttributeInput | Kind::NumberAttributeInput => {
                 let autocomplete = match self.text("name").as_str() {
-                    "mail" => "email",
-                    "givenName" => "given-name",
-                    "sn" => "family-name",
-                    "cn" => "name",
-                    "telephoneNumber" => "tel",
+                    name if name == user_profile::MAIL.name => "email",
+                    name if name == user_profile::GIVEN_NAME.name => "given-name",
+                    name if name == user_profile::SURNAME.name => "family-name",
+                    name if name == user_profile::COMMON_NAME.name => "name",
+                    name if name == user_profile::TELEPHONE_NUMBER.name => "tel",
                     _ => "",
                 };
                 let inputmode = if callback.kind() == Kind::NumberAttributeInput { "decimal" } else { "" };

@@ -6,12 +6,12 @@ use crate::support::{
     journeys::Plan,
     provider::{FakeProvider, setup},
 };
-use quorate_app::state::attributes::ALIASES;
+use quorate_app::state::user_profile::ALIASES;
 use reqwest::Url;
 use serde_json::json;
 
 async fn social(server: &TestServer) {
-    server.store_user("kim", json!({ ALIASES: ["there-7"] })).await;
+    server.store_user("kim", json!({ (ALIASES.name): ["there-7"] })).await;
     let plan: [Plan<'_>; 1] = [(
         "there",
         "SocialProviderHandlerNode",

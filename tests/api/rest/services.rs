@@ -260,7 +260,7 @@ async fn a_default_that_is_said_is_the_one_that_held_before() {
     assert_eq!(sessions(), of_sessions);
     let mut said = authentication();
     // The exception is the default target after a login: only explicitly set URLs are used, otherwise our own console.
-    assert_eq!(std::mem::take(&mut said.postauthprocess.login_success_url), ["/am/console"]);
+    assert_eq!(said.postauthprocess.login_success_url.take().expect("set"), ["/am/console"]);
     assert_eq!(said, of_authentication);
 }
 

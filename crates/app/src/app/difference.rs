@@ -1,7 +1,10 @@
 //! Difference between two versions of a stored document. Times and authors of writes do not count, and neither does a
 //! secret that was only encrypted anew.
 
-use crate::{audit::change::changed, state::views::Object};
+use crate::{
+    audit::change::changed,
+    state::{user_profile, views::Object},
+};
 use quorate_crypto::{
     encrypted_attribute::{EncryptedAttribute, SUFFIX},
     keys::KeyRing,
@@ -12,10 +15,11 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Members that a write sets by itself.
-const STAMPS: [&str; 5] = ["lastModified", "lastModifiedBy", "lastModifiedDate", "modifyTimestamp", "_former"];
+const STAMPS: [&str; 5] =
+    ["lastModified", "lastModifiedBy", "lastModifiedDate", user_profile::MODIFIED.name, "_former"];
 
 /// Members with the hash of a password, which the REST API calls by the last of these names.
-const VERIFIERS: [&str; 2] = ["_verifier", "userpassword"];
+const VERIFIERS: [&str; 2] = ["_verifier", user_profile::PASSWORD.name];
 
 /// Names of the members that differ.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -14,7 +14,7 @@
 //! Redacted members still appear in `changedFields`: a new password is shown as changed, without its value.
 
 use super::topic::Topic;
-use crate::state::views::Object;
+use crate::state::{user_profile, views::Object};
 use actix_web::http::header::HeaderMap;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::secrets::sha256;
@@ -125,27 +125,27 @@ const NEVER: &[&str] = &[
 /// Attributes of users and groups that are written.
 const IDENTITY: &[&str] = &[
     "_id",
-    "cn",
-    "createTimestamp",
-    "description",
+    user_profile::COMMON_NAME.name,
+    user_profile::CREATED.name,
+    user_profile::DESCRIPTION.name,
     "dn",
-    "employeeNumber",
-    "givenName",
-    "inetUserStatus",
+    user_profile::EMPLOYEE_NUMBER.name,
+    user_profile::GIVEN_NAME.name,
+    user_profile::STATUS.name,
     "isMemberOf",
-    "mail",
+    user_profile::MAIL.name,
     "members",
-    "modifyTimestamp",
+    user_profile::MODIFIED.name,
     "objectClass",
     "preferredLocale",
     "privileges",
     "realm",
-    "sn",
-    "telephoneNumber",
-    "uid",
+    user_profile::SURNAME.name,
+    user_profile::TELEPHONE_NUMBER.name,
+    user_profile::UID.name,
     "uniqueMember",
     "universalid",
-    "username",
+    user_profile::USERNAME.name,
 ];
 
 /// Parts of member names that indicate a secret value.

@@ -21,13 +21,13 @@ use crate::{
         inheritance::{self, Standing},
         principal::{ADMINISTRATOR_ID, is_administrator},
         privileges::{self, Endpoint, Privileges, Right, of_user},
+        user_profile::{self, Status},
         views::{Entry, Views},
     },
 };
 use actix_web::HttpRequest;
 use quorate_crypto::secrets::{HandleKind, Presented};
 use quorate_raft::{Command, DocumentKey, Kind, RealmPath, Session, Span, TokenHash, sessions::TouchSession};
-use serde_json::Value;
 use std::{ops::Deref, sync::Arc};
 
 /// Minimum time between two recorded uses of a session, whatever the realm configures.
@@ -155,13 +155,7 @@ pub fn is_active(kind: Kind, entry: &Entry) -> bool {
     if kind != Kind::User {
         return inheritance::standing(entry, None).active;
     }
-    user_status(entry.json().get("inetUserStatus")).eq_ignore_ascii_case("active")
-}
-
-/// Returns the status in a user's attribute `inetUserStatus`, a text or a list of one; absent means active.
-pub fn user_status(attribute: Option<&Value>) -> &str {
-    let status = attribute.map(|status| status.get(0).unwrap_or(status));
-    status.and_then(Value::as_str).unwrap_or("Active")
+    user_profile::STATUS.get(entry.json()) == Status::Active
 }
 
 /// Returns whether the user or agent at `key` is active, and its fence. Both combine its own document, its group and

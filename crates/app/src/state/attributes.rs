@@ -1,6 +1,10 @@
-//! Attributes of users: which exist, how their values are stored, and how large a profile may be.
+//! Attributes of users that are named at run time: which names are valid, how values are stored, and how large a
+//! profile may be. [`user_profile`] declares the known attributes.
 
-use super::principal::NewName;
+use super::{
+    principal::NewName,
+    user_profile::{self, Status, WrittenBy},
+};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 
@@ -13,103 +17,20 @@ pub const MAX_VALUE_BYTES: usize = 4096;
 /// Maximum total size of a user's attributes, in bytes. It keeps a page of a thousand users at a reasonable size.
 pub const MAX_PROFILE_BYTES: usize = 256 << 10;
 
-/// Whether an account can be used: `Active` or `Inactive`.
-pub const STATUS: &str = "inetUserStatus";
-
-/// Accounts of a user at other providers and in directories. Users cannot change their own.
-pub const ALIASES: &str = "iplanet-am-user-alias-list";
-
-/// Time of the first write; set by the server.
-pub const CREATED: &str = "createTimestamp";
-
-/// Time of the last write; set by the server.
-pub const MODIFIED: &str = "modifyTimestamp";
-
-/// Attributes that a user can have. Names that start with a prefix in `OPEN` are also allowed.
-pub const ATTRIBUTES: &[&str] = &[
-    "assignedDashboard",
-    "c",
-    "cn",
-    "co",
-    "departmentNumber",
-    "description",
-    "displayName",
-    "employeeNumber",
-    "employeeType",
-    "facsimileTelephoneNumber",
-    "givenName",
-    "homePhone",
-    "inetUserHttpURL",
-    STATUS,
-    "initials",
-    ALIASES,
-    "iplanet-am-user-failure-url",
-    "iplanet-am-user-success-url",
-    "l",
-    "mail",
-    "manager",
-    "mobile",
-    "o",
-    "organizationName",
-    "ou",
-    "pager",
-    "postalAddress",
-    "postalCode",
-    "preferredLanguage",
-    "preferredlocale",
-    "preferredtimezone",
-    "roomNumber",
-    "sn",
-    "st",
-    "street",
-    "sunIdentityMSISDNNumber",
-    "telephoneNumber",
-    "thingConfig",
-    "thingKeys",
-    "thingOAuth2ClientName",
-    "thingProperties",
-    "thingType",
-    "title",
-    "uid",
-];
-
 /// Prefixes of custom attributes.
-const OPEN: &[&str] = &["custom-", "custom_", "fr-attr-", "frIndexed", "frUnindexed", OF_THINGS];
+pub(super) const OPEN: &[&str] = &["custom-", "custom_", "fr-attr-", "frIndexed", "frUnindexed", OF_THINGS];
 
 /// Prefix of the attributes that only devices, services and gateways have. Their values may be JSON objects.
 const OF_THINGS: &str = "thing";
 
-/// Attributes that users may change in their own profile. All others identify the user to others, so only
-/// administrators change them.
-const OWN: &[&str] = &[
-    "cn",
-    "description",
-    "displayName",
-    "facsimileTelephoneNumber",
-    "givenName",
-    "homePhone",
-    "initials",
-    "mail",
-    "mobile",
-    "pager",
-    "postalAddress",
-    "postalCode",
-    "preferredLanguage",
-    "preferredlocale",
-    "preferredtimezone",
-    "sn",
-    "street",
-    "telephoneNumber",
-];
-
 /// Whether users may change the attribute in their own profile. `name` is its stored spelling.
 pub fn is_own(name: &str) -> bool {
-    OWN.contains(&name)
+    matches!(user_profile::written_by(name), Some(WrittenBy::User | WrittenBy::UserWithPassword))
 }
 
 /// Returns the stored spelling of an attribute's name; `None` if users do not have this attribute.
 pub fn canonical(name: &str) -> Option<Cow<'_, str>> {
-    if let Some(known) = ATTRIBUTES.iter().find(|known| known.eq_ignore_ascii_case(name)) {
+    if let Some(known) = user_profile::editable().find(|known| known.eq_ignore_ascii_case(name)) {
         return Some(Cow::Borrowed(known));
     }
     let open = OPEN.iter().any(|prefix| name.get(..prefix.len()).is_some_and(|head| head.eq_ignore_ascii_case(prefix)));
@@ -120,10 +41,12 @@ pub fn canonical(name: &str) -> Option<Cow<'_, str>> {
 /// Returns the document of a new user, with the attributes that every user has.
 pub fn of_new_user(name: NewName<'_>) -> Map<String, Value> {
     let name = name.as_str();
-    let attributes = [("uid", name), ("cn", name), ("sn", name), (STATUS, "Active")];
-    let mut body: Map<String, Value> =
-        attributes.into_iter().map(|(attribute, value)| (attribute.to_owned(), json!([value]))).collect();
-    body.insert("username".into(), name.into());
+    let mut body = Map::new();
+    for attribute in [user_profile::UID, user_profile::COMMON_NAME, user_profile::SURNAME] {
+        attribute.set(&mut body, [name]);
+    }
+    user_profile::STATUS.set(&mut body, Status::Active);
+    user_profile::USERNAME.set(&mut body, name);
     body
 }
 
@@ -145,10 +68,9 @@ pub fn stored(name: &str, value: &Value) -> Option<Value> {
         Value::Array(values) if values.len() <= MAX_VALUES => values.iter().map(one).collect(),
         single => one(single).map(|text| vec![text]),
     }?;
-    if name == STATUS {
-        let known = |text: &str| ["Active", "Inactive"].into_iter().find(|status| status.eq_ignore_ascii_case(text));
+    if name == user_profile::STATUS.name {
         return match values.as_slice() {
-            [status] => known(status).map(|status| json!([status])),
+            [status] => Status::parse(status).map(Status::to_json),
             _ => None,
         };
     }
@@ -180,6 +102,6 @@ fn stamp() -> String {
 /// Sets the time of the last write and, if missing, of the first.
 pub fn stamped(body: &mut Map<String, Value>) {
     let now = json!([stamp()]);
-    body.entry(CREATED).or_insert_with(|| now.clone());
-    body.insert(MODIFIED.into(), now);
+    body.entry(user_profile::CREATED.name).or_insert_with(|| now.clone());
+    body.insert(user_profile::MODIFIED.name.into(), now);
 }

@@ -17,7 +17,7 @@ pub use ordered::{Ordered, Row};
 pub use realm_names::Names;
 pub use remembered::Remembered;
 
-use crate::state::{actors::policy_sets::set_id, groups::Memberships};
+use crate::state::{actors::policy_sets::set_id, groups::Memberships, user_profile};
 use papaya::HashMap;
 use quorate_base::host;
 use quorate_policy::PolicySetIndex;
@@ -91,7 +91,7 @@ impl Entry {
 
     /// Returns the name of a user as it is spelled, or the document's `id` if it has none.
     pub fn user_name<'e>(&'e self, id: &'e str) -> &'e str {
-        self.json().get("username").and_then(Value::as_str).unwrap_or(id)
+        user_profile::USERNAME.get(self.json()).unwrap_or(id)
     }
 
     /// Returns the same document, with a JSON cache of its own unless the shared one is already filled.

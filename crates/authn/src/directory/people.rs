@@ -20,17 +20,14 @@ use quorate_app::{
     app::{AppState, WriteError, directory::Person, put},
     identity::names::{self, Named},
     state::{
-        attributes::{self, ALIASES, stamped, stored},
+        attributes::{self, stamped, stored},
         principal::{NewName, is_administrator, user_key},
-        privileges,
+        privileges, user_profile,
         views::{Entry, Views},
     },
 };
 use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal};
 use serde_json::{Value, json};
-
-/// Member of a user's document with the password hash.
-const VERIFIER: &str = "userpassword";
 
 /// Splits a distinguished name into its levels, in a form that can be compared.
 fn levels(dn: &str) -> Vec<String> {
@@ -57,11 +54,11 @@ fn is_within(dn: &str, above: &str) -> bool {
 
 /// Whether a person may sign in as the user at `key`.
 fn is_tied(views: &Views, key: &DocumentKey, user: &Entry, person: &Person) -> bool {
-    let aliases = user.json().get(ALIASES).and_then(Value::as_array).filter(|aliases| !aliases.is_empty());
-    match aliases {
-        Some(aliases) => aliases.iter().filter_map(Value::as_str).any(|alias| is_within(&person.dn, alias)),
+    let mut aliases = user_profile::ALIASES.all(user.json()).peekable();
+    match aliases.peek() {
+        Some(_) => aliases.any(|alias| is_within(&person.dn, alias)),
         None => {
-            let has_password = user.json().get(VERIFIER).is_some_and(Value::is_string);
+            let has_password = user_profile::PASSWORD.hash(user.json()).is_some();
             // Nobody has the empty name, so these are the privileges that all users have.
             let usual = privileges::of_user(views, &key.realm, "");
             !has_password && privileges::of_user(views, &key.realm, &key.id).without(usual).is_empty()
@@ -118,7 +115,7 @@ pub async fn user(
     let mut body = attributes::of_new_user(NewName::parse(name).map_err(unfit)?);
     let own =
         source.attributes(person).filter_map(|(name, values)| Some((name.clone(), stored(&name, &json!(values))?)));
-    let own: Vec<_> = own.chain([(ALIASES.to_owned(), json!([alias(person)]))]).collect();
+    let own: Vec<_> = own.chain([(user_profile::ALIASES.name.to_owned(), json!([alias(person)]))]).collect();
     if !attributes::apply(&mut body, own) {
         return Err(wrong("the profile of a person of the directory would become too large"));
     }

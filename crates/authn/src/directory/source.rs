@@ -15,10 +15,7 @@ use quorate_app::{
         AppState,
         directory::{Directory, Login, Person, Security, Server},
     },
-    state::{
-        attributes::{ALIASES, STATUS, canonical},
-        principal::is_name,
-    },
+    state::{attributes::canonical, principal::is_name, user_profile},
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::{DocumentKey, Kind, RealmPath};
@@ -27,7 +24,14 @@ use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// Attributes of people that a new user gets if the settings name none.
-const USUAL: [&str; 6] = ["cn", "displayName", "givenName", "mail", "sn", "telephoneNumber"];
+const USUAL: [&str; 6] = [
+    user_profile::COMMON_NAME.name,
+    user_profile::DISPLAY_NAME.name,
+    user_profile::GIVEN_NAME.name,
+    user_profile::MAIL.name,
+    user_profile::SURNAME.name,
+    user_profile::TELEPHONE_NUMBER.name,
+];
 
 /// Names of the settings.
 #[derive(Debug)]
@@ -190,7 +194,9 @@ impl Source {
         if created.is_empty() {
             created = USUAL.map(|name| (name.to_owned(), name.to_owned())).to_vec();
         }
-        let wanted = [profile.as_str(), STATUS].into_iter().chain(created.iter().map(|(_, own)| own.as_str()));
+        let wanted = [profile.as_str(), user_profile::STATUS.name]
+            .into_iter()
+            .chain(created.iter().map(|(_, own)| own.as_str()));
         let attributes: Vec<String> = wanted.map(str::to_owned).collect();
         let is_attribute = |name: &String| {
             let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"-.;_".contains(&byte);
@@ -223,14 +229,15 @@ impl Source {
 
     /// Whether the directory has switched off the account, as AM does.
     pub fn is_inactive(&self, person: &Person) -> bool {
-        person.values(STATUS).first().is_some_and(|status| !status.eq_ignore_ascii_case("active"))
+        person.values(user_profile::STATUS.name).first().is_some_and(|status| !status.eq_ignore_ascii_case("active"))
     }
 
     /// Returns the attributes for a new user. There are none that name the user, or give rights.
     pub fn attributes<'s>(&'s self, person: &'s Person) -> impl Iterator<Item = (String, &'s [String])> {
         self.created.iter().filter_map(|(local, own)| {
             let local = canonical(local)?.into_owned();
-            let is_free = !["uid", STATUS, ALIASES].contains(&local.as_str());
+            let is_free = ![user_profile::UID.name, user_profile::STATUS.name, user_profile::ALIASES.name]
+                .contains(&local.as_str());
             let values = person.values(own);
             (is_free && !values.is_empty()).then_some((local, values))
         })

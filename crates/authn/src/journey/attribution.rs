@@ -27,7 +27,10 @@ use super::{
 };
 use quorate_app::{
     identity::caller::BOUND_TO,
-    state::principal::{resolve_user, user_id},
+    state::{
+        principal::{resolve_user, user_id},
+        user_profile,
+    },
 };
 use quorate_crypto::secrets::sha256;
 use quorate_raft::Kind;
@@ -230,8 +233,8 @@ const fn is_identified(journey: &Journey) -> bool {
 
 /// Whether codes and links go to an address that was typed, as in a registration. They verify no user then.
 fn confirms_new_address(visit: &Visit<'_, '_>) -> bool {
-    let typed = collected(&visit.journey.state, "mail").filter(|_| !is_identified(visit.journey));
-    typed.is_some_and(|address| !visit.user().is_some_and(|user| has_value(&user, "mail", &address)))
+    let typed = collected(&visit.journey.state, user_profile::MAIL.name).filter(|_| !is_identified(visit.journey));
+    typed.is_some_and(|address| !visit.user().is_some_and(|user| has_value(&user, user_profile::MAIL.name, &address)))
 }
 
 /// Handles a change of the user. `factor` is what the node has verified for the new one. `looks_up` tells whether the

@@ -30,7 +30,7 @@ use quorate_app::{
         caller::{self, Caller},
         sessions::{self, New, NotStarted, Started, settings},
     },
-    state::{principal::universal_id, views::Entry},
+    state::{principal::universal_id, user_profile, views::Entry},
 };
 use quorate_raft::{DocumentKey, Kind, Span};
 use serde_json::{Map, Value};
@@ -50,12 +50,6 @@ pub struct Success {
     pub cookies: Vec<CustomCookie>,
 }
 
-/// Returns the first value of an attribute in a profile.
-fn attribute<'e>(entry: &'e Entry, name: &str) -> Option<&'e str> {
-    let values = entry.json().get(name)?;
-    values.get(0).unwrap_or(values).as_str().filter(|text| !text.is_empty())
-}
-
 fn said(url: Option<&str>) -> Option<String> {
     url.filter(|url| !url.is_empty()).map(str::to_owned)
 }
@@ -69,7 +63,7 @@ pub fn success_url(scene: &JourneyContext<'_>, journey: &Journey, profile: Optio
     };
     said(journey.state.text("successUrl"))
         .or_else(|| journey.goto.clone())
-        .or_else(|| said(profile.and_then(|entry| attribute(entry, "iplanet-am-user-success-url"))))
+        .or_else(|| said(profile.and_then(|entry| user_profile::SUCCESS_URL.first(entry.json()))))
         .or_else(of_chain)
         .or_else(|| first(scene.settings.postauthprocess.login_success_url.as_deref()?))
         .unwrap_or_else(|| default_url(scene))
@@ -91,7 +85,7 @@ fn failure_url(scene: &JourneyContext<'_>, journey: &Journey) -> Option<String> 
     let of_profile = || {
         let (kind, id) = journey.subject.as_ref()?;
         let entry = scene.app.document(scene.realm, *kind, id)?;
-        said(attribute(&entry, "iplanet-am-user-failure-url"))
+        said(user_profile::FAILURE_URL.first(entry.json()))
     };
     said(journey.state.text("failureUrl"))
         .or_else(|| journey.goto_on_fail.clone())

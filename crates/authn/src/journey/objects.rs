@@ -22,13 +22,11 @@ use super::{
     state::NodeState,
 };
 use crate::{profile::MANAGED, questions::QUESTIONS};
-use quorate_app::{
-    identity::caller::user_status,
-    state::{
-        attributes::{self, STATUS, canonical},
-        principal::user_key,
-        views::Entry,
-    },
+use quorate_app::state::{
+    attributes::{self, canonical},
+    principal::user_key,
+    user_profile,
+    views::Entry,
 };
 use quorate_crest::{
     pointer::{Names, Pointer},
@@ -49,9 +47,6 @@ pub const PASSWORD: &str = "password";
 
 /// Name of the status in managed objects: `active` or `inactive`.
 const ACCOUNT_STATUS: &str = "accountStatus";
-
-/// Member of a user's document with the password hash.
-const VERIFIER: &str = "userpassword";
 
 /// Whether a resource consists of the users of the tree's realm: `managed/user`, or `managed/alpha_user` in exports of
 /// hosted deployments.
@@ -118,8 +113,8 @@ impl ManagedUser {
         let body = self.entry.json();
         let value = match member {
             "_id" => Value::from(&*self.key.id),
-            USER_NAME => body.get("username").cloned()?,
-            ACCOUNT_STATUS => user_status(body.get(STATUS)).to_lowercase().into(),
+            USER_NAME => user_profile::USERNAME.stored(body).cloned()?,
+            ACCOUNT_STATUS => user_profile::STATUS.get(body).name().to_lowercase().into(),
             member => match canonical(member) {
                 Some(known) => single(body.get(&*known)?),
                 None => body.get(MANAGED)?.get(member).cloned()?,
@@ -145,8 +140,8 @@ impl ManagedUser {
     pub fn has(&self, name: &str) -> bool {
         let body = self.entry.json();
         match name {
-            PASSWORD => body.get(VERIFIER).is_some_and(Value::is_string),
-            QUESTIONS => body.get(QUESTIONS).and_then(Value::as_array).is_some_and(|questions| !questions.is_empty()),
+            PASSWORD => user_profile::PASSWORD.hash(body).is_some(),
+            QUESTIONS => !user_profile::QUESTIONS.all(body).is_empty(),
             name => self.value(name).is_some_and(|value| value != ""),
         }
     }
@@ -220,9 +215,8 @@ impl Visit<'_, '_> {
     pub fn confirm_mailbox(&mut self, address: &str) {
         let Some(id) = self.journey.identified.clone() else { return };
         let entry = self.scene.app.document(self.scene.realm, Kind::User, &id);
-        let known = entry.as_deref().and_then(|entry| entry.json().get("mail")).and_then(Value::as_array);
-        let is_known = |known: &Value| known.as_str().is_some_and(|known| known.eq_ignore_ascii_case(address));
-        if known.is_some_and(|known| known.iter().any(is_known)) {
+        let is_address = |known: &str| known.eq_ignore_ascii_case(address);
+        if entry.is_some_and(|entry| user_profile::MAIL.all(entry.json()).any(is_address)) {
             self.journey.confirmed = Some(id);
         }
     }

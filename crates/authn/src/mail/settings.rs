@@ -14,7 +14,10 @@ use quorate_app::{
         mail::{Login, Security, Server},
     },
     scripts::contexts::EMPTY,
-    state::layers::{Layers, realm_key},
+    state::{
+        layers::{Layers, realm_key},
+        user_profile,
+    },
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::RealmPath;
@@ -97,7 +100,7 @@ impl MailSettings {
                 login,
             },
             from: text("from").ok_or(NotConfigured::Attribute("from"))?.to_owned(),
-            address: text("emailAddressAttribute").unwrap_or("mail").to_owned(),
+            address: text("emailAddressAttribute").unwrap_or(user_profile::MAIL.name).to_owned(),
             subject: text("subject").map(str::to_owned),
             message: text("message").map(str::to_owned),
         })

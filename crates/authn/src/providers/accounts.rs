@@ -11,7 +11,7 @@
 
 use quorate_app::{
     app::AppState,
-    state::{attributes::ALIASES, consensus::Unavailable, views::Entry},
+    state::{consensus::Unavailable, user_profile, views::Entry},
 };
 use quorate_crest::scan;
 use quorate_crypto::secrets::{HandleKind, hash};
@@ -56,7 +56,7 @@ async fn holders(
     realm: &RealmPath,
     account: &str,
 ) -> Result<Vec<(DocumentKey, Arc<Entry>)>, Unavailable> {
-    let found = scan::with_exactly(app.rows(realm, Kind::User), ALIASES, account, 2).await;
+    let found = scan::with_exactly(app.rows(realm, Kind::User), user_profile::ALIASES.name, account, 2).await;
     let found = found.map_err(|_| Unavailable::Overloaded)?;
     Ok(found.into_iter().map(|row| (DocumentKey::new(realm, Kind::User, &row.id), row.entry)).collect())
 }

@@ -17,6 +17,7 @@ use crate::{
         report::{Entry, Verdict},
     },
 };
+use quorate_app::state::user_profile::{self, Status};
 use quorate_base::{secret::sounds_secret, text::percent};
 use quorate_crest::Object;
 use quorate_crypto::password_schemes;
@@ -421,7 +422,7 @@ const NO_PASSWORD: &str = "it has no password in the file, and cannot sign in wi
 const UNTRIED: &str = "whether it has this password cannot be told while it is inactive; it was left as it is";
 
 fn signs_in_no_more(item: &Item, current: &Object) -> bool {
-    item.kind.member == "user" && current.get("inetUserStatus") == Some(&json!(["Inactive"]))
+    item.kind.member == "user" && user_profile::STATUS.get(current) == Status::Inactive
 }
 
 fn needs_password(item: &Item) -> bool {

@@ -13,7 +13,10 @@ use crate::{
     error::{Code, Error, Result},
     settings::provider::Provider,
 };
-use quorate_app::app::{AppState, WriteError};
+use quorate_app::{
+    app::{AppState, WriteError},
+    state::user_profile,
+};
 use quorate_authn::profile::{Amended, amend};
 use quorate_raft::{DocumentKey, RealmPath};
 use serde_json::{Map, Value, json};
@@ -26,12 +29,21 @@ use std::{
 const MAX_CLIENTS: usize = 200;
 
 /// Attributes that must not hold consent, whatever the configuration says.
-const OTHER_PURPOSE: [&str; 7] =
-    ["username", "uid", "userpassword", "inetuserstatus", "ismemberof", "roles", "kbainfo"];
+const OTHER_PURPOSE: [&str; 7] = [
+    user_profile::USERNAME.name,
+    user_profile::UID.name,
+    user_profile::PASSWORD.name,
+    user_profile::STATUS.name,
+    "ismemberof",
+    "roles",
+    user_profile::QUESTIONS.name,
+];
 
 /// Returns the attribute if it can hold consent for the client. The format has no way to write an id with a space.
 pub fn place<'a>(attribute: Option<&'a str>, client_id: &str) -> Option<&'a str> {
-    let is_free = |name: &&str| !name.starts_with('_') && !OTHER_PURPOSE.contains(&name.to_lowercase().as_str());
+    let is_free = |name: &&str| {
+        !name.starts_with('_') && !OTHER_PURPOSE.iter().any(|taken| taken.to_lowercase() == name.to_lowercase())
+    };
     attribute.filter(is_free).filter(|_| !client_id.contains(char::is_whitespace))
 }
 

@@ -20,23 +20,23 @@ use crate::{
     tokens::{active::Active, proof_of_possession},
 };
 use actix_web::{HttpResponse, http::StatusCode};
-use quorate_app::state::principal::user_key;
+use quorate_app::state::{principal::user_key, user_profile};
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
 
-/// Attributes of the owner that a scope of the same name reveals, in lower case. Scopes named after other attributes
+/// Attributes of the owner that a scope of the same name reveals. Scopes named after other attributes
 /// get an empty value.
 const PUBLIC_ATTRIBUTES: [&str; 10] = [
-    "uid",
-    "cn",
-    "sn",
-    "givenname",
-    "mail",
-    "telephonenumber",
-    "postaladdress",
-    "preferredlocale",
-    "preferredtimezone",
-    "employeenumber",
+    user_profile::UID.name,
+    user_profile::COMMON_NAME.name,
+    user_profile::SURNAME.name,
+    user_profile::GIVEN_NAME.name,
+    user_profile::MAIL.name,
+    user_profile::TELEPHONE_NUMBER.name,
+    user_profile::POSTAL_ADDRESS.name,
+    user_profile::PREFERRED_LOCALE.name,
+    user_profile::PREFERRED_TIME_ZONE.name,
+    user_profile::EMPLOYEE_NUMBER.name,
 ];
 
 /// Handles a token information request.

@@ -30,7 +30,7 @@ use actix_web::{
     http::{StatusCode, header},
 };
 use jiff::{civil::DateTime, tz::TimeZone};
-use quorate_app::state::principal::user_key;
+use quorate_app::state::{principal::user_key, user_profile};
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
@@ -40,15 +40,15 @@ pub const UPDATED_AT: &str = "updated_at";
 
 /// Scope, claim, and user attribute that holds the value.
 const CLAIMS: [(&str, &str, &str); 9] = [
-    ("profile", "given_name", "givenName"),
-    ("profile", "family_name", "sn"),
-    ("profile", "name", "cn"),
-    ("profile", "locale", "preferredLocale"),
-    ("profile", "zoneinfo", "preferredTimezone"),
+    ("profile", "given_name", user_profile::GIVEN_NAME.name),
+    ("profile", "family_name", user_profile::SURNAME.name),
+    ("profile", "name", user_profile::COMMON_NAME.name),
+    ("profile", "locale", user_profile::PREFERRED_LOCALE.name),
+    ("profile", "zoneinfo", user_profile::PREFERRED_TIME_ZONE.name),
     ("profile", UPDATED_AT, ""),
-    ("email", "email", "mail"),
-    ("phone", "phone_number", "telephoneNumber"),
-    ("address", "address", "postalAddress"),
+    ("email", "email", user_profile::MAIL.name),
+    ("phone", "phone_number", user_profile::TELEPHONE_NUMBER.name),
+    ("address", "address", user_profile::POSTAL_ADDRESS.name),
 ];
 
 /// Returns the names of the user claims that a provider can issue.

@@ -2,7 +2,7 @@
 
 use super::{resource::ProtectedResource, settings::UmaSettings, store::UmaStore};
 use crate::response::with_query;
-use quorate_app::identity::base_url::BaseUrl;
+use quorate_app::{identity::base_url::BaseUrl, state::user_profile};
 use quorate_authn::mail::{self, limits, settings::MailSettings, templates};
 use quorate_pages::i18n::{Text, Translator};
 use quorate_raft::Kind;
@@ -41,7 +41,9 @@ pub async fn send(
     if limits::admit(app, realm, limits::Kind::Sharing, address, None).await != Ok(true) {
         return;
     }
-    let locale = [&*settings.locale_attribute, "preferredlocale"].into_iter().find_map(|name| first(user.json(), name));
+    let locale = [&*settings.locale_attribute, user_profile::PREFERRED_LOCALE.name]
+        .into_iter()
+        .find_map(|name| first(user.json(), name));
     let speech = Translator::in_locale(app, realm, locale);
     let subject = speech.tell(text, &[("name", other.into()), ("resource", resource.name().into())]);
     // The request comes from somebody else, so the link does not depend on it.

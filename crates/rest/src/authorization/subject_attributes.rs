@@ -1,9 +1,12 @@
 //! `subjectattributes`: profile attributes that a policy may return. It only supports a query whose results are plain
 //! strings. Resources of the framework cannot return these, so it is a plain endpoint that follows the same rules.
 
-use crate::{PlainCall, routes::require_session, users};
+use crate::{PlainCall, routes::require_session};
 use actix_web::HttpResponse;
-use quorate_app::state::privileges::{Endpoint, Right};
+use quorate_app::state::{
+    privileges::{Endpoint, Right},
+    user_profile,
+};
 use quorate_crest::{
     Error, Head, Verb, Version,
     request::forgeable,
@@ -36,8 +39,8 @@ async fn answer(call: &PlainCall, manner: &mut ResponseFormat) -> Result<Value, 
     }
     match (call.rest.as_slice(), verb) {
         ([], Verb::Query(_)) => Ok(json!({
-            "result": users::ATTRIBUTES,
-            "resultCount": users::ATTRIBUTES.len(),
+            "result": user_profile::editable().collect::<Vec<_>>(),
+            "resultCount": user_profile::editable().count(),
             "pagedResultsCookie": null,
             "remainingPagedResults": 0,
         })),

@@ -16,7 +16,10 @@ use futures_util::TryFutureExt;
 use quorate_app::{
     app::put,
     identity::{base_url::BaseUrl, origin},
-    state::attributes::{ATTRIBUTES, stamped},
+    state::{
+        attributes::stamped,
+        user_profile::{self, Declaration, Form, Status},
+    },
 };
 use quorate_authn::{
     attempts::{self, Attempt},
@@ -49,7 +52,9 @@ pub(super) async fn run(call: &Call<'_>, id: Option<&str>, name: &str, content: 
         (None, "idFromSession") => id_from_session(call),
         (None, "validateGoto") => validate_goto(call, content),
         (None, open) if OPEN.contains(&open) => Err(self_service(open, content)),
-        (None, "template") if newest => Ok(json!({"username": "", "inetUserStatus": ["Active"]})),
+        (None, "template") if newest => {
+            Ok(json!({(user_profile::USERNAME.name): "", (user_profile::STATUS.name): Status::Active.to_json()}))
+        }
         (None, "schema") if newest => Ok(schema()),
         (Some(_), _) => Err(Error::new(501, format!("{name} not supported for resource instances"))),
         (None, _) => Err(Error::unsupported()),
@@ -63,7 +68,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
     let (new, old) = (given(PASSWORD)?, given("currentpassword")?);
     let Stored { key, revision, mut body } = find(call, id).ok_or_else(not_found)?;
     outranked(call, &key)?;
-    let verifier = body.get(PASSWORD).and_then(Value::as_str);
+    let verifier = user_profile::PASSWORD.hash(&body);
     let attempt = Attempt::new(key.clone(), origin::address(call.app, call.request));
     if !attempts::guarded(call.state()?, &attempt, call.app.passwords().verify(verifier, old).err_into()).await? {
         return Err(Error::bad_request("Old password is incorrect."));
@@ -72,7 +77,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
         return Err(Error::invalid_value(PASSWORD));
     }
     check_password(new)?;
-    body.insert(PASSWORD.into(), call.app.passwords().hash(new).await?.into());
+    user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().hash(new).await?);
     stamped(&mut body);
     // Write only if the revision is the one that was checked, so that of two concurrent changes only one succeeds.
     call.write(put(key, Precondition::Revision(revision), &Value::Object(body), Vec::new(), true)).await?;
@@ -118,12 +123,17 @@ fn self_service(action: &str, content: &Object) -> Error {
 }
 
 pub(super) fn schema() -> Value {
-    let list = |name: &&str| ((*name).to_owned(), json!({"title": name, "type": "array", "items": {"type": "string"}}));
-    let mut properties: Object = ATTRIBUTES.iter().map(list).collect();
-    properties.insert("username".into(), json!({"title": "User name", "type": "string", "required": true}));
-    properties.insert(
-        PASSWORD.into(),
-        json!({"title": "Password", "type": "string", "format": "password", "required": true}),
-    );
+    let property = |&Declaration { name, form, written_by, .. }: &Declaration| {
+        let schema = match form {
+            Form::Name => json!({"title": "User name", "type": "string", "required": true}),
+            Form::PasswordHash => {
+                json!({"title": "Password", "type": "string", "format": "password", "required": true})
+            }
+            _ if written_by.is_editable() => json!({"title": name, "type": "array", "items": {"type": "string"}}),
+            _ => return None,
+        };
+        Some((name.to_owned(), schema))
+    };
+    let properties: Object = user_profile::ALL.iter().filter_map(property).collect();
     json!({"type": "object", "properties": properties})
 }

@@ -10,9 +10,15 @@
 
 use super::{
     Stored, check_password, find, not_found, outranked,
-    profile::{PASSWORD, kba_shown, status, text},
+    profile::{PASSWORD, kba_shown, text},
 };
-use quorate_app::{app::put, state::attributes::stamped};
+use quorate_app::{
+    app::put,
+    state::{
+        attributes::stamped,
+        user_profile::{self, Status},
+    },
+};
 use quorate_authn::questions::{self, MAX_QUESTIONS, QUESTIONS as KBA};
 use quorate_crest::{Call, Error, Item, Match, Object, Version, unchanged};
 use quorate_crypto::passwords::is_secret;
@@ -73,7 +79,7 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
     let Stored { key, revision, mut body } = find(call, id).ok_or_else(not_found)?;
     let when = unchanged(when, id, revision)?;
     outranked(call, &key)?;
-    if status(&body) == Some("Inactive") {
+    if user_profile::STATUS.get(&body) == Status::Inactive {
         return Err(Error::plain(403));
     }
     let mut new_generation = false;
@@ -82,7 +88,7 @@ pub async fn apply(call: &Call<'_>, id: &str, replacements: &[Replacement<'_>], 
         match replacement {
             Replacement::Password(password) => {
                 check_password(password)?;
-                body.insert(PASSWORD.into(), call.app.passwords().verifier(password).await?.into());
+                user_profile::PASSWORD.set_hash(&mut body, call.app.passwords().verifier(password).await?);
                 new_generation = true;
             }
             Replacement::Questions(given) => {

@@ -12,9 +12,10 @@
 use quorate_app::{
     identity::caller::{Caller, Role},
     state::{
-        attributes::{self, CREATED, MAX_PROFILE_BYTES, MODIFIED, canonical},
+        attributes::{self, MAX_PROFILE_BYTES, canonical},
         principal::{ADMINISTRATOR_ID, universal_id, user_dn},
         privileges::Privilege,
+        user_profile::{self, WrittenBy},
         views::Row,
     },
 };
@@ -27,19 +28,26 @@ use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
-pub use quorate_app::state::attributes::{ATTRIBUTES, stamped};
+pub use quorate_app::state::attributes::stamped;
 
 /// Name of the password in the API, and of the stored password hash.
-pub const PASSWORD: &str = "userpassword";
+pub const PASSWORD: &str = user_profile::PASSWORD.name;
 
 /// Attribute with security questions for a forgotten password. The answers are stored as hashes.
 pub use quorate_authn::questions::QUESTIONS as KBA;
 
-/// Contact data that users may change in their own profile if they also send their current password.
-const PROTECTED: &[&str] = &["mail", "telephoneNumber"];
-
 /// Read-only members. They are accepted in a request if their value is unchanged.
-const READ_ONLY: &[&str] = &[CREATED, "dn", KBA, MODIFIED, "objectClass", "realm", "roles", "universalid", "username"];
+const READ_ONLY: &[&str] = &[
+    user_profile::CREATED.name,
+    "dn",
+    KBA,
+    user_profile::MODIFIED.name,
+    "objectClass",
+    "realm",
+    "roles",
+    "universalid",
+    user_profile::USERNAME.name,
+];
 
 /// Converts a value to its stored form: an array of strings.
 pub fn attribute(name: &str, value: &Value) -> Result<Value, Error> {
@@ -82,7 +90,7 @@ impl<'c> Changes<'c> {
             if name == "_id" || name == "_rev" {
                 continue;
             }
-            if name.eq_ignore_ascii_case("username") {
+            if name.eq_ignore_ascii_case(user_profile::USERNAME.name) {
                 changes.username = Some(text(value).ok_or_else(|| Error::bad_request("Identity name not provided"))?);
             } else if name.eq_ignore_ascii_case(PASSWORD) {
                 let password = text(value).filter(|password| is_secret(password));
@@ -94,7 +102,9 @@ impl<'c> Changes<'c> {
                 }
                 changes.attributes.push((known.into_owned(), value));
             } else if !READ_ONLY.contains(&name.as_str()) || current.get(name) != Some(value) {
-                return Err(Error::invalid_attribute(ATTRIBUTES.iter().copied().chain([PASSWORD, "username"])));
+                return Err(Error::invalid_attribute(
+                    user_profile::editable().chain([PASSWORD, user_profile::USERNAME.name]),
+                ));
             }
         }
         Ok(changes)
@@ -116,7 +126,10 @@ impl<'c> Changes<'c> {
 
     /// Returns name and new value of the first attribute whose change needs the current password.
     pub fn protected(&self) -> Option<(&str, &Value)> {
-        let found = self.attributes.iter().find(|(name, _)| PROTECTED.contains(&name.as_str()));
+        let found = self
+            .attributes
+            .iter()
+            .find(|(name, _)| user_profile::written_by(name) == Some(WrittenBy::UserWithPassword));
         found.map(|(name, value)| (name.as_str(), value))
     }
 
@@ -162,7 +175,7 @@ pub fn shown(key: &DocumentKey, revision: Seq, body: &Object) -> Item {
     for member in COMPUTED {
         content.extend(computed(&key.realm, &key.id, member).map(|value| (member.to_owned(), value)));
     }
-    let name = body.get("username").and_then(Value::as_str).unwrap_or_default();
+    let name = user_profile::USERNAME.get(body).unwrap_or_default();
     Item::new(name, Some(revision), content)
 }
 
@@ -200,11 +213,6 @@ pub fn kba_shown(stored: &Value) -> Value {
     stored.as_array().into_iter().flatten().map(question).collect()
 }
 
-/// Returns `inetUserStatus` of a stored body.
-pub fn status(body: &Object) -> Option<&str> {
-    body.get("inetUserStatus").and_then(|status| status.get(0)).and_then(Value::as_str)
-}
-
 /// Whether `key` is the built-in administrator, who cannot be deleted or disabled through the REST API.
 pub fn is_administrator(key: &DocumentKey) -> bool {
     key.realm == RealmPath::root() && &*key.id == ADMINISTRATOR_ID
@@ -216,7 +224,7 @@ pub struct Profiles(pub RealmPath);
 
 impl Rows for Profiles {
     fn is_id(&self, member: &str) -> bool {
-        member.eq_ignore_ascii_case("username") || member.eq_ignore_ascii_case("name")
+        member.eq_ignore_ascii_case(user_profile::USERNAME.name) || member.eq_ignore_ascii_case("name")
     }
 
     fn takes_patterns(&self) -> bool {
@@ -225,7 +233,7 @@ impl Rows for Profiles {
 
     fn place<'m>(&self, member: &'m str) -> Place<'m> {
         if member == "_id" || self.is_id(member) {
-            return Place::Stored("username");
+            return Place::Stored(user_profile::USERNAME.name);
         }
         if member == "_rev" || COMPUTED.iter().any(|name| name.eq_ignore_ascii_case(member)) {
             return Place::Made;
@@ -240,7 +248,7 @@ impl Rows for Profiles {
     fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
         let body = row.entry.json();
         if member == "_id" || self.is_id(member) {
-            return body.get("username").map(Cow::Borrowed);
+            return user_profile::USERNAME.stored(body).map(Cow::Borrowed);
         }
         if member == "_rev" {
             return Some(Cow::Owned(row.entry.document.revision.0.to_string().into()));
@@ -272,7 +280,7 @@ mod tests {
     #[test]
     fn members_are_where_they_are_said_to_be() {
         let body = json!({"username": "Al", "cn": ["A", "É"], "mail": [], "frAttr": 1, PASSWORD: "$argon2id$x", "roles": ["r"],
-            KBA: [{"answer": "x"}], "_lockout": "x", CREATED: ["20240108232723Z"]});
+            KBA: [{"answer": "x"}], "_lockout": "x", (user_profile::CREATED.name): ["20240108232723Z"]});
         let document = Document {
             body: Arc::from(body.to_string().into_bytes()),
             revision: Seq(3),

@@ -3,7 +3,7 @@ use crate::support::{
     journeys::{PASSWORD, Plan, named, token, types},
     provider::{FakeProvider, setup},
 };
-use quorate_app::{state::attributes::ALIASES, testing::lookup_session};
+use quorate_app::{state::user_profile::ALIASES, testing::lookup_session};
 use quorate_raft::Kind;
 use reqwest::Url;
 use serde_json::{Value, json};
@@ -49,14 +49,14 @@ async fn people_get_an_account_and_keep_it() {
     let to = there.sign_in(&address(&step), &ann);
     assert_eq!(name(&server, &back(&server, &step, &to).await), "ann");
     let profile = server.profile("ann");
-    assert_eq!((&profile[ALIASES], &profile["givenName"]), (&json!(["there-7"]), &json!(["Ann"])));
+    assert_eq!((&profile[ALIASES.name], &profile["givenName"]), (&json!(["there-7"]), &json!(["Ann"])));
     assert_eq!(back(&server, &step, &to).await.status, 401, "each answer counts once");
     // The account is found by its id, whatever else has changed.
     let step = server.start_journey("Social").await;
     let to = there.sign_in(&address(&step), &json!({ "sub": "7", "preferred_username": "demo" }));
     assert_eq!(name(&server, &back(&server, &step, &to).await), "ann");
     // Ids are compared as they are: another letter case is somebody else.
-    server.store_user("kim", json!({ ALIASES: ["there-aB"] })).await;
+    server.store_user("kim", json!({ (ALIASES.name): ["there-aB"] })).await;
     for (subject, expected) in [("aB", "kim"), ("ab", "new")] {
         let step = server.start_journey("Social").await;
         let to = there.sign_in(&address(&step), &json!({ "sub": subject, "preferred_username": "new" }));
@@ -102,7 +102,7 @@ async fn hearsay_opens_no_account() {
     for service in ["Patches", "Succeeds"] {
         let reply = arrive(service).await;
         assert_eq!(reply.status, 401, "{service}: {}", reply.text);
-        assert_eq!(server.profile("victim").get(ALIASES), None, "{service}");
+        assert_eq!(server.profile("victim").get(ALIASES.name), None, "{service}");
     }
     // A realm can trust what its providers have verified, but not what they have not.
     let service = "/realm-config/services/SocialIdentityProviders";
@@ -116,7 +116,7 @@ async fn hearsay_opens_no_account() {
     let step = arrive("Asks").await;
     assert_eq!(types(&step), ["PasswordCallback"]);
     assert_eq!(name(&server, &server.submit(&step, &[json!(PASSWORD)]).await), "victim");
-    assert_eq!(server.profile("victim")[ALIASES], json!(["there-666"]));
+    assert_eq!(server.profile("victim")[ALIASES.name], json!(["there-666"]));
     assert_eq!(name(&server, &arrive("Succeeds").await), "victim");
 }
 
@@ -144,7 +144,7 @@ async fn an_account_belongs_to_one_user() {
     assert_eq!(status, [200, 401], "of two journeys at the same time, one links the account");
     // Providers whose names could be confused.
     there.join(&server, "", "there-too", json!({})).await;
-    server.store_user("kim", json!({ ALIASES: ["there-too-1"] })).await;
+    server.store_user("kim", json!({ (ALIASES.name): ["there-too-1"] })).await;
     let pick =
         |provider: &'static str| [("first", "SetStateNode", json!({ "attributes": { "selectedIdp": provider } }))];
     for (provider, subject, status) in [("there", "too-1", 401), ("there-too", "1", 200)] {
@@ -255,7 +255,7 @@ async fn scripts_translate_profiles() {
         name(&server, &back(&server, &step, &there.sign_in(&address(&step), &claims)).await)
     };
     assert_eq!(arrive(&script.json["_id"], "1").await, "u1");
-    assert_eq!(server.profile("u1")[ALIASES], json!(["there-1"]), "no script says whose account it is");
+    assert_eq!(server.profile("u1")[ALIASES.name], json!(["there-1"]), "no script says whose account it is");
     let to_user = json!("58c824ae-84ed-4724-82cd-db128fc3f6c");
     assert_eq!(arrive(&to_user, "2").await, "u2@example.com");
     assert_eq!(server.profile("u2@example.com")["sn"], json!(["Lie"]));
@@ -272,7 +272,7 @@ async fn older_nodes_bring_their_provider_along() {
             "userInfoEndpoint": format!("{}/userinfo", there.url), "provider": "google",
             "cfgAccountMapperClass": "org.forgerock.openam.authentication.modules.common.mapping.JsonAttributeMapper|*|g-",
             "cfgAccountMapperConfiguration": mapper,
-            "cfgAttributeMappingConfiguration": { "email": "mail", "sub": ALIASES } })
+            "cfgAttributeMappingConfiguration": { "email": "mail", "sub": ALIASES.name } })
     };
     let tree = async |mapper: Value| {
         let plan: [Plan<'_>; 2] = [
@@ -289,12 +289,12 @@ async fn older_nodes_bring_their_provider_along() {
         let step = server.start_journey("Google").await;
         back(&server, &step, &there.sign_in(&address(&step), &claims)).await
     };
-    tree(json!({ "sub": ALIASES })).await;
+    tree(json!({ "sub": ALIASES.name })).await;
     let ann = json!({ "sub": "7", "email": "ann@example.com" });
     for _ in 0..2 {
         assert_eq!(name(&server, &arrive(ann.clone()).await), "ann@example.com");
     }
-    assert_eq!(server.profile("ann@example.com")[ALIASES], json!(["g-7"]));
+    assert_eq!(server.profile("ann@example.com")[ALIASES.name], json!(["g-7"]));
     server.store_user("kim", json!({ "mail": ["kim@example.com"] })).await;
     tree(json!({ "email": "mail" })).await;
     let kim = |verified: bool| json!({ "sub": "8", "email": "kim@example.com", "email_verified": verified });
@@ -315,7 +315,11 @@ async fn apps_can_bring_a_token() {
     let there = FakeProvider::open(&server).await;
     there.join(&server, "", "there", json!({})).await;
     server
-        .put(Kind::User, "kim", &json!({ "username": "kim", ALIASES: ["there-7"], "inetUserStatus": ["Active"] }))
+        .put(
+            Kind::User,
+            "kim",
+            &json!({ "username": "kim", (ALIASES.name): ["there-7"], "inetUserStatus": ["Active"] }),
+        )
         .await;
     social(&server, "SocialProviderHandlerNode", json!({ "clientType": "NATIVE" })).await;
     let step = server.start_journey("Social").await;
@@ -359,7 +363,7 @@ async fn a_module_of_a_chain_can_ask_a_provider() {
         assert_eq!(name(&server, &back(&server, &step, &to).await), "ann@example.com");
     }
     let profile = server.profile("ann@example.com");
-    assert_eq!((&profile[ALIASES], &profile["sn"]), (&json!(["There-7"]), &json!(["Lie"])));
+    assert_eq!((&profile[ALIASES.name], &profile["sn"]), (&json!(["There-7"]), &json!(["Lie"])));
 }
 
 #[actix_web::test]

@@ -6,6 +6,7 @@ use super::{Entry, Members, Ordered, Scalar, Views};
 use crate::state::{
     layers::{Layers, PROVIDER},
     principal::user_id,
+    user_profile,
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::Value;
@@ -32,7 +33,7 @@ fn attributes(views: &Views, realm: &RealmPath) -> Vec<String> {
     let provider = Layers::of(views, realm, PROVIDER);
     let named = provider.value(LOGIN_ATTRIBUTES.0, LOGIN_ATTRIBUTES.1).and_then(Value::as_array);
     let known = named.into_iter().flatten().filter_map(Value::as_str).filter_map(crate::state::attributes::canonical);
-    known.filter(|name| name != "uid").map(String::from).collect()
+    known.filter(|name| name != user_profile::UID.name).map(String::from).collect()
 }
 
 /// Returns the entries of one user for the index.
@@ -42,7 +43,7 @@ fn pairs(attributes: &[String], id: &Arc<str>, user: &Members) -> Vec<(String, A
         for value in user.get(attribute).into_iter().flatten() {
             let (Scalar::Ascii(text) | Scalar::Text { whole: text, .. }) = value else { continue };
             // People edit their own address. It must not pass for the name of somebody whom only a directory knows.
-            if attribute != "mail" || text.contains(&b'@') {
+            if attribute != user_profile::MAIL.name || text.contains(&b'@') {
                 pairs.push((user_id(&String::from_utf8_lossy(text)), id.clone()));
             }
         }

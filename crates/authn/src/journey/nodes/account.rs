@@ -2,7 +2,10 @@
 
 use super::{Fault, Node, Step, Visit};
 use crate::profile::{Amended, INVALID_ATTEMPTS, RETRIES, amend, is_never_locked, pretend};
-use quorate_app::identity::caller;
+use quorate_app::{
+    identity::caller,
+    state::user_profile::{self, Status},
+};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -43,14 +46,14 @@ impl Node for AccountLockout {
             pretend(visit.scene.app).await?;
             return Step::done();
         }
-        let wanted = if self.lock_action == LockAction::Lock { "Inactive" } else { "Active" };
+        let wanted = if self.lock_action == LockAction::Lock { Status::Inactive } else { Status::Active };
         let amended = amend(visit.scene.app, &key, |body| {
             // Unlocking also ends a lockout that has a time limit.
             let is_freed = self.lock_action == LockAction::Unlock && body.remove(INVALID_ATTEMPTS).is_some();
-            if caller::user_status(body.get("inetUserStatus")).eq_ignore_ascii_case(wanted) {
+            if user_profile::STATUS.get(body) == wanted {
                 return if is_freed { Amended::Changed { value: (), ends: false } } else { Amended::Kept(()) };
             }
-            body.insert("inetUserStatus".into(), json!([wanted]));
+            user_profile::STATUS.set(body, wanted);
             Amended::Changed { value: (), ends: true }
         });
         if amended.await?.is_none() {

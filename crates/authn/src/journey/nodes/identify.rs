@@ -8,7 +8,7 @@ use crate::journey::{
     callback::{Callback, Message},
     objects::{USER_NAME, collect, collected, find},
 };
-use quorate_app::state::principal::universal_id;
+use quorate_app::state::{principal::universal_id, user_profile};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -22,7 +22,7 @@ pub struct IdentifyExistingUser {
 
 impl Default for IdentifyExistingUser {
     fn default() -> Self {
-        Self { identifier: USER_NAME.to_owned(), identity_attribute: "mail".to_owned() }
+        Self { identifier: USER_NAME.to_owned(), identity_attribute: user_profile::MAIL.name.to_owned() }
     }
 }
 
@@ -60,7 +60,7 @@ pub struct DisplayUserName {
 
 impl Default for DisplayUserName {
     fn default() -> Self {
-        Self { user_name: USER_NAME.to_owned(), identity_attribute: "mail".to_owned() }
+        Self { user_name: USER_NAME.to_owned(), identity_attribute: user_profile::MAIL.name.to_owned() }
     }
 }
 

@@ -24,7 +24,7 @@ use crate::{
 use quorate_app::{
     app::mail::{Content, Failure, Letter, Login, Security, Server},
     scripts::identities,
-    state::{principal::universal_id, views::Object},
+    state::{principal::universal_id, user_profile, views::Object},
 };
 use quorate_crypto::encrypted_attribute::decrypt_attribute;
 use quorate_raft::DocumentKey;
@@ -66,7 +66,7 @@ fn collected(visit: &Visit<'_, '_>) -> Object {
 fn attributes(visit: &Visit<'_, '_>, user: &DocumentKey) -> Object {
     let (app, realm) = (visit.scene.app, visit.scene.realm);
     let mut attributes = identities::attributes(app, realm, &universal_id(realm, user));
-    let name = attributes.get("username").cloned();
+    let name = user_profile::USERNAME.stored(&attributes).cloned();
     attributes.extend(name.map(|name| (USER_NAME.to_owned(), name)));
     attributes
 }
@@ -111,7 +111,7 @@ impl Default for OneTimePasswordSmtpSender {
             password: None,
             from_email_address: String::new(),
             ssl_option: "SSL".to_owned(),
-            email_attribute: "mail".to_owned(),
+            email_attribute: user_profile::MAIL.name.to_owned(),
             email_subject: Map::new(),
             email_content: Map::new(),
         }

@@ -2,6 +2,7 @@
 
 use super::{Fault, Node, Step, Visit};
 use crate::journey::persistent::{self, PendingCookie};
+use quorate_app::state::user_profile;
 use quorate_base::text::web::is_token;
 use quorate_raft::Kind;
 use serde::Deserialize;
@@ -105,7 +106,7 @@ impl Node for PersistentCookieDecision {
             return Step::decided(false);
         }
         let stored = visit.scene.app.document(visit.scene.realm, Kind::User, &opened.user);
-        let spelled = stored.as_ref().and_then(|entry| entry.json().get("username")?.as_str());
+        let spelled = stored.as_ref().and_then(|entry| user_profile::USERNAME.get(entry.json()));
         visit.journey.state.put_shared("username", spelled.unwrap_or(&opened.user));
         visit.journey.subject = Some((Kind::User, opened.user));
         self.cookie.wish(visit, node, opened.end);

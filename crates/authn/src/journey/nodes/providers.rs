@@ -18,7 +18,7 @@ use crate::{
     journey::callback::Callback,
     providers::{self, Found},
 };
-use quorate_app::state::attributes::ALIASES;
+use quorate_app::state::user_profile;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -48,7 +48,7 @@ impl Default for SelectIdP {
             include_local_authentication: true,
             offer_only_existing: false,
             password_attribute: "password".to_owned(),
-            identity_attribute: "mail".to_owned(),
+            identity_attribute: user_profile::MAIL.name.to_owned(),
             filtered_providers: Vec::new(),
         }
     }
@@ -64,10 +64,9 @@ impl SelectIdP {
             && visit.has_identity(&self.identity_attribute)
             && let Some(user) = visit.object(&self.identity_attribute).await?
         {
-            let accounts = user.entry.json().get(ALIASES).and_then(Value::as_array).cloned().unwrap_or_default();
             let is_linked = |found: &Found| {
                 let start = format!("{}-", found.name);
-                accounts.iter().any(|account| account.as_str().is_some_and(|account| account.starts_with(&start)))
+                user_profile::ALIASES.all(user.entry.json()).any(|account| account.starts_with(&start))
             };
             found.retain(is_linked);
             is_local &= user.has(&self.password_attribute);

@@ -12,6 +12,7 @@ use crate::{
     profile::{Amended, WRONG_ANSWERS, amend},
     questions::{QUESTIONS, normal, verify},
 };
+use quorate_app::state::user_profile;
 use quorate_base::host;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -79,7 +80,7 @@ impl Node for KbaCreate {
 
 /// Returns the stored questions of a user.
 fn questions(user: &ManagedUser) -> &[Value] {
-    user.entry.json().get(QUESTIONS).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+    user_profile::QUESTIONS.all(user.entry.json())
 }
 
 /// `KbaDecisionNode`.

@@ -2,6 +2,7 @@
 //! that journeys with attributes of their own run.
 
 use crate::journey::callback::AttributeType;
+use quorate_app::state::user_profile;
 use serde_json::{Map, Value, json};
 
 /// Longest text of an attribute, bytes.
@@ -10,17 +11,17 @@ const MAX_TEXT: usize = 4096;
 /// Titles that users see.
 const TITLES: &[(&str, &str)] = &[
     ("userName", "Username"),
-    ("givenName", "First Name"),
-    ("sn", "Last Name"),
-    ("cn", "Common Name"),
-    ("displayName", "Display Name"),
-    ("mail", "Email Address"),
-    ("description", "Description"),
-    ("telephoneNumber", "Telephone Number"),
-    ("postalAddress", "Address 1"),
+    (user_profile::GIVEN_NAME.name, "First Name"),
+    (user_profile::SURNAME.name, "Last Name"),
+    (user_profile::COMMON_NAME.name, "Common Name"),
+    (user_profile::DISPLAY_NAME.name, "Display Name"),
+    (user_profile::MAIL.name, "Email Address"),
+    (user_profile::DESCRIPTION.name, "Description"),
+    (user_profile::TELEPHONE_NUMBER.name, "Telephone Number"),
+    (user_profile::POSTAL_ADDRESS.name, "Address 1"),
     ("address2", "Address 2"),
     ("city", "City"),
-    ("postalCode", "Postal Code"),
+    (user_profile::POSTAL_CODE.name, "Postal Code"),
     ("country", "Country"),
     ("stateProvince", "State/Province"),
     ("preferences/updates", "Send me news and updates"),
@@ -68,8 +69,8 @@ impl Policy {
     /// Returns the policies of an attribute.
     fn of(name: &str, required: bool) -> Vec<Self> {
         let own = match name {
-            "mail" => Some(Self::Address),
-            "telephoneNumber" => Some(Self::Phone),
+            _ if name == user_profile::MAIL.name => Some(Self::Address),
+            _ if name == user_profile::TELEPHONE_NUMBER.name => Some(Self::Phone),
             _ => None,
         };
         let length = (type_of(name) == AttributeType::Text).then_some(Self::MaxLength);

@@ -13,13 +13,9 @@
 //! | `writableAttributes` | attributes that journeys may write, besides those that users may write  |
 //! | `passwordDirectory`  | module of type `ldap` whose directory verifies the passwords of users   |
 
-use crate::things;
 use quorate_app::{
     app::AppState,
-    state::{
-        attributes::{ALIASES, STATUS, canonical},
-        layers::Layers,
-    },
+    state::{attributes::canonical, layers::Layers, user_profile},
 };
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value};
@@ -69,7 +65,14 @@ pub fn is_question(entry: &str) -> bool {
 /// Whether journeys may be allowed to write this attribute. The status of an account, the names that other providers
 /// know it by, and the keys of things decide who can log in.
 pub fn is_writable(name: &str) -> bool {
-    const NEVER: [&str; 6] = [STATUS, ALIASES, "uid", things::KIND, things::KEYS, things::CLIENT];
+    const NEVER: [&str; 6] = [
+        user_profile::STATUS.name,
+        user_profile::ALIASES.name,
+        user_profile::UID.name,
+        user_profile::THING_TYPE.name,
+        user_profile::THING_KEYS.name,
+        user_profile::THING_CLIENT.name,
+    ];
     canonical(name).is_some_and(|known| !NEVER.contains(&&*known))
 }
 

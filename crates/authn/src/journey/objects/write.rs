@@ -16,23 +16,21 @@
 //! | roles, groups, privileges, aliases and the like | refused             | refused                       |
 //! | anything else, such as `preferences`            | kept under its name | kept under its name           |
 
-use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, VERIFIER, merged, settings::UserSettings};
+use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::UserSettings};
 use crate::{
     journey::{context::JourneyContext, nodes::Fault},
     profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
     providers::accounts,
     questions::{self, MAX_QUESTIONS, QUESTIONS},
 };
-use quorate_app::state::consensus::Unavailable;
 use quorate_app::{
     app::{WriteError, put},
-    identity::{
-        caller::user_status,
-        names::{self, Named},
-    },
+    identity::names::{self, Named},
     state::{
-        attributes::{self, ALIASES, STATUS, canonical, is_own, stamped},
+        attributes::{self, canonical, is_own, stamped},
+        consensus::Unavailable,
         principal::{NameError, NewName, is_administrator, user_id, user_key},
+        user_profile::{self, Status},
     },
 };
 use quorate_crypto::passwords::{MIN_PASSWORD, NewPasswordError, is_long_enough, is_secret};
@@ -111,8 +109,8 @@ async fn can_link(scene: &JourneyContext<'_>, accounts: &[String], user: &Docume
 }
 
 /// Returns the accounts at other providers that a user has.
-fn linked(body: &Map<String, Value>) -> Vec<Value> {
-    body.get(ALIASES).and_then(Value::as_array).cloned().unwrap_or_default()
+fn linked(body: &Map<String, Value>) -> Vec<String> {
+    user_profile::ALIASES.all(body).map(str::to_owned).collect()
 }
 
 /// Links accounts with a user. Returns whether the document has changed.
@@ -121,12 +119,12 @@ fn link(body: &mut Map<String, Value>, accounts: &[String]) -> bool {
     let before = all.len();
     for account in accounts {
         if !all.iter().any(|known| known == account) {
-            all.push(account.as_str().into());
+            all.push(account.clone());
         }
     }
     let has_changed = all.len() > before;
     if has_changed {
-        body.insert(ALIASES.to_owned(), all.into());
+        user_profile::ALIASES.set(body, all);
     }
     has_changed
 }
@@ -154,15 +152,16 @@ fn fill(body: &mut Map<String, Value>, draft: &Draft, settings: &UserSettings, i
             USER_NAME if is_new => {}
             USER_NAME => {
                 let id = |name: Option<&Value>| name.and_then(Value::as_str).map(user_id);
-                if id(Some(value)) != id(body.get("username")) {
+                if id(Some(value)) != id(user_profile::USERNAME.stored(body)) {
                     return Err(not_changeable(name));
                 }
             }
             ACCOUNT_STATUS => {
-                let status = attributes::stored(STATUS, value).ok_or_else(|| not_changeable(name))?;
+                let status =
+                    attributes::stored(user_profile::STATUS.name, value).ok_or_else(|| not_changeable(name))?;
                 if is_new {
-                    attributes.push((STATUS.to_owned(), status));
-                } else if !user_status(Some(&status)).eq_ignore_ascii_case(user_status(body.get(STATUS))) {
+                    attributes.push((user_profile::STATUS.name.to_owned(), status));
+                } else if status != user_profile::STATUS.get(body).to_json() {
                     return Err(not_changeable(name));
                 }
             }
@@ -255,7 +254,9 @@ impl Secrets {
 
     /// Writes them into a document.
     fn write(&self, body: &mut Map<String, Value>) {
-        body.extend(self.password.clone().map(|password| (VERIFIER.to_owned(), password.into())));
+        if let Some(hash) = &self.password {
+            user_profile::PASSWORD.set_hash(body, hash.clone());
+        }
         body.extend(self.questions.clone().map(|questions| (QUESTIONS.to_owned(), questions)));
     }
 }
@@ -292,7 +293,7 @@ pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft
     if is_administrator(key) {
         return Ok(Written::Refused("This account cannot be changed here.".to_owned()));
     }
-    let current = user.entry.json().get(VERIFIER).and_then(Value::as_str);
+    let current = user_profile::PASSWORD.hash(user.entry.json());
     let secrets = match Secrets::of(scene, &draft.values, current).await? {
         Ok(secrets) => secrets,
         Err(reason) => return Ok(Written::Refused(reason)),
@@ -305,7 +306,7 @@ pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft
         return Ok(Written::Refused(LINKED.to_owned()));
     }
     let written = amend(scene.app, key, |body| {
-        if !user_status(body.get(STATUS)).eq_ignore_ascii_case("active") {
+        if user_profile::STATUS.get(body) != Status::Active {
             return Amended::Kept(Err("This account is not active.".to_owned()));
         }
         let filled = fill(body, draft, &settings, false);

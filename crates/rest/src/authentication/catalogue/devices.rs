@@ -1,6 +1,7 @@
 //! Node types for one-time passwords and devices.
 
 use super::{ConfigType, ORDINARY, Outcome, Outcomes, attributes, flag, node, number, webauthn};
+use quorate_app::state::user_profile;
 use quorate_crest::{Error, Object, schema::Attribute as A};
 
 const DIGESTS: &[&str] = &["HMAC_SHA1", "HMAC_SHA256", "HMAC_SHA512"];
@@ -56,7 +57,7 @@ pub const TYPES: &[ConfigType] = &[
         "OTP Email Sender",
         "Sends the one-time password by mail.",
         [
-            A::default_text("emailAttribute", "Email Attribute Name", "mail"),
+            A::default_text("emailAttribute", "Email Attribute Name", user_profile::MAIL.name),
             A::map("emailSubject", "The subject of the email"),
             A::map("emailContent", "The content of the email"),
         ]
@@ -66,7 +67,11 @@ pub const TYPES: &[ConfigType] = &[
         "OTP SMS Sender",
         "Sends the one-time password as a text message.",
         [
-            A::default_text("mobilePhoneAttributeName", "Mobile Phone Number Attribute", "telephoneNumber"),
+            A::default_text(
+                "mobilePhoneAttributeName",
+                "Mobile Phone Number Attribute",
+                user_profile::TELEPHONE_NUMBER.name
+            ),
             A::text("mobileCarrierAttributeName", "Mobile Carrier Attribute"),
             A::map("smsSubject", "The subject of the message"),
             A::map("smsContent", "The content of the message"),

@@ -1,6 +1,7 @@
 //! Node types for other providers at which people sign in ([`quorate_authn::providers`]).
 
 use super::{ConfigType, ORDINARY, Outcome, Outcomes, attributes, flag, node};
+use quorate_app::state::user_profile;
 use quorate_crest::{Object, schema::Attribute as A};
 
 const GROUP: &[&str] = &["federation"];
@@ -72,7 +73,7 @@ pub const TYPES: &[ConfigType] = &[
             A::flag(LOCAL, "Include local authentication", true),
             A::flag("offerOnlyExisting", "Offer only existing providers", false),
             A::default_text("passwordAttribute", "Password attribute", "password"),
-            A::default_text("identityAttribute", "Identity Attribute", "mail"),
+            A::default_text("identityAttribute", "Identity Attribute", user_profile::MAIL.name),
             A::list("filteredProviders", "Filter Enabled Providers"),
         ],
         open: true

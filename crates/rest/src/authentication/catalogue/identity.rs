@@ -2,6 +2,7 @@
 //! realm ([`quorate_authn::journey::objects`]). Attributes that AM's documentation does not list are stored unchanged.
 
 use super::{ConfigType, ORDINARY, Outcomes, attributes, node, optional_int};
+use quorate_app::state::user_profile;
 use quorate_crest::{Error, Object, filter::Filter, schema::Attribute as A};
 use serde_json::Value;
 
@@ -106,7 +107,7 @@ pub const TYPES: &[ConfigType] = &[
         Outcomes::TrueFalse,
         [
             A::default_text("identifier", "Identifier", "userName"),
-            identity("mail"),
+            identity(user_profile::MAIL.name),
         ],
         open: true
     ),
@@ -138,7 +139,7 @@ pub const TYPES: &[ConfigType] = &[
         Outcomes::One,
         [
             A::default_text("emailTemplateName", "Email Template Name", "registration"),
-            A::default_text("emailAttribute", "Email Attribute", "mail"),
+            A::default_text("emailAttribute", "Email Attribute", user_profile::MAIL.name),
             A::map("emailSuspendMessage", "Email Suspend Message"),
             A::flag("objectLookup", "Object Lookup", false),
             A::default_text("identityAttribute", "Identity Attribute", "userName"),
@@ -191,7 +192,7 @@ pub const TYPES: &[ConfigType] = &[
         Outcomes::Fixed(&[("EMAIL_SENT", "Email Sent"), ("EMAIL_NOT_SENT", "Email Not Sent")]),
         [
             A::default_text("emailTemplateName", "Email Template Name", "welcome"),
-            A::default_text("emailAttribute", "Email Attribute", "mail"),
+            A::default_text("emailAttribute", "Email Attribute", user_profile::MAIL.name),
             A::default_text("identityAttribute", "Identity Attribute", "userName"),
         ],
         open: true
@@ -211,7 +212,7 @@ pub const TYPES: &[ConfigType] = &[
         GROUP,
         "Shows the user name.",
         Outcomes::One,
-        [A::default_text("userName", "User Name", "userName"), identity("mail")],
+        [A::default_text("userName", "User Name", "userName"), identity(user_profile::MAIL.name)],
         open: true
     ),
     node!(
@@ -256,7 +257,7 @@ pub const TYPES: &[ConfigType] = &[
         GROUP,
         "Asks for the answers to security questions.",
         Outcomes::TrueFalse,
-        [A::default_text("kbaInfoAttribute", "KBA Attribute", "kbaInfo"), identity("userName")],
+        [A::default_text("kbaInfoAttribute", "KBA Attribute", user_profile::QUESTIONS.name), identity("userName")],
         open: true
     ),
 ];

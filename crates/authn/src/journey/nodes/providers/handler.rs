@@ -21,7 +21,7 @@ use crate::{
     },
     providers::{self, Found, Profile, accounts},
 };
-use quorate_app::state::{attributes::ALIASES, principal::universal_id};
+use quorate_app::state::{principal::universal_id, user_profile};
 use quorate_raft::Kind;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -30,7 +30,7 @@ use serde_json::{Map, Value, json};
 const CONTEXTS: &[&str] = &["SOCIAL_IDP_PROFILE_TRANSFORMATION", "SOCIAL_PROVIDER_HANDLER_NODE"];
 
 /// Names that say whose account it is. Only the server sets them.
-const NOT_FROM_SCRIPTS: [&str; 2] = [ALIASES, "aliasList"];
+const NOT_FROM_SCRIPTS: [&str; 2] = [user_profile::ALIASES.name, "aliasList"];
 
 /// Who asks the provider.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -118,11 +118,11 @@ const COMMON: [(&str, &str); 8] = [
 /// Names of a user's attributes, with the common name.
 const OF_USER: [(&str, &str); 6] = [
     ("userName", "username"),
-    ("givenName", "givenName"),
-    ("sn", "familyName"),
-    ("cn", "displayName"),
-    ("mail", "email"),
-    ("telephoneNumber", "phone"),
+    (user_profile::GIVEN_NAME.name, "givenName"),
+    (user_profile::SURNAME.name, "familyName"),
+    (user_profile::COMMON_NAME.name, "displayName"),
+    (user_profile::MAIL.name, "email"),
+    (user_profile::TELEPHONE_NUMBER.name, "phone"),
 ];
 
 fn renamed(from: &Map<String, Value>, names: &[(&str, &str)]) -> Map<String, Value> {

@@ -29,8 +29,8 @@ use crate::{
     },
 };
 use quorate_app::state::{
-    attributes::ALIASES,
     principal::{universal_id, user_key},
+    user_profile,
     views::Entry,
 };
 use quorate_crest::scan;
@@ -142,7 +142,9 @@ impl Social {
     ) -> Result<Option<(DocumentKey, Arc<Entry>)>, Fault> {
         let (app, realm) = (visit.scene.app, visit.scene.realm);
         for (claim, attribute) in &self.cfg_account_mapper_configuration {
-            let Some(attribute) = attribute.as_str().filter(|name| *name != ALIASES) else { continue };
+            let Some(attribute) = attribute.as_str().filter(|name| *name != user_profile::ALIASES.name) else {
+                continue;
+            };
             let value = match claim.as_str() {
                 // An address needs the realm's trust even if the provider uses it as the id.
                 "email" => profile.trusted_mail(app, realm),
@@ -153,7 +155,7 @@ impl Social {
                 }
             };
             let Some(value) = value else { continue };
-            if ["uid", "username"].contains(&attribute) {
+            if [user_profile::UID.name, user_profile::USERNAME.name].contains(&attribute) {
                 let key = user_key(app.views(), realm, value);
                 return Ok(app.views().entry(&key).map(|entry| (key, entry)));
             }
@@ -171,7 +173,9 @@ impl Social {
         let mut attributes = Map::new();
         for (claim, attribute) in &self.cfg_attribute_mapping_configuration {
             let value = profile.claims.get(claim).filter(|value| value.is_string());
-            if let (Some(attribute), Some(value)) = (attribute.as_str().filter(|name| *name != ALIASES), value) {
+            if let (Some(attribute), Some(value)) =
+                (attribute.as_str().filter(|name| *name != user_profile::ALIASES.name), value)
+            {
                 attributes.insert(attribute.to_owned(), json!([value]));
             }
         }

@@ -5,8 +5,9 @@ use crate::{
     profile::{Amended, amend},
 };
 use quorate_app::state::{
-    attributes::{self, STATUS, canonical, stamped},
+    attributes::{self, canonical, stamped},
     principal::{is_administrator, named_user, user_key},
+    user_profile,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -25,7 +26,7 @@ pub struct ProfileChange {
 /// Returns an attribute as it is stored. Passwords and privileges are no attributes; the status of an account has a
 /// node of its own.
 fn stored(name: &str, value: &Value) -> Result<(String, Value), Fault> {
-    let known = canonical(name).filter(|known| known != STATUS);
+    let known = canonical(name).filter(|known| known != user_profile::STATUS.name);
     let known = known.ok_or_else(|| Fault::of(format!("scripts cannot change the attribute {name}")))?;
     let value = attributes::stored(&known, value);
     let value = value.ok_or_else(|| Fault::of(format!("the attribute {name} cannot have such a value")))?;
