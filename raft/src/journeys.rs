@@ -14,13 +14,14 @@ use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
     command::{Outcome, Refusal},
+    expiring::{Expiring, ExpiringMap},
     ids::ProposalId,
     limits::{MAX_JOURNEY_BYTES, MAX_JOURNEYS, MAX_JOURNEYS_BYTES, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 /// Command to store a journey until its link is followed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,9 +65,10 @@ impl SuspendedJourney {
     pub fn expires(&self) -> Stamp {
         self.suspended + self.life
     }
+}
 
-    /// Returns the log time at which the record is deleted.
-    fn forgotten(&self) -> Stamp {
+impl Expiring for SuspendedJourney {
+    fn deleted_at(&self) -> Stamp {
         self.expires().max(self.suspended + Span(PROPOSAL_WINDOW_MS))
     }
 }
@@ -80,9 +82,8 @@ pub struct Journeys {
     /// Log time. Zero if there are no journeys: then nothing about them is in a snapshot, so that older releases can
     /// read it.
     now: Stamp,
-    all: Buckets<Arc<SuspendedJourney>>,
-    // INVARIANT: the two below are derived from the one above; `restore` rebuilds them.
-    expirations: BTreeSet<(Stamp, TokenHash)>,
+    all: ExpiringMap<SuspendedJourney>,
+    // INVARIANT: derived from `all`; `restore` rebuilds it.
     bytes: usize,
 }
 
@@ -102,11 +103,8 @@ impl ActorState for Journeys {
     }
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<JourneyChange>) {
-        while let Some(&(when, hash)) = self.expirations.first()
-            && when <= at
-        {
-            self.expirations.pop_first();
-            if let Some(gone) = self.all.remove(&hash) {
+        while let Some(hash) = self.all.due(at) {
+            if let Some(gone) = self.all.remove(hash) {
                 self.bytes -= gone.state.len();
             }
             changed.push((hash, None));
@@ -119,17 +117,17 @@ impl ActorState for Journeys {
     }
 
     fn next_expiration(&self) -> Option<Stamp> {
-        self.expirations.first().map(|&(when, _)| when)
+        self.all.next_deletion()
     }
 
     fn frozen(&self) -> Self {
-        Self { now: self.now, all: self.all.clone(), ..Self::default() }
+        Self { now: self.now, all: self.all.frozen(), ..Self::default() }
     }
 }
 
 impl Journeys {
     fn pass(&mut self, at: Stamp) {
-        self.now = if self.all.is_empty() { Stamp::default() } else { at };
+        self.now = if self.all().is_empty() { Stamp::default() } else { at };
     }
 
     /// Stores a journey. Secrets are random, so a repeated hash means a repeated attempt.
@@ -139,17 +137,16 @@ impl Journeys {
         Suspend { hash, state, life }: Suspend,
         changed: &mut Vec<JourneyChange>,
     ) -> Result<Outcome, Refusal> {
-        let journey = match self.all.get(&hash) {
+        let journey = match self.all().get(&hash) {
             Some(known) => known.clone(),
             None if state.len() > MAX_JOURNEY_BYTES
-                || self.all.len() >= MAX_JOURNEYS
+                || self.all().len() >= MAX_JOURNEYS
                 || self.bytes + state.len() > MAX_JOURNEYS_BYTES =>
             {
                 return Err(Refusal::Full);
             }
             None => {
                 let journey = Arc::new(SuspendedJourney { state, suspended: at, life, resumed: None });
-                self.expirations.insert((journey.forgotten(), hash));
                 self.put(hash, journey.clone(), changed);
                 journey
             }
@@ -165,7 +162,7 @@ impl Journeys {
         hash: TokenHash,
         changed: &mut Vec<JourneyChange>,
     ) -> Result<Outcome, Refusal> {
-        let known = self.all.get(&hash).filter(|known| at < known.expires()).ok_or(Refusal::UnknownToken)?;
+        let known = self.all().get(&hash).filter(|known| at < known.expires()).ok_or(Refusal::UnknownToken)?;
         match known.resumed {
             Some(by) if by == id => {}
             Some(_) => return Err(Refusal::Replayed),
@@ -187,14 +184,13 @@ impl Journeys {
 
     /// Returns all journeys, sorted by hash.
     pub fn all(&self) -> &Buckets<Arc<SuspendedJourney>> {
-        &self.all
+        self.all.records()
     }
 
     /// Rebuilds the journeys from the contents of a snapshot.
     pub(crate) fn restore(now: Stamp, all: impl IntoIterator<Item = (TokenHash, SuspendedJourney)>) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (hash, journey) in all {
-            restored.expirations.insert((journey.forgotten(), hash));
             restored.bytes += journey.state.len();
             restored.all.insert(hash, Arc::new(journey));
         }

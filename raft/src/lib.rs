@@ -27,6 +27,7 @@ pub mod codec;
 pub mod command;
 pub mod documents;
 pub mod events;
+mod expiring;
 pub mod formats;
 pub mod grant_sets;
 pub mod ids;

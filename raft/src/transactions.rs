@@ -16,6 +16,7 @@ use crate::{
     buckets::Buckets,
     command::{Outcome, Refusal},
     documents::DocumentKey,
+    expiring::{Expiring, ExpiringMap},
     ids::{ProposalId, RealmPath},
     limits::{MAX_STRATEGY_BYTES, MAX_TRANSACTIONS, MAX_TRANSACTIONS_OF, PROPOSAL_WINDOW_MS},
     time::{Span, Stamp},
@@ -72,9 +73,10 @@ impl Transaction {
     pub fn expires(&self) -> Stamp {
         self.opened + self.data.life
     }
+}
 
-    /// Returns the log time at which the record is deleted.
-    fn forgotten(&self) -> Stamp {
+impl Expiring for Transaction {
+    fn deleted_at(&self) -> Stamp {
         self.expires().max(self.opened + Span(PROPOSAL_WINDOW_MS))
     }
 }
@@ -108,9 +110,8 @@ pub type TransactionChange = (TokenHash, Option<Arc<Transaction>>);
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Transactions {
     now: Stamp,
-    all: Buckets<Arc<Transaction>>,
-    // INVARIANT: the two below are derived from the one above; `restore` rebuilds them.
-    expirations: BTreeSet<(Stamp, TokenHash)>,
+    all: ExpiringMap<Transaction>,
+    // INVARIANT: derived from `all`; `restore` rebuilds it.
     /// Sorted by subject, and by age within a subject.
     by_subject: BTreeSet<(DocumentKey, Stamp, TokenHash)>,
 }
@@ -131,9 +132,7 @@ impl ActorState for Transactions {
 
     fn advance(&mut self, at: Stamp, changed: &mut Vec<TransactionChange>) {
         self.now = self.now.max(at);
-        while let Some(&(when, hash)) = self.expirations.first()
-            && when <= self.now
-        {
+        while let Some(hash) = self.all.due(self.now) {
             self.remove(hash, changed);
         }
     }
@@ -143,11 +142,11 @@ impl ActorState for Transactions {
     }
 
     fn next_expiration(&self) -> Option<Stamp> {
-        self.expirations.first().map(|&(when, _)| when)
+        self.all.next_deletion()
     }
 
     fn frozen(&self) -> Self {
-        Self { now: self.now, all: self.all.clone(), ..Self::default() }
+        Self { now: self.now, all: self.all.frozen(), ..Self::default() }
     }
 }
 
@@ -159,7 +158,7 @@ impl Transactions {
         data: Arc<TransactionData>,
         changed: &mut Vec<TransactionChange>,
     ) -> Result<Outcome, Refusal> {
-        if let Some(known) = self.all.get(&hash) {
+        if let Some(known) = self.all().get(&hash) {
             return Ok(Outcome::Issued { issued: known.opened, expires: known.expires() });
         }
         if data.strategy.len() + data.specifier.len() > MAX_STRATEGY_BYTES {
@@ -168,7 +167,7 @@ impl Transactions {
         let own: Vec<TokenHash> = self.of_subject(&data.subject).collect();
         match own.first() {
             Some(oldest) if own.len() >= MAX_TRANSACTIONS_OF => self.remove(*oldest, changed),
-            _ if self.all.len() >= MAX_TRANSACTIONS => return Err(Refusal::Full),
+            _ if self.all().len() >= MAX_TRANSACTIONS => return Err(Refusal::Full),
             _ => {}
         }
         let opened = Transaction { data, opened: self.now, stage: Stage::Created };
@@ -188,7 +187,7 @@ impl Transactions {
         step: &Step,
         changed: &mut Vec<TransactionChange>,
     ) -> Result<Outcome, Refusal> {
-        let known = self.all.get(&hash).filter(|known| self.now < known.expires()).ok_or(Refusal::UnknownToken)?;
+        let known = self.all().get(&hash).filter(|known| self.now < known.expires()).ok_or(Refusal::UnknownToken)?;
         let data = &known.data;
         let next = match (step, known.stage) {
             (Step::Begin(session), _) | (Step::Complete(session), _) if *session != data.session => None,
@@ -225,13 +224,11 @@ impl Transactions {
     }
 
     fn index(&mut self, hash: TokenHash, transaction: &Transaction) {
-        self.expirations.insert((transaction.forgotten(), hash));
         self.by_subject.insert((transaction.data.subject.clone(), transaction.opened, hash));
     }
 
     fn remove(&mut self, hash: TokenHash, changed: &mut Vec<TransactionChange>) {
-        if let Some(gone) = self.all.remove(&hash) {
-            self.expirations.remove(&(gone.forgotten(), hash));
+        if let Some(gone) = self.all.remove(hash) {
             self.by_subject.remove(&(gone.data.subject.clone(), gone.opened, hash));
             changed.push((hash, None));
         }
@@ -239,7 +236,7 @@ impl Transactions {
 
     /// Returns all transactions, sorted by hash.
     pub fn all(&self) -> &Buckets<Arc<Transaction>> {
-        &self.all
+        self.all.records()
     }
 
     /// Rebuilds the transactions from the contents of a snapshot.
