@@ -20,7 +20,6 @@ use quorate_base::{host, secret::write_private};
 use quorate_crypto::passwords;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Stamp};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use std::{
     fs::{self, File},
     io::{self, Read},
@@ -156,6 +155,7 @@ async fn blocking<T: Send + 'static>(dir: &Path, work: fn(&Path) -> io::Result<T
 mod tests {
     use super::*;
     use quorate_app::testing::{self, PASSWORD};
+    use serde_json::json;
     use tempfile::tempdir;
 
     fn verifier(app: &AppState) -> String {

@@ -97,7 +97,8 @@ impl Consensus for TestConsensus {
 
 /// Passes the read barrier without waiting, which a cluster of one can do.
 pub fn consistent(app: &AppState) -> Consistent<'_> {
-    app.read_barrier().now_or_never().expect("no pending command").expect("a quorum")
+    // Without `unconstrained`, tokio would make a task yield that has called this many times in a row.
+    tokio::task::coop::unconstrained(app.read_barrier()).now_or_never().expect("no pending command").expect("a quorum")
 }
 
 /// Returns the valid session of `token`.

@@ -4,7 +4,10 @@ use super::*;
 use actix_web::{App, web};
 use actix_web::{HttpRequest, HttpResponse, HttpServer};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::{identity::sessions, testing::lookup_session};
+use quorate_app::{
+    identity::{caller, sessions},
+    testing::lookup_session,
+};
 use quorate_crypto::{
     keys::Purpose,
     secrets::{self, HandleKind},

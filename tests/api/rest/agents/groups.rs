@@ -3,7 +3,7 @@
 use super::{AGENTS, CLIENTS, set, setup};
 use crate::support::{Response, TestServer};
 use proptest::prelude::*;
-use quorate_app::testing::lookup_session;
+use quorate_app::{identity::caller, testing::lookup_session};
 use quorate_oauth2::settings::client::Client;
 use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
 use serde_json::{Value, json};
