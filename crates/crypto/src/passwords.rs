@@ -49,7 +49,7 @@ const MAX_COMPARED: usize = 1 << 16;
 
 enum Job {
     Hash(Zeroizing<String>, oneshot::Sender<Option<String>>),
-    Verify { verifier: String, password: Zeroizing<String>, answer: oneshot::Sender<bool> },
+    Verify { verifier: String, password: Zeroizing<String>, result: oneshot::Sender<bool> },
 }
 
 /// Check of a client secret: document, its revision, keyed digest of the secret.
@@ -174,8 +174,8 @@ fn work(jobs: &Mutex<Receiver<Job>>) {
         // Releases the lock before the work starts, so that other threads can take jobs.
         let job = lock(jobs).recv();
         match job {
-            Ok(Job::Hash(password, answer)) => drop(answer.send(hash_now(&password))),
-            Ok(Job::Verify { verifier, password, answer }) => drop(answer.send(verify_now(&verifier, &password))),
+            Ok(Job::Hash(password, result)) => drop(result.send(hash_now(&password))),
+            Ok(Job::Verify { verifier, password, result }) => drop(result.send(verify_now(&verifier, &password))),
             Err(_) => return,
         }
     }
@@ -206,12 +206,12 @@ impl Passwords {
     /// Same as [`start`](Self::start).
     pub fn for_dry_run(&self) -> io::Result<Self> {
         let (jobs, queue) = sync_channel(QUEUE);
-        let nobodys = self.decoy.clone();
+        let decoy = self.decoy.clone();
         thread::Builder::new().name("password-trial".to_owned()).spawn(move || {
             for job in queue {
                 match job {
-                    Job::Hash(_, answer) => drop(answer.send(Some(nobodys.clone()))),
-                    Job::Verify { answer, .. } => drop(answer.send(false)),
+                    Job::Hash(_, result) => drop(result.send(Some(decoy.clone()))),
+                    Job::Verify { result, .. } => drop(result.send(false)),
                 }
             }
         })?;
@@ -252,9 +252,9 @@ impl Passwords {
         if lock(&self.compared).contains(&self.digest(Some(verifier), secret)) {
             return Ok(true);
         }
-        let (answer, verified) = oneshot::channel();
+        let (result, verified) = oneshot::channel();
         let password = Zeroizing::new(secret.to_owned());
-        submit(threads, Job::Verify { verifier: verifier.to_owned(), password, answer })?;
+        submit(threads, Job::Verify { verifier: verifier.to_owned(), password, result })?;
         let fits = verified.await.map_err(|_| Overloaded)?;
         if fits {
             self.remember(verifier, secret);
@@ -284,9 +284,9 @@ impl Passwords {
     /// # Errors
     /// [`Overloaded`] if the queue is full.
     pub async fn hash_verbatim(&self, password: &str) -> Result<String, Overloaded> {
-        let (answer, hashed) = oneshot::channel();
+        let (result, hashed) = oneshot::channel();
         let of_node = self.of_files.as_ref().filter(|(_, new)| *new == NewSecrets::Hashed).map(|(threads, _)| threads);
-        submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), answer))?;
+        submit(of_node.unwrap_or(&self.jobs), Job::Hash(Zeroizing::new(password.to_owned()), result))?;
         let verifier = hashed.await.ok().flatten().ok_or(Overloaded)?;
         if of_node.is_some() {
             self.remember(&verifier, password);
@@ -322,12 +322,12 @@ impl Passwords {
         verifier: Option<&str>,
         password: &str,
     ) -> Result<impl Future<Output = Result<bool, Overloaded>> + Send + use<>, Overloaded> {
-        let (answer, verified) = oneshot::channel();
+        let (result, verified) = oneshot::channel();
         if password.len() > MAX_PASSWORD_BYTES {
-            let _ = answer.send(false); // read below
+            let _ = result.send(false); // read below
         } else {
             let password = Zeroizing::new(password.to_owned());
-            submit(&self.jobs, Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, answer })?;
+            submit(&self.jobs, Job::Verify { verifier: verifier.unwrap_or(&self.decoy).to_owned(), password, result })?;
         }
         Ok(verified.map(|fits| fits.map_err(|_| Overloaded)))
     }
@@ -370,15 +370,15 @@ impl Passwords {
     /// once.
     fn check(&self, check: &Check, verifier: Option<&str>, secret: &str) -> Result<Checking, Overloaded> {
         let mut checking = lock(&self.checking);
-        if let Some(under_way) = checking.get(check).and_then(WeakShared::upgrade) {
-            return Ok(under_way);
+        if let Some(pending) = checking.get(check).and_then(WeakShared::upgrade) {
+            return Ok(pending);
         }
         // Removes checks that no request waits for any more. There are at most as many as the queue holds.
         checking.retain(|_, other| other.upgrade().is_some());
-        let answer = self.start_verify(verifier, secret)?;
-        let under_way = answer.boxed().shared();
-        checking.extend(under_way.downgrade().map(|weak| (check.clone(), weak)));
-        Ok(under_way)
+        let result = self.start_verify(verifier, secret)?;
+        let pending = result.boxed().shared();
+        checking.extend(pending.downgrade().map(|weak| (check.clone(), weak)));
+        Ok(pending)
     }
 
     /// Returns a hash of a secret together with the hash that it fits.

@@ -35,7 +35,7 @@ pub enum HandleKind {
     Transaction = 17,
     /// Notice to a client that a session has ended.
     Notice = 18,
-    /// JWT of somebody else that may be used once.
+    /// JWT of another party that may be used once.
     ForeignJwt = 19,
     /// Pushed authorization request.
     PushedRequest = 20,
@@ -146,18 +146,18 @@ pub fn grant_set_hint(realm: &RealmPath, client: &ClientId, owner: &OwnerId) -> 
     context.finish().as_ref()[0]
 }
 
-/// Creates an `authGrantId`: 96 random bits, then the client's fence. A client-based token thus contains the fence at
-/// which it was issued, without an additional claim.
-pub fn new_grant_id(fence: Seq) -> GrantId {
+/// Creates an `authGrantId`: 96 random bits, then the client's generation. A client-based token thus contains the
+/// generation at which it was issued, without an additional claim.
+pub fn new_grant_id(generation: Seq) -> GrantId {
     let mut bytes = [0; 20];
     let (random, tail) = bytes.split_at_mut(12);
     host::fill_random(random);
-    tail.copy_from_slice(&fence.0.to_be_bytes());
+    tail.copy_from_slice(&generation.0.to_be_bytes());
     GrantId(bytes)
 }
 
-/// Returns the fence in a grant id.
-pub fn grant_fence(grant: &GrantId) -> Seq {
+/// Returns the generation in a grant id.
+pub fn grant_generation(grant: &GrantId) -> Seq {
     let mut tail = [0; 8];
     tail.copy_from_slice(&grant.0[12..]);
     Seq(u64::from_be_bytes(tail))
@@ -197,9 +197,9 @@ mod tests {
     }
 
     #[test]
-    fn a_grant_id_carries_its_fence() {
+    fn a_grant_id_contains_its_generation() {
         let grant = new_grant_id(Seq(0x1234_5678));
-        assert_eq!(grant_fence(&grant), Seq(0x1234_5678));
+        assert_eq!(grant_generation(&grant), Seq(0x1234_5678));
         assert_eq!(parse_grant(&grant_text(&grant)), Some(grant));
         assert_eq!(parse_grant("x"), None);
     }

@@ -1,4 +1,4 @@
-//! Passkeys: checks what authenticators answer (W3C Web Authentication, Level 3), as the relying party does.
+//! Passkeys: verifies authenticator responses (W3C Web Authentication, Level 3), as the relying party does.
 //!
 //! | section         | requirement                                                                | implemented in          |
 //! |-----------------|----------------------------------------------------------------------------|-------------------------|
@@ -12,7 +12,7 @@
 //! | §7.2            | authentication                                                             | [`authenticate`]        |
 //! | §6.1.1          | a counter that does not grow hints at a copied key                         | whoever stores it       |
 //!
-//! CBOR is read without recursion and without memory of its own, so a hostile answer costs no more than its length.
+//! CBOR is read without recursion and without memory of its own, so a hostile response costs no more than its length.
 
 pub mod attestation;
 pub mod authenticator;
@@ -44,7 +44,7 @@ pub enum VerificationError {
     /// The client data are no JSON object, or of another ceremony.
     #[error("the client data cannot be read, or belong to another operation")]
     ClientData,
-    /// The answer belongs to another attempt.
+    /// The response belongs to another attempt.
     #[error("the challenge is not that of this attempt")]
     Challenge,
     /// The page that asked is not one of ours.
@@ -52,20 +52,20 @@ pub enum VerificationError {
     Origin(String),
     /// The page that asked was part of a page of another origin.
     #[error("the page was inside a page of another origin")]
-    Framed,
+    CrossOrigin,
     /// The authenticator data are invalid.
     #[error("the authenticator data cannot be read")]
     AuthenticatorData,
     /// The credential belongs to another site.
     #[error("the credential is for another relying party")]
     RelyingParty,
-    /// Nobody has touched the authenticator.
+    /// The user has not touched the authenticator.
     #[error("the user was not present")]
     NotPresent,
     /// The authenticator has asked for no PIN or fingerprint.
     #[error("the user was not verified")]
     NotVerified,
-    /// The credential is not registered, or belongs to somebody else.
+    /// The credential is not registered, or belongs to another user.
     #[error("the user has no such credential")]
     Unknown,
     /// The key is invalid, or its algorithm was not offered.
@@ -82,7 +82,7 @@ pub enum VerificationError {
     Signature,
 }
 
-/// Expected values in an answer.
+/// Expected values in a response.
 pub struct Expected<'e> {
     /// Challenge of this attempt.
     pub challenge: &'e [u8],
@@ -133,7 +133,7 @@ impl Expected<'_> {
             return Err(VerificationError::Challenge);
         }
         if data.get("crossOrigin").is_some_and(|crosses| *crosses != false) || data.contains_key("topOrigin") {
-            return Err(VerificationError::Framed);
+            return Err(VerificationError::CrossOrigin);
         }
         let origin = text("origin").unwrap_or_default();
         let told = || origin.chars().take(MAX_ORIGIN).flat_map(char::escape_debug).collect();
@@ -151,7 +151,7 @@ impl Expected<'_> {
     }
 }
 
-/// Checks the answer to `navigator.credentials.create()`. With `is_attested`, the attestation must be valid; without,
+/// Checks the response to `navigator.credentials.create()`. With `is_attested`, the attestation must be valid; without,
 /// nobody has asked for it, and it proves nothing.
 ///
 /// # Errors
@@ -188,7 +188,7 @@ pub fn register(
     Ok(credential)
 }
 
-/// Checks the answer to `navigator.credentials.get()` against the public key of the credential.
+/// Checks the response to `navigator.credentials.get()` against the public key of the credential.
 ///
 /// # Errors
 /// The first requirement that is not met.

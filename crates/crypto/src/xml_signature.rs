@@ -52,7 +52,7 @@ pub fn is_certificate(pem: &str) -> bool {
     key(pem).is_some()
 }
 
-/// Signature of a whole document, which nobody has verified yet. It does not cover what stands inside itself.
+/// Unverified signature of a whole document. It does not cover its own content.
 pub struct EnvelopedSignature<'d>(XmlElement<'d>);
 
 impl<'d> EnvelopedSignature<'d> {

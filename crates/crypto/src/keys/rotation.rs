@@ -9,7 +9,7 @@ use quorate_raft::{Span, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Member of a stored key ring with the steps.
+/// Field of a stored key ring with the steps.
 pub const PLANNED: &str = "planned";
 
 /// Change of a label that is to come.

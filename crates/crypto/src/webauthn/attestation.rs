@@ -40,7 +40,7 @@ pub struct Object<'o> {
 }
 
 impl<'o> Object<'o> {
-    /// Parses an object; `None` unless it has exactly the three members that the specification names.
+    /// Parses an object; `None` unless it has exactly the three fields that the specification names.
     pub fn parse(object: &'o [u8]) -> Option<Self> {
         let mut decoder = Decoder::new(object);
         let count = decoder.map().ok()?;
@@ -63,12 +63,12 @@ impl<'o> Object<'o> {
 
     /// Verifies the statement about a new credential; `None` if it is invalid, or of an unknown format.
     pub fn verify(&self, credential: &Credential, client_data_hash: &[u8]) -> Option<Attested> {
-        let members = Decoder::new(self.statement).map().ok()??;
+        let fields = Decoder::new(self.statement).map().ok()??;
         match self.format {
-            "none" => (members == 0).then_some(Attested::None),
+            "none" => (fields == 0).then_some(Attested::None),
             "packed" => Statement::parse(self.statement)?.packed(credential, &[self.data, client_data_hash].concat()),
             "fido-u2f" => Statement::parse(self.statement)?.u2f(credential, self.data.get(..32)?, client_data_hash),
-            other => (UNVERIFIED.contains(&other) && members > 0).then_some(Attested::None),
+            other => (UNVERIFIED.contains(&other) && fields > 0).then_some(Attested::None),
         }
     }
 }

@@ -10,7 +10,7 @@ const MAX_ID_BYTES: usize = 1023;
 pub struct Flags(u8);
 
 impl Flags {
-    /// Somebody was there (UP).
+    /// The user was present (UP).
     pub const PRESENT: Self = Self(1);
     /// The authenticator has verified the user (UV).
     pub const VERIFIED: Self = Self(1 << 2);

@@ -33,7 +33,7 @@ pub fn algorithm(named: i64) -> Option<Algorithm> {
     Algorithm::ASYMMETRIC.into_iter().find(|algorithm| number(*algorithm) == named)
 }
 
-/// Value of a member.
+/// Value of a field.
 enum Field<'k> {
     Number(i64),
     Bytes(&'k [u8]),

@@ -68,7 +68,7 @@ fn each_requirement_is_checked() {
             VerificationError::Origin(format!("{ORIGIN}.evil.example")),
         ),
         ("escapes", |it| it.origin = "a\\nb".into(), VerificationError::Origin("a\\nb".into())),
-        ("frame", |it| it.origin += r#"","topOrigin":"https://evil.example"#, VerificationError::Framed),
+        ("frame", |it| it.origin += r#"","topOrigin":"https://evil.example"#, VerificationError::CrossOrigin),
         ("relying party", |it| it.relying_party = "login.example.org".into(), VerificationError::RelyingParty),
         ("presence", |it| it.flags = 0b100, VerificationError::NotPresent),
         ("verification", |it| it.flags = 1, VerificationError::NotVerified),
@@ -106,7 +106,7 @@ fn an_answer_fits_one_operation_and_one_attempt() {
         );
     }
     let framed = got.replace(r#""crossOrigin":false"#, r#""crossOrigin":true"#);
-    assert_eq!(authenticate(&expected(), &framed), Err(VerificationError::Framed));
+    assert_eq!(authenticate(&expected(), &framed), Err(VerificationError::CrossOrigin));
     let twice = got.replace(r#""other""#, r#""type""#);
     assert_eq!(
         authenticate(&expected(), &twice),

@@ -150,7 +150,8 @@ impl Object<'_> {
         let Self { request, client_id, claims, rules } = *self;
         let is = |name: &str, expected: &str| claims.get(name).is_none_or(|value| *value == *expected);
         let RegisteredClaims { iss, sub, aud, .. } = RegisteredClaims::of(claims);
-        if !(iss.is_absent() || iss.value() == Some(client_id)) || !is("client_id", client_id) {
+        let is_from_client = iss.is_absent() || iss.value() == Some(client_id);
+        if !is_from_client || !is("client_id", client_id) {
             return Err(refused("it is from another client"));
         }
         if sub.value() == Some(client_id) {

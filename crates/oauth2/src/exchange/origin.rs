@@ -9,7 +9,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
 use quorate_crypto::{
     keys::{KeyError, Ring, aead},
-    secrets::{grant_fence, grant_text, parse_grant},
+    secrets::{grant_generation, grant_text, parse_grant},
 };
 use quorate_raft::{ClientId, GrantId, OwnerId, RealmPath, Seq, TokenHash};
 use serde::{Deserialize, Serialize};
@@ -68,7 +68,7 @@ impl Origin {
                 let grant = claims.grant()?;
                 Self {
                     token: Revocable::ClientBased(claims.jti_hash(), grant),
-                    client: Some(((&*claims.client_id).into(), grant_fence(&grant))),
+                    client: Some(((&*claims.client_id).into(), grant_generation(&grant))),
                     owner: claims.owner_fence().map(|fence| ((&*claims.sub).into(), fence)),
                     session: None,
                     is_of_actor: false,

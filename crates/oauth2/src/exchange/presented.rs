@@ -18,7 +18,7 @@ use crate::{
     },
 };
 use quorate_app::{decisions::tokens::Login, identity::caller::Caller};
-use quorate_crypto::{jose::RegisteredClaims, secrets::grant_fence};
+use quorate_crypto::{jose::RegisteredClaims, secrets::grant_generation};
 use quorate_raft::{ClientId, Stamp};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -164,7 +164,7 @@ impl Presented {
         let grant = behind.grant().ok_or(TOO_OLD)?;
         let own = Origin {
             token: Revocable::Id(grant),
-            client: Some((client.clone(), grant_fence(&grant))),
+            client: Some((client.clone(), grant_generation(&grant))),
             owner: Some((behind.owner.clone(), behind.owner_fence)),
             session: behind.session,
             is_of_actor: false,

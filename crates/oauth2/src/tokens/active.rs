@@ -223,7 +223,7 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
         && principals_stand(
             app,
             &RealmPath::from(&*claims.realm),
-            (&claims.client_id, secrets::grant_fence(&grant)),
+            (&claims.client_id, secrets::grant_generation(&grant)),
             claims.owner_fence().map(|fence| (&*claims.sub, fence)),
         )
 }

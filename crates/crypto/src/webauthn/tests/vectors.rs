@@ -9,8 +9,8 @@ use quorate_base::host;
 const RESULTS: [(&str, Result<&str, VerificationError>); 15] = [
     ("none-es256", Ok("nobody")),
     ("packed-self-es256", Ok("itself")),
-    ("none-es256-crossOrigin", Err(VerificationError::Framed)),
-    ("none-es256-topOrigin", Err(VerificationError::Framed)),
+    ("none-es256-crossOrigin", Err(VerificationError::CrossOrigin)),
+    ("none-es256-topOrigin", Err(VerificationError::CrossOrigin)),
     ("none-es256-long-credential-id", Ok("nobody")),
     ("packed-es256", Ok("CA")),
     ("packed-es384", Ok("CA")),
