@@ -45,7 +45,7 @@ tests:
           - exp_labels: { job: q, member: "3", severity: critical }
             exp_annotations:
               summary: Node 3 does not answer its leader. With three nodes, the next failure stops the cluster.
-              description: Start the node. If it runs, look at its log and at the network between the peer ports.
+              description: Start the node. If it is running, check its log and the network between the peer ports.
               runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
       - alertname: QuorateNodeNotReady
         eval_time: 5m

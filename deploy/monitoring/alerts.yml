@@ -39,7 +39,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One request in a hundred takes longer than {{ $value | humanizeDuration }}.
-          description: Compare the time of changes and of reads in the dashboard. A slow disk shows in changes first.
+          description: Compare write and read latency in the dashboard. A slow disk affects writes first.
           runbook: docs/operations/troubleshooting.md#requests-fail-or-are-slow
 
       - alert: QuorateLoginsFail
@@ -68,7 +68,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Node {{ $labels.member }} does not answer its leader. With three nodes, the next failure stops the cluster.
-          description: Start the node. If it runs, look at its log and at the network between the peer ports.
+          description: Start the node. If it is running, check its log and the network between the peer ports.
           runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
       - alert: QuorateMemberBehind
@@ -77,7 +77,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.member }} answers, but lacks {{ $value }} changes and does not catch up.
-          description: Look at the disk, the processor and the network of that node.
+          description: Check the disk, CPU and network of that node.
           runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
 
       - alert: QuorateLeaderChanges
@@ -85,7 +85,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The leader changed {{ $value }} times in 15 minutes. Each time, changes wait for about a second.
-          description: Look for nodes that lack processor time, and for lost packets between the peer ports.
+          description: Check for CPU starvation on the nodes, and for packet loss between the peer ports.
           runbook: docs/operations/troubleshooting.md#requests-fail-or-are-slow
 
       - alert: QuorateDiskNearlyFull
@@ -139,7 +139,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: There has been no good backup for {{ $value | humanizeDuration }}. If the cluster is lost, so is everything since.
-          description: Read in the leader's log why none is made, and repair that. Meanwhile run `quorate cluster backup`.
+          description: Find the cause in the leader's log and fix it. Meanwhile run `quorate cluster backup`.
           runbook: docs/operations/backup.md#failed-or-missing-backups
 
       # Somebody has to act within days.
@@ -150,7 +150,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Scheduled backups end with `{{ $labels.outcome }}`: new ones are not made, or old ones stay.'
-          description: Read in the leader's log what the place answers, and try it with `quorate backups list`.
+          description: Find the backup target's error in the leader's log, and test the target with `quorate backups list`.
           runbook: docs/operations/backup.md#failed-or-missing-backups
 
       - alert: QuorateCertificateExpires
@@ -159,7 +159,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The certificate `{{ $labels.certificate }}` of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Then others refuse the node.
-          description: Renew the file. The node takes it over within seconds, without a restart.
+          description: Renew the file. The node reloads it within seconds, without a restart.
           runbook: docs/operations/tls.md#certificate-renewal
 
       - alert: QuorateCertificateExpires
@@ -167,7 +167,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The certificate `{{ $labels.certificate }}` of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Then others refuse the node.
-          description: Renew the file now. The node takes it over within seconds, without a restart.
+          description: Renew the file now. The node reloads it within seconds, without a restart.
           runbook: docs/operations/tls.md#certificate-renewal
 
       - alert: QuorateAuditEventsLost
@@ -175,7 +175,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} could not record {{ $value | humanize }} audit events.'
-          description: Look at the disk of the audit directory. The log says why writing fails.
+          description: Check the disk of the audit directory. The log says why writing fails.
           runbook: docs/operations/audit-log.md#lost-audit-events
 
       - alert: QuorateUnnamedProxy
@@ -200,7 +200,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: Traces of {{ $labels.instance }} do not reach the collector. Requests are not affected.
-          description: Look at the collector; the node's log has its answer. If it is only slow, lower `traces.per_second`.
+          description: Check the collector; its response is in the node's log. If it is only slow, lower `traces.per_second`.
           runbook: docs/operations/tracing.md#lost-spans
 
       - alert: QuorateVersionsDiffer

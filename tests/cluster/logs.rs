@@ -68,7 +68,7 @@ async fn the_log_says_why_a_client_was_turned_away() {
         let id = answer.headers().get("X-ForgeRock-TransactionId").expect("a transaction");
         transactions.push(id.to_str().expect("text").to_owned());
     }
-    told(&cluster, 0, "turned away").await;
+    told(&cluster, 0, "OAuth 2.0 client authentication failed").await;
     let log = cluster.nodes[0].log_text();
     let lines: Vec<&str> = log.lines().filter(|line| line.contains("the secret is wrong")).collect();
     assert_eq!(lines.len(), 1, "the same event again and again: {log}");

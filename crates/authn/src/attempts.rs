@@ -297,7 +297,7 @@ fn report(attempt: &Attempt, count: &Count, of_address: bool) {
         true => tracing::warn!(
             address,
             seconds,
-            "too many failed logins from one address: wrong passwords from there are turned away for a while. If it is a \
+            "too many failed logins from one address: wrong passwords from it are temporarily blocked. If it is a \
              proxy of yours, name it in `trusted_proxies`"
         ),
         false => tracing::warn!(
@@ -305,7 +305,7 @@ fn report(attempt: &Attempt, count: &Count, of_address: bool) {
             seconds,
             ?kind,
             %realm,
-            "too many failed logins for one account: it is blocked for a while, except for callers that it knows"
+            "too many failed logins for one account: it is temporarily blocked, except for known callers"
         ),
     }
 }
@@ -361,7 +361,7 @@ async fn remember(app: &AppState, attempt: &Attempt, counts: &Counts) {
         let record = Count { key, limit: u32::MAX, window: FAMILIAR, pause: Span::default() };
         // The login has succeeded even if this fails.
         if let Err(error) = app.propose(Command::NoteFailure(NoteFailure(vec![record]))).await {
-            tracing::debug!(%error, "a familiar caller was not remembered");
+            tracing::debug!(%error, "failed to record a known caller");
         }
     }
 }

@@ -158,7 +158,7 @@ async fn check(
     let mut found = directories.find(directory, name).await?;
     let person = found.pop().filter(|_| found.is_empty());
     if !found.is_empty() {
-        tracing::warn!(%realm, "a directory has several people with the same name: nobody signs in with it");
+        tracing::warn!(%realm, "several directory entries have the same username; rejecting logins with it");
     }
     let person = person.filter(|person| people::may_be_user(app, realm, source, person));
     let Some(person) = person else {

@@ -77,10 +77,10 @@ pub fn record(app: &AppState, realm: &RealmPath, event: AuthenticationEvent<'_>)
     let realm = realm.as_str();
     match event {
         Node { service, node_type, node, outcome, principal } => {
-            tracing::debug!(realm, service, node_type, node, outcome, principal, "a node came to an outcome");
+            tracing::debug!(realm, service, node_type, node, outcome, principal, "journey node completed");
         }
         Fault { service, node, cause } => {
-            tracing::warn!(realm, service, node, cause, "a node of a journey cannot do its work");
+            tracing::warn!(realm, service, node, cause, "journey node failed");
         }
         Succeeded { service, principal, session } => {
             tracing::info!(realm, service, principal, session, "authentication succeeded");

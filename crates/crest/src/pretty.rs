@@ -85,7 +85,7 @@ pub(super) fn append(text: &mut Vec<u8>, value: &impl Serialize, pretty: bool, d
         value.serialize(&mut Serializer::new(text))
     };
     if let Err(error) = written {
-        tracing::error!(%error, "an answer was not serialized");
+        tracing::error!(%error, "failed to serialize a response");
     }
 }
 

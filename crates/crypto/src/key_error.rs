@@ -4,7 +4,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// The keys were encrypted with another master key.
-    #[error("the signing keys do not open under this node's master key")]
+    #[error("the signing keys cannot be decrypted with this node's master key")]
     WrongMasterKey,
     /// The key ring is missing or invalid.
     #[error("the cluster has no usable signing keys")]

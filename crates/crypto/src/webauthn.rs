@@ -51,7 +51,7 @@ pub enum VerificationError {
     #[error("the origin {0} is not accepted")]
     Origin(String),
     /// The page that asked was part of a page of another origin.
-    #[error("the page was inside a page of another origin")]
+    #[error("the page was in a cross-origin frame")]
     CrossOrigin,
     /// The authenticator data are invalid.
     #[error("the authenticator data cannot be read")]

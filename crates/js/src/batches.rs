@@ -115,7 +115,7 @@ impl Batches {
                 batch
             };
             if let Err(error) = self.run(&mut batch).await {
-                tracing::debug!(%error, "a batch of scripts did not end");
+                tracing::debug!(%error, "a batch of scripts did not finish");
             }
             // Nobody knows which of the rest is to blame.
             batch.into_iter().for_each(|waiting| self.state().failed(waiting.script));

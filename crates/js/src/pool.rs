@@ -105,7 +105,7 @@ impl Engine {
         match ended {
             Ok(Ok(ended)) => ended.result,
             Ok(Err(error)) => {
-                tracing::warn!(%error, "a script engine ended in the middle of a script");
+                tracing::warn!(%error, "script engine exited while running a script");
                 Err(Failure::Crashed)
             }
             Err(_) => Err(Failure::Stopped(Limit::Time)),

@@ -180,7 +180,7 @@ pub fn report(
     if let Some(more) = TOLD.is_due((realm.as_str(), client, address, cause)) {
         let (client, address) = (redact::bounded(client), address.map(tracing::field::display));
         let more = (more > 0).then_some(more);
-        tracing::warn!(%realm, client, address, more, "an OAuth 2.0 client was turned away: {cause}");
+        tracing::warn!(%realm, client, address, more, "OAuth 2.0 client authentication failed: {cause}");
     }
     app.audit().authentication(Authentication {
         happened: EventKind::LoginCompleted,

@@ -528,7 +528,7 @@ impl From<Refusal> for Error {
 
 /// Error for an outcome that the command cannot have. This is a bug in the server; nothing was promised to the client.
 pub fn unexpected() -> Error {
-    tracing::error!("a command had an outcome that it cannot have");
+    tracing::error!("unexpected command outcome");
     Error::of(Code::ServerError)
 }
 

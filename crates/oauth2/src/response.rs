@@ -39,7 +39,7 @@ pub fn json(status: StatusCode, body: &impl Serialize) -> HttpResponse {
     match serde_json::to_writer(&mut bytes, body) {
         Ok(()) => builder(status).insert_header((header::CONTENT_TYPE, JSON)).body(bytes),
         Err(error) => {
-            tracing::error!(%error, "an answer is not JSON");
+            tracing::error!(%error, "failed to serialize a response as JSON");
             builder(StatusCode::INTERNAL_SERVER_ERROR).finish()
         }
     }

@@ -198,7 +198,7 @@ impl Frame {
         let body = match page.render() {
             Ok(body) => body,
             Err(error) => {
-                tracing::error!(%error, "a page cannot be written");
+                tracing::error!(%error, "failed to render a page");
                 return HttpResponse::InternalServerError().finish();
             }
         };

@@ -177,7 +177,7 @@ impl Users {
             return outranked(call, &stored.key);
         }
         if let Some(beyond) = changes.beyond_own() {
-            tracing::debug!(attribute = beyond, "not for users to write");
+            tracing::debug!(attribute = beyond, "attribute is not writable by users");
             return Err(not_enough());
         }
         let Some((name, value)) = changes.protected() else {

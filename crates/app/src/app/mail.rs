@@ -190,7 +190,7 @@ impl Mailer {
         let Some(shared) = &self.0 else { return };
         let Ok(place) = shared.waiting.clone().try_acquire_owned() else {
             counter!(MAILS, label::OUTCOME => "failed").increment(1);
-            return tracing::warn!("a mail was not tried now: {MAX_WAITING} others wait");
+            return tracing::warn!("mail delivery not attempted: {MAX_WAITING} messages are already queued");
         };
         actix_web::rt::spawn(async move {
             attempt.await;
@@ -204,7 +204,7 @@ impl Mailer {
             && timeout(most, shared.waiting.acquire_many(MAX_WAITING)).await.is_err()
         {
             let left = MAX_WAITING as usize - shared.waiting.available_permits();
-            tracing::warn!(left, "this node stops while it tries to send mails");
+            tracing::warn!(left, "shutting down with mail deliveries in progress");
         }
     }
 }

@@ -33,7 +33,7 @@ pub enum WhenFull {
 
 /// Error for a full queue when the event must not be lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the queue of events is full")]
+#[error("the audit event queue is full")]
 pub struct Full;
 
 /// Metric that counts events by outcome.

@@ -80,7 +80,7 @@ pub(super) fn may_be_user(app: &AppState, realm: &RealmPath, source: &Source, pe
         tracing::warn!(
             %realm,
             user = name,
-            "a directory has a person with the name of a user who signs in otherwise: the person is refused. If they \
+            "a directory entry has the name of a user with another login method; login rejected. If they \
              are the same, add the DN of the person's entry to the user's iplanet-am-user-alias-list"
         );
     }

@@ -215,7 +215,7 @@ async fn count_login(scene: &JourneyContext<'_>, journey: &Journey, key: &Docume
         Amended::Changed { value: (), ends: false }
     });
     if let Err(error) = counted.await {
-        tracing::warn!(realm = %scene.realm, %error, "a login was not counted");
+        tracing::warn!(realm = %scene.realm, %error, "failed to record a login");
     }
 }
 
@@ -240,7 +240,7 @@ pub async fn forget(scene: &JourneyContext<'_>, journey: &Journey, key: &Documen
         Ok::<_, quorate_app::app::WriteError>(())
     };
     if let Err(error) = forgotten.await {
-        tracing::warn!(realm = %scene.realm, %error, "counts of failed attempts were not started anew");
+        tracing::warn!(realm = %scene.realm, %error, "failed to reset the failed login counters");
     }
 }
 
@@ -292,7 +292,10 @@ pub async fn fail(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
             // If a failure cannot be counted, its result must not be reported: it would be a free guess.
             Err(quorate_app::app::WriteError::Unavailable(unavailable)) => return unavailable.into(),
             Err(quorate_app::app::WriteError::Refused(refusal)) => {
-                tracing::warn!(realm = %scene.realm, refusal = refusal.label(), "a failed attempt was not counted");
+                tracing::warn!(
+                    realm = %scene.realm, refusal = refusal.label(),
+                    "failed to record a failed login attempt"
+                );
                 return quorate_app::state::consensus::Unavailable::Overloaded.into();
             }
         }

@@ -74,7 +74,7 @@ pub async fn admit(
         let address = from.map(tracing::field::display);
         tracing::warn!(
             address,
-            "too many mails were asked for from one address: for an hour, it gets none. If it is a proxy of yours, name it \
+            "mail rate limit exceeded by one IP address: it is blocked for an hour. If it is a proxy of yours, name it \
              in `trusted_proxies`"
         );
     }

@@ -106,7 +106,10 @@ async fn retry(app: &AppState, now: Stamp) {
         let is_due = record.suspended + pause <= now && !away.borrow().contains(&mail.realm);
         if mail.expires <= now {
             if take(app, Some(hash)).await {
-                tracing::error!(realm = %mail.realm, "a mail was not sent: the mail server was away or busy too long");
+                tracing::error!(
+                    realm = %mail.realm,
+                    "a mail was not sent: the mail server was unavailable or busy for too long"
+                );
             }
         } else if is_due && mail.attempt(app, Some(hash)).await == Attempt::ServerAway {
             away.borrow_mut().insert(mail.realm);
@@ -169,7 +172,7 @@ impl Mail {
             (false, true) => false,
         };
         match waits {
-            true => tracing::warn!(realm = %self.realm, %cause, "a mail waits for another attempt"),
+            true => tracing::warn!(realm = %self.realm, %cause, "mail delivery will be retried"),
             false => tracing::error!(realm = %self.realm, %cause, "a mail was not sent"),
         }
         if waits && !is_taken { Attempt::ServerAway } else { Attempt::Made }

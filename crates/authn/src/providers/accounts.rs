@@ -45,7 +45,10 @@ pub async fn owner(
         [only] => Some(only.clone()),
         [] => None,
         [..] => {
-            tracing::warn!(%realm, account, "several users have the same account at a provider: it signs in none of them");
+            tracing::warn!(
+                %realm, account,
+                "several users are linked to the same provider account; rejecting its logins"
+            );
             None
         }
     })

@@ -118,7 +118,7 @@ async fn fetch(app: &AppState, client: &Client, uri: &str) -> Result<String> {
         tracing::warn!(
             host,
             cause,
-            "an authorization request cannot be fetched: look at the `requestUris` of the client"
+            "an authorization request cannot be fetched: check the `requestUris` of the client"
         );
         Error::new(Code::InvalidRequestUri, "The request_uri cannot be fetched.")
     })

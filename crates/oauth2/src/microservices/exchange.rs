@@ -224,7 +224,7 @@ impl Exchanger<'_> {
             match error {
                 policy::Error::NoMatch => Error::of(Code::InvalidTarget),
                 policy::Error::Refused(cause) => {
-                    tracing::info!(realm = %request.realm, "a policy refuses a token exchange: {cause}");
+                    tracing::info!(realm = %request.realm, "token exchange denied by policy: {cause}");
                     record.refuse("a policy refuses its token exchange")
                 }
                 policy::Error::Undecided(cause) => {

@@ -67,7 +67,7 @@ pub async fn remember(
     match app.propose(Command::UpdateSession(UpdateSession { hash: owner.hash, changes })).await? {
         Outcome::Issued { .. } | Outcome::Done | Outcome::Refused(Refusal::UnknownSession) => Ok(()),
         Outcome::Refused(Refusal::Full) => {
-            tracing::warn!(client, "a session has too many clients: this one will not learn of the logout");
+            tracing::warn!(client, "a session has too many clients: this one will not receive a logout token");
             Ok(())
         }
         Outcome::Refused(refusal) => Err(refusal.into()),

@@ -104,7 +104,10 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
     let response = result.get("response").and_then(Value::as_object).cloned().unwrap_or_default();
     let response = allowed(response, |name| RESPONSE.contains(&name), &mut ignored);
     if !ignored.is_empty() {
-        tracing::warn!(target: "scripts", script = id, realm = %request.realm, ?ignored, "a script cannot set these");
+        tracing::warn!(
+            target: "scripts", script = id, realm = %request.realm, ?ignored,
+            "ignoring protected fields set by a script"
+        );
     }
     let modification = Modification { aud, policy_result, fields, ..Modification::default() };
     Ok(Content { scope: scopes(&own, client.1), modification, ttl, response })

@@ -63,7 +63,10 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
         !is_protected && !value.is_null()
     });
     if !ignored.is_empty() {
-        tracing::warn!(target: "scripts", script = id, realm = %request.realm, ?ignored, "a script cannot set these");
+        tracing::warn!(
+            target: "scripts", script = id, realm = %request.realm, ?ignored,
+            "ignoring protected fields set by a script"
+        );
     }
     Ok(claims)
 }

@@ -37,12 +37,18 @@ pub async fn decide(
     let failed = || Error::new(Code::ServerError, "Error running may_act script");
     let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
     if let Some(ignored) = result["ignored"].as_array().filter(|names| !names.is_empty()) {
-        tracing::warn!(target: "scripts", script = id, realm = %request.realm, ?ignored, "a script cannot set these");
+        tracing::warn!(
+            target: "scripts", script = id, realm = %request.realm, ?ignored,
+            "ignoring protected fields set by a script"
+        );
     }
     let may_act = result.get("mayAct").filter(|value| !value.is_null());
     let valid = may_act.filter(|value| is_valid(value));
     if may_act.is_some() && valid.is_none() {
-        tracing::error!(target: "scripts", script = id, realm = %request.realm, "may_act names no client: left out");
+        tracing::error!(
+            target: "scripts", script = id, realm = %request.realm,
+            "may_act names no client; omitting the claim"
+        );
     }
     Ok(valid.cloned())
 }

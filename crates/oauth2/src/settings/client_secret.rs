@@ -135,7 +135,10 @@ impl Secrets {
             if TOLD.is_due((&key.realm, &key.id)).is_some() {
                 let left = former.until.unix_secs().saturating_sub(app.views().now().unix_secs());
                 let client = &*key.id;
-                tracing::warn!(realm = %key.realm, client, "an OAuth 2.0 client sends its former secret, which ends in {left} seconds");
+                tracing::warn!(
+                    realm = %key.realm, client,
+                    "an OAuth 2.0 client sends its former secret, which expires in {left} seconds"
+                );
             }
         }
         Ok(fits)

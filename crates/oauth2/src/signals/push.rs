@@ -68,7 +68,7 @@ pub(super) fn note_loss(reader: &Reader) {
     let receiver = &reader.stream.receiver;
     tracing::warn!(
         realm = %receiver.realm, receiver = &*receiver.id, stream = %reader.id,
-        "a stream has lost events, and its receiver is told so: make it faster, or delete the stream"
+        "a stream has lost events; notifying its receiver. Speed up the receiver, or delete the stream"
     );
 }
 
@@ -111,7 +111,7 @@ async fn deliver(app: &AppState, realm: &RealmPath, id: StreamId) {
     let mut pause = FIRST_PAUSE;
     loop {
         let (has_moved, has_failed) = step(app, realm, id).await.unwrap_or_else(|error| {
-            tracing::debug!(stream = %id, cause = error.says(), "the events of a stream wait");
+            tracing::debug!(stream = %id, cause = error.says(), "event delivery for a stream is delayed");
             (false, true)
         });
         if has_moved {
@@ -225,11 +225,14 @@ impl Sender<'_> {
         match delivery {
             Delivery::Taken => {}
             Delivery::Refused => {
-                tracing::warn!(receiver, %stream, cause, "a receiver calls an event invalid; it is not sent again");
+                tracing::warn!(
+                    receiver, %stream, cause,
+                    "a receiver rejected an event as invalid; it will not be retried"
+                );
             }
             Delivery::Failed => {
                 if self.failures.replace(self.failures.get() + 1) == 0 {
-                    tracing::warn!(receiver, %stream, cause, "a receiver did not take an event: look at its endpoint");
+                    tracing::warn!(receiver, %stream, cause, "event delivery failed: check the receiver's endpoint");
                 }
                 return false;
             }

@@ -118,7 +118,7 @@ impl Pool {
             asked.await.unwrap_or(Err(Failure::Away))
         });
         let answer = asked.await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "a directory server answers something that cannot be read");
+            tracing::warn!(%error, "malformed response from a directory server");
             Err(Failure::Away)
         });
         if answer.is_err() {
@@ -141,7 +141,11 @@ impl Pool {
             match asked.unwrap_or_else(late) {
                 Ok(answer) => {
                     if locked(&known.rests).take().is_some() {
-                        tracing::info!(server = server.host, port = server.port, "a directory server answers again");
+                        tracing::info!(
+                            server = server.host,
+                            port = server.port,
+                            "a directory server is available again"
+                        );
                     }
                     return Ok(answer);
                 }
@@ -155,7 +159,7 @@ impl Pool {
                         server = server.host,
                         port = server.port,
                         cause,
-                        "a directory server does not work: people sign in with the next server of the directory, or \
+                        "a directory server is unavailable: users sign in with the next server of the directory, or \
                          not at all. Check the server, the network, and `directories.ca` if the certificate is refused"
                     );
                 }

@@ -59,7 +59,7 @@ pub(super) async fn connect(
     let (connection, client) = LdapConnAsync::with_settings(settings, "ldapi:///").await?;
     tokio::spawn(async move {
         if let Err(error) = connection.drive().await {
-            tracing::debug!(%error, "a connection to a directory has ended");
+            tracing::debug!(%error, "directory connection ended");
         }
     });
     Ok(client)

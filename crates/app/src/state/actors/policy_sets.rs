@@ -48,7 +48,7 @@ fn read<T>(
     let json = serde_json::from_slice(&document.body).unwrap_or(Value::Null);
     from_stored(&json)
         .inspect_err(
-            |error| tracing::error!(realm = %key.realm, id = %key.id, %error, "a stored policy document is left out"),
+            |error| tracing::error!(realm = %key.realm, id = %key.id, %error, "skipping a stored policy document"),
         )
         .ok()
 }

@@ -128,7 +128,7 @@ fn take_challenge(visit: &mut Visit<'_, '_>, place: &str) -> Option<String> {
 
 /// Tells operators why an answer did not count. The caller learns only that it did not.
 fn report(visit: &Visit<'_, '_>, refused: Refused) {
-    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "a bound app was not accepted");
+    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "device binding JWT rejected");
 }
 
 /// Stored app. The members are AM's.

@@ -110,7 +110,7 @@ impl Decision {
         }
         if !self.audit.is_null() {
             let (service, node) = (visit.journey.service.name(), visit.id);
-            tracing::info!(realm = %visit.scene.realm, service, node, detail = %self.audit, "a script leaves a note");
+            tracing::info!(realm = %visit.scene.realm, service, node, detail = %self.audit, "script audit entry");
         }
         Ok(())
     }

@@ -65,11 +65,11 @@ enum Refused {
     Statement(#[from] software_statement::Refused),
     #[error("the name cannot be that of a thing")]
     Name,
-    #[error("the name belongs to somebody who is no thing")]
+    #[error("the name belongs to an identity that is not a thing")]
     NoThing,
     #[error("there is no such thing, and the node creates none")]
     NotCreated,
-    #[error("the thing has other keys, and nothing vouches for the new one")]
+    #[error("the thing has other keys, and the new one is not attested")]
     NewKey,
     #[error("an attribute cannot have the value of its claim")]
     Attribute,
@@ -165,5 +165,5 @@ fn is_other(visit: &Visit<'_, '_>, id: &str) -> bool {
 
 /// Tells operators why an answer did not count.
 fn report(visit: &Visit<'_, '_>, refused: Refused) {
-    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "the JWT of a thing was not accepted");
+    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "JWT of a thing rejected");
 }

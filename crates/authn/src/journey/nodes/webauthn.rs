@@ -203,5 +203,5 @@ fn facts(flags: Flags, attachment: Option<&str>) -> Value {
 
 /// Tells operators why an answer did not count. The caller learns only that it did not.
 fn report(visit: &Visit<'_, '_>, refused: &dyn std::fmt::Display) {
-    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "a passkey was not accepted");
+    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "passkey rejected");
 }

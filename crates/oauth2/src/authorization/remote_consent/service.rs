@@ -39,7 +39,7 @@ pub(super) struct ConsentService<'a> {
 /// Returns the error for a service that cannot be used. The consent page never takes its place.
 fn misconfigured(asked: &AuthorizeRequest<'_>, advice: &str) -> Error {
     let (realm, agent) = (&asked.request.realm, asked.settings.consent_service.as_deref());
-    tracing::warn!(%realm, agent, "remote consent cannot be asked: {advice}");
+    tracing::warn!(%realm, agent, "cannot request remote consent: {advice}");
     Error::new(Code::ServerError, "The remote consent service is not configured completely")
 }
 

@@ -56,7 +56,7 @@ pub async fn deliver(job: &Job, request: &BackchannelRequest) -> Result<()> {
         tracing::warn!(
             client = request.client_id(),
             cause,
-            "a client did not take its notification: look at its `backchannel_client_notification_endpoint`"
+            "CIBA notification failed: check the client's `backchannel_client_notification_endpoint`"
         );
         if is_final {
             break;

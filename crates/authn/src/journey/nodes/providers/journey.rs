@@ -95,7 +95,7 @@ impl ProviderLogin<'_> {
                 None => return Ok(Progress::Interrupted),
                 Some(answer) if answer.error.is_some() && answer.state == request.state => {
                     let error = answer.error.unwrap_or_default();
-                    tracing::info!(realm = %visit.scene.realm, provider = self.name, error, "a provider let nobody in");
+                    tracing::info!(realm = %visit.scene.realm, provider = self.name, error, "social login failed");
                     return Ok(Progress::Interrupted);
                 }
                 Some(answer) => self.provider.profile(app, visit.scene.realm, self.secret, &request, &answer).await,

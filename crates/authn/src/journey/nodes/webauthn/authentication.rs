@@ -124,7 +124,10 @@ impl WebAuthnAuthentication {
             Counted::Right => Step::to("success"),
             Counted::Mismatch => {
                 let (realm, node) = (visit.scene.realm, visit.id);
-                tracing::warn!(%realm, node, "the counter of a passkey has not grown: there may be a copy of its key");
+                tracing::warn!(
+                    %realm, node,
+                    "passkey signature counter did not increase; the authenticator may be cloned"
+                );
                 Step::to(if self.detect_sign_count_mismatch { "successSignCountMismatch" } else { "success" })
             }
         }
