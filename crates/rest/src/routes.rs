@@ -177,7 +177,7 @@ impl Routes {
         self.table.iter().filter_map(|route| route.template.first().map(String::as_str))
     }
 
-    /// Describes all endpoints, in the order of their registration. Those of realms get the path of the top-level realm.
+    /// Describes all endpoints in the order of their registration; those of realms as in the top-level realm.
     pub fn endpoints(&self) -> Vec<Endpoint> {
         let prefix = |route: &Route| if route.scope == Scope::Realm { "/realms/root" } else { "" };
         self.table.iter().map(|route| route.describe(prefix(route), Part::All)).collect()
