@@ -220,7 +220,7 @@ pub enum Reads<'r> {
     /// The read barrier was passed: the views are up to date.
     Confirmed(Consistent<'r>),
     /// The views may be stale, so no session or bearer token is accepted. The response is public metadata, or
-    /// [`optimistic`](crate::optimistic) confirms the reads afterwards (ADR 8).
+    /// the module `optimistic` confirms the reads afterwards (ADR 8).
     Unconfirmed,
 }
 

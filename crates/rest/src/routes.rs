@@ -39,7 +39,7 @@ pub enum Csrf {
     Own,
 }
 
-/// Input of a plain handler. The handler authenticates the caller itself, for example with [`require_session`].
+/// Input of a plain handler. The handler authenticates the caller itself, for example with `require_session`.
 pub struct PlainCall {
     /// Shared application state.
     pub app: AppState,
