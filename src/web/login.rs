@@ -30,12 +30,14 @@ use quorate_app::{
     },
 };
 use quorate_authn::journey::{
-    self, Reply, UnchangedSession, auth_id,
+    self, auth_id,
     callback::{Kind, Purpose, SentCallback, filled},
     failure::Failure,
     finish::Success,
-    nodes::{Prompt, providers::NOT_SIGNED_IN},
+    nodes::providers::NOT_SIGNED_IN,
     objects::write::NAME_TAKEN,
+    prompt::Prompt,
+    reply::{Reply, UnchangedSession},
     state::Journey,
     suspended::SUSPENDED_ID,
 };

@@ -8,7 +8,7 @@ use quorate_app::{
     identity::caller::Accept,
     state::privileges::{Endpoint, Right},
 };
-use quorate_authn::journey::{callback::Callback, nodes::Prompt};
+use quorate_authn::journey::{callback::Callback, prompt::Prompt};
 use quorate_pages::i18n::Text;
 use quorate_raft::RealmPath;
 

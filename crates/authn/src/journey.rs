@@ -1,28 +1,30 @@
 //! Journeys: authentication in several steps, as trees or chains (ADR 14).
 //!
-//! | topic                                       | implemented in          |
-//! |---------------------------------------------|-------------------------|
-//! | handling of a request                       | [`authenticate`]        |
-//! | selection of the service                    | [`advice`]              |
-//! | steps and callbacks                         | [`callback`]            |
-//! | `authId`                                    | [`auth_id`]             |
-//! | `goto`                                      | [`goto`]                |
-//! | responses for success and failure           | [`finish`], [`failure`] |
-//! | name and password in headers                | [`headers`]             |
-//! | name and password alone, without a session  | [`direct`]              |
-//! | existing sessions                           | [`authenticate`]        |
-//! | confirmation of transactions                | [`confirm`]             |
-//! | stored trees and chains                     | [`model`]               |
-//! | nodes                                       | [`nodes`]               |
-//! | stored nodes and trees that cannot run      | [`unsupported`]           |
-//! | users as managed objects                    | [`objects`]             |
-//! | persistent cookies                          | [`persistent`]          |
-//! | the engine for trees, and a journey's state | [`engine`], [`state`]   |
-//! | results that belong to one user             | [`attribution`]         |
-//! | chains                                      | [`chain`]               |
-//! | journeys that wait for a link in a mail     | [`suspended`]           |
-//! | journeys that run without a browser         | [`unattended`]          |
-//! | journeys whose browser is somewhere else    | [`parked`]              |
+//! | topic                                       | implemented in           |
+//! |---------------------------------------------|--------------------------|
+//! | handling of a request                       | [`authenticate`]         |
+//! | its input and its result                    | [`context`], [`reply`]   |
+//! | selection of the service                    | [`advice`]               |
+//! | steps and callbacks                         | [`prompt`], [`callback`] |
+//! | `authId`                                    | [`auth_id`]              |
+//! | `goto`                                      | [`goto`]                 |
+//! | responses for success and failure           | [`finish`], [`failure`]  |
+//! | name and password in headers                | [`headers`]              |
+//! | name and password alone, without a session  | [`direct`]               |
+//! | existing sessions                           | [`authenticate`]         |
+//! | confirmation of transactions                | [`confirm`]              |
+//! | stored trees and chains                     | [`model`]                |
+//! | interface of a node, its error              | [`node`], [`node_error`] |
+//! | node types                                  | [`nodes`]                |
+//! | stored nodes and trees that cannot run      | [`unsupported`]          |
+//! | users as managed objects                    | [`objects`]              |
+//! | persistent cookies                          | [`persistent`]           |
+//! | the engine for trees, and a journey's state | [`engine`], [`state`]    |
+//! | results that belong to one user             | [`attribution`]          |
+//! | chains                                      | [`chain`]                |
+//! | journeys that wait for a link in a mail     | [`suspended`]            |
+//! | journeys that run without a browser         | [`unattended`]           |
+//! | journeys whose browser is somewhere else    | [`parked`]               |
 
 pub mod advice;
 pub mod attribution;
@@ -38,10 +40,14 @@ pub mod finish;
 pub mod goto;
 pub mod headers;
 pub mod model;
+pub mod node;
+pub mod node_error;
 pub mod nodes;
 pub mod objects;
 pub mod parked;
 pub mod persistent;
+pub mod prompt;
+pub mod reply;
 pub mod state;
 pub mod suspended;
 pub mod unattended;
@@ -49,14 +55,15 @@ pub mod unsupported;
 
 use self::{
     advice::{Index, RequestedService},
-    attribution::Attribution,
+    attribution::state::Attribution,
     auth_id::NotSealed,
     callback::{Answer, Callback, answers},
     context::{Incoming, JourneyContext},
-    engine::{Halt, extend},
+    engine::Halt,
     failure::{Code, Failure},
-    finish::Success,
-    nodes::{Fault, Prompt},
+    node_error::Fault,
+    prompt::Prompt,
+    reply::{Reply, UnchangedSession},
     state::{Journey, Links, NodeState, Page, ProviderState, Service},
 };
 use crate::settings::AuthenticationSettings;
@@ -73,44 +80,6 @@ use quorate_crest::{Object, Params};
 use quorate_raft::RealmPath;
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Result of a request.
-pub enum Reply {
-    /// The caller must answer callbacks.
-    Step {
-        /// State of the journey, for the next request.
-        auth_id: String,
-        /// The callbacks.
-        prompt: Prompt,
-        /// Whether they come from a chain.
-        chain: bool,
-    },
-    /// The journey waits until its user follows a link. There is nothing to answer.
-    Suspended(Prompt),
-    /// Authentication succeeded.
-    Success(Success),
-    /// The caller was already authenticated, or has confirmed a transaction. The session is unchanged.
-    Kept(UnchangedSession),
-    /// The confirmation of a transaction failed. The session is unchanged.
-    Unconfirmed(UnchangedSession),
-}
-
-/// Unchanged session.
-pub struct UnchangedSession {
-    /// Token of the session; empty if the realm hides it from scripts.
-    pub token: String,
-    /// URL to which the caller is redirected.
-    pub success_url: String,
-}
-
-impl UnchangedSession {
-    fn of(scene: &JourneyContext<'_>, journey: &Journey, caller: &Caller, token: String) -> Self {
-        let entry = scene.app.views().entry(&caller.session.data.subject);
-        let success_url = finish::success_url(scene, journey, entry.as_deref());
-        let hidden = scene.settings.trees.authentication_tree_cookie_http_only;
-        Self { token: if hidden { String::new() } else { token }, success_url }
-    }
-}
 
 /// Handles one request: starts a journey or continues one.
 ///
@@ -262,7 +231,7 @@ async fn begin(scene: &JourneyContext<'_>, request: &HttpRequest, body: &Object)
         started: scene.now.secs(),
         expires: 0,
     };
-    extend(&mut journey, deadline(scene, scene.settings.trees.authentication_sessions_max_duration));
+    journey.set_expiry(deadline(scene, scene.settings.trees.authentication_sessions_max_duration));
     if let Some((caller, token)) = existing {
         if let Some(id) = &journey.transaction {
             confirm::begin(scene, id, &caller).await?;
@@ -323,7 +292,7 @@ async fn enter(scene: &JourneyContext<'_>, mut journey: Journey, sent: Option<&V
         journey.max_session = tree.maximum_session_time;
         journey.max_idle = tree.maximum_idle_time;
         if let Some(minutes) = tree.tree_timeout.filter(|minutes| *minutes > 0) {
-            extend(&mut journey, deadline(scene, minutes));
+            journey.set_expiry(deadline(scene, minutes));
         }
     }
     run(scene, journey, Vec::new()).await

@@ -18,7 +18,12 @@ use actix_web::{
 use metrics::counter;
 use quorate_app::identity::sessions::cookies;
 use quorate_authn::journey::{
-    self, Reply, UnchangedSession, callback, failure::Failure, finish::Success, nodes::Prompt, state::CustomCookie,
+    self, callback,
+    failure::Failure,
+    finish::Success,
+    prompt::Prompt,
+    reply::{Reply, UnchangedSession},
+    state::CustomCookie,
 };
 use quorate_base::telemetry::{self, label};
 use quorate_crest::{

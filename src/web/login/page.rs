@@ -10,7 +10,7 @@ use actix_web::{
     },
 };
 use askama::Template;
-use quorate_authn::journey::nodes::Prompt;
+use quorate_authn::journey::prompt::Prompt;
 use quorate_pages::{Cache, Frame, i18n::Text, link::Href};
 
 /// A step to show.

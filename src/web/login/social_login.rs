@@ -1,12 +1,12 @@
 //! Journeys whose browser is at another provider, and comes back with an answer.
 //!
-//! | rule                                                                               | implemented in             |
-//! |------------------------------------------------------------------------------------|----------------------------|
-//! | the browser keeps the journey in a cookie, one for each login that is under way    | `Login::send_away`         |
-//! | it may come back to any page of this server, as AM's clients are registered        | [`forward`]                |
-//! | a provider that posts its answer is answered with a redirect                       | [`receive`]                |
-//! | the journey goes on where it began                                                 | `Login::come_back`         |
-//! | a provider that lets nobody in is not asked again by itself                        | `Login::send_away`         |
+//! | rule                                                                            | implemented in     |
+//! |---------------------------------------------------------------------------------|--------------------|
+//! | the browser keeps the journey in a cookie, one for each login that is under way | `Login::send_away` |
+//! | it may come back to any page of this server, as AM's clients are registered     | [`forward`]        |
+//! | a provider that posts its answer is answered with a redirect                    | [`receive`]        |
+//! | the journey goes on where it began                                              | `Login::come_back` |
+//! | a provider that lets nobody in is not asked again by itself                     | `Login::send_away` |
 
 use super::{Login, count};
 use crate::web::Fields;
@@ -23,14 +23,13 @@ use quorate_app::{
 };
 use quorate_authn::{
     journey::{
-        self, Reply, auth_id,
+        self, auth_id,
         callback::{Kind, filled},
         failure::Failure,
-        nodes::{
-            Prompt,
-            providers::{POSTED, posted},
-        },
+        nodes::providers::{POSTED, posted},
         parked::{self, Parked},
+        prompt::Prompt,
+        reply::Reply,
         state::Journey,
     },
     providers::{self, Answer},

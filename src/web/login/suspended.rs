@@ -7,7 +7,8 @@ use crate::web::login::page::Step;
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_authn::journey::{
     callback::Kind,
-    nodes::{Prompt, mail::SUSPENDED},
+    nodes::mail::SUSPENDED,
+    prompt::Prompt,
     suspended::{self, SUSPENDED_ID},
 };
 use quorate_pages::i18n::Text;

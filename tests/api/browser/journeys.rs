@@ -8,7 +8,7 @@ use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_authn::journey::{
     auth_id,
     callback::{self, AttributeType, Callback, Message, PhonePrompt, Validation, answers, filled},
-    nodes::Prompt,
+    prompt::Prompt,
 };
 use quorate_pages::Frame;
 use quorate_raft::RealmPath;

@@ -3,12 +3,12 @@
 //! Any node or script can change the [identity](Journey::identity) of a journey, so it is compared around every visit
 //! of a node ([`before_visit`], [`after_visit`]). If it has changed:
 //!
-//! | result for the previous user                                   | consequence                                     |
-//! |----------------------------------------------------------------|-------------------------------------------------|
-//! | one-time code, its email address, device data                  | removed                                         |
-//! | authentication level, session properties, persistent cookies   | as they were before the first user was named    |
-//! | collected attributes                                           | removed before an existing account gets them    |
-//! | position in the tree, if a verified factor has led there       | the journey fails                               |
+//! | result for the previous user                                 | consequence                                  |
+//! |--------------------------------------------------------------|----------------------------------------------|
+//! | one-time code, its email address, device data                | removed                                      |
+//! | authentication level, session properties, persistent cookies | as they were before the first user was named |
+//! | collected attributes                                         | removed before an existing account gets them |
+//! | position in the tree, if a verified factor has led there     | the journey fails                            |
 //!
 //! An email address can also change while the user stays the same: see `addresses`.
 //!
@@ -16,14 +16,22 @@
 //! records the positions that it reaches without any factor. Returning to one of them starts over, with any user.
 
 mod addresses;
+mod attributes;
 mod factors;
+pub mod snapshot;
+pub mod state;
 
-use self::factors::{Factor, Verifier};
+use self::{
+    attributes::{has_value, keep_only_values_of},
+    factors::{Factor, Verifier},
+    snapshot::{Snapshot, USER_KEYS},
+};
 use super::{
-    nodes::{Fault, NodeConfig, Step, Visit, binding, mail, oath, one_time, push, recovery, things, webauthn},
-    objects::{COLLECTED, ManagedUser, USER_NAME, collected},
-    persistent::PendingCookie,
-    state::{Frame, Journey},
+    node::{Step, Visit},
+    node_error::Fault,
+    nodes::NodeConfig,
+    objects::{COLLECTED, USER_NAME, collected},
+    state::Journey,
 };
 use quorate_app::{
     identity::caller::BOUND_TO,
@@ -32,131 +40,6 @@ use quorate_app::{
         user_profile,
     },
 };
-use quorate_crypto::secrets::sha256;
-use quorate_raft::Kind;
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// Largest number of recorded positions. Further ones count as depending on a factor.
-const MAX_OPEN_POSITIONS: usize = 64;
-
-/// Keys of the state whose values belong to one user.
-const USER_KEYS: [&str; 16] = [
-    mail::ADDRESS,
-    one_time::PASSWORD,
-    one_time::TIMESTAMP,
-    oath::POSTPONED,
-    push::UNTIL,
-    recovery::NEW_CODES,
-    "recoveryCodeDeviceName",
-    binding::storage::POSTPONED,
-    binding::verification::JWS,
-    things::CLAIMS,
-    webauthn::storage::POSTPONED,
-    "webauthnAssertionInfo",
-    "webauthnDeviceName",
-    "webauthnDeviceUuid",
-    "_id",
-    "universalId",
-];
-
-/// The user to whom the results of a journey belong, and what depends on that user.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Attribution {
-    /// Kind and id of the identity that the journey was about last.
-    user: Option<(Kind, String)>,
-    /// Authentication level before the first user was named.
-    initial_level: i32,
-    /// Session properties before the first user was named.
-    initial_properties: BTreeMap<String, String>,
-    /// Factors of the user on which the current position depends.
-    factors: BTreeSet<Factor>,
-    /// Digests of the positions that can be reached without a factor.
-    open: BTreeSet<u32>,
-    /// Names of the attributes that were collected for a previous user.
-    inherited: BTreeSet<String>,
-    /// Names of the attributes with an email address that may not be the user's.
-    doubtful_addresses: BTreeSet<String>,
-    /// Whether the current position depends on a factor of a previous user. The journey ends in this request.
-    #[serde(skip)]
-    is_mixed: bool,
-}
-
-impl Attribution {
-    /// Checks that the journey may continue.
-    ///
-    /// # Errors
-    /// If it has reached its position with the factor of one user, and is about another one now.
-    pub fn check(&self) -> Result<(), Fault> {
-        match self.is_mixed {
-            true => Err(Fault::of(
-                "the journey changed its user after it had verified a factor of the previous one; to let users start \
-                 over, connect the outcome to a node before the first factor",
-            )),
-            false => Ok(()),
-        }
-    }
-
-    /// Records that the journey has moved to the position `at`.
-    pub fn arrive(&mut self, at: &[Frame]) {
-        let position = digest(at, None);
-        if self.factors.is_empty() || self.open.contains(&position) {
-            self.factors.clear();
-            self.add_open(position);
-        }
-    }
-
-    /// Records that the journey leaves the node at `at`. If that node verifies a factor and needs none to be reached,
-    /// every caller can also reach the nodes that follow a failure.
-    pub fn leave(&mut self, at: &[Frame], node_type: &str, connections: &BTreeMap<String, String>) {
-        let Some(verifier) = Verifier::of(node_type).filter(|_| self.open.contains(&digest(at, None))) else { return };
-        for (_, next) in connections.iter().filter(|(outcome, _)| !verifier.is_result(outcome)) {
-            self.add_open(digest(at, Some(next)));
-        }
-    }
-
-    fn add_open(&mut self, position: u32) {
-        if self.open.len() < MAX_OPEN_POSITIONS {
-            self.open.insert(position);
-        }
-    }
-}
-
-/// Returns a short digest of a position, or of the node `sibling` in the same tree. The client stores it.
-fn digest(at: &[Frame], sibling: Option<&str>) -> u32 {
-    let mut path: Vec<&str> = at.iter().flat_map(|frame| [frame.tree.as_str(), frame.node.as_str()]).collect();
-    if let (Some(last), Some(sibling)) = (path.last_mut(), sibling) {
-        *last = sibling;
-    }
-    let [a, b, c, d, ..] = sha256(path.join("\0").as_bytes());
-    u32::from_be_bytes([a, b, c, d])
-}
-
-/// Results before a node runs. What the node itself changes belongs to the user whom it names.
-pub struct Snapshot {
-    values: [Option<Value>; USER_KEYS.len()],
-    collected: Map<String, Value>,
-    properties: BTreeMap<String, String>,
-    persistent: Vec<PendingCookie>,
-}
-
-impl Snapshot {
-    fn of(journey: &Journey) -> Self {
-        Self {
-            values: USER_KEYS.map(|key| journey.state.get(key).cloned()),
-            collected: journey.state.members(COLLECTED),
-            properties: journey.properties.clone(),
-            persistent: journey.persistent.clone(),
-        }
-    }
-
-    /// Returns the value that one of the [`USER_KEYS`] had.
-    fn value(&self, key: &str) -> Option<&Value> {
-        self.values.get(USER_KEYS.iter().position(|known| *known == key)?)?.as_ref()
-    }
-}
 
 /// Prepares the journey for a visit of `node`.
 ///
@@ -293,22 +176,4 @@ fn remove_inherited(visit: &mut Visit<'_, '_>) {
     let Some(user) = visit.user() else { return };
     let names = std::mem::take(&mut visit.journey.attribution.inherited);
     keep_only_values_of(&user, names, visit.journey);
-}
-
-/// Removes the collected attributes `names`, except those whose value `user` has.
-fn keep_only_values_of(user: &ManagedUser, names: BTreeSet<String>, journey: &mut Journey) {
-    for name in names {
-        if !collected(&journey.state, &name).is_some_and(|value| has_value(user, &name, &value)) {
-            journey.state.remove_member(COLLECTED, &name);
-        }
-    }
-}
-
-/// Whether `value` is a string among the user's values of an attribute, ignoring the case of ASCII letters.
-fn has_value(user: &ManagedUser, attribute: &str, value: &Value) -> bool {
-    let is_same = |own: &Value| own.as_str().zip(value.as_str()).is_some_and(|(own, it)| own.eq_ignore_ascii_case(it));
-    match user.value(attribute) {
-        Some(Value::Array(values)) => values.iter().any(is_same),
-        own => own.as_ref().is_some_and(is_same),
-    }
 }

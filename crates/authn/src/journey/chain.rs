@@ -5,12 +5,14 @@ use super::{
     context::JourneyContext,
     engine::Halt,
     model::{self, Chain, Criteria},
+    node::Visit,
+    node_error::Fault,
     nodes::{
-        Fault, Prompt, Visit,
         credentials::{self, Checked},
         ldap,
         providers::social,
     },
+    prompt::Prompt,
     state::{Journey, Service},
 };
 use crate::{

@@ -8,11 +8,11 @@
 //! | end   | a failed journey returns 200 and completes nothing                               | [`failed`]     |
 
 use super::{
-    Reply, UnchangedSession,
     advice::RequestedService,
     context::JourneyContext,
     failure::{Code, Failure},
     finish,
+    reply::{Reply, UnchangedSession},
     state::Journey,
 };
 use crate::events::{AuthenticationEvent, record};

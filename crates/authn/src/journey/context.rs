@@ -1,6 +1,6 @@
 //! Request data and context for everything that runs in a journey.
 
-use super::{goto, nodes::Fault, unattended::Unattended};
+use super::{goto, node_error::Fault, state::Journey};
 use crate::{
     settings::AuthenticationSettings,
     zero_page::{self, Credentials, Headers},
@@ -13,7 +13,7 @@ use quorate_app::{
 };
 use quorate_base::text::locales::Locales;
 use quorate_crest::Params;
-use quorate_raft::{RealmPath, Stamp};
+use quorate_raft::{RealmPath, Stamp, TokenHash};
 use serde_json::{Map, Value};
 use std::net::IpAddr;
 
@@ -137,6 +137,32 @@ impl JourneyContext<'_> {
     /// Returns `url` if redirects to it are allowed.
     pub fn valid_goto(&self, url: Option<&str>) -> Option<String> {
         url.filter(|url| goto::is_valid(self.app, self.realm, &self.base_url(), url)).map(str::to_owned)
+    }
+}
+
+/// Run of a journey without a browser.
+#[derive(Clone)]
+pub struct Unattended {
+    /// Name of the tree.
+    pub service: String,
+    /// Name of the user.
+    pub username: String,
+    /// Further shared state at the start.
+    pub shared: Vec<(&'static str, Value)>,
+    /// Entry that the blacklist has once the user has approved on the account page.
+    pub approval: TokenHash,
+    /// Time at which the journey expires.
+    pub expires: Stamp,
+}
+
+impl Unattended {
+    /// Prepares a new journey.
+    pub(super) fn prepare(&self, journey: &mut Journey) {
+        journey.state.put_shared("username", &*self.username);
+        for (key, value) in &self.shared {
+            journey.state.put_shared(key, value.clone());
+        }
+        journey.set_expiry(self.expires.secs());
     }
 }
 

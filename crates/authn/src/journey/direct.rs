@@ -3,27 +3,16 @@
 //! The journey runs as usual, so its rules and limits apply. The credentials answer it like those of a request with
 //! headers ([`headers`](super::headers)). No session is started.
 
-use super::{Reply, answer, context::Incoming, failure::Failure};
+use super::{answer, context::Incoming, failure::Failure, finish::Identified, reply::Reply};
 use crate::zero_page;
 use actix_web::{
     HttpRequest,
     http::header::{HeaderMap, HeaderName, HeaderValue},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use quorate_app::{app::AppState, state::views::Entry};
+use quorate_app::app::AppState;
 use quorate_crest::Params;
-use quorate_raft::{DocumentKey, RealmPath};
-use std::sync::Arc;
-
-/// User who has authenticated.
-pub struct Identified {
-    /// The user's document.
-    pub key: DocumentKey,
-    /// Content of that document at the time of the authentication.
-    pub entry: Arc<Entry>,
-    /// Authentication level that was reached.
-    pub level: i32,
-}
+use quorate_raft::RealmPath;
 
 /// Authenticates a user by the tree or chain `service`, or by the default of the realm. Returns `None` if it asks for
 /// more than name and password.

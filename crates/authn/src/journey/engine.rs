@@ -11,7 +11,10 @@ use super::{
     context::JourneyContext,
     headers::HeaderAnswers,
     model::{self, FAILURE, SUCCESS, Tree},
-    nodes::{Fault, NodeConfig, OUTCOME, Prompt, Step, Visit},
+    node::{OUTCOME, Step, Visit},
+    node_error::Fault,
+    nodes::{self, NodeConfig},
+    prompt::Prompt,
     state::{Frame, Inputs, Journey},
     suspended,
 };
@@ -24,9 +27,6 @@ pub const MAX_VISITS: usize = 64;
 /// Largest depth of nested trees.
 pub const MAX_DEPTH: usize = 8;
 
-/// Maximum duration of a journey, minutes.
-pub const MAX_JOURNEY_MINUTES: u64 = 24 * 60;
-
 /// Reason why a run stops.
 pub enum Halt {
     /// The caller must answer callbacks.
@@ -35,11 +35,6 @@ pub enum Halt {
     Suspended(Prompt),
     /// The journey has ended: `true` for success.
     Ends(bool),
-}
-
-/// Sets the time at which the journey expires, seconds, within the limits.
-pub fn extend(journey: &mut Journey, expires: u64) {
-    journey.expires = expires.clamp(journey.started, journey.started.saturating_add(MAX_JOURNEY_MINUTES * 60));
 }
 
 fn tree(scene: &JourneyContext<'_>, name: &str) -> Result<Arc<Tree>, Fault> {
@@ -154,7 +149,7 @@ fn config(scene: &JourneyContext<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, 
     let tree = tree(scene, &frame.tree)?;
     let place = tree.nodes.get(&frame.node);
     let node_type = &place.ok_or_else(|| Fault::of(format!("the tree has no node {}", frame.node)))?.node_type;
-    let found = model::node(scene.app, scene.realm, node_type, &frame.node);
+    let found = nodes::find(scene.app, scene.realm, node_type, &frame.node);
     found.ok_or_else(|| Fault::of(format!("there is no {node_type} {}", frame.node)))
 }
 
@@ -202,7 +197,7 @@ fn ahead(scene: &JourneyContext<'_>, from: &Frame) -> Inputs {
     let (mut seen, mut next, mut inputs) = (BTreeSet::new(), vec![from.node.as_str()], Inputs::None);
     while let Some(id) = next.pop() {
         let Some(place) = tree.nodes.get(id).filter(|_| seen.insert(id)) else { continue };
-        if let Some(config) = model::node(scene.app, scene.realm, &place.node_type, id) {
+        if let Some(config) = nodes::find(scene.app, scene.realm, &place.node_type, id) {
             inputs = inputs.and(config.inputs());
         }
         next.extend(place.connections.values().map(String::as_str));

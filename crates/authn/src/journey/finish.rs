@@ -14,7 +14,6 @@
 use super::{
     chain,
     context::JourneyContext,
-    direct::Identified,
     failure::{Code, Failure},
     persistent,
     state::{CustomCookie, Journey},
@@ -301,4 +300,14 @@ pub async fn fail(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
         }
     }
     refuse(scene, journey, failure)
+}
+
+/// User who has authenticated.
+pub struct Identified {
+    /// The user's document.
+    pub key: DocumentKey,
+    /// Content of that document at the time of the authentication.
+    pub entry: Arc<Entry>,
+    /// Authentication level that was reached.
+    pub level: i32,
 }

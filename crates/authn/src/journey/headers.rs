@@ -10,7 +10,7 @@
 use super::{
     callback::{Answer, Callback, Credential},
     context::JourneyContext,
-    nodes::Fault,
+    node_error::Fault,
 };
 use crate::zero_page::{self, Credentials};
 use zeroize::Zeroizing;

@@ -1,6 +1,5 @@
 //! Stored trees, chains and modules, compiled once per revision.
 
-use super::nodes::NodeConfig;
 use quorate_app::{app::AppState, state::views::Entry};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -135,12 +134,6 @@ pub fn tree(app: &AppState, realm: &RealmPath, name: &str) -> Option<Arc<Tree>> 
 /// Whether a tree with this name exists, enabled or not. It has precedence over a chain.
 pub fn tree_exists(app: &AppState, realm: &RealmPath, name: &str) -> bool {
     app.document(realm, Kind::Tree, name).is_some()
-}
-
-/// Returns the configuration of a node.
-pub fn node(app: &AppState, realm: &RealmPath, node_type: &str, id: &str) -> Option<Arc<NodeConfig>> {
-    let entry = app.document(realm, Kind::Node, &format!("{node_type}/{id}"))?;
-    Some(entry.typed(|json| NodeConfig::parse(node_type, json)))
 }
 
 /// Returns the chain with this name.

@@ -1,12 +1,13 @@
-//! Implementations of tree nodes, one file per topic. A node reads its configuration with serde. Each visit returns an
-//! outcome or callbacks for the caller.
+//! The node types, one file per topic, and [`NodeConfig`], which dispatches to them. A node type reads its configuration
+//! with serde and implements the trait in [`node`](super::node).
 //!
 //! | topic                                    | implemented in        |
 //! |------------------------------------------|-----------------------|
 //! | credentials and decisions about them     | [`credentials`]       |
 //! | passwords of LDAP directories            | [`ldap`]              |
 //! | account status and authentication levels | [`account`]           |
-//! | pages, choices, messages, waiting        | [`presentation`]      |
+//! | several nodes in one step                | [`page`]              |
+//! | choices, messages, waiting               | [`presentation`]      |
 //! | URLs, details, timeouts, metrics         | [`flow`]              |
 //! | state, sessions, cookies, headers        | [`data`]              |
 //! | persistent cookies                       | [`persistent`]        |
@@ -54,6 +55,7 @@ pub mod new_password;
 pub mod oath;
 pub mod objects;
 pub mod one_time;
+pub mod page;
 pub mod persistent;
 pub mod presentation;
 pub mod profile_decisions;
@@ -68,216 +70,17 @@ pub mod webauthn;
 
 use super::{
     attribution,
-    callback::{Answer, Callback},
-    context::JourneyContext,
     model::without_nulls,
-    state::{Inputs, Journey},
-    suspended::Suspension,
-};
-use crate::{
-    Identities,
-    attempts::{self, Attempt, Stopped},
+    node::{Node, Step, Visit},
+    node_error::Fault,
+    state::Inputs,
 };
 use futures_util::future::LocalBoxFuture;
-use quorate_app::{
-    app::WriteError,
-    state::{consensus::Unavailable, principal::universal_id, views::Entry},
-};
-use quorate_crypto::keys::KeyError;
-use quorate_raft::{DocumentKey, Kind};
-use serde::{Deserialize, de::DeserializeOwned};
+use quorate_app::app::AppState;
+use quorate_raft::{Kind, RealmPath};
+use serde::Deserialize;
 use serde_json::Value;
-use std::{borrow::Cow, sync::Arc};
-
-/// Outcome of nodes that have only one.
-pub const OUTCOME: &str = "outcome";
-
-/// Result of visiting a node.
-pub enum Step {
-    /// The node has completed with this outcome.
-    Outcome(Cow<'static, str>),
-    /// The caller must answer callbacks.
-    Ask(Prompt),
-    /// An inner tree with this name runs; its result is the outcome of the node.
-    Enter(String),
-    /// The journey waits until its user follows a link; then the node completes with the default outcome.
-    Suspend(Box<Suspension>),
-}
-
-/// Step to be shown to the user.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Prompt {
-    /// Callbacks to answer.
-    pub callbacks: Vec<Callback>,
-    /// Identifies the step for the client application.
-    pub stage: Option<String>,
-    /// Title of the page.
-    pub header: Option<String>,
-    /// Text below the title.
-    pub description: Option<String>,
-    /// Whether callbacks contain their index (`_id`).
-    pub from_page: bool,
-}
-
-/// Reason why a node has failed.
-#[derive(Debug, thiserror::Error)]
-pub enum Fault {
-    /// The node cannot complete. The text is for operators; the caller gets the standard login failure.
-    #[error("{0}")]
-    Node(Cow<'static, str>),
-    /// Too many attempts have failed, or no decision was possible.
-    #[error(transparent)]
-    Stopped(#[from] Stopped),
-}
-
-impl From<Unavailable> for Fault {
-    fn from(unavailable: Unavailable) -> Self {
-        Self::Stopped(unavailable.into())
-    }
-}
-
-impl Fault {
-    /// Creates a fault with a cause for operators.
-    pub fn of(cause: impl Into<Cow<'static, str>>) -> Self {
-        Self::Node(cause.into())
-    }
-}
-
-impl From<WriteError> for Fault {
-    fn from(error: WriteError) -> Self {
-        match error {
-            WriteError::Unavailable(unavailable) => unavailable.into(),
-            WriteError::Refused(refusal) => Self::of(format!("a document was not written: {}", refusal.label())),
-        }
-    }
-}
-
-impl From<KeyError> for Fault {
-    fn from(error: KeyError) -> Self {
-        Self::of(error.to_string())
-    }
-}
-
-/// Context of a node while it runs.
-pub struct Visit<'v, 's> {
-    /// Request and realm.
-    pub scene: &'v JourneyContext<'s>,
-    /// State of the journey.
-    pub journey: &'v mut Journey,
-    /// Id of the node.
-    pub id: &'v str,
-    /// Answers to the node's callbacks; empty on the first visit.
-    pub answers: &'v [Answer],
-}
-
-impl Visit<'_, '_> {
-    /// Returns the user name, verified or not.
-    ///
-    /// # Errors
-    /// If no node has collected one: the tree is configured incorrectly.
-    pub fn username(&self) -> Result<String, Fault> {
-        self.journey.username().map(str::to_owned).ok_or_else(|| Fault::of("no user name is known yet"))
-    }
-
-    /// Returns the key of the document of the [identity](Journey::identity), verified or not.
-    ///
-    /// # Errors
-    /// If none is known: the tree is configured incorrectly.
-    pub fn subject(&self) -> Result<DocumentKey, Fault> {
-        let identity = self.journey.identity(self.scene.app.views(), self.scene.realm);
-        identity.ok_or_else(|| Fault::of("no user name is known yet"))
-    }
-
-    /// Verifies a second factor, unless too many attempts have failed before. Second factors have their own failure
-    /// counter. Otherwise a correct password would reset it, and attackers who know the password could guess the second
-    /// factor without limit.
-    ///
-    /// # Errors
-    /// If attempts are blocked, or no decision was possible.
-    pub async fn guarded(&self, verify: impl Future<Output = Result<bool, Fault>>) -> Result<bool, Fault> {
-        let attempt = Attempt::second_factor(&self.subject()?, self.scene.request.from);
-        let app = self.scene.app;
-        if let Some(pause) = attempts::blocked(app, &attempt) {
-            return Err(Stopped::Paused(pause).into());
-        }
-        let right = verify.await?;
-        match right {
-            true => attempts::succeeded(app, &attempt).await?,
-            false => attempts::failed(app, &attempt).await?,
-        }
-        Ok(right)
-    }
-
-    /// Notes whether a second factor was right: it shows that the caller is the user of this journey.
-    pub fn confirm(&mut self, is_right: bool) -> bool {
-        if is_right && let Some(user) = self.subject().ok().filter(|key| key.kind == Kind::User) {
-            self.journey.confirmed = Some(user.id.to_string());
-        }
-        is_right
-    }
-
-    /// Fails if only another provider has told who the user is. Whoever signs in there with somebody's mail address would
-    /// get that person's account. Nodes that change a user or add a device call this first.
-    ///
-    /// # Errors
-    /// If nothing has proved that the caller is the user.
-    pub fn check_known(&self) -> Result<(), Fault> {
-        match self.journey.relies_on_hearsay() {
-            true => Err(Fault::of("only a provider has told who the user is: ask for a password or a code before")),
-            false => Ok(()),
-        }
-    }
-
-    /// Makes an identity the one that has authenticated, without a password. If it does not exist, the journey fails in
-    /// the end.
-    pub fn identify(&mut self, identities: Identities, name: &str) {
-        let (key, _) = identities.find(self.scene.app, self.scene.realm, name);
-        self.journey.state.put_shared("universalId", universal_id(self.scene.realm, &key));
-        self.journey.state.put_shared("username", name);
-        self.journey.subject = Some((key.kind, key.id.to_string()));
-    }
-
-    /// Returns the document of [`subject`](Self::subject), if it exists.
-    ///
-    /// # Errors
-    /// As [`subject`](Self::subject).
-    pub fn profile(&self) -> Result<Option<Arc<Entry>>, Fault> {
-        Ok(self.scene.app.views().entry(&self.subject()?))
-    }
-}
-
-impl Step {
-    /// Completes with the default outcome.
-    pub const fn done() -> Result<Self, Fault> {
-        Ok(Self::Outcome(Cow::Borrowed(OUTCOME)))
-    }
-
-    /// Completes with a fixed outcome.
-    pub const fn to(outcome: &'static str) -> Result<Self, Fault> {
-        Ok(Self::Outcome(Cow::Borrowed(outcome)))
-    }
-
-    /// Completes with `true` or `false`.
-    pub const fn decided(yes: bool) -> Result<Self, Fault> {
-        Self::to(if yes { "true" } else { "false" })
-    }
-
-    /// Asks callbacks without title or description.
-    pub fn ask(callbacks: Vec<Callback>) -> Result<Self, Fault> {
-        Ok(Self::Ask(Prompt { callbacks, ..Prompt::default() }))
-    }
-}
-
-/// Configuration and behaviour of a node type.
-trait Node: DeserializeOwned {
-    /// Runs the node.
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault>;
-
-    /// Returns the transient state that the node may need from earlier nodes.
-    fn inputs(&self) -> Inputs {
-        Inputs::None
-    }
-}
+use std::sync::Arc;
 
 /// Runs a node in memory of its own. Otherwise, each step of a journey would need the stack for all types of nodes.
 fn apart<'f>(node: &'f impl Node, visit: &'f mut Visit<'_, '_>) -> LocalBoxFuture<'f, Result<Step, Fault>> {
@@ -391,7 +194,7 @@ nodes! {
     "RetryLimitDecisionNode" => RetryLimitDecision: account::RetryLimitDecision,
     "AuthLevelDecisionNode" => AuthLevelDecision: account::AuthLevelDecision,
     "ModifyAuthLevelNode" => ModifyAuthLevel: account::ModifyAuthLevel,
-    "PageNode" => Page: presentation::Page,
+    "PageNode" => Page: page::Page,
     "ChoiceCollectorNode" => ChoiceCollector: presentation::ChoiceCollector,
     "MessageNode" => Message: presentation::Message,
     "PollingWaitNode" => PollingWait: presentation::PollingWait,
@@ -473,6 +276,12 @@ nodes! {
     "FlowControlNode" => FlowControl: flow::FlowControl,
     "ScriptedDecisionNode" => ScriptedDecision: scripted::ScriptedDecision,
     "ConfigProviderNode" => Configured: configured::Configured,
+}
+
+/// Returns the configuration of a stored node.
+pub fn find(app: &AppState, realm: &RealmPath, node_type: &str, id: &str) -> Option<Arc<NodeConfig>> {
+    let entry = app.document(realm, Kind::Node, &format!("{node_type}/{id}"))?;
+    Some(entry.typed(|json| NodeConfig::parse(node_type, json)))
 }
 
 #[cfg(test)]

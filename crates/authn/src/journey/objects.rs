@@ -16,11 +16,7 @@ pub mod schema;
 pub mod settings;
 pub mod write;
 
-use super::{
-    context::JourneyContext,
-    nodes::{Fault, Visit},
-    state::NodeState,
-};
+use super::{context::JourneyContext, node::Visit, node_error::Fault, state::NodeState};
 use crate::{profile::MANAGED, questions::QUESTIONS};
 use quorate_app::state::{
     attributes::{self, canonical},

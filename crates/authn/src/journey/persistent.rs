@@ -1,12 +1,12 @@
 //! Persistent cookies: their owners need not authenticate again for some time.
 //!
-//! | rule                                                                  | implemented in            |
-//! |-----------------------------------------------------------------------|---------------------------|
-//! | a signed and encrypted JWT in the cookie                              | `mint`, [`open`]          |
-//! | `hmacSigningKey`                                                      | `Keys::of`                |
+//! | rule                                                                  | implemented in                     |
+//! |-----------------------------------------------------------------------|------------------------------------|
+//! | a signed and encrypted JWT in the cookie                              | `mint`, [`open`]                   |
+//! | `hmacSigningKey`                                                      | `Keys::of`                         |
 //! | `idleTimeout`, `maxLife`                                              | `PendingCookie::until`, [`Opened`] |
-//! | the cookie is valid only for its realm, name and signing key          | `Keys::of`                |
-//! | it is set for the authenticated user, after the journey has succeeded | [`cookies`]               |
+//! | the cookie is valid only for its realm, name and signing key          | `Keys::of`                         |
+//! | it is set for the authenticated user, after the journey has succeeded | [`cookies`]                        |
 //!
 //! The cookie is not a session and stays valid when sessions end. It contains the fence of its user. So deactivating
 //! the account or changing the password invalidates it on all nodes at once (G3). A new signing key invalidates it as
@@ -17,7 +17,7 @@
 
 use super::{
     context::JourneyContext,
-    state::{CustomCookie, Journey},
+    state::{CustomCookie, Journey, PendingCookie},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::{
@@ -40,30 +40,6 @@ const TYP: &str = "persistent";
 
 /// Longest accepted cookie, bytes.
 const MAX_BYTES: usize = 4096;
-
-/// Cookie to be set if the journey succeeds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PendingCookie {
-    /// Node that requested the cookie, as type and id. Its configuration has the signing key.
-    pub node: String,
-    /// Name of the cookie.
-    pub name: String,
-    /// Idle timeout, seconds.
-    pub idle: u64,
-    /// End of validity, even if the cookie is used regularly; seconds since the epoch.
-    pub end: u64,
-    /// Attribute `Secure`.
-    pub secure: bool,
-    /// Attribute `HttpOnly`.
-    pub http_only: bool,
-}
-
-impl PendingCookie {
-    /// Returns the time at which a cookie set at `now` expires if it is not used.
-    fn until(&self, now: u64) -> u64 {
-        now.saturating_add(self.idle).min(self.end)
-    }
-}
 
 #[derive(Serialize, Deserialize)]
 struct Claims {

@@ -3,7 +3,7 @@
 //! The client stores shared and secure state for the server, encrypted ([`super::auth_id`]). Transient state exists
 //! during one request only. When the journey pauses, transient values that later nodes need become secure state.
 
-use super::{attribution::Attribution, callback::SentCallback, persistent::PendingCookie};
+use super::{attribution::state::Attribution, callback::SentCallback};
 use crate::providers::Request;
 use quorate_app::{
     identity::sessions::properties::{AUTH_TYPE, joined_auth_types},
@@ -352,6 +352,11 @@ pub struct Journey {
 }
 
 impl Journey {
+    /// Sets the time at which the journey expires, in seconds since the epoch, within [`MAX_JOURNEY_MINUTES`].
+    pub fn set_expiry(&mut self, expires: u64) {
+        self.expires = expires.clamp(self.started, self.started.saturating_add(MAX_JOURNEY_MINUTES * 60));
+    }
+
     /// Returns the key of the document of the identity that the journey is about: the authenticated one, else the user
     /// that a node has found, else the user with the name that was typed. All nodes and the end of the journey use
     /// this; [`attribution`](super::attribution) handles its changes.
@@ -396,6 +401,33 @@ impl Journey {
     /// Returns the user name, if known. It may not be verified yet.
     pub fn username(&self) -> Option<&str> {
         self.state.text("username").filter(|name| !name.is_empty())
+    }
+}
+
+/// Maximum duration of a journey, minutes.
+pub const MAX_JOURNEY_MINUTES: u64 = 24 * 60;
+
+/// Cookie to be set if the journey succeeds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingCookie {
+    /// Node that requested the cookie, as type and id. Its configuration has the signing key.
+    pub node: String,
+    /// Name of the cookie.
+    pub name: String,
+    /// Idle timeout, seconds.
+    pub idle: u64,
+    /// End of validity, even if the cookie is used regularly; seconds since the epoch.
+    pub end: u64,
+    /// Attribute `Secure`.
+    pub secure: bool,
+    /// Attribute `HttpOnly`.
+    pub http_only: bool,
+}
+
+impl PendingCookie {
+    /// Returns the time at which a cookie set at `now` expires if it is not used.
+    pub(super) fn until(&self, now: u64) -> u64 {
+        now.saturating_add(self.idle).min(self.end)
     }
 }
 

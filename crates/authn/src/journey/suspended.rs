@@ -1,22 +1,22 @@
 //! Suspended journeys: their user gets a link by mail or from a script, and they go on when it was followed (ADR 30).
 //!
-//! | rule                                                                | implemented in       |
-//! |---------------------------------------------------------------------|----------------------|
-//! | the link has a random id; the state stays in the cluster, encrypted | [`suspend`], `key`   |
-//! | a journey goes on once, at any node                                 | [`resume`]           |
-//! | a link is valid for a limited time                                  | `life`               |
-//! | nobody learns who has an account: same answer, same time            | [`suspend`]          |
-//! | the link may be opened in another browser                           | [`suspend`]          |
+//! | rule                                                                | implemented in     |
+//! |---------------------------------------------------------------------|--------------------|
+//! | the link has a random id; the state stays in the cluster, encrypted | [`suspend`], `key` |
+//! | a journey goes on once, at any node                                 | [`resume`]         |
+//! | a link is valid for a limited time                                  | `life`             |
+//! | nobody learns who has an account: same answer, same time            | [`suspend`]        |
+//! | the link may be opened in another browser                           | [`suspend`]        |
 //!
 //! Opening the link changes nothing, because scanners of mails do that, too. A POST with its id goes on.
 
 use super::{
     auth_id::MAX_STATE_BYTES,
     context::JourneyContext,
-    engine::{self, MAX_JOURNEY_MINUTES},
     failure::Failure,
-    nodes::{Fault, Prompt},
-    state::Journey,
+    node_error::Fault,
+    prompt::Prompt,
+    state::{Journey, MAX_JOURNEY_MINUTES},
 };
 use crate::{
     mail::{
@@ -200,7 +200,7 @@ pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Fai
     journey.started = scene.now.secs();
     let minutes = scene.settings.trees.authentication_sessions_max_duration;
     let end = journey.started.saturating_add(minutes.saturating_mul(60));
-    engine::extend(&mut journey, end);
+    journey.set_expiry(end);
     Ok(journey)
 }
 

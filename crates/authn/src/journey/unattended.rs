@@ -1,20 +1,20 @@
 //! Journeys that the server runs for a user without a browser, in backchannel authentication (ADR 32).
 //!
-//! | rule                                                           | implemented in         |
-//! |----------------------------------------------------------------|------------------------|
-//! | the server answers the user's name, waits, and nothing else    | `Unattended::progress` |
-//! | no session is started                                          | [`Unattended::step`]   |
-//! | journeys that mail a code or a link need a browser from the start | [`Reaches::of`]     |
+//! | rule                                                              | implemented in         |
+//! |-------------------------------------------------------------------|------------------------|
+//! | the server answers the user's name, waits, and nothing else       | `Unattended::progress` |
+//! | no session is started                                             | [`Unattended::step`]   |
+//! | journeys that mail a code or a link need a browser from the start | [`Reaches::of`]        |
 
 use super::{
-    Reply, auth_id, begin,
+    auth_id, begin,
     callback::{Answer, Callback, Kind, Purpose, answers},
-    context::{Incoming, JourneyContext},
-    direct::Identified,
-    engine::extend,
+    context::{Incoming, JourneyContext, Unattended},
     failure::Failure,
+    finish::Identified,
     model,
-    nodes::{NodeConfig, push},
+    nodes::{self, NodeConfig, push},
+    reply::Reply,
     run,
     state::Journey,
 };
@@ -22,7 +22,7 @@ use crate::settings::AuthenticationSettings;
 use actix_web::HttpRequest;
 use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_crest::Params;
-use quorate_raft::{RealmPath, Span, Stamp, TokenHash};
+use quorate_raft::{RealmPath, Span};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -48,7 +48,7 @@ impl Reaches {
         while let Some(name) = left.pop() {
             let Some(tree) = model::tree(app, realm, &name).filter(|_| seen.insert(name.clone())) else { continue };
             for (id, place) in &tree.nodes {
-                if let Some(NodeConfig::InnerTree(inner)) = model::node(app, realm, &place.node_type, id).as_deref() {
+                if let Some(NodeConfig::InnerTree(inner)) = nodes::find(app, realm, &place.node_type, id).as_deref() {
                     left.push(inner.tree.clone());
                 }
                 types.insert(place.node_type.clone());
@@ -65,21 +65,6 @@ impl Reaches {
     }
 }
 
-/// Run of a journey without a browser.
-#[derive(Clone)]
-pub struct Unattended {
-    /// Name of the tree.
-    pub service: String,
-    /// Name of the user.
-    pub username: String,
-    /// Further shared state at the start.
-    pub shared: Vec<(&'static str, Value)>,
-    /// Entry that the blacklist has once the user has approved on the account page.
-    pub approval: TokenHash,
-    /// Time at which the journey expires.
-    pub expires: Stamp,
-}
-
 /// Result of a step.
 pub enum Progress {
     /// The journey goes on with this state after this time.
@@ -91,15 +76,6 @@ pub enum Progress {
 }
 
 impl Unattended {
-    /// Prepares a new journey.
-    pub(super) fn prepare(&self, journey: &mut Journey) {
-        journey.state.put_shared("username", &*self.username);
-        for (key, value) in &self.shared {
-            journey.state.put_shared(key, value.clone());
-        }
-        extend(journey, self.expires.secs());
-    }
-
     /// Starts the journey, or continues the one that has `waited`.
     ///
     /// # Errors

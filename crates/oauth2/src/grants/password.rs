@@ -19,10 +19,7 @@ use crate::{
 };
 use quorate_app::{decisions::tokens::Login, identity::caller};
 use quorate_authn::{
-    journey::{
-        direct::{self, Identified},
-        failure::Failure,
-    },
+    journey::{direct, failure::Failure, finish::Identified},
     settings::AuthenticationSettings,
 };
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint};

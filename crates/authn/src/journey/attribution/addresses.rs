@@ -10,8 +10,16 @@
 //!
 //! A doubtful address is not used for an existing user who is unverified and does not have it.
 
-use super::{Journey, Snapshot, Visit, has_value, keep_only_values_of, mail, one_time};
-use crate::journey::objects::PASSWORD;
+use super::{
+    attributes::{has_value, keep_only_values_of},
+    snapshot::Snapshot,
+};
+use crate::journey::{
+    node::Visit,
+    nodes::{mail, one_time},
+    objects::PASSWORD,
+    state::Journey,
+};
 use serde_json::{Map, Value};
 
 /// Returns the collected attributes that hold an email address, whatever their names.

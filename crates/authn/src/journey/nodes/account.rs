@@ -1,7 +1,12 @@
 //! Nodes for account status, retry limits and authentication levels.
 
-use super::{Fault, Node, Step, Visit};
-use crate::profile::{Amended, INVALID_ATTEMPTS, RETRIES, amend, is_never_locked, pretend};
+use crate::{
+    journey::{
+        node::{Node, Step, Visit},
+        node_error::Fault,
+    },
+    profile::{Amended, INVALID_ATTEMPTS, RETRIES, amend, is_never_locked, pretend},
+};
 use quorate_app::{
     identity::caller,
     state::user_profile::{self, Status},

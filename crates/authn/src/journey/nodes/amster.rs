@@ -3,8 +3,14 @@
 //! The node has the public keys themselves. In AM, it has the path of a file with them. A path would let those who write
 //! trees choose any file of the server.
 
-use super::{Fault, Node, Step, Visit};
-use crate::{Identities, journey::callback::Callback};
+use crate::{
+    Identities,
+    journey::{
+        callback::Callback,
+        node::{Node, Step, Visit},
+        node_error::Fault,
+    },
+};
 use quorate_base::host;
 use quorate_crypto::{jose::UnverifiedJwt, ssh};
 use serde::Deserialize;

@@ -1,8 +1,9 @@
 //! `AttributeCollectorNode`: asks for attributes of the user.
 
-use super::{Fault, Node, Step, Visit};
 use crate::journey::{
     callback::{AttributeType, Callback, Validation},
+    node::{Node, Step, Visit},
+    node_error::Fault,
     objects::{
         ManagedUser, PASSWORD, USER_NAME, collect, collected,
         schema::{failed, policies, title, type_of},

@@ -1,21 +1,24 @@
 //! Nodes for apps that are bound to a user: the app makes a key on the phone, and signs challenges with it.
 //!
-//! | rule                                                             | implemented in               |
-//! |------------------------------------------------------------------|------------------------------|
-//! | `DeviceBindingNode`                                              | [`registration`]             |
-//! | `DeviceSigningVerifierNode`                                      | [`verification`]             |
-//! | `DeviceBindingStorageNode`                                       | [`storage`]                  |
-//! | the JWS has the challenge, and comes from one of the node's apps | `Prompted::check`            |
-//! | what a client says instead of an answer                          | `Prompted::client_error`     |
-//! | bound apps in the user's document                                | `BoundDevice`                |
+//! | rule                                                             | implemented in           |
+//! |------------------------------------------------------------------|--------------------------|
+//! | `DeviceBindingNode`                                              | [`registration`]         |
+//! | `DeviceSigningVerifierNode`                                      | [`verification`]         |
+//! | `DeviceBindingStorageNode`                                       | [`storage`]              |
+//! | the JWS has the challenge, and comes from one of the node's apps | `Prompted::check`        |
+//! | what a client says instead of an answer                          | `Prompted::client_error` |
+//! | bound apps in the user's document                                | `BoundDevice`            |
 
 pub mod registration;
 pub mod storage;
 pub mod verification;
 
-use super::{Fault, Step, Visit};
 use crate::{
-    journey::callback::PhonePrompt,
+    journey::{
+        callback::PhonePrompt,
+        node::{Step, Visit},
+        node_error::Fault,
+    },
     profile::{Amended, BOUND_DEVICES, amend, device_id},
 };
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};

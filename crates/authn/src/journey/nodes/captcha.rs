@@ -1,13 +1,16 @@
 //! `product-CaptchaNode`: another service tells people from programs.
 //!
-//! | the other service           | outcome                          |
-//! |-----------------------------|----------------------------------|
-//! | confirms, with enough score | `true`                           |
-//! | refuses                     | `false`                          |
-//! | is away, or says nothing    | node error: nobody is let in     |
+//! | the other service           | outcome                      |
+//! |-----------------------------|------------------------------|
+//! | confirms, with enough score | `true`                       |
+//! | refuses                     | `false`                      |
+//! | is away, or says nothing    | node error: nobody is let in |
 
-use super::{Fault, Node, Step, Visit};
-use crate::journey::callback::Callback;
+use crate::journey::{
+    callback::Callback,
+    node::{Node, Step, Visit},
+    node_error::Fault,
+};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::Request;

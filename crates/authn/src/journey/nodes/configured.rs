@@ -2,12 +2,16 @@
 //! runs again with each request, so it can use what the journey has learned.
 
 use super::{
-    Fault, Node, NodeConfig, Step, Visit,
+    NodeConfig,
     scripted::{any, exchange::Script},
 };
 use crate::{
     events::{AuthenticationEvent, record},
-    journey::state::Inputs,
+    journey::{
+        node::{Node, Step, Visit},
+        node_error::Fault,
+        state::Inputs,
+    },
 };
 use serde::Deserialize;
 use serde_json::Value;

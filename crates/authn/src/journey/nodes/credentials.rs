@@ -3,11 +3,12 @@
 //! Passwords are verified in one place ([`crate::prove`]), or by the realm's directory. The verified identity
 //! stays the journey's subject, even if another name is collected later without verification.
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
     Identities, Verdict,
     journey::{
         callback::{Callback, Validation},
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::{COLLECTED, USER_NAME},
         state::Inputs,
     },

@@ -1,7 +1,10 @@
 //! Nodes that copy values between state, session properties, cookies, headers and parameters.
 
-use super::{Fault, Node, Step, Visit};
-use crate::journey::state::{CustomCookie, Journey};
+use crate::journey::{
+    node::{Node, Step, Visit},
+    node_error::Fault,
+    state::{CustomCookie, Journey},
+};
 use quorate_app::identity::sessions::properties::is_default;
 use quorate_base::text::web::is_token;
 use serde::Deserialize;

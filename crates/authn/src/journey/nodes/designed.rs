@@ -2,17 +2,20 @@
 //!
 //! The types belong to the whole cluster. A tree calls one `designer-` and its service name.
 //!
-//! | the script                                      | outcome                                                            |
-//! |-------------------------------------------------|--------------------------------------------------------------------|
-//! | decides, as in [`super::scripted`]              | one of the type's                                                  |
-//! | fails, or decides on none of them               | [`SCRIPT_ERROR`] if the type has `errorOutcome`, else a node error |
-//! | cannot start, because a property is missing     | node error                                                         |
+//! | the script                                  | outcome                                                            |
+//! |---------------------------------------------|--------------------------------------------------------------------|
+//! | decides, as in [`super::scripted`]          | one of the type's                                                  |
+//! | fails, or decides on none of them           | [`SCRIPT_ERROR`] if the type has `errorOutcome`, else a node error |
+//! | cannot start, because a property is missing | node error                                                         |
 
-use super::{
-    Fault, Step, Visit,
-    scripted::{any, decide, exchange},
+use super::scripted::{any, decide, exchange};
+use crate::{
+    events::{AuthenticationEvent, record},
+    journey::{
+        node::{Step, Visit},
+        node_error::Fault,
+    },
 };
-use crate::events::{AuthenticationEvent, record};
 use quorate_app::{
     app::AppState,
     scripts::model::{Author, NOBODY, Script},

@@ -14,9 +14,12 @@
 //! A client without access to such data sends an empty object: the server's own pages do. The journey then goes on, and
 //! the other nodes treat the device as one that they do not know. In AM, they fail.
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
-    journey::callback::Callback,
+    journey::{
+        callback::Callback,
+        node::{Node, Step, Visit},
+        node_error::Fault,
+    },
     profile::{Amended, DEVICE_PROFILES, amend, device_id},
 };
 use quorate_base::text::json;

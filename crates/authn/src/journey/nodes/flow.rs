@@ -1,7 +1,10 @@
 //! Nodes for redirect URLs, response details, timeouts, metrics and chance.
 
-use super::{Fault, Node, Step, Visit, data::set_properties};
-use crate::journey::engine::extend;
+use super::data::set_properties;
+use crate::journey::{
+    node::{Node, Step, Visit},
+    node_error::Fault,
+};
 use quorate_base::host;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -117,7 +120,7 @@ impl Node for UpdateJourneyTimeout {
             Operation::Set => visit.journey.started,
             Operation::Modify => visit.journey.expires,
         };
-        extend(visit.journey, from.saturating_add_signed(self.value.saturating_mul(60)));
+        visit.journey.set_expiry(from.saturating_add_signed(self.value.saturating_mul(60)));
         Step::done()
     }
 }

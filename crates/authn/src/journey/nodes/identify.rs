@@ -3,9 +3,10 @@
 //! An identified user is not an authenticated one. As in AM, the author of a tree decides what has to follow: a tree
 //! that leads from here to success without any proof lets everybody in.
 
-use super::{Fault, Node, Step, Visit};
 use crate::journey::{
     callback::{Callback, Message},
+    node::{Node, Step, Visit},
+    node_error::Fault,
     objects::{USER_NAME, collect, collected, find},
 };
 use quorate_app::state::{principal::universal_id, user_profile};

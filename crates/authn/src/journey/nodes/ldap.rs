@@ -1,6 +1,6 @@
 //! `LdapDecisionNode`: the password of an LDAP directory, and the change of one that must be changed.
 
-use super::{Fault, Node, Step, Visit, credentials::Checked};
+use super::credentials::Checked;
 use crate::{
     directory::{
         self, Answer, Source, Undecided, people,
@@ -8,6 +8,8 @@ use crate::{
     },
     journey::{
         callback::{Answer as Given, Callback, Message, Purpose},
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::settings::UserSettings,
         state::Inputs,
     },

@@ -6,11 +6,13 @@
 //! | `EmailTemplateNode`             | the realm's        | no                 |
 //! | `EmailSuspendNode`              | the realm's        | no                 |
 
-use super::{Fault, Node, Prompt, Step, Visit};
 use crate::{
     journey::{
         callback::{Callback, Message},
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::{COLLECTED, USER_NAME},
+        prompt::Prompt,
         state::Inputs,
         suspended::{Link, ResumeUri, Suspension},
     },

@@ -1,7 +1,10 @@
 //! `CreatePasswordNode`: asks for a new password, twice.
 
-use super::{Fault, Node, Step, Visit};
-use crate::journey::callback::{Callback, Message, Purpose};
+use crate::journey::{
+    callback::{Callback, Message, Purpose},
+    node::{Node, Step, Visit},
+    node_error::Fault,
+};
 use quorate_base::text::spelling;
 use serde::Deserialize;
 

@@ -10,12 +10,13 @@
 //! after the last accepted password. If two requests use the same password, on any nodes, the document's revision
 //! decides which one succeeds.
 
-use super::{
-    Fault, Node, Step, Visit,
-    recovery::{self, RecoveryCodes},
-};
+use super::recovery::{self, RecoveryCodes};
 use crate::{
-    journey::callback::{Callback, Message, Purpose},
+    journey::{
+        callback::{Callback, Message, Purpose},
+        node::{Node, Step, Visit},
+        node_error::Fault,
+    },
     profile::{Amended, OATH_DEVICES, amend},
 };
 use aws_lc_rs::hmac;

@@ -1,8 +1,9 @@
 //! Nodes that write users: with the rights of users over their own profile, whatever the tree says
 //! ([`write`](crate::journey::objects::write)).
 
-use super::{Fault, Node, Step, Visit};
 use crate::journey::{
+    node::{Node, Step, Visit},
+    node_error::Fault,
     objects::{
         COLLECTED, PASSWORD, USER_NAME, is_users,
         write::{Draft, Written, create, patch},

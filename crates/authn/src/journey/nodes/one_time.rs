@@ -1,8 +1,10 @@
 //! Nodes for one-time passwords that are sent to the user over another channel.
 
-use super::{Fault, Node, Step, Visit, mail::ADDRESS};
+use super::mail::ADDRESS;
 use crate::journey::{
     callback::{Callback, Purpose},
+    node::{Node, Step, Visit},
+    node_error::Fault,
     state::Inputs,
 };
 use quorate_base::host;

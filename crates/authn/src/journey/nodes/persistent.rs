@@ -1,7 +1,11 @@
 //! Nodes that set and check persistent cookies (see [`crate::journey::persistent`]).
 
-use super::{Fault, Node, Step, Visit};
-use crate::journey::persistent::{self, PendingCookie};
+use crate::journey::{
+    node::{Node, Step, Visit},
+    node_error::Fault,
+    persistent,
+    state::PendingCookie,
+};
 use quorate_app::state::user_profile;
 use quorate_base::text::web::is_token;
 use quorate_raft::Kind;

@@ -1,8 +1,9 @@
 //! Nodes that decide by the profile of a user, and the count of logins.
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
     journey::{
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::{COLLECTED, ManagedUser, USER_NAME, collected, is_users, schema::is_empty},
         state::Inputs,
     },

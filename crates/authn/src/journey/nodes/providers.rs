@@ -13,9 +13,12 @@ pub mod social;
 
 pub use journey::{NOT_SIGNED_IN, POSTED, posted};
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
-    journey::callback::Callback,
+    journey::{
+        callback::Callback,
+        node::{Node, Step, Visit},
+        node_error::Fault,
+    },
     providers::{self, Found},
 };
 use quorate_app::state::user_profile;

@@ -2,7 +2,11 @@
 //! refusal there ends the request at once, so the verifier never takes its outcome `FALSE`. In other logins
 //! nothing can be sent: the sender takes its outcome `FAILURE` if it has one, and else fails.
 
-use super::{Fault, Node, Step, Visit, presentation::PollingWait};
+use super::presentation::PollingWait;
+use crate::journey::{
+    node::{Node, Step, Visit},
+    node_error::Fault,
+};
 use quorate_raft::TokenHash;
 use serde::Deserialize;
 use serde_json::{Map, Value};

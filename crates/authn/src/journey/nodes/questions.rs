@@ -1,9 +1,10 @@
 //! Nodes for security questions. Answers are hashed when the profile is written, and never sent back.
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
     journey::{
-        callback::{Callback, Purpose},
+        callback::{Answer, Callback, Purpose},
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::{
             ManagedUser, USER_NAME, collect,
             settings::{Question, UserSettings},
@@ -53,9 +54,8 @@ impl Node for KbaCreate {
         if !self.allow_user_defined_questions && predefined.len() < wanted {
             return Err(Fault::of(format!("the realm has fewer than {wanted} security questions")));
         }
-        let text = |n: usize, answer: &super::Answer| {
-            answer.values().get(n).and_then(Value::as_str).unwrap_or_default().to_owned()
-        };
+        let text =
+            |n: usize, answer: &Answer| answer.values().get(n).and_then(Value::as_str).unwrap_or_default().to_owned();
         let given: Vec<(String, String)> =
             visit.answers.iter().map(|answer| (text(0, answer), text(1, answer))).collect();
         let mut chosen: Vec<String> = given.iter().map(|(question, _)| normal(question)).collect();

@@ -1,9 +1,10 @@
 //! Recovery codes: each replaces a lost device once. They belong to a device, and are stored with it as hashes (G5).
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
     journey::{
         callback::{Callback, Message, Purpose},
+        node::{Node, Step, Visit},
+        node_error::Fault,
         state::Inputs,
     },
     profile::{Amended, OATH_DEVICES, WEBAUTHN_DEVICES, amend, device_id},

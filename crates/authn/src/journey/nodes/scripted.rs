@@ -14,10 +14,13 @@ pub mod callbacks;
 pub mod exchange;
 pub mod profiles;
 
-use super::{Fault, Node, Prompt, Step, Visit, data::set_properties};
+use super::data::set_properties;
 use crate::{
     Identities,
     journey::{
+        node::{Node, Step, Visit},
+        node_error::Fault,
+        prompt::Prompt,
         state::Inputs,
         suspended::{ResumeUri, Suspension},
     },

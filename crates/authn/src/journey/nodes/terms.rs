@@ -1,9 +1,10 @@
 //! Nodes for terms and conditions.
 
-use super::{Fault, Node, Step, Visit};
 use crate::{
     journey::{
         callback::Callback,
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::{USER_NAME, settings::UserSettings},
     },
     profile::TERMS_ACCEPTED,

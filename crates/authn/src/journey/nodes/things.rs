@@ -1,19 +1,21 @@
 //! Nodes for things: devices, services and gateways that sign JWTs with keys of their own, as AM's IoT SDK and gateway do.
 //!
-//! | rule                                                               | implemented in     |
-//! |--------------------------------------------------------------------|--------------------|
-//! | `IotAuthenticationNode`                                            | [`authentication`] |
-//! | `IotRegistrationNode`                                              | [`registration`]   |
-//! | a JWT names this realm, has just been made, and will soon expire   | `Terms::check`     |
-//! | a challenge belongs to one step, which is submitted once           | `take_challenge`   |
-//! | a key proves only the thing that has registered it                 | `Terms::accept`    |
+//! | rule                                                                | implemented in     |
+//! |---------------------------------------------------------------------|--------------------|
+//! | `IotAuthenticationNode`                                             | [`authentication`] |
+//! | `IotRegistrationNode`                                               | [`registration`]   |
+//! | a JWT names this realm, has just been made, and will soon expire    | `Terms::check`     |
+//! | a challenge belongs to one step, which is submitted once            | `take_challenge`   |
+//! | a key proves only the thing that has registered it                  | `Terms::accept`    |
 //! | a session that is bound to a key needs signed requests from then on | `Terms::accept`    |
 
 pub mod authentication;
 pub mod registration;
 
-use super::Visit;
-use crate::{Identities, journey::callback::Callback};
+use crate::{
+    Identities,
+    journey::{callback::Callback, node::Visit},
+};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::identity::{base_url::BaseUrl, caller::BOUND_TO, software_statement};
 use quorate_base::host;

@@ -1,15 +1,15 @@
 //! Nodes for passkeys and security keys (W3C Web Authentication). [`quorate_crypto::webauthn`] checks the answers.
 //!
-//! | rule                                                             | implemented in     |
-//! |------------------------------------------------------------------|--------------------|
-//! | `WebAuthnRegistrationNode`                                       | [`registration`]   |
-//! | `WebAuthnAuthenticationNode`                                     | [`authentication`] |
-//! | `WebAuthnDeviceStorageNode`                                      | [`storage`]        |
-//! | callbacks, as data or as a script                                | [`question`]       |
-//! | answers of browsers and apps                                     | [`answer`]         |
-//! | devices in the user's document, and their counters               | [`device`]         |
-//! | one challenge per attempt, which no second answer can use        | [`Ceremony`]       |
-//! | only pages of this realm, or those that the node names, may ask  | [`Ceremony`]       |
+//! | rule                                                            | implemented in     |
+//! |-----------------------------------------------------------------|--------------------|
+//! | `WebAuthnRegistrationNode`                                      | [`registration`]   |
+//! | `WebAuthnAuthenticationNode`                                    | [`authentication`] |
+//! | `WebAuthnDeviceStorageNode`                                     | [`storage`]        |
+//! | callbacks, as data or as a script                               | [`question`]       |
+//! | answers of browsers and apps                                    | [`answer`]         |
+//! | devices in the user's document, and their counters              | [`device`]         |
+//! | one challenge per attempt, which no second answer can use       | [`Ceremony`]       |
+//! | only pages of this realm, or those that the node names, may ask | [`Ceremony`]       |
 //!
 //! Failures are not counted as those of other second factors are: nobody can guess a signature.
 
@@ -20,8 +20,12 @@ pub mod question;
 pub mod registration;
 pub mod storage;
 
-use super::{Fault, Step, Visit};
-use crate::journey::{context::JourneyContext, state::NodeState};
+use crate::journey::{
+    context::JourneyContext,
+    node::{Step, Visit},
+    node_error::Fault,
+    state::NodeState,
+};
 use answer::{Declined, Done};
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::identity::{base_url::BaseUrl, origin::outside, realms};

@@ -18,7 +18,7 @@
 
 use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::UserSettings};
 use crate::{
-    journey::{context::JourneyContext, nodes::Fault},
+    journey::{context::JourneyContext, node_error::Fault},
     profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
     providers::accounts,
     questions::{self, MAX_QUESTIONS, QUESTIONS},

@@ -11,9 +11,10 @@ use super::{
 use crate::error::{Error, Result};
 use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_authn::journey::{
-    direct::Identified,
+    context::Unattended,
+    finish::Identified,
     state::Journey,
-    unattended::{Progress, Reaches, Unattended},
+    unattended::{Progress, Reaches},
 };
 use quorate_crypto::{
     keys::aead,

@@ -6,7 +6,7 @@ use quorate_app::{
     scripts::contexts::{CONFIG_PROVIDER_SCRIPT, TREE_DECISION_SCRIPT},
     state::principal::is_name,
 };
-use quorate_authn::journey::nodes::presentation::MAX_CHILDREN;
+use quorate_authn::journey::nodes::page::MAX_CHILDREN;
 use quorate_crest::{
     Error, Object,
     schema::{Attribute as A, Schema, Section, any},

@@ -3,7 +3,8 @@
 use super::{Added, BoundDevice, Prompted, Refused, new_challenge, report, storage::POSTPONED, stored, take_challenge};
 use crate::journey::{
     callback::Callback,
-    nodes::{Fault, Node, Step, Visit},
+    node::{Node, Step, Visit},
+    node_error::Fault,
 };
 use quorate_app::{identity::caller, state::principal::universal_id};
 use quorate_crypto::jose::UnverifiedJwt;

@@ -2,7 +2,8 @@
 
 use super::{Added, BoundDevice};
 use crate::journey::{
-    nodes::{Fault, Node, Step, Visit},
+    node::{Node, Step, Visit},
+    node_error::Fault,
     state::Inputs,
 };
 use serde::Deserialize;

@@ -7,7 +7,8 @@ use crate::{
     Identities,
     journey::{
         callback::Callback,
-        nodes::{Fault, Node, Step, Visit},
+        node::{Node, Step, Visit},
+        node_error::Fault,
     },
 };
 use quorate_app::{

@@ -1,20 +1,22 @@
 //! `SocialProviderHandlerNode`: a provider of the realm says who somebody is.
 //!
-//! | rule                                                                             | implemented in        |
-//! |----------------------------------------------------------------------------------|-----------------------|
-//! | a user who has the provider's account is signed in                               | `Handler::settle`     |
-//! | nobody else is, whatever address or name the provider tells                      | [`Journey::relies_on_hearsay`] |
-//! | the provider's script, then that of the node translate the profile               | `Handler::attributes` |
-//! | whoever is signed in here already can link the account, with *Patch Object*      | `Handler::settle`     |
+//! | rule                                                                        | implemented in                 |
+//! |-----------------------------------------------------------------------------|--------------------------------|
+//! | a user who has the provider's account is signed in                          | `Handler::settle`              |
+//! | nobody else is, whatever address or name the provider tells                 | [`Journey::relies_on_hearsay`] |
+//! | the provider's script, then that of the node translate the profile          | `Handler::attributes`          |
+//! | whoever is signed in here already can link the account, with *Patch Object* | `Handler::settle`              |
 //!
 //! [`Journey::relies_on_hearsay`]: crate::journey::state::Journey::relies_on_hearsay
 
 use super::{
-    Fault, Node, SELECTED, Step, Visit,
+    SELECTED,
     journey::{Progress, ProviderLogin, chosen, refused, without_nothing},
 };
 use crate::{
     journey::{
+        node::{Node, Step, Visit},
+        node_error::Fault,
         nodes::scripted::{any, exchange::Script},
         objects::COLLECTED,
         state::Inputs,

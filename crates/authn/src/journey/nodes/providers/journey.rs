@@ -1,14 +1,17 @@
 //! The way to a provider and back: the caller gets a redirect, and the next request has the provider's answer.
 //!
-//! | who asks                         | what goes out                | what comes back                        |
-//! |----------------------------------|------------------------------|----------------------------------------|
-//! | a browser, or an app with one    | `RedirectCallback`           | parameters `state`, and `code` or `error` |
-//! | the same, at a provider that posts | `RedirectCallback`         | `form_post_entry`: see [`posted`]      |
-//! | an app with the provider's own SDK | `IdPCallback`              | a token or code                        |
+//! | who asks                           | what goes out      | what comes back                           |
+//! |------------------------------------|--------------------|-------------------------------------------|
+//! | a browser, or an app with one      | `RedirectCallback` | parameters `state`, and `code` or `error` |
+//! | the same, at a provider that posts | `RedirectCallback` | `form_post_entry`: see [`posted`]         |
+//! | an app with the provider's own SDK | `IdPCallback`      | a token or code                           |
 
-use super::{Fault, Step, Visit};
 use crate::{
-    journey::callback::Callback,
+    journey::{
+        callback::Callback,
+        node::{Step, Visit},
+        node_error::Fault,
+    },
     providers::{Answer, Profile, Provider, Request},
 };
 use quorate_app::{app::AppState, scripts::contexts::EMPTY};

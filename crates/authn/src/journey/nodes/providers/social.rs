@@ -2,25 +2,27 @@
 //! with OAuth 2.0, and `SocialOpenIdConnectNode`. The still older modules of the types `oauth2`, `authSocialOAuth2` and
 //! `authSocialOpenID` have the same settings under other names.
 //!
-//! | attribute of AM                              | meaning here                                                                |
-//! |----------------------------------------------|-----------------------------------------------------------------------------|
-//! | `cfgAccountMapperConfiguration`              | claims that name a user, each with the attribute that has to have the value |
-//! | `cfgAccountMapperClass`                      | only what follows the last bar: it stands before the provider's id          |
-//! | `cfgAttributeMappingConfiguration`           | claims, each with the attribute of a new user                               |
-//! | `cfgAccountProviderClass` and other classes  | nothing                                                                     |
+//! | attribute of AM                             | meaning here                                                                |
+//! |---------------------------------------------|-----------------------------------------------------------------------------|
+//! | `cfgAccountMapperConfiguration`             | claims that name a user, each with the attribute that has to have the value |
+//! | `cfgAccountMapperClass`                     | only what follows the last bar: it stands before the provider's id          |
+//! | `cfgAttributeMappingConfiguration`          | claims, each with the attribute of a new user                               |
+//! | `cfgAccountProviderClass` and other classes | nothing                                                                     |
 //!
 //! Only an id that the provider has given to somebody finds a user, or a verified address if the realm has switched on
 //! `acceptVerifiedMail`. People choose the other claims themselves.
 
 use super::{
-    Fault, Node, Step, Visit,
     handler::{outcome, signed_in},
     journey::{Progress, ProviderLogin, refused},
 };
 use crate::{
     journey::{
         model::module_setting,
-        nodes::{Prompt, mail::ADDRESS, objects::ProvisionDynamicAccount},
+        node::{Node, Step, Visit},
+        node_error::Fault,
+        nodes::{mail::ADDRESS, objects::ProvisionDynamicAccount},
+        prompt::Prompt,
         state::Inputs,
     },
     providers::{

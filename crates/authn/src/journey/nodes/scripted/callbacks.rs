@@ -8,7 +8,7 @@
 
 use crate::journey::{
     callback::{AttributeType, Callback, Message, Validation},
-    nodes::Fault,
+    node_error::Fault,
 };
 use serde_json::{Map, Value, json};
 

@@ -1,7 +1,7 @@
 //! Runs scripts for nodes: what a script gets to know of the journey, and what it may change.
 
 use super::profiles::{self, ProfileChange};
-use crate::journey::nodes::{Fault, Visit};
+use crate::journey::{node::Visit, node_error::Fault};
 use quorate_app::{
     identity::sessions::properties,
     scripts::{NoResult, model, run::CONFIDENTIAL},

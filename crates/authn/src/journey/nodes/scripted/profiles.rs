@@ -1,7 +1,7 @@
 //! Attributes of users that scripts change.
 
 use crate::{
-    journey::{context::JourneyContext, nodes::Fault},
+    journey::{context::JourneyContext, node_error::Fault},
     profile::{Amended, amend},
 };
 use quorate_app::state::{

@@ -1,15 +1,16 @@
 //! `IotAuthenticationNode`: a thing proves that it has one of its keys.
 //!
-//! | method                | the JWT has                                                                | counts once by        |
-//! |-----------------------|----------------------------------------------------------------------------|-----------------------|
-//! | `PROOF_OF_POSSESSION` | `sub`, `aud`, `iat`, `exp`, `nonce`, `cnf.kid` (RFC 7800)                  | the challenge         |
-//! | `CLIENT_ASSERTION`    | `sub`, `iss`, `aud`, `iat`, `exp`, and `kid` in the header (RFC 7523 §3)   | its hash, in the log  |
+//! | method                | the JWT has                                                              | counts once by       |
+//! |-----------------------|--------------------------------------------------------------------------|----------------------|
+//! | `PROOF_OF_POSSESSION` | `sub`, `aud`, `iat`, `exp`, `nonce`, `cnf.kid` (RFC 7800)                | the challenge        |
+//! | `CLIENT_ASSERTION`    | `sub`, `iss`, `aud`, `iat`, `exp`, and `kid` in the header (RFC 7523 §3) | its hash, in the log |
 
 use super::{Refused, Terms, challenge, is_other, report, take_challenge};
 use crate::{
     journey::{
         callback::Callback,
-        nodes::{Fault, Node, Step, Visit},
+        node::{Node, Step, Visit},
+        node_error::Fault,
     },
     things::{is_thing, keys},
 };

@@ -1,19 +1,19 @@
 //! `IotRegistrationNode`: a thing registers its key, and becomes known by that.
 //!
-//! | method                           | who vouches for the thing                                    | it proves its key |
-//! |----------------------------------|--------------------------------------------------------------|-------------------|
-//! | `POP_WITH_CERTIFICATE`           | a CA of the realm's service `iot`, by a certificate (`x5c`)  | yes               |
-//! | `POP_WITH_SOFTWARE_STATEMENT`    | a software publisher of the realm, by a signed statement     | yes               |
-//! | `POP_WITHOUT_TRUST`              | nobody                                                       | yes               |
-//! | `SOFTWARE_STATEMENT_WITHOUT_POP` | a software publisher of the realm                            | no                |
+//! | method                           | who vouches for the thing                                   | it proves its key |
+//! |----------------------------------|-------------------------------------------------------------|-------------------|
+//! | `POP_WITH_CERTIFICATE`           | a CA of the realm's service `iot`, by a certificate (`x5c`) | yes               |
+//! | `POP_WITH_SOFTWARE_STATEMENT`    | a software publisher of the realm, by a signed statement    | yes               |
+//! | `POP_WITHOUT_TRUST`              | nobody                                                      | yes               |
+//! | `SOFTWARE_STATEMENT_WITHOUT_POP` | a software publisher of the realm                           | no                |
 //!
-//! | the name belongs to            | result                                                                              |
-//! |--------------------------------|-------------------------------------------------------------------------------------|
-//! | nobody                         | a new thing, if `createIdentity` allows it                                          |
-//! | a person, an agent, a client   | refused, always                                                                     |
-//! | a thing with this key          | it has proved to be that thing                                                      |
-//! | a thing without keys           | it gets the key, if somebody vouches for that very name                             |
-//! | a thing with other keys        | the same, if `allowKeyRotation` is on                                               |
+//! | the name belongs to          | result                                                  |
+//! |------------------------------|---------------------------------------------------------|
+//! | nobody                       | a new thing, if `createIdentity` allows it              |
+//! | a person, an agent, a client | refused, always                                         |
+//! | a thing with this key        | it has proved to be that thing                          |
+//! | a thing without keys         | it gets the key, if somebody vouches for that very name |
+//! | a thing with other keys      | the same, if `allowKeyRotation` is on                   |
 //!
 //! The log decides: of two things that register the same name at once, one is the first.
 
@@ -21,7 +21,8 @@ use super::{Refused, Terms, challenge, is_other, report, take_challenge};
 use crate::{
     journey::{
         callback::Callback,
-        nodes::{Fault, Node, Step, Visit},
+        node::{Node, Step, Visit},
+        node_error::Fault,
         objects::settings::is_writable,
     },
     profile::{Amended, amend},

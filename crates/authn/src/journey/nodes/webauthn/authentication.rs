@@ -13,7 +13,8 @@ use crate::{
     Identities,
     journey::{
         callback::Callback,
-        nodes::{Fault, Node, Step, Visit},
+        node::{Node, Step, Visit},
+        node_error::Fault,
     },
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};

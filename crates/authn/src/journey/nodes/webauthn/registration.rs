@@ -10,7 +10,10 @@ use super::{
     report,
     storage::{POSTPONED, store},
 };
-use crate::journey::nodes::{Fault, Node, Step, Visit};
+use crate::journey::{
+    node::{Node, Step, Visit},
+    node_error::Fault,
+};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::{
     authorities::Authorities,

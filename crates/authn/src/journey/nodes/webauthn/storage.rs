@@ -5,7 +5,9 @@ use super::{
     report,
 };
 use crate::journey::{
-    nodes::{Fault, Node, Step, Visit, recovery},
+    node::{Node, Step, Visit},
+    node_error::Fault,
+    nodes::recovery,
     state::Inputs,
 };
 use serde::Deserialize;

@@ -1,0 +1,45 @@
+//! The error of a node, or of the engine that runs it.
+
+use crate::attempts::Stopped;
+use quorate_app::{app::WriteError, state::consensus::Unavailable};
+use quorate_crypto::keys::KeyError;
+use std::borrow::Cow;
+
+/// Reason why a node has failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Fault {
+    /// The node cannot complete. The text is for operators; the caller gets the standard login failure.
+    #[error("{0}")]
+    Node(Cow<'static, str>),
+    /// Too many attempts have failed, or no decision was possible.
+    #[error(transparent)]
+    Stopped(#[from] Stopped),
+}
+
+impl From<Unavailable> for Fault {
+    fn from(unavailable: Unavailable) -> Self {
+        Self::Stopped(unavailable.into())
+    }
+}
+
+impl Fault {
+    /// Creates a fault with a cause for operators.
+    pub fn of(cause: impl Into<Cow<'static, str>>) -> Self {
+        Self::Node(cause.into())
+    }
+}
+
+impl From<WriteError> for Fault {
+    fn from(error: WriteError) -> Self {
+        match error {
+            WriteError::Unavailable(unavailable) => unavailable.into(),
+            WriteError::Refused(refusal) => Self::of(format!("a document was not written: {}", refusal.label())),
+        }
+    }
+}
+
+impl From<KeyError> for Fault {
+    fn from(error: KeyError) -> Self {
+        Self::of(error.to_string())
+    }
+}
