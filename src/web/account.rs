@@ -33,7 +33,7 @@ use quorate_crest::{
     self as crest, Call, Error, Item, Match, Object, Params, Protocol, Query, Resource, Verb, Version,
 };
 use quorate_crypto::secrets;
-use quorate_oauth2::{authorization::saved_consent, client_auth};
+use quorate_oauth2::{authorization::saved_consent, settings::client::Client};
 use quorate_pages::{
     account::{Account, Application, Device, Session},
     csrf::Decision,
@@ -347,7 +347,7 @@ impl<'a> AccountVisit<'a> {
         };
         let locales = Locales::of(self.visit.http.headers(), Some(frame.speech.language().tag));
         let name = |id: &str| {
-            let client = client_auth::find(app, self.caller.realm(), id);
+            let client = Client::find(app, self.caller.realm(), id);
             client.as_ref().map_or(id, |(client, _)| client.name(&locales, id)).to_owned()
         };
         let application = |item: Item| {

@@ -13,12 +13,13 @@ use quorate_base::text::locales::Locales;
 use quorate_oauth2::{
     self as oauth2,
     authorization::{
-        login::{MARKER, Marker},
+        login::Marker,
+        own_parameters::MARKER,
         redirect::{self, ResponseMode},
-        request_uri,
+        reference,
     },
-    client_auth,
     request::Endpoint,
+    settings::client::Client,
 };
 use quorate_raft::Stamp;
 
@@ -49,12 +50,12 @@ impl Destination {
         let asked = Fields::parse(query.as_bytes());
         let realm = realms::find(app, http, &in_path, asked.get("realm")).ok()?;
         let id = asked.get("client_id")?;
-        let pushed = asked.get("request_uri").and_then(|uri| request_uri::open(app, &realm, id, uri));
+        let pushed = asked.get("request_uri").and_then(|uri| reference::open(app, &realm, id, uri));
         let get = |name| match &pushed {
             Some((params, _)) => params.get(name),
             None => asked.get(name),
         };
-        let (client, _) = client_auth::find(app, &realm, id)?;
+        let (client, _) = Client::find(app, &realm, id)?;
         let locales = Locales::of(http.headers(), locale);
         let name = client.name(&locales, id);
         let cancel = || {

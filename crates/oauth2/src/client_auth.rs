@@ -12,20 +12,20 @@
 //! | AM              | an unknown client takes as long as a wrong secret                | [`authenticate`]           |
 
 pub mod assertion;
+pub mod authenticated;
 pub mod certificate;
 pub mod presented;
+mod rejection;
 
 use crate::{
-    authorization::redirect::Target,
-    endpoints::backchannel::stored::BackchannelRequest,
     error::{Code, Error, Result},
     params::Params,
     request::{Reads, Request},
     settings::client::{AuthMethod, Client},
     single_use,
-    tokens::active::Active,
 };
 use actix_web::HttpRequest;
+use authenticated::{AuthenticatedClient, ClientData};
 use presented::{Presented, Proof};
 use quorate_app::{
     app::AppState,
@@ -33,138 +33,18 @@ use quorate_app::{
         authentication::{Authentication, EventKind, FailureReason, Progress},
         context, redact,
     },
-    identity::{caller::Caller, origin},
+    identity::origin,
 };
 use quorate_authn::attempts::{self, Attempt};
 use quorate_base::telemetry::log::LogLimiter;
 use quorate_raft::{ClientId, DocumentKey, Kind, RealmPath, Seq, blacklist::Spend};
-use std::{
-    ops::Deref,
-    sync::{Arc, LazyLock},
-};
+use rejection::RejectionReason;
+use std::sync::LazyLock;
 
 /// Lets clients with a secret send it in the header or in the body, whichever of the two methods is registered. OpenID
 /// clients must use the registered method. AM also checks the method of OpenID clients only, and published examples post
 /// the secret of clients that have the default method. Both methods prove the same thing.
 const SECRET_METHODS_INTERCHANGE: bool = true;
-
-/// Client that has authenticated in this request, or a public client that has sent its id. Only [`authenticate`] and the
-/// functions below create values of this type, so holding one is the proof.
-#[derive(Clone, Debug)]
-pub struct AuthenticatedClient(ClientData);
-
-impl Deref for AuthenticatedClient {
-    type Target = ClientData;
-
-    fn deref(&self) -> &ClientData {
-        &self.0
-    }
-}
-
-/// Id and configuration of an [`AuthenticatedClient`].
-#[derive(Clone, Debug)]
-pub struct ClientData {
-    /// Client id.
-    pub id: ClientId,
-    /// Client configuration.
-    pub client: Arc<Client>,
-    /// Fence that is stored in everything issued to the client.
-    pub fence: Seq,
-}
-
-impl AuthenticatedClient {
-    /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches no
-    /// other client; this takes the place of a secret (RFC 6749 §4.2).
-    pub fn at_redirection(id: &str, client: Arc<Client>, fence: Seq, _registered: &Target) -> Self {
-        Self(ClientData { id: id.into(), client, fence })
-    }
-
-    /// Returns the client that gets the result of a backchannel request. It has authenticated to make the request.
-    pub fn of_backchannel(app: &AppState, request: &BackchannelRequest) -> Option<Self> {
-        let (client, fence) = (request.client(app)?, request.record.request.client_fence);
-        Some(Self(ClientData { id: request.client_id().into(), client, fence }))
-    }
-
-    /// Returns the client that gets the tokens of things. The thing has signed in, and its realm has chosen the client.
-    pub fn of_things(app: &AppState, realm: &RealmPath, id: &str, _thing: &Caller) -> Option<Self> {
-        let (client, fence) = find(app, realm, id)?;
-        Some(Self(ClientData { id: id.into(), client, fence }))
-    }
-
-    /// Returns the client that calls with a valid token of its own: only the client has got to see it. `None` for the
-    /// token of a user.
-    pub fn by_token(app: &AppState, token: &Active) -> Option<Self> {
-        let facts = token.facts();
-        let (client, fence) = find(app, &facts.realm.into(), facts.client)?;
-        (!facts.is_user && facts.owner == facts.client)
-            .then(|| Self(ClientData { id: facts.client.into(), client, fence }))
-    }
-}
-
-/// Reason why client authentication failed. The client cannot tell the reasons apart, except for `OtherMethod` (RFC
-/// 6749 §5.2). The log and the audit record name the reason.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum RejectionReason {
-    Unknown,
-    Inactive,
-    NoSecret,
-    WrongSecret,
-    NotSigned,
-    AgainstProfile,
-    Used,
-    NoCertificate,
-    OtherCertificate,
-    UntrustedCertificate,
-    RevokedCertificate,
-    UnknownRevocation,
-    OtherMethod,
-}
-
-impl RejectionReason {
-    const fn text(self) -> &'static str {
-        match self {
-            Self::Unknown => "no client of this realm has this id",
-            Self::Inactive => "the client is inactive",
-            Self::NoSecret => "the client sent no secret, and is not public",
-            Self::WrongSecret => "the secret is wrong",
-            Self::NotSigned => {
-                "neither key nor secret of the client has signed the assertion with the registered algorithm"
-            }
-            Self::AgainstProfile => {
-                "FAPI 2.0 Security Profile: assertions are signed with PS256, ES256 or EdDSA, and their `aud` is the issuer"
-            }
-            Self::Used => "the assertion was used before",
-            Self::NoCertificate => {
-                "no client certificate has reached this server: see tls.client_certificate_hosts and trusted_proxies"
-            }
-            Self::OtherCertificate => "the client certificate is not the one that the client has registered",
-            Self::UntrustedCertificate => {
-                "the client certificate has expired, or is from none of the CAs in tls.client_ca"
-            }
-            Self::RevokedCertificate => "the client certificate is revoked",
-            Self::UnknownRevocation => {
-                "the client certificate may be revoked: tls.client_crl needs a current list of each CA in its chain"
-            }
-            Self::OtherMethod => "the client is registered for another authentication method",
-        }
-    }
-
-    fn reason(self) -> FailureReason {
-        match self {
-            Self::Unknown => FailureReason::UserNotFound,
-            Self::Inactive => FailureReason::UserInactive,
-            Self::WrongSecret
-            | Self::NotSigned
-            | Self::OtherCertificate
-            | Self::UntrustedCertificate
-            | Self::RevokedCertificate
-            | Self::UnknownRevocation => FailureReason::InvalidPassword,
-            Self::Used | Self::AgainstProfile | Self::NoSecret | Self::NoCertificate | Self::OtherMethod => {
-                FailureReason::LoginFailed
-            }
-        }
-    }
-}
 
 /// Writes an audit record about the failed authentication of `client`, and a log message. Repeated log messages are
 /// suppressed.
@@ -192,13 +72,6 @@ pub fn report(
         address,
         info: vec![("authIndex", "OAuth2Client".to_owned()), ("cause", cause.to_owned())],
     });
-}
-
-/// Returns an active client and its fence without authentication, for `/authorize`.
-pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Client>, Seq)> {
-    let entry = app.document(realm, Kind::OAuth2Client, id)?;
-    let (client, fence) = Client::of(app.views(), realm, &entry);
-    client.active.then_some((client, fence))
 }
 
 /// Authenticates the client of this request. A failure is counted and reported only if `reads` are confirmed.
@@ -334,7 +207,7 @@ async fn check(
         return Err(doubted(RejectionReason::OtherMethod));
     }
     let spend = assertion.map(|(assertion, accepted)| assertion.spend(&accepted, realm));
-    Ok((AuthenticatedClient(ClientData { id: ClientId(key.id), client, fence }), spend))
+    Ok((AuthenticatedClient::verified(ClientData { id: ClientId(key.id), client, fence }), spend))
 }
 
 /// Whether the certificate of a request has to prove that it comes from the client.

@@ -7,13 +7,13 @@
 //! | `service/introspect`   | the token validation service | [`validation`]     |
 //! | `service/tokensts`     | the token exchange service   | [`exchange`]       |
 //!
-//! | rule for all paths                                                       | implemented in   |
-//! |--------------------------------------------------------------------------|------------------|
+//! | rule for all paths                                                       | implemented in               |
+//! |--------------------------------------------------------------------------|------------------------------|
 //! | a realm has them once an administrator has created the service           | [`MicroserviceSettings::of`] |
-//! | `service/…` at the root is the realm of the host, else the top-level one | `serve`          |
-//! | parameters in the query or the body; an empty body may be of any type    | `parameters`     |
-//! | secrets in the URI are refused (RFC 6749 §2.3.1)                         | `parameters`     |
-//! | a security decision follows a barrier (G2)                               | `answer`         |
+//! | `service/…` at the root is the realm of the host, else the top-level one | `serve`                      |
+//! | parameters in the query or the body; an empty body may be of any type    | `parameters`                 |
+//! | secrets in the URI are refused (RFC 6749 §2.3.1)                         | `parameters`                 |
+//! | a security decision follows a barrier (G2)                               | `answer`                     |
 
 pub mod authentication;
 pub mod exchange;
@@ -26,7 +26,6 @@ use crate::{
     request::{Reads, Request, is_form, receive_body},
     response as http_answer,
     settings::provider,
-    tokens::proof_of_possession::authorized,
 };
 use actix_web::{
     HttpRequest, HttpResponse,

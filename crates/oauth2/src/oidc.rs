@@ -6,4 +6,7 @@ pub mod id_token;
 pub mod logout_token;
 pub mod protected;
 pub mod session_reference;
+pub mod session_state;
 pub mod signer;
+pub mod standard_claims;
+pub mod user_claims;

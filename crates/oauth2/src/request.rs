@@ -1,10 +1,10 @@
 //! The provider's endpoints, and a request as they see it.
 
-use crate::settings::provider;
 use crate::{
-    authorization::request_uri::Reference,
+    authorization::reference::Reference,
     error::{Code, Error, Result},
     params::Params,
+    settings::provider,
 };
 use actix_web::{HttpRequest, error::PayloadError, http::header, web};
 use quorate_app::{

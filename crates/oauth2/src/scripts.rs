@@ -7,7 +7,7 @@
 //! | `OAUTH2_EVALUATE_SCOPE`                   | [`evaluate`]     |
 //! | `OAUTH2_MAY_ACT`                          | [`may_act`]      |
 //! | `OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER` | [`response`]     |
-//! | `OAUTH2_DYNAMIC_CLIENT_REGISTRATION`      | [`script`] |
+//! | `OAUTH2_DYNAMIC_CLIENT_REGISTRATION`      | [`script`]       |
 //! | `OAUTH2_SCRIPTED_JWT_ISSUER`              | [`jwt_issuer`]   |
 //! | `OAUTH2_VALIDATE_SCOPE`                   | [`scope`]        |
 
@@ -27,7 +27,6 @@ use crate::{
         client::{Client, RESERVED},
         config::client::AdvancedClientConfig,
     },
-    tokens::issue::now,
 };
 use quorate_app::{
     identity::{caller::Accept, request_filter::RequestFilter},
@@ -104,7 +103,7 @@ fn input(request: &Request<'_>, id: &str, owner: Option<&str>) -> Map<String, Va
 fn session(request: &Request<'_>, owner: &DocumentKey) -> Value {
     let caller = request.reads.consistent().and_then(|state| state.authenticate(request.http, Accept::PassiveSession));
     let caller = caller.filter(|caller| caller.session.data.subject == *owner);
-    caller.map_or(Value::Null, |caller| sessions::session(&caller, now(request.app)))
+    caller.map_or(Value::Null, |caller| sessions::session(&caller, request.app.views().now()))
 }
 
 /// Returns `requestProperties`: what passes the [`RequestFilter`], without this realm's own credentials.

@@ -1,17 +1,23 @@
 //! Access and refresh tokens: their formats, issuance and validation.
 
 pub mod active;
+pub mod active_token;
+pub mod admission;
 pub mod audience_claim;
 pub mod caveats;
 pub mod client_based;
 pub mod confirmation;
 pub mod details;
 pub mod dpop;
+pub mod draft;
 pub mod issue;
 pub mod macaroon;
 pub mod modification;
 pub(crate) mod new_authorization;
+pub mod owner;
+pub mod principals;
 pub mod proof_of_possession;
 pub mod refresh;
+pub mod revocation;
 pub mod token_subject;
 pub mod user_tokens;

@@ -13,11 +13,13 @@
 //! Start with [`resource`], then [`store`], [`policies`] and [`sharing`]. Owners use
 //! `rest::users::uma` or the account page.
 
+mod error;
 pub mod gathering;
 pub mod grant;
 pub mod notice;
 pub mod party;
 pub mod pat;
+mod paths;
 pub mod permission;
 pub mod policies;
 pub mod registration;
@@ -41,6 +43,8 @@ use crate::{
     settings::provider,
 };
 use actix_web::{HttpRequest, HttpResponse, http::StatusCode, web};
+use error::error_response;
+use paths::{GATHERING, METADATA, PERMISSIONS, RESOURCES, url};
 use quorate_app::{
     app::AppState,
     audit::context,
@@ -49,14 +53,8 @@ use quorate_app::{
         realms::{self, InPath},
     },
 };
-use quorate_base::telemetry::Cause;
-use serde_json::{Value, json};
+use serde_json::json;
 use settings::UmaSettings;
-
-const METADATA: &str = ".well-known/uma2-configuration";
-const RESOURCES: &str = "resource_set";
-const PERMISSIONS: &str = "permission_request";
-const GATHERING: &str = "claims_gathering";
 
 /// Paths of the endpoints below a realm.
 pub const ENDPOINTS: [&str; 4] = [METADATA, RESOURCES, PERMISSIONS, GATHERING];
@@ -114,11 +112,6 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload) -> 
     }
 }
 
-/// Returns the URL of an endpoint, in the form in which the request names the realm.
-fn url(request: &Request<'_>, endpoint: &str) -> String {
-    request.url_at("uma", endpoint)
-}
-
 fn metadata(request: &Request<'_>, settings: &UmaSettings) -> HttpResponse {
     let mut document = discovery::document(request);
     document["dynamic_client_endpoint"] = document["registration_endpoint"].clone();
@@ -130,16 +123,8 @@ fn metadata(request: &Request<'_>, settings: &UmaSettings) -> HttpResponse {
     response::metadata(request.http, &document)
 }
 
-/// Returns an error whose code only UMA has. `members` are its other members.
-fn refusal(status: StatusCode, code: &'static str, mut members: Value) -> HttpResponse {
-    members["error"] = code.into();
-    let mut response = response::json(status, &members);
-    response.extensions_mut().insert(Cause(code));
-    response
-}
-
 fn other_method(allowed: &'static str) -> HttpResponse {
-    let mut response = refusal(StatusCode::METHOD_NOT_ALLOWED, "unsupported_method_type", json!({}));
+    let mut response = error_response(StatusCode::METHOD_NOT_ALLOWED, "unsupported_method_type", json!({}));
     Error::method(allowed, allowed, "").amend(&mut response);
     response
 }

@@ -36,7 +36,7 @@ use quorate_base::host;
 use quorate_crest::{self as crest, Call, Create, Fields, Item, Match, Object, Params, Protocol, Resource, Version};
 use quorate_crypto::secrets::{self, HandleKind, Minted};
 use quorate_oauth2::{
-    bearer, client_auth,
+    bearer,
     error::{Code, Error, Result, invalid_metadata as invalid},
     request::{Endpoint, Request},
     response,
@@ -208,7 +208,7 @@ fn managed<'r>(request: &'r Request<'_>) -> Result<Managed<'r>> {
     let token = bearer::from_header(request.http).ok_or_else(|| Error::no_bearer(&request.realm))?;
     let find = || {
         let token = secrets::Presented::parse(HandleKind::Registration, token)?;
-        client_auth::find(request.app, &request.realm, id)?;
+        Client::find(request.app, &request.realm, id)?;
         let entry = request.app.document(&request.realm, Kind::OAuth2Client, id)?;
         let record = entry.json().get(REGISTRATION)?;
         let known = URL_SAFE_NO_PAD.decode(record.get("token")?.as_str()?).ok()?;
@@ -302,7 +302,7 @@ enum Secret {
 
 /// Returns the client's secret. One that it sends must be the current one (RFC 7592 §2.2).
 async fn current_secret(request: &Request<'_>, id: &str, sent: Option<&Value>) -> Result<Secret> {
-    let client = client_auth::find(request.app, &request.realm, id);
+    let client = Client::find(request.app, &request.realm, id);
     let verifier = client.as_ref().and_then(|(client, _)| Some(&*client.secrets.current.as_ref()?.verifier));
     match sent.map(Value::as_str) {
         None if verifier.is_none() => Ok(Secret::None),

@@ -4,7 +4,7 @@ use super::{AccountVisit, Fields};
 use quorate_base::text::locales::Locales;
 use quorate_crest::Error;
 use quorate_oauth2::{
-    client_auth,
+    settings::client::Client,
     uma::{
         resource::{ProtectedResource, Scopes, Share},
         sharing::{Sharer, UNKNOWN_USER},
@@ -87,7 +87,7 @@ impl AccountVisit<'_> {
     fn card(&self, sharer: &Sharer<'_>, resource: &ProtectedResource) -> ResourceCard {
         let (rules, user) = (sharer.rules(), &sharer.user);
         let locales = Locales::of(self.visit.http.headers(), Some(self.visit.frame.speech.language().tag));
-        let client = client_auth::find(&self.visit.app, self.caller.realm(), &resource.server);
+        let client = Client::find(&self.visit.app, self.caller.realm(), &resource.server);
         let row = |share: &Share| ShareRow {
             by: share.by.clone(),
             with: share.with.clone(),

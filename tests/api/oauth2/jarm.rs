@@ -38,7 +38,7 @@ async fn the_client_gets_its_response_as_a_jwt() {
         let (algorithm, claims) = opened(&server, &reply.redirected(CALLBACK));
         assert_eq!(algorithm, "ES256");
         assert_eq!((&claims["iss"], &claims["aud"], &claims["state"]), (&json!(ISSUER), &json!("c"), &json!("s t&1")));
-        let left = claims["exp"].as_u64().expect("exp") - quorate_oauth2::tokens::issue::now(&server.app).unix_secs();
+        let left = claims["exp"].as_u64().expect("exp") - server.app.views().now().unix_secs();
         assert!((1..=600).contains(&left));
         let code = claims["code"].as_str().expect("a code");
         assert_eq!(server.redeem("c", code, &[]).await.status, 200);

@@ -10,24 +10,22 @@
 //! | AM                 | `client_id` if there is no ID token that names the client     | [`Artifacts::parameters`] |
 
 use crate::{
-    client_auth::AuthenticatedClient,
-    endpoints::{
-        authorize::{AuthorizeRequest, Checked, Failure},
-        check_session,
-        token::TokenRequest,
-    },
+    authorization::{authorize_request::AuthorizeRequest, failure::Failure, validation::Checked},
+    client_auth::authenticated::AuthenticatedClient,
     error::{Error, unexpected},
-    exchange::Exchanged,
+    exchange::exchanged::Exchanged,
     grants::basis::{Approval, Basis},
     oidc::{
         id_token::{self, IdToken},
-        logout_token,
+        logout_token, session_state,
     },
     settings::grant_type::GrantType,
     tokens::{
+        admission::TokenRequest,
         details::{self, Details},
-        issue::{Grant, Owner, TokenResponse, commit, now},
-        modification::Draft,
+        draft::Draft,
+        issue::{Grant, TokenResponse, commit},
+        owner::Owner,
         token_subject::TokenSubject,
     },
 };
@@ -97,7 +95,7 @@ pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted:
         None => Map::new(),
     };
     let mut artifacts = Artifacts::default();
-    let mut issued = now(app);
+    let mut issued = app.views().now();
     if checked.types.token {
         let (token, at) = access_token(asked, &client, &authorization).await?;
         let seconds = token.expires_in.to_string();
@@ -127,7 +125,7 @@ pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted:
         logout_token::remember(app, granted.owner, asked.client_id, address, &asked.issuer).await?;
     }
     artifacts.session_state =
-        checked.signer.as_ref().and_then(|_| check_session::state(asked.client_id, &asked.client, granted.owner));
+        checked.signer.as_ref().and_then(|_| session_state::state(asked.client_id, &asked.client, granted.owner));
     Ok(artifacts)
 }
 
@@ -212,7 +210,7 @@ async fn access_token(
         auth_level: authorization.auth_level,
     };
     let content = draft.modify().await?;
-    let content = details::for_access_token(authorization, details, None, content, now(app));
+    let content = details::for_access_token(authorization, details, None, content, app.views().now());
     let grant = Grant {
         app,
         realm,

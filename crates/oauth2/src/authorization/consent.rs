@@ -1,18 +1,18 @@
 //! The decision of the resource owner, and the pages of the authorization endpoint.
 //!
-//! | source          | requirement                                                | implemented in          |
-//! |-----------------|------------------------------------------------------------|-------------------------|
-//! | RFC 6749 §10.2  | the owner sees client and scope, and decides               | [`page`]                |
-//! | RFC 6749 §10.12 | the decision contains a token bound to session and request | [`csrf`]                |
-//! | AM              | the SSO token is also accepted as CSRF token               | [`is_authentic`]        |
+//! | source          | requirement                                                | implemented in           |
+//! |-----------------|------------------------------------------------------------|--------------------------|
+//! | RFC 6749 §10.2  | the owner sees client and scope, and decides               | [`page`]                 |
+//! | RFC 6749 §10.12 | the decision contains a token bound to session and request | [`csrf`]                 |
+//! | AM              | the SSO token is also accepted as CSRF token               | [`is_authentic`]         |
 //! | RFC 6749 §10.13 | no frames of other origins                                 | [`pages`](quorate_pages) |
-//! | AM              | the error page and its `pageData`                          | [`error_page`]          |
-//! | RFC 9700 §4.12  | the browser does not send its form to the client           | [`leave`]               |
+//! | AM              | the error page and its `pageData`                          | [`error_page`]           |
+//! | RFC 9700 §4.12  | the browser does not send its form to the client           | [`leave`]                |
 
-use super::{authorization_details, login::MARKER, redirect::Target, remote_consent, request_uri, saved_consent};
+use super::{authorization_details, own_parameters::is_asked, redirect::Target, request_uri, saved_consent};
 use crate::{
-    endpoints::userinfo,
     error::{Error, Result},
+    oidc::standard_claims,
     request::{Endpoint, Request},
     response::{self, push_query},
     settings::{client::Client, provider::Provider},
@@ -32,10 +32,6 @@ use quorate_pages::{Frame, consent::Consent, csrf, error::Report, i18n::Text, re
 use quorate_raft::{RealmPath, TokenHash};
 use serde_json::Value;
 use std::sync::Arc;
-
-/// Parameters of the consent decision.
-pub const DECISION: [&str; 5] =
-    ["decision", "csrf", "save_consent", remote_consent::RESPONSE, remote_consent::REPOSTED];
 
 /// Longest link to a login as another user, bytes. A longer request offers none.
 const MAX_LINK_BYTES: usize = 8 << 10;
@@ -77,11 +73,6 @@ pub fn asked(request: &Request<'_>) -> String {
 /// Returns the parameters of the authorization request itself.
 pub fn fields<'r>(request: &'r Request<'_>) -> impl Iterator<Item = (&'r str, &'r str)> {
     request.params.iter().filter(|(name, _)| is_asked(name))
-}
-
-/// Whether a parameter belongs to the authorization request, and not to the consent decision or the login.
-pub fn is_asked(name: &str) -> bool {
-    !DECISION.contains(&name) && !["realm", MARKER].contains(&name)
 }
 
 /// Returns the languages that a request names.
@@ -147,7 +138,8 @@ pub fn owner_name(app: &AppState, provider: &Provider, caller: &Caller) -> Strin
 pub fn descriptions(client: &Client, provider: &Provider, locales: &Locales, scope: &[Arc<str>]) -> Vec<String> {
     let described = |scope: &Arc<str>| {
         let said = description(client, provider, locales, scope).unwrap_or(scope);
-        let claims = userinfo::claim_names(provider).filter(|claim| userinfo::scope_of(claim) == Some(scope));
+        let claims =
+            standard_claims::claim_names(provider).filter(|claim| standard_claims::scope_of(claim) == Some(scope));
         let texts = [&client.openid.claim_texts, &provider.openid.claim_texts];
         let claims = claims.filter_map(|claim| texts.into_iter().find_map(|texts| texts.find(claim, locales)));
         let claims: Vec<&str> = claims.filter(|text| !text.is_empty()).collect();

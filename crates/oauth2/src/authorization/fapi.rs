@@ -1,8 +1,7 @@
 //! Requirements of FAPI 2.0 for authorization requests. [`Profile`] has the others.
 
-use super::{redirect, request_uri::Reference};
+use super::{authorize_request::AuthorizeRequest, redirect, reference::Reference};
 use crate::{
-    endpoints::authorize::AuthorizeRequest,
     error::{Code, Result},
     settings::security_profile::{Profile, refused},
 };

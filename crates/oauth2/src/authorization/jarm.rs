@@ -1,14 +1,15 @@
 //! Signed authorization responses (JWT Secured Authorization Response Mode for OAuth 2.0, JARM): the browser cannot
 //! change what it carries to the client, and the client sees who it is from and for whom.
 //!
-//! | JARM | requirement                                                             | implemented in  |
-//! |------|-------------------------------------------------------------------------|-----------------|
-//! | §2.1 | one parameter `response`: a JWT with `iss`, `aud`, `exp` and the others | [`sign`]        |
-//! | §2.3 | `query.jwt`, `fragment.jwt`, `form_post.jwt`; `jwt` takes the usual one | [`Mode::parse`] |
-//! | §3   | signed, and encrypted if the client has registered that                 | `AuthorizeRequest::of`     |
+//! | JARM | requirement                                                             | implemented in         |
+//! |------|-------------------------------------------------------------------------|------------------------|
+//! | §2.1 | one parameter `response`: a JWT with `iss`, `aud`, `exp` and the others | [`sign`]               |
+//! | §2.3 | `query.jwt`, `fragment.jwt`, `form_post.jwt`; `jwt` takes the usual one | [`Mode::parse`]        |
+//! | §3   | signed, and encrypted if the client has registered that                 | `AuthorizeRequest::of` |
 
 use super::redirect::ResponseMode;
-use crate::{endpoints::authorize::AuthorizeRequest, error::Result, oidc::signer::Signer, tokens::issue::now};
+use crate::{error::Result, oidc::signer::Signer};
+use quorate_raft::Stamp;
 use serde_json::{Map, Value};
 
 /// Lifetime of a signed response, seconds.
@@ -46,11 +47,17 @@ impl Mode {
 ///
 /// # Errors
 /// `server_error` if signing fails.
-pub fn sign(signer: &Signer, asked: &AuthorizeRequest<'_>, parameters: &[(&str, Option<&str>)]) -> Result<String> {
+pub fn sign(
+    signer: &Signer,
+    issuer: &str,
+    client_id: &str,
+    now: Stamp,
+    parameters: &[(&str, Option<&str>)],
+) -> Result<String> {
     let named = parameters.iter().filter_map(|(name, value)| Some(((*name).to_owned(), Value::from((*value)?))));
     let mut claims: Map<String, Value> = named.collect();
-    claims.insert("iss".to_owned(), asked.issuer.as_str().into());
-    claims.insert("aud".to_owned(), asked.client_id.into());
-    claims.insert("exp".to_owned(), now(asked.request.app).unix_secs().saturating_add(LIFETIME).into());
+    claims.insert("iss".to_owned(), issuer.into());
+    claims.insert("aud".to_owned(), client_id.into());
+    claims.insert("exp".to_owned(), now.unix_secs().saturating_add(LIFETIME).into());
     signer.sign(&claims)
 }

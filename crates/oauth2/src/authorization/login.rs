@@ -12,24 +12,28 @@
 //! The marker is a signed JWT, so no node has to remember the request. It contains the log time of the login request. A
 //! session counts if it was created after that in log time, which does not depend on any node's clock (G6).
 
-use super::{consent, login_template, request_uri};
+use super::{
+    login_template,
+    own_parameters::{self, MARKER},
+    request_uri,
+};
 use crate::{
     error::{Code, Error, Result},
     request::Request,
     response,
     settings::provider::Provider,
-    tokens::issue::now,
 };
 use actix_web::{HttpResponse, cookie::Cookie, http::StatusCode};
-use quorate_app::{app::AppState, identity::sessions::cookies};
+use quorate_app::{
+    app::AppState,
+    identity::{caller::Caller, sessions::cookies},
+};
 use quorate_base::text::percent;
 use quorate_crypto::keys::{self, Algorithm};
 use quorate_raft::{Session, Stamp};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// Name of the parameter that contains the marker.
-pub const MARKER: &str = "login_after";
 const TOKEN_NAME: &str = "authorize_login";
 /// Longest time that a login may take, seconds.
 const PATIENCE: u64 = 600;
@@ -46,7 +50,7 @@ pub struct Marker<'m> {
 
 impl Marker<'_> {
     fn sign(request: &Request<'_>) -> Result<String> {
-        let exp = now(request.app).secs().saturating_add(PATIENCE);
+        let exp = request.app.views().now().secs().saturating_add(PATIENCE);
         let marker = Marker { token_name: TOKEN_NAME.into(), after: request.app.views().log_time().0, exp };
         let ring = request.app.ring()?;
         Ok(keys::signing_key(&ring, Algorithm::HS256)?.sign(&marker)?)
@@ -61,7 +65,7 @@ impl Marker<'_> {
     pub fn open(app: &AppState, jws: &str) -> Option<Stamp> {
         let claims = keys::verify(&app.ring().ok()?, jws)?;
         let marker = Marker::deserialize(&claims).ok()?;
-        let fits = marker.token_name == TOKEN_NAME && marker.exp > now(app).secs();
+        let fits = marker.token_name == TOKEN_NAME && marker.exp > app.views().now().secs();
         fits.then_some(Stamp(marker.after))
     }
 }
@@ -106,7 +110,7 @@ pub struct Demand<'d> {
 pub fn redirect(request: &Request<'_>, provider: &Provider, demand: Demand<'_>) -> Result<HttpResponse> {
     let without_login = |prompt: &str| prompt.split(' ').filter(|word| *word != "login").collect::<Vec<_>>().join(" ");
     // Consent decisions and markers are valid for one round trip only. The realm is in the path.
-    let asked = request.params.iter().filter(|(name, _)| consent::is_asked(name));
+    let asked = request.params.iter().filter(|(name, _)| own_parameters::is_asked(name));
     let asked = asked.map(|(name, value)| match name {
         "prompt" => (Cow::Borrowed(name), Cow::Owned(without_login(value))),
         _ => (name.into(), value.into()),
@@ -186,3 +190,8 @@ fn cookie(request: &Request<'_>, value: String) -> Cookie<'static> {
 
 /// Longest `Location` header, bytes: a size that browsers and proxies accept.
 const MAX_LOCATION_BYTES: usize = 16 << 10;
+
+/// Returns the name of the journey with which a session was started.
+pub fn journey(owner: &Caller) -> &str {
+    owner.session.data.properties.get("Service").map_or("", |journey| &**journey)
+}

@@ -1,25 +1,28 @@
 //! Remote consent: a service of the company asks the user instead of this server's consent page, in AM's format.
 //!
-//! | rule                                                               | implemented in             |
-//! |--------------------------------------------------------------------|----------------------------|
-//! | the browser carries `consent_request` to the service               | [`ask`]                    |
-//! | both messages are signed, then encrypted                           | [`service`]                |
-//! | `consent_response` belongs to one session and one request          | [`ConsentResponse::read`]  |
-//! | G4: a request gets one response, whichever nodes it is sent to     | [`ConsentResponse::read`]  |
-//! | the service can grant less than was asked for, never more          | [`ConsentResponse::limit`] |
-//! | browsers hold cookies back from a form that another site has sent  | [`fetch_cookies`]          |
+//! | rule                                                              | implemented in             |
+//! |-------------------------------------------------------------------|----------------------------|
+//! | the browser carries `consent_request` to the service              | [`ask`]                    |
+//! | both messages are signed, then encrypted                          | [`service`]                |
+//! | `consent_response` belongs to one session and one request         | [`ConsentResponse::read`]  |
+//! | G4: a request gets one response, whichever nodes it is sent to    | [`ConsentResponse::read`]  |
+//! | the service can grant less than was asked for, never more         | [`ConsentResponse::limit`] |
+//! | browsers hold cookies back from a form that another site has sent | [`fetch_cookies`]          |
 
 pub mod service;
 
-use super::{consent, request_uri};
+use super::{
+    authorize_request::AuthorizeRequest,
+    consent,
+    own_parameters::{CONSENT_RESPONSE, REPOSTED},
+    request_uri,
+};
 use crate::{
-    endpoints::authorize::AuthorizeRequest,
     error::{Code, Error, Result},
     request::{Endpoint, Request},
     response,
     scope::scope_policy::DetailsVerdict,
     single_use,
-    tokens::issue::now,
 };
 use actix_web::{
     HttpResponse,
@@ -36,11 +39,6 @@ use quorate_raft::Span;
 use serde_json::{Map, Value, json};
 use service::ConsentService;
 use std::sync::Arc;
-
-/// Parameter with the response.
-pub const RESPONSE: &str = "consent_response";
-/// Parameter that marks a response which this server's own page has posted again.
-pub const REPOSTED: &str = "consent_reposted";
 
 /// Time for which a response is remembered: well beyond the life of its proof.
 const MEMORY: Span = Span::from_secs(2 * csrf::PATIENCE);
@@ -78,7 +76,7 @@ pub async fn ask(
     let back = response::with_query(back, fields.iter().map(|(name, value)| (&**name, &**value)));
     let wanted = request.params.get("claims").filter(|_| provider.openid.claims_parameter);
     let wanted: Map<String, Value> = wanted.and_then(|sent| serde_json::from_str(sent).ok()).unwrap_or_default();
-    let (id, iat) = (format!("{:x}", host::random_id()), now(request.app).unix_secs());
+    let (id, iat) = (format!("{:x}", host::random_id()), request.app.views().now().unix_secs());
     let mut claims = json!({
         "iss": asked.issuer,
         "aud": service.id,
@@ -104,7 +102,8 @@ pub async fn ask(
 /// only for a form of this site. That helps no attacker, because the response is bound to the session.
 pub fn fetch_cookies(request: &Request<'_>) -> Option<HttpResponse> {
     let Request { app, http, params, .. } = request;
-    let is_first = http.method() == Method::POST && params.get(RESPONSE).is_some() && params.get(REPOSTED).is_none();
+    let is_first =
+        http.method() == Method::POST && params.get(CONSENT_RESPONSE).is_some() && params.get(REPOSTED).is_none();
     (is_first && !caller::has_token(app, http)).then(|| {
         let fields: Vec<_> = params.iter().chain([(REPOSTED, "true")]).collect();
         form_post(&consent::frame(request), &request.path(Endpoint::Authorize), &fields)
@@ -129,19 +128,20 @@ impl ConsentResponse {
     /// `invalid_request` with the fault.
     pub async fn read(asked: &AuthorizeRequest<'_>, token: Option<&str>) -> Result<Self> {
         let Request { app, http, params, .. } = asked.request;
-        let sent = params.get(RESPONSE).ok_or_else(|| refused("only the remote consent service takes decisions"))?;
+        let sent =
+            params.get(CONSENT_RESPONSE).ok_or_else(|| refused("only the remote consent service takes decisions"))?;
         let owner = token.and_then(|token| asked.request.reads.consistent()?.lookup_session(token));
         let owner = owner.ok_or_else(|| refused("the session has ended; start again in the application"))?;
         let service = ConsentService::of(asked)?;
         let claims = service.open(sent).await?;
         // AM's guide shows the claims inside an object of this name.
-        let claims = claims.get(RESPONSE).and_then(Value::as_object).unwrap_or(&claims);
+        let claims = claims.get(CONSENT_RESPONSE).and_then(Value::as_object).unwrap_or(&claims);
         let claim = |name: &str| claims.get(name).unwrap_or(&Value::Null);
         let registered = RegisteredClaims::of(claims);
         if registered.iss.value() != Some(service.id) || registered.aud.single() != Some(&*asked.issuer) {
             return Err(refused("iss and aud must be aud and iss of the consent request"));
         }
-        let time = now(app).unix_secs();
+        let time = app.views().now().unix_secs();
         if !registered.validity().is_some_and(|it| it.end.is_some() && it.contains(time)) {
             return Err(refused("it has expired, or has no exp"));
         }
@@ -158,7 +158,8 @@ impl ConsentResponse {
             scope: names(claim("scopes")).ok_or_else(|| refused("scopes must be a list of names"))?,
             details: details.map_err(|_| refused("authorization_details must be a list"))?,
         };
-        let is_first = single_use::use_up(app, http, secrets::hash(HandleKind::Consent, id), now(app) + MEMORY).await?;
+        let is_first =
+            single_use::use_up(app, http, secrets::hash(HandleKind::Consent, id), app.views().now() + MEMORY).await?;
         if is_first { Ok(response) } else { Err(refused("the request was answered before")) }
     }
 

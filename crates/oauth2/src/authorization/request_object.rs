@@ -1,21 +1,20 @@
 //! Request objects (OpenID Connect Core §6.1, RFC 9101): an authorization request in a JWT that the client has signed,
 //! so that the browser cannot change it.
 //!
-//! | source         | requirement                                                        | implemented in       |
-//! |----------------|--------------------------------------------------------------------|----------------------|
-//! | OIDC Core §6.2 | or at an address that the client has registered                    | `fetch`              |
-//! | RFC 9101 §6.1  | encrypted with a key of this server, if the client wants that      | [`resolve`]          |
-//! | RFC 9101 §6.2  | signed by a key of the client, with an algorithm that it may use   | [`resolve`]          |
-//! | RFC 9101 §4    | `iss` is the client, `aud` this realm; no object inside the object | `Object::check`      |
-//! | RFC 9101 §10.8 | it must not pass as a client assertion                             | `Object::check`      |
-//! | RFC 7519 §4.1  | `exp` and `nbf`; the provider may require and limit them           | `check_times`        |
-//! | RFC 9101 §5    | mode `JAR`: nothing else counts                                    | `Object::params`     |
-//! | OIDC Core §6.1 | mode `OIDC`: what stands in the object wins                        | `Object::params`     |
-//! | OIDC Core §6.1 | mode `OIDC`: `response_type` is repeated outside, and the same     | `Object::check`      |
+//! | source         | requirement                                                        | implemented in   |
+//! |----------------|--------------------------------------------------------------------|------------------|
+//! | OIDC Core §6.2 | or at an address that the client has registered                    | `fetch`          |
+//! | RFC 9101 §6.1  | encrypted with a key of this server, if the client wants that      | [`resolve`]      |
+//! | RFC 9101 §6.2  | signed by a key of the client, with an algorithm that it may use   | [`resolve`]      |
+//! | RFC 9101 §4    | `iss` is the client, `aud` this realm; no object inside the object | `Object::check`  |
+//! | RFC 9101 §10.8 | it must not pass as a client assertion                             | `Object::check`  |
+//! | RFC 7519 §4.1  | `exp` and `nbf`; the provider may require and limit them           | `check_times`    |
+//! | RFC 9101 §5    | mode `JAR`: nothing else counts                                    | `Object::params` |
+//! | OIDC Core §6.1 | mode `OIDC`: what stands in the object wins                        | `Object::params` |
+//! | OIDC Core §6.1 | mode `OIDC`: `response_type` is repeated outside, and the same     | `Object::check`  |
 
-use super::consent;
+use super::own_parameters;
 use crate::{
-    client_auth,
     error::{Code, Error, Result},
     params::{Params, REPEATABLE},
     request::Request,
@@ -23,7 +22,6 @@ use crate::{
         algorithms::JwtKind, client::Client, provider::Provider, request_object::RequestObjectSettings,
         security_profile::Profile,
     },
-    tokens::issue::now,
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl};
 use quorate_crypto::jose::{
@@ -81,7 +79,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
         return Err(Error::invalid_request("request and request_uri exclude each other"));
     }
     let client_id = params.get("client_id").ok_or_else(|| Error::invalid_request("Missing parameter, client_id"))?;
-    let client = client_auth::find(app, realm, client_id);
+    let client = Client::find(app, realm, client_id);
     let (client, _) = client.ok_or_else(|| Error::unauthenticated(realm, false))?;
     let provider = Provider::of(app, realm);
     let rules = provider.request_objects.under(Profile::of(&provider, &client));
@@ -97,7 +95,7 @@ pub async fn resolve(request: &Request<'_>) -> Result<Option<Params<'static>>> {
     let claims = verify(request, &client, &rules, &signed).await?;
     let object = Object { request, client_id, claims, rules: &rules };
     object.check()?;
-    check_times(&rules, claims, now(app).unix_secs())?;
+    check_times(&rules, claims, app.views().now().unix_secs())?;
     object.params().map(Some)
 }
 
@@ -184,7 +182,7 @@ impl Object<'_> {
         let mut params = claimed(client_id, claims).ok_or_else(|| refused("a parameter is null"))?;
         let counts = |name: &str| match name {
             "client_id" | "request" | "request_uri" => false,
-            _ if consent::is_asked(name) => !rules.is_alone && !claims.contains_key(name),
+            _ if own_parameters::is_asked(name) => !rules.is_alone && !claims.contains_key(name),
             _ => true,
         };
         for (name, value) in request.params.iter().filter(|(name, _)| counts(name)) {
@@ -199,7 +197,7 @@ pub fn claimed(client_id: &str, claims: &Map<String, Value>) -> Option<Params<'s
     let mut params = Params::default();
     params.push("client_id", client_id.to_owned());
     let is_param =
-        |name: &str| consent::is_asked(name) && !RegisteredClaims::NAMES.contains(&name) && name != "client_id";
+        |name: &str| own_parameters::is_asked(name) && !RegisteredClaims::NAMES.contains(&name) && name != "client_id";
     for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
         // AM's clients may write the scope as a list.
         let words = value.as_array().filter(|_| name == "scope");

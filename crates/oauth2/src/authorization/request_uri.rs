@@ -1,159 +1,19 @@
 //! Authorization requests that the browser carries as a `request_uri` of this server, instead of their parameters.
 //!
-//! The reference contains the request, encrypted with a key that only this cluster has. So every node can read it, and
-//! none has to store it.
-//!
-//! | source        | requirement                                              | implemented in        |
-//! |---------------|----------------------------------------------------------|-----------------------|
-//! | RFC 9126 §2.2 | the reference expires, and cannot be guessed             | [`Reference::seal`]   |
-//! | RFC 9126 §2.2 | it is valid for the client that pushed the request       | `Sealed::open`        |
-//! | RFC 9126 §4   | it gets one response, whichever nodes it is sent to (G4) | [`Reference::use_up`] |
-//! | RFC 9101 §5   | parameters beside it are ignored                         | [`resolve`]           |
-//! |               | login and consent lead back to the same request          | [`repeated`]          |
+//! | source      | requirement                                     | implemented in |
+//! |-------------|-------------------------------------------------|----------------|
+//! | RFC 9101 §5 | parameters beside it are ignored                | [`resolve`]    |
+//! |             | login and consent lead back to the same request | [`repeated`]   |
 
-use super::consent::DECISION;
+use super::{
+    own_parameters::DECISION,
+    reference::{PREFIX, Pairs, Reference, open},
+};
 use crate::{
     error::{Code, Error, Result},
     params::Params,
     request::Request,
-    single_use,
-    tokens::issue::now,
 };
-use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::app::AppState;
-use quorate_base::host;
-use quorate_crypto::{
-    keys::aead,
-    secrets::{self, HandleKind},
-};
-use quorate_raft::{RealmPath, Span, Stamp};
-use serde::{Deserialize, Serialize};
-use std::borrow::Cow;
-
-/// Start of every `request_uri` of this server (RFC 9126 §2.2).
-const PREFIX: &str = "urn:ietf:params:oauth:request_uri:";
-
-/// Label of the key that encrypts requests.
-const LABEL: &str = "authorization requests";
-
-/// Time for login and consent, from the end of the lifetime that the client was told.
-const PATIENCE: Span = Span::from_secs(1200);
-
-/// Longest `request_uri`, bytes. Proxies usually accept request lines of 8 KiB.
-const MAX_BYTES: usize = 7 << 10;
-
-/// Parameters, as they are encrypted.
-type Pairs<'s> = Vec<(Cow<'s, str>, Cow<'s, str>)>;
-
-/// Properties of a request that stay the same while the user logs in and consents.
-#[derive(Debug)]
-pub struct Reference {
-    /// Id under which the log records the response; `None` if there may be several.
-    once: Option<String>,
-    /// Time after which the request can no longer be answered.
-    end: Stamp,
-    is_signed: bool,
-}
-
-/// Content of a `request_uri`.
-#[derive(Serialize, Deserialize)]
-struct Sealed<'s> {
-    realm: Cow<'s, str>,
-    client: Cow<'s, str>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    once: Option<Cow<'s, str>>,
-    /// Whether the client has signed the request.
-    #[serde(default)]
-    signed: bool,
-    /// Time until which the browser may present it.
-    until: Stamp,
-    end: Stamp,
-    params: Pairs<'s>,
-}
-
-impl Sealed<'_> {
-    /// Decrypts a reference; `None` unless it is valid now, for this client of this realm.
-    fn open(app: &AppState, realm: &RealmPath, client: &str, uri: &str) -> Option<Self> {
-        let content = aead::decrypt(&app.ring().ok()?, LABEL, uri.strip_prefix(PREFIX)?)?;
-        let sealed: Self = serde_json::from_slice(&content).ok()?;
-        (sealed.realm == realm.as_str() && sealed.client == client && now(app) < sealed.until).then_some(sealed)
-    }
-}
-
-impl Reference {
-    /// Creates the reference to a pushed request, which the client may have signed. It gets one response.
-    pub fn pushed(app: &AppState, lifetime: Span, is_signed: bool) -> Self {
-        let once = URL_SAFE_NO_PAD.encode(host::random::<16>());
-        Self { once: Some(once), end: now(app) + lifetime + PATIENCE, is_signed }
-    }
-
-    /// Creates the reference to a request that came with the browser, signed by the client. It may get several responses,
-    /// as the signed request itself.
-    pub fn signed(app: &AppState) -> Self {
-        Self { once: None, end: now(app) + PATIENCE, is_signed: true }
-    }
-
-    /// Whether the client has signed the request.
-    pub fn is_signed(&self) -> bool {
-        self.is_signed
-    }
-
-    /// Whether the client has pushed the request.
-    pub fn is_pushed(&self) -> bool {
-        self.once.is_some()
-    }
-
-    /// Returns the `request_uri` for `params`, which the client's browser may present until `until`.
-    ///
-    /// # Errors
-    /// 413 if the request is too long; `server_error` if this node has no usable keys.
-    pub fn seal<'p>(
-        &self,
-        request: &Request<'_>,
-        client: &str,
-        until: Stamp,
-        params: impl Iterator<Item = (&'p str, &'p str)>,
-    ) -> Result<String> {
-        let sealed = Sealed {
-            realm: request.realm.as_str().into(),
-            client: client.into(),
-            once: self.once.as_deref().map(Cow::Borrowed),
-            signed: self.is_signed,
-            until,
-            end: self.end,
-            params: params.map(|(name, value)| (name.into(), value.into())).collect(),
-        };
-        let content = serde_json::to_vec(&sealed).unwrap_or_default();
-        let uri = format!("{PREFIX}{}", aead::encrypt(&request.app.ring()?, LABEL, &content)?);
-        if uri.len() > MAX_BYTES { Err(Error::too_large()) } else { Ok(uri) }
-    }
-
-    /// Records in the log that the request gets its response.
-    ///
-    /// # Errors
-    /// `invalid_request_uri` if it has got one before, on whatever node; 503 without a decision.
-    pub async fn use_up(&self, request: &Request<'_>) -> Result<()> {
-        let Some(once) = self.once.as_deref() else { return Ok(()) };
-        let hash = secrets::hash(HandleKind::PushedRequest, once);
-        match single_use::use_up(request.app, request.http, hash, self.end).await? {
-            true => Ok(()),
-            false => Err(Error::new(Code::InvalidRequestUri, "The request_uri was used before, or has expired.")),
-        }
-    }
-}
-
-/// Returns the parameters behind a `request_uri` of this server, and its reference. `None` if it is another address, or
-/// if it is not valid for this client of this realm.
-pub fn open(
-    app: &AppState,
-    realm: &RealmPath,
-    client: &str,
-    request_uri: &str,
-) -> Option<(Params<'static>, Reference)> {
-    let Sealed { once, end, signed: is_signed, params, .. } = Sealed::open(app, realm, client, request_uri)?;
-    let reference = Reference { once: once.map(Cow::into_owned), end, is_signed };
-    Some((Params::of(params), reference))
-}
 
 /// Returns the request that the browser refers to, together with the user's decision on it. All other parameters are
 /// ignored. `None` if the request has no `request_uri` of this server.
@@ -182,6 +42,6 @@ pub fn repeated<'p>(request: &Request<'_>, params: Pairs<'p>) -> Result<Pairs<'p
         return Ok(params);
     };
     let pairs = params.iter().map(|(name, value)| (&**name, &**value));
-    let request_uri = reference.seal(request, client, reference.end, pairs)?;
+    let request_uri = reference.seal(request.app, &request.realm, client, reference.end, pairs)?;
     Ok(vec![("client_id".into(), client.to_owned().into()), ("request_uri".into(), request_uri.into())])
 }

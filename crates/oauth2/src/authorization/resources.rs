@@ -8,11 +8,11 @@
 //! | 8693 §2.1 | an exchange also names them by `audience`                    | [`Parameter`]  |
 
 use crate::{
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
-    exchange::Exchanged,
+    exchange::exchanged::Exchanged,
     params::Params,
     settings::{client::Client, provider::TokenSettings},
+    tokens::admission::TokenRequest,
 };
 use std::sync::Arc;
 

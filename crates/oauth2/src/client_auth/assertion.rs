@@ -1,15 +1,15 @@
 //! Client assertions (RFC 7523 §2.2): `private_key_jwt`, `client_secret_jwt`.
 //!
-//! | requirement                                                                | implemented in        |
-//! |----------------------------------------------------------------------------|-----------------------|
-//! | issuer and subject are the client                                          | [`Assertion::parse`]  |
-//! | addressee and times                                                        | [`Assertion::check`]  |
-//! | signed with the client's key or secret, and with the registered algorithm  | `Assertion::verify`   |
-//! | one use in the whole cluster                                               | [`Assertion::spend`]  |
+//! | requirement                                                               | implemented in       |
+//! |---------------------------------------------------------------------------|----------------------|
+//! | issuer and subject are the client                                         | [`Assertion::parse`] |
+//! | addressee and times                                                       | [`Assertion::check`] |
+//! | signed with the client's key or secret, and with the registered algorithm | `Assertion::verify`  |
+//! | one use in the whole cluster                                              | [`Assertion::spend`] |
 //!
 //! Faults of an assertion itself are reported, because that helps the developer and says nothing about clients.
 
-use super::RejectionReason;
+use super::rejection::RejectionReason;
 use crate::{
     external_jwt::{Accepted, Rules},
     params::Params,

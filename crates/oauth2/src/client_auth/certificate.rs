@@ -10,14 +10,11 @@
 //! | AM          | registered in `mTLSTrustedCert`, or as `x5c` of its keys                 | `verify`       |
 //! | 8705 §6.5   | from a proxy only if that is trusted                                     | [`presented`]  |
 
-use super::RejectionReason;
-use crate::{
-    settings::{
-        certificate::{Alternative, CertificateSettings},
-        client::{AuthMethod, Client},
-        provider::Provider,
-    },
-    tokens::issue::now,
+use super::rejection::RejectionReason;
+use crate::settings::{
+    certificate::{Alternative, CertificateSettings},
+    client::{AuthMethod, Client},
+    provider::Provider,
 };
 use actix_web::HttpRequest;
 use quorate_app::{
@@ -72,7 +69,7 @@ pub(super) async fn verify(
     (id, client): (&str, &Client),
 ) -> Result<(), RejectionReason> {
     let presented = presented(app, realm, http).ok_or(RejectionReason::NoCertificate)?;
-    let now = now(app).unix_secs();
+    let now = app.views().now().unix_secs();
     let (_, parsed) = parse_x509_certificate(presented.der()).map_err(|_| RejectionReason::OtherCertificate)?;
     let CertificateSettings { subject, own, alternatives, .. } = &client.certificate;
     if client.auth_method == AuthMethod::OwnCertificate {

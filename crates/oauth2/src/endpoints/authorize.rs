@@ -31,119 +31,34 @@
 use crate::{
     authorization::{
         artifacts::{self, Granted},
-        authorization_details,
+        authorize_request::AuthorizeRequest,
         consent::{self, Origin},
-        fapi,
-        jarm::{self, Mode},
-        login::{self, Freshness, Marker},
-        pkce,
+        failure::Failure,
+        login::{self, Freshness, Marker, journey},
+        own_parameters,
         prompt::Prompt,
-        redirect::{self, ResponseMode, Target},
+        reference::Reference,
         remote_consent::{self, ConsentResponse},
-        request_object,
-        request_uri::{self, Reference},
-        resources::{self, Parameter},
-        response_type::{self, ResponseTypes},
-        saved_consent,
+        request_object, request_uri, saved_consent,
+        validation::check,
     },
-    client_auth,
     error::{Code, Error, Result},
     oidc::{
         acr::{self, RequestedClasses},
-        claims::ClaimsRequest,
         id_token::Hint,
-        signer::Signer,
     },
     request::Request,
-    scope::{self, scope_policy},
-    scripts::{response, scope::Purpose},
-    settings::{
-        algorithms::JwtKind,
-        client::Client,
-        provider::{Provider, TokenSettings},
-        security_profile::Profile,
-    },
-    tokens::issue::now,
+    scope::scope_policy,
+    scripts::response,
 };
-use actix_web::{HttpResponse, http::Method};
-use quorate_app::{
-    identity::{
-        caller::{Accept, Caller},
-        origin,
-        sessions::browser_state,
-    },
-    state::consensus::Unavailable,
+use actix_web::HttpResponse;
+use quorate_app::identity::{
+    caller::{Accept, Caller},
+    origin,
+    sessions::browser_state,
 };
-use quorate_pages::form_post::form_post;
-use quorate_raft::{Challenge, Kind, Refusal, Seq, Stamp};
-use serde_json::Value;
+use quorate_raft::{Kind, Stamp};
 use std::sync::Arc;
-
-/// Longest `nonce`, bytes. It is stored with the code.
-const MAX_NONCE_BYTES: usize = 2048;
-/// Longest `state`, bytes. It is sent in a header, percent-encoded.
-const MAX_STATE_BYTES: usize = 4096;
-
-/// Authorization request whose client and redirection URI are valid.
-pub struct AuthorizeRequest<'r> {
-    /// The HTTP request.
-    pub request: &'r Request<'r>,
-    /// Id of the client.
-    pub client_id: &'r str,
-    /// The client, which is not authenticated.
-    pub client: Arc<Client>,
-    /// Fence of the client.
-    pub client_fence: Seq,
-    /// The realm's provider.
-    pub provider: Arc<Provider>,
-    /// Settings that apply to the client.
-    pub settings: TokenSettings,
-    /// Redirection URI that gets the response.
-    pub target: Target,
-    /// Way in which it gets the response.
-    mode: ResponseMode,
-    /// Requested way; `None` if it is unknown.
-    requested: Option<Mode>,
-    /// Key that signs the response, if the client wants it signed.
-    response_signer: Option<Signer>,
-    response_type: &'r str,
-    /// Issuer of the realm.
-    pub issuer: String,
-}
-
-/// Parameters of a request after all checks that need no user.
-pub struct Checked<'r> {
-    /// Content of the response.
-    pub types: ResponseTypes,
-    /// Requested scope, as far as the client may have it.
-    pub scope: Vec<Arc<str>>,
-    /// Requested claims.
-    pub claims: ClaimsRequest,
-    /// PKCE challenge.
-    pub challenge: Option<Challenge>,
-    /// Requested authorization details (RFC 9396).
-    pub details: Vec<Value>,
-    /// Addressees of access tokens, beside the client (RFC 8707).
-    pub audience: Vec<Arc<str>>,
-    /// The nonce.
-    pub nonce: Option<&'r str>,
-    /// Key for ID tokens, if the client gets any.
-    pub signer: Option<Signer>,
-    prompt: Prompt,
-}
-
-impl Checked<'_> {
-    /// Drops the claims and the ID token that depend on `declined` scopes.
-    fn without(&mut self, declined: &[Arc<str>]) -> Result<()> {
-        let is_declined = |name: &str| declined.iter().any(|scope| **scope == *name);
-        if is_declined("openid") && self.types.id_token {
-            return Err(Error::of(Code::AccessDenied));
-        }
-        self.signer.take_if(|_| is_declined("openid"));
-        self.claims.limit(|name| !is_declined(name));
-        Ok(())
-    }
-}
 
 /// The owner's decision on consent.
 struct Decision {
@@ -160,7 +75,9 @@ impl Decision {
     /// Returns the decision in a request with the session `token`, if there is one.
     async fn of(asked: &AuthorizeRequest<'_>, token: Option<&str>) -> Result<Option<Self>> {
         let sent = |name| asked.request.params.get(name);
-        if !asked.is_post() || ["decision", "csrf", remote_consent::RESPONSE].into_iter().find_map(sent).is_none() {
+        if !asked.is_post()
+            || ["decision", "csrf", own_parameters::CONSENT_RESPONSE].into_iter().find_map(sent).is_none()
+        {
             return Ok(None);
         }
         if asked.settings.consent_service.is_some() {
@@ -175,33 +92,6 @@ impl Decision {
         let was_asked = consent::is_authentic(asked.request, token).ok_or(Error::of(Code::BadRequest))? == Origin::Page;
         let is = |name, value| sent(name).is_some_and(|sent| sent.eq_ignore_ascii_case(value));
         Ok(Some(Self { allows: is("decision", "allow"), saves: is("save_consent", "on"), was_asked, remote: None }))
-    }
-}
-
-/// Error in a request whose client and redirection URI are valid.
-pub enum Failure {
-    /// Shown on the server's own page: the client must not get it, or need not.
-    Page(Error),
-    /// Sent to the client's redirection URI.
-    Client(Error),
-}
-
-impl From<Error> for Failure {
-    /// RFC 6749 §4.1.2.1: errors go to the client, except when no decision was made (G7: 503).
-    fn from(error: Error) -> Self {
-        if error.code() == Code::TemporarilyUnavailable { Self::Page(error) } else { Self::Client(error) }
-    }
-}
-
-impl From<Unavailable> for Failure {
-    fn from(unavailable: Unavailable) -> Self {
-        Self::Page(unavailable.into())
-    }
-}
-
-impl From<Refusal> for Failure {
-    fn from(refusal: Refusal) -> Self {
-        Error::from(refusal).into()
     }
 }
 
@@ -251,166 +141,6 @@ pub async fn examine(request: &Request<'_>) -> Result<()> {
     let checked = check(&asked).await.map_err(Failure::into_error)?;
     freshness(&asked, checked.prompt)?;
     hint(&asked).map(drop)
-}
-
-impl Failure {
-    fn into_error(self) -> Error {
-        match self {
-            Self::Page(error) | Self::Client(error) => error,
-        }
-    }
-}
-
-impl<'r> AuthorizeRequest<'r> {
-    /// Reads a request up to the point from which errors can be sent to the client.
-    async fn of(request: &'r Request<'r>) -> Result<Self> {
-        let params = request.params;
-        let missing = |name: &str| Error::invalid_request(format!("Missing parameter, {name}"));
-        let client_id = params.get("client_id").ok_or_else(|| missing("client_id"))?;
-        let response_type = params.get("response_type").ok_or_else(|| missing("response_type"))?;
-        if params.get("state").is_some_and(|state| state.len() > MAX_STATE_BYTES) {
-            return Err(Error::invalid_request("Invalid parameter: state"));
-        }
-        let (client, client_fence) = client_auth::find(request.app, &request.realm, client_id)
-            .ok_or_else(|| Error::unauthenticated(&request.realm, false))?;
-        let compat = request.app.front().compat;
-        let target = redirect::choose(&client, params.get("redirect_uri"), compat)?;
-        let provider = Provider::of(request.app, &request.realm);
-        let usual = response_type::usual_mode(response_type);
-        let requested = params.get("response_mode").map(|name| Mode::parse(name, usual));
-        let requested = requested.unwrap_or(Some(Mode { carrier: usual, is_signed: false }));
-        let response_signer = match requested {
-            Some(Mode { is_signed: true, .. }) => {
-                provider.algorithms.check(
-                    JwtKind::Authorization,
-                    client.response_algorithm,
-                    client.response_encryption,
-                )?;
-                let signer = Signer::new(request.app, &request.realm, &provider, &client, client.response_algorithm)?;
-                Some(signer.encrypting(request.app, &client, client.response_encryption).await?)
-            }
-            _ => None,
-        };
-        Ok(Self {
-            request,
-            client_id,
-            client_fence,
-            settings: provider.settings(&client),
-            provider,
-            client,
-            target,
-            // Errors follow the rule for tokens, so that no mode has to be refused for them.
-            mode: requested.map(|mode| mode.carrier).filter(|mode| *mode != ResponseMode::Query).unwrap_or(usual),
-            requested,
-            response_signer,
-            response_type,
-            issuer: request.issuer(),
-        })
-    }
-
-    /// Records that the request gets its response, if it may get only one.
-    async fn use_up(&self) -> Result<()> {
-        match self.request.reference {
-            Some(reference) => reference.use_up(self.request).await,
-            None => Ok(()),
-        }
-    }
-
-    /// Whether the client gets the response as a JWT.
-    pub fn has_signed_response(&self) -> bool {
-        self.response_signer.is_some()
-    }
-
-    /// Whether the client may get its responses in this way.
-    fn may_use(&self, mode: Mode) -> bool {
-        let usual = response_type::usual_mode(self.response_type);
-        let is_same = |name: &str| Mode::parse(name, usual) == Some(mode);
-        self.client.response_modes.as_ref().is_none_or(|modes| modes.iter().any(|name| is_same(name)))
-    }
-
-    /// Returns the parameter `state`.
-    pub fn state(&self) -> Option<&str> {
-        self.request.params.get("state")
-    }
-
-    fn is_post(&self) -> bool {
-        self.request.http.method() == Method::POST
-    }
-
-    /// Sends an error to the client (RFC 6749 §4.1.2.1).
-    fn refuse(&self, error: &Error) -> Result<HttpResponse> {
-        let parameters = [
-            ("error_description", Some(error.says()).filter(|says| !says.is_empty())),
-            ("iss", Some(&*self.issuer)),
-            ("state", self.state()),
-            ("error", Some(error.code().name())),
-            ("client_id", Some(self.client_id)),
-        ];
-        self.respond(&parameters)
-    }
-
-    /// Sends the response to the client, in the requested mode.
-    fn respond(&self, parameters: &[(&str, Option<&str>)]) -> Result<HttpResponse> {
-        let signer = self.response_signer.as_ref();
-        let signed = signer.map(|signer| jarm::sign(signer, self, parameters)).transpose()?;
-        let whole = [("response", signed.as_deref())];
-        let parameters = if signed.is_some() { &whole } else { parameters };
-        if self.mode == ResponseMode::FormPost {
-            let fields: Vec<_> = parameters.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
-            return Ok(form_post(&consent::frame(self.request), &self.target.uri, &fields));
-        }
-        Ok(consent::leave(self.request, &self.target.location(self.mode, parameters)))
-    }
-}
-
-/// Checks everything that does not depend on the user.
-async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Result<Checked<'r>, Failure> {
-    let params = asked.request.params;
-    let mode = asked.requested.filter(|mode| asked.may_use(*mode));
-    let mode = mode.ok_or_else(|| Error::invalid_request("Invalid parameter: response_mode"))?;
-    let types = ResponseTypes::parse(asked.response_type, &asked.provider, &asked.client)?;
-    types.mode(mode.carrier)?;
-    if let Some(profile) = Profile::of(&asked.provider, &asked.client) {
-        profile.check_client(&asked.client)?;
-        fapi::check_request(profile, asked)?;
-    }
-    if asked.client.must_sign_requests && !asked.request.reference.is_some_and(Reference::is_signed) {
-        let says = "Request must have a 'request' parameter the value of which must be a signed jwt";
-        return Err(Error::invalid_request(says).into());
-    }
-    let prompt = Prompt::parse(params.get("prompt")).map_err(Failure::Page)?;
-    let nonce = params.get("nonce").filter(|nonce| nonce.len() <= MAX_NONCE_BYTES);
-    if nonce != params.get("nonce") {
-        return Err(Error::invalid_request("Invalid parameter: nonce").into());
-    }
-    let challenge = match types.code {
-        true => pkce::challenge(params, asked.provider.pkce, &asked.client, asked.request.app.front().compat)?,
-        false => None,
-    };
-    let profile = (asked.client_id, &*asked.client);
-    let scope = scope::requested(asked.request, profile, &asked.settings, Purpose::Authorization).await?;
-    let openid = scope.iter().any(|scope| **scope == *"openid");
-    types.check(&asked.client, openid, nonce)?;
-    let mut claims = match params.get("claims").filter(|_| openid && asked.provider.openid.claims_parameter) {
-        // A script may know claims that the server does not.
-        Some(sent) if asked.settings.claims.script(asked.request).is_some() => ClaimsRequest::parse_all(sent)?,
-        Some(sent) => ClaimsRequest::parse(sent)?,
-        None => ClaimsRequest::default(),
-    };
-    claims.limit(|scope| asked.client.scope(scope).is_some());
-    let details = authorization_details::requested(params, &asked.provider, &asked.client)?;
-    let audience = resources::named(params, &asked.client, &asked.settings, &[Parameter::Resource])?;
-    let signer = match openid && (types.code || types.id_token) {
-        true => {
-            Some(Signer::of_id_tokens(asked.request.app, &asked.request.realm, &asked.provider, &asked.client).await?)
-        }
-        false => None,
-    };
-    if signer.is_some() {
-        // A subject that cannot be issued must not fail later, after a code exists.
-        asked.client.subject(&asked.provider, "")?;
-    }
-    Ok(Checked { types, scope, claims, challenge, details, audience, nonce, signer, prompt })
 }
 
 async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpResponse, Failure> {
@@ -565,11 +295,6 @@ fn freshness(asked: &AuthorizeRequest<'_>, prompt: Prompt) -> Result<Freshness> 
     })
 }
 
-/// Returns the name of the journey with which a session was started.
-pub fn journey(owner: &Caller) -> &str {
-    owner.session.data.properties.get("Service").map_or("", |journey| &**journey)
-}
-
 /// Returns the resource owner: a user of this realm whose session is valid and recent enough.
 fn session(asked: &AuthorizeRequest<'_>, freshness: Freshness, returned_after: Option<Stamp>) -> Option<Caller> {
     let Request { app, http, realm, reads, .. } = asked.request;
@@ -577,7 +302,7 @@ fn session(asked: &AuthorizeRequest<'_>, freshness: Freshness, returned_after: O
         let subject = &caller.session.data.subject;
         subject.kind == Kind::User
             && subject.realm == *realm
-            && freshness.accepts(&caller.session, returned_after, now(app))
+            && freshness.accepts(&caller.session, returned_after, app.views().now())
     };
     reads.consistent()?.authenticate(http, Accept::SessionIf(&is_owner))
 }

@@ -1,16 +1,16 @@
 //! The backchannel authentication endpoint (OpenID Connect CIBA Core 1.0): a client names a user, who decides on another
 //! device (ADR 32).
 //!
-//! | CIBA Core    | requirement                                          | implemented in                          |
-//! |--------------|------------------------------------------------------|-----------------------------------------|
-//! | §4           | settings of provider and client                      | `settings::backchannel`                 |
-//! | §7.1, §7.3   | the client authenticates; parameters; the response   | [`answer`]                              |
-//! | §7.1.1       | signed requests                                      | `signed`                                |
-//! | §7.2         | exactly one hint                                     | `hint`                                  |
-//! | §8           | the user decides, once                               | [`approval`], [`stored`], `journey`     |
-//! | §10.1, §11   | the client polls                                     | [`grants`](crate::grants::backchannel)  |
-//! | §10.2, §10.3 | the client is pinged, or gets its tokens pushed      | `notification`                          |
-//! |              | the leader runs journeys and sends notifications     | [`worker`]                              |
+//! | CIBA Core    | requirement                                        | implemented in                         |
+//! |--------------|----------------------------------------------------|----------------------------------------|
+//! | §4           | settings of provider and client                    | `settings::backchannel`                |
+//! | §7.1, §7.3   | the client authenticates; parameters; the response | [`answer`]                             |
+//! | §7.1.1       | signed requests                                    | `signed`                               |
+//! | §7.2         | exactly one hint                                   | `hint`                                 |
+//! | §8           | the user decides, once                             | [`approval`], [`stored`], `journey`    |
+//! | §10.1, §11   | the client polls                                   | [`grants`](crate::grants::backchannel) |
+//! | §10.2, §10.3 | the client is pinged, or gets its tokens pushed    | `notification`                         |
+//! |              | the leader runs journeys and sends notifications   | [`worker`]                             |
 //!
 //! A request for a user who does not exist is answered like any other, and expires. So clients do not learn who has an
 //! account.
@@ -23,13 +23,12 @@ mod signed;
 pub mod stored;
 pub mod worker;
 
-use super::token;
 use crate::{
     authorization::{
         authorization_details,
         resources::{self, Parameter},
     },
-    client_auth::{AuthenticatedClient, authenticate},
+    client_auth::{authenticate, authenticated::AuthenticatedClient},
     error::{Code, Error, Result},
     oidc::{
         acr::{RequestedClasses, Verdict},
@@ -42,6 +41,7 @@ use crate::{
     settings::{
         backchannel::DeliveryMode, client::Client, grant_type::GrantType, provider::Provider, security_profile::Profile,
     },
+    tokens::admission,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::identity::caller;
@@ -84,7 +84,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     let app = request.app;
     let authenticated = authenticate(app, &request.realm, request.http, request.params, request.reads).await?;
     let client = &*authenticated.client;
-    token::check_grant_type(provider, client, GrantType::Backchannel, None)?;
+    admission::check_grant_type(provider, client, GrantType::Backchannel, None)?;
     let profile = Profile::of(provider, client);
     if let Some(profile) = profile {
         profile.check_client(client)?;

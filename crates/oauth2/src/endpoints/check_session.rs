@@ -10,33 +10,15 @@
 //!
 //! The frame compares hashes and knows nothing else, so that any page may load it.
 
-use crate::settings::client::Client;
 use actix_web::{
     HttpResponse,
     http::header::{self, HeaderValue},
 };
-use base64::{
-    Engine,
-    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
-};
-use quorate_app::identity::{caller::Caller, sessions::browser_state};
-use quorate_base::host;
+use base64::{Engine, engine::general_purpose::STANDARD};
 use quorate_crypto::secrets;
 
 /// Script of the frame.
 const SCRIPT: &str = include_str!("check_session.js");
-
-/// Returns the parameter `session_state` for a client that observes the session.
-pub fn state(client_id: &str, client: &Client, owner: &Caller) -> Option<String> {
-    let origin = client.openid.session_origin.as_deref()?;
-    let salt = URL_SAFE_NO_PAD.encode(host::random::<12>());
-    Some(format!("{}.{salt}", hash(client_id, origin, &browser_state::value(&owner.hash), &salt)))
-}
-
-fn hash(client_id: &str, origin: &str, browser_state: &str, salt: &str) -> String {
-    let text = format!("{client_id} {origin} {browser_state} {salt}");
-    URL_SAFE_NO_PAD.encode(secrets::sha256(text.as_bytes()))
-}
 
 /// Returns the page for the client's frame.
 pub fn frame() -> HttpResponse {
@@ -52,20 +34,7 @@ pub fn frame() -> HttpResponse {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_state_differs_between_clients_origins_and_sessions() {
-        let state = hash("c", "https://rp.example", "s", "salt");
-        assert_eq!(state.len(), 43);
-        for (client, origin, session, salt) in [
-            ("d", "https://rp.example", "s", "salt"),
-            ("c", "https://rp.example:8443", "s", "salt"),
-            ("c", "https://rp.example", "", "salt"),
-            ("c", "https://rp.example", "s", "other"),
-        ] {
-            assert_ne!(hash(client, origin, session, salt), state);
-        }
-    }
+    use quorate_app::identity::sessions::browser_state;
 
     #[test]
     fn the_script_cannot_end_early() {

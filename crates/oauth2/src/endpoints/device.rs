@@ -1,70 +1,41 @@
 //! The device authorization endpoint (RFC 8628): a device without keyboard or browser asks for a code, and a person enters
 //! it elsewhere.
 //!
-//! | source    | requirement                                        | implemented in                        |
-//! |-----------|----------------------------------------------------|---------------------------------------|
-//! | 8628 §3.1 | the client authenticates; `scope` OPTIONAL         | [`answer`]                            |
-//! | 8628 §3.2 | the response; `verification_url` for older devices | `Answer`                              |
-//! | 8628 §6.1 | user codes without letters that look alike         | `settings::device`                    |
+//! | source    | requirement                                        | implemented in                               |
+//! |-----------|----------------------------------------------------|----------------------------------------------|
+//! | 8628 §3.1 | the client authenticates; `scope` OPTIONAL         | [`answer`]                                   |
+//! | 8628 §3.2 | the response; `verification_url` for older devices | `Answer`                                     |
+//! | 8628 §6.1 | user codes without letters that look alike         | `settings::device`                           |
 //! | 8628 §5.1 | few attempts to guess a user code                  | [`verification`](super::device_verification) |
-//! | 7636 §4.3 | a `code_challenge` binds the device code           | [`answer`]                            |
+//! | 7636 §4.3 | a `code_challenge` binds the device code           | [`answer`]                                   |
 
-use super::token;
 use crate::{
-    authorization::pkce,
+    authorization::{
+        device_request::{DeviceParameters, hint},
+        pkce,
+    },
     client_auth::authenticate,
     error::{Code, Error, Result, unexpected},
     request::{Endpoint, Request},
     response as http_answer, scope,
     scripts::scope::Purpose,
     settings::{grant_type::GrantType, provider::Provider},
+    tokens::admission,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use quorate_app::app::AppState;
 use quorate_crypto::secrets::{self, HandleKind, Minted};
 use quorate_raft::{
-    Challenge, Command, FormatLevel, Outcome, Refusal, TokenHash,
-    grant_sets::{
-        Authorization,
-        devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
-    },
+    Command, FormatLevel, Outcome, Refusal,
+    grant_sets::devices::{Device, DeviceRequest, DeviceStep},
 };
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::sync::Arc;
 
 /// Attempts to find a user code that no other device shows.
 const TRIES: usize = 10;
 /// Longest `nonce`, bytes.
 const MAX_NONCE_BYTES: usize = 2048;
-
-/// Parameters of a device's request that matter when a person allows it. Stored as JSON.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct DeviceParameters {
-    /// Requested scope.
-    pub scope: Vec<Arc<str>>,
-    /// OpenID Connect `nonce`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub nonce: Option<String>,
-    /// PKCE challenge in its stored form.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    challenge: Option<String>,
-    /// Issuer, in the form in which the device names the realm.
-    pub issuer: Arc<str>,
-}
-
-impl DeviceParameters {
-    /// Reads the stored form.
-    pub fn of(request: &DeviceRequest) -> Self {
-        serde_json::from_str(&request.details).unwrap_or_default()
-    }
-
-    /// Returns the PKCE challenge.
-    pub fn challenge(&self) -> Option<Challenge> {
-        let bytes = URL_SAFE_NO_PAD.decode(self.challenge.as_ref()?).ok()?;
-        Some(Challenge(bytes.try_into().ok()?))
-    }
-}
 
 /// Response (RFC 8628 §3.2).
 #[derive(Serialize)]
@@ -86,7 +57,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, realm, params) = (request.app, &request.realm, request.params);
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
     let provider = Provider::of(app, realm);
-    token::check_grant_type(&provider, &client.client, GrantType::Device, None)?;
+    admission::check_grant_type(&provider, &client.client, GrantType::Device, None)?;
     if app.format_level() < FormatLevel::L2 {
         return Err(Error::upgrading());
     }
@@ -140,28 +111,4 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         }
     }
     Err(Error::new(Code::ServerError, "Could not generate a unique user code"))
-}
-
-/// Allows a request, or denies it (`None`). Returns false if it was decided before, or has expired.
-///
-/// # Errors
-/// Without a decision.
-pub async fn decide(
-    app: &AppState,
-    hash: TokenHash,
-    stored: &StoredDevice,
-    authorization: Option<Authorization>,
-) -> Result<bool> {
-    let step = DeviceStep::Decide(authorization.map(Arc::new));
-    match app.propose(Command::Device(Device { hint: hint(&stored.user_code), hash, step })).await? {
-        Outcome::Done => Ok(true),
-        Outcome::Refused(Refusal::Replayed | Refusal::Expired | Refusal::UnknownCode) => Ok(false),
-        Outcome::Refused(refusal) => Err(refusal.into()),
-        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
-    }
-}
-
-/// Returns the shard of a request: it follows from the user code, so that no two shards have the same one.
-pub fn hint(user_code: &TokenHash) -> u8 {
-    user_code.0.first().copied().unwrap_or_default()
 }

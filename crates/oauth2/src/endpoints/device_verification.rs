@@ -8,10 +8,11 @@
 //! | 6749 §10.12 | the decision comes from a page of this server                 | `is_authentic` |
 //! | AM          | callers that hold the SSO token may decide without a page     | `is_authentic` |
 
-use super::device::{self, DeviceParameters};
 use crate::{
-    authorization::consent,
-    client_auth,
+    authorization::{
+        consent,
+        device_request::{self, DeviceParameters},
+    },
     error::{Code, Error, Result},
     grants::basis::{Approval, Basis},
     oidc::logout_token,
@@ -19,6 +20,7 @@ use crate::{
     response as http_answer,
     scope::scope_policy,
     settings::{
+        client::Client,
         config::{global::GlobalConfig, provider::DeviceConfig},
         provider::Provider,
     },
@@ -87,7 +89,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         Err(Stopped::Unavailable(unavailable)) => return Err(unavailable.into()),
     };
     let client_id = device.request.client.as_str();
-    let client = client_auth::find(app, &request.realm, client_id);
+    let client = Client::find(app, &request.realm, client_id);
     let Some((client, _)) = client.filter(|(_, fence)| *fence == device.request.client_fence) else {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
@@ -126,7 +128,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         logout_token::remember(app, &caller, client_id, client.openid.backchannel.as_ref(), &wishes.issuer).await?;
     }
     let authorization = allows.then(|| authorize(&caller, &device, wishes, scope, details));
-    if !device::decide(app, hash, &device, authorization).await? {
+    if !device_request::decide(app, hash, &device, authorization).await? {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     }
     match &provider.device.completion_url {

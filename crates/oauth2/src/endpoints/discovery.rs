@@ -9,11 +9,11 @@
 //! | RFC 7517 §5                    | the key set                                       | [`keys()`]        |
 //! | AM                             | symmetric keys are never published                | `SigningKey::jwk` |
 
-use super::userinfo;
 use crate::{
     authorization::{jarm::Mode, response_type::ResponseTypes},
     client_auth::certificate,
     error::Result,
+    oidc::standard_claims,
     request::{Endpoint, Request},
     response,
     settings::{backchannel::DeliveryMode, provider::Provider},
@@ -46,7 +46,7 @@ pub fn document(request: &Request<'_>) -> Value {
     let provider = Provider::of(request.app, &request.realm);
     let issuer = request.issuer();
     let url = |endpoint: Endpoint| format!("{issuer}/{}", endpoint.path());
-    let mut claims: BTreeSet<&str> = userinfo::claim_names(&provider).collect();
+    let mut claims: BTreeSet<&str> = standard_claims::claim_names(&provider).collect();
     claims.extend(["sub", "subname", "iss", "aud", "azp", "exp", "iat", "auth_time", "nonce", "acr", "amr", "sid"]);
     claims.extend(provider.openid.claims.iter().map(|claim| &**claim));
     let by_certificate = certificate::methods(request.app, &provider);

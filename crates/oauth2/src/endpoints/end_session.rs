@@ -11,12 +11,11 @@
 
 use crate::{
     authorization::redirect::{ResponseMode, Target},
-    client_auth::find,
     error::{Code, Error, Result},
     oidc::id_token::Hint,
     request::{Endpoint, Request},
     response as http_answer,
-    settings::checks::can_redirect_to,
+    settings::{checks::can_redirect_to, client::Client},
 };
 use actix_web::{
     HttpRequest, HttpResponse,
@@ -107,7 +106,7 @@ fn destination(request: &Request<'_>, client: Option<&str>) -> Result<Option<Str
     if !uri.contains(':') {
         return Err(Error::of(Code::RelativeRedirectUri));
     }
-    let client = client.and_then(|id| find(request.app, &request.realm, id));
+    let client = client.and_then(|id| Client::find(request.app, &request.realm, id));
     let is_registered = client.is_some_and(|(client, _)| client.openid.logout_uris.iter().any(|known| **known == *uri));
     if !is_registered || !can_redirect_to(uri, request.app.front().compat) {
         return Err(Error::of(Code::RedirectUriMismatch));

@@ -8,13 +8,12 @@
 //! | AM            | signature, issuer and time are checked, revocation is not     | [`answer`]     |
 
 use crate::{
-    client_auth::{authenticate, find},
+    client_auth::authenticate,
     error::{Code, Error, Result},
     oidc::id_token,
     request::Request,
     response as http_answer,
-    settings::provider::Provider,
-    tokens::issue::now,
+    settings::{client::Client, provider::Provider},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_crypto::jose::RegisteredClaims;
@@ -36,12 +35,12 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let audience = aud.as_str().unwrap_or_default();
     let is_audience = match &caller {
         Some(caller) => caller.id.as_str() == audience,
-        None => find(app, &request.realm, audience).is_some(),
+        None => Client::find(app, &request.realm, audience).is_some(),
     };
     if !is_audience {
         return Err(Error::new(Code::InvalidClient, "no registered client matches audience of id_token"));
     }
-    if exp.integer().is_none_or(|exp| exp <= now(app).unix_secs()) {
+    if exp.integer().is_none_or(|exp| exp <= app.views().now().unix_secs()) {
         return Err(bad("id_token has expired"));
     }
     if let Some(names) = params.get("claims") {

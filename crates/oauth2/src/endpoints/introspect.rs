@@ -1,19 +1,19 @@
 //! Token introspection (RFC 7662).
 //!
-//! | source    | requirement                                                 | implemented in   |
-//! |-----------|-------------------------------------------------------------|------------------|
-//! | 7662 §2.1 | `token` REQUIRED; the caller authenticates                  | [`answer`]       |
-//! |           | public clients cannot introspect                            | [`answer`]       |
-//! | 7662 §2.2 | inactive: only `{"active":false}`                           | `Inactive`       |
-//! | 7662 §4   | allowed: the clients in `aud`, the requesting client,       | `may_introspect` |
-//! |           | clients with a special scope in their profile               |                  |
-//! | AM        | a JWT in AM's form belongs to its `aud`, which is reported  | `in_form_of_am`  |
-//! |           | as `client_id`                                              |                  |
-//! | 7662 §4   | for all others, the token looks inactive                    | [`answer`]       |
-//! | 9701      | the response as a signed or encrypted JWT                   | `respond`        |
+//! | source    | requirement                                                | implemented in   |
+//! |-----------|------------------------------------------------------------|------------------|
+//! | 7662 §2.1 | `token` REQUIRED; the caller authenticates                 | [`answer`]       |
+//! |           | public clients cannot introspect                           | [`answer`]       |
+//! | 7662 §2.2 | inactive: only `{"active":false}`                          | `Inactive`       |
+//! | 7662 §4   | allowed: the clients in `aud`, the requesting client,      | `may_introspect` |
+//! |           | clients with a special scope in their profile              |                  |
+//! | AM        | a JWT in AM's form belongs to its `aud`, which is reported | `in_form_of_am`  |
+//! |           | as `client_id`                                             |                  |
+//! | 7662 §4   | for all others, the token looks inactive                   | [`answer`]       |
+//! | 9701      | the response as a signed or encrypted JWT                  | `respond`        |
 
 use crate::{
-    client_auth::{AuthenticatedClient, authenticate},
+    client_auth::{authenticate, authenticated::AuthenticatedClient},
     error::{Error, Result},
     request::Request,
     response as http_answer, scope,
@@ -24,12 +24,12 @@ use crate::{
         provider::Provider,
     },
     tokens::{
-        active::{self, Active},
+        active,
+        active_token::Active,
         audience_claim::Addressees,
         caveats::Caveats,
         client_based::AccessClaims,
         confirmation::Confirmation,
-        issue::now,
         macaroon::{self, Unwrapped},
         refresh,
     },
@@ -140,7 +140,7 @@ async fn respond(
     let statement = Statement {
         iss: request.issuer(),
         aud: client.id.as_str(),
-        iat: now(request.app).unix_secs(),
+        iat: request.app.views().now().unix_secs(),
         token_introspection: told,
     };
     let jwt = form

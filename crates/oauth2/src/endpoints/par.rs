@@ -1,27 +1,27 @@
 //! The pushed authorization request endpoint (RFC 9126): a client sends its authorization request directly, and the
 //! browser only carries a reference to it.
 //!
-//! | RFC       | requirement                                         | implemented in                      |
-//! |-----------|-----------------------------------------------------|-------------------------------------|
-//! | 9126 §2   | the client authenticates as at the token endpoint   | [`authenticate`]                    |
-//! | 9126 §2.1 | `request_uri` is refused                            | [`answer`]                          |
-//! | 9126 §2.1 | the checks of the authorization endpoint            | [`authorize::examine`]              |
-//! | 9126 §3   | a signed request; in mode `JAR`, nothing beside it  | [`request_object`], [`answer`]      |
-//! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                          |
-//! | 9126 §2.3 | errors are JSON, and never a redirect               | `oauth2::serve_path`                |
+//! | RFC       | requirement                                         | implemented in                                     |
+//! |-----------|-----------------------------------------------------|----------------------------------------------------|
+//! | 9126 §2   | the client authenticates as at the token endpoint   | [`authenticate`]                                   |
+//! | 9126 §2.1 | `request_uri` is refused                            | [`answer`]                                         |
+//! | 9126 §2.1 | the checks of the authorization endpoint            | [`authorize::examine`]                             |
+//! | 9126 §3   | a signed request; in mode `JAR`, nothing beside it  | [`request_object`], [`answer`]                     |
+//! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                                         |
+//! | 9126 §2.3 | errors are JSON, and never a redirect               | `oauth2::serve_path`                               |
 //! | 9126 §4   | the reference at the authorization endpoint         | [`request_uri`](crate::authorization::request_uri) |
-//! | 9126 §5   | provider or client require that requests are pushed | `authorize::AuthorizeRequest::of`   |
+//! | 9126 §5   | provider or client require that requests are pushed | `authorize::AuthorizeRequest::of`                  |
 
 use super::authorize;
 use crate::{
-    authorization::{consent, request_object, request_uri::Reference},
+    authorization::{own_parameters, reference::Reference, request_object},
     client_auth::authenticate,
     error::{Code, Error, Result},
     params::Params,
     request::Request,
     response as http_answer,
     settings::provider::Provider,
-    tokens::{dpop::Proof, issue::now},
+    tokens::dpop::Proof,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::audit::redact;
@@ -45,7 +45,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     if params.get("request_uri").is_some() {
         return Err(Error::invalid_request("Invalid parameter: request_uri"));
     }
-    let is_asked = |name: &str| name != "client_id" && consent::is_asked(name) && !CREDENTIALS.contains(&name);
+    let is_asked = |name: &str| name != "client_id" && own_parameters::is_asked(name) && !CREDENTIALS.contains(&name);
     let sent = params.iter().filter(|(name, value)| is_asked(name) && !value.is_empty());
     // A client that authenticates in the header need not repeat its id.
     let pushed = [("client_id", client.id.as_str())].into_iter().chain(sent);
@@ -69,7 +69,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         }
     }
     authorize::examine(&request.with(&asked, &reference)).await?;
-    let until = now(app) + Span::from_secs(lifetime);
-    let request_uri = reference.seal(request, client.id.as_str(), until, asked.iter())?;
+    let until = app.views().now() + Span::from_secs(lifetime);
+    let request_uri = reference.seal(request.app, &request.realm, client.id.as_str(), until, asked.iter())?;
     Ok(http_answer::json(StatusCode::CREATED, &json!({ "request_uri": request_uri, "expires_in": lifetime })))
 }

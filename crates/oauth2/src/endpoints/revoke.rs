@@ -13,17 +13,16 @@
 //! | G3        | the response follows the decision of the cluster       | `AppState::propose`                      |
 
 use crate::{
-    client_auth::{AuthenticatedClient, authenticate},
+    client_auth::{authenticate, authenticated::AuthenticatedClient},
     error::{Code, Error, Result, unexpected},
-    exchange::behind,
     params::Params,
     request::Request,
     response as http_answer,
     tokens::{
         client_based::{self, Read},
-        issue::now,
         macaroon,
         refresh::{self, REFRESH_TOKEN},
+        revocation::{decide, grant},
     },
 };
 use actix_web::{HttpResponse, http::StatusCode};
@@ -33,10 +32,10 @@ use quorate_crypto::{
     secrets::{HandleKind, Presented, grant_set_hint},
 };
 use quorate_raft::{
-    ClientId, Command, GrantId, Outcome, OwnerId, Refusal, Span, Stamp,
+    ClientId, Command, Outcome, OwnerId, Refusal, Span,
     blacklist::BlacklistJti,
-    events::{Event, Fact, Revocation, TokenName},
-    grant_sets::{RevokeAccess, RevokeGrant},
+    events::{Fact, Revocation, TokenName},
+    grant_sets::RevokeAccess,
 };
 use serde::Serialize;
 
@@ -110,27 +109,6 @@ async fn refresh_token(request: &Request<'_>, client: &AuthenticatedClient, toke
     grant(request, (&client.id, &authorization.owner), (handle.hint, authorization.grant), stored.access_until).await
 }
 
-/// Revokes all tokens of a client's grant. `until` is the time at which the last of its client-based access tokens
-/// expires.
-pub(crate) async fn grant(
-    request: &Request<'_>,
-    (client, user): (&ClientId, &OwnerId),
-    (hint, grant): (u8, GrantId),
-    until: Stamp,
-) -> Result<()> {
-    let until = behind::remembered(request.app, &request.realm, client.as_str(), until);
-    let fact = Fact::TokenRevoked { client: client.clone(), user: Some(user.clone()), grant, token: None };
-    decide(request, Revocation::Grant(RevokeGrant { hint, grant, until }), fact).await
-}
-
-async fn decide(request: &Request<'_>, revocation: Revocation, fact: Fact) -> Result<()> {
-    match request.app.revoke(revocation, Event { realm: request.realm.clone(), fact }).await? {
-        Outcome::Done => Ok(()),
-        Outcome::Refused(refusal) => Err(refusal.into()),
-        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
-    }
-}
-
 async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -> Result<()> {
     let claims = match client_based::read(request.app, token)? {
         Some(Read::Access(claims)) => claims,
@@ -149,7 +127,7 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
         return Err(of_another_client());
     }
     // Without a grant, it was never active.
-    let Some(id) = claims.grant().filter(|_| claims.expires() > now(request.app)) else { return Ok(()) };
+    let Some(id) = claims.grant().filter(|_| claims.expires() > request.app.views().now()) else { return Ok(()) };
     let until = claims.expires() + PURGE_DELAY;
     let client = ClientId::from(&*claims.client_id);
     if claims.owner_fence().is_some() {

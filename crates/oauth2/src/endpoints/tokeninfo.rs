@@ -4,20 +4,20 @@
 //! |------------------------------------------------------------------|---------------------------------|
 //! | the token is sent in the header; in header and query is an error | [`answer`]                      |
 //! | a token in the query needs `compat.tokeninfo_query_token`        | [`answer`]                      |
-//! | the request's realm need not be the token's realm                | [`proof_of_possession::find`]                |
+//! | the request's realm need not be the token's realm                | [`proof_of_possession::find`]   |
 //! | opaque token: a fixed set of members; client-based: every claim  | `members`                       |
 //! | one member per scope, with the owner's attribute of that name    | `attribute`                     |
 //! | AM: a script may tell other members instead                      | [`evaluate`]                    |
 //! | such members neither reveal secrets nor replace other members    | `PUBLIC_ATTRIBUTES`, [`answer`] |
 
 use crate::{
-    bearer, client_auth,
+    bearer,
     error::{Code, Error, Result},
     request::Request,
     response as http_answer,
     scripts::evaluate::evaluate,
-    settings::provider::Provider,
-    tokens::{active::Active, proof_of_possession},
+    settings::{client::Client, provider::Provider},
+    tokens::{active_token::Active, proof_of_possession},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::{principal::user_key, user_profile};
@@ -59,7 +59,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let realm = RealmPath::from(facts.realm);
     let mut body = members(&token);
     body.insert("expires_in".into(), token.expires_in(app).into());
-    let (client, _) = client_auth::find(app, &realm, facts.client).ok_or_else(invalid)?;
+    let (client, _) = Client::find(app, &realm, facts.client).ok_or_else(invalid)?;
     let settings = Provider::of(app, &realm).settings(&client);
     // The token's realm says what is told of it.
     let of_token = Request { realm, ..*request };

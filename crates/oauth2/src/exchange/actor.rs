@@ -1,7 +1,5 @@
 //! The one who acts in an exchange, and the names that mean it in `may_act` and in `allowedActors`.
 
-use super::presented::Presented;
-use crate::tokens::issue::Owner;
 use quorate_app::{app::AppState, state::principal::user_id};
 use quorate_raft::{Kind, RealmPath};
 
@@ -17,12 +15,6 @@ pub struct Actor<'a> {
 }
 
 impl<'a> Actor<'a> {
-    /// Returns the owner of the actor's `token`, or else the `client` that asks for the exchange.
-    pub fn of(app: &'a AppState, realm: &'a RealmPath, token: Option<&'a Presented>, client: &'a str) -> Self {
-        let is_user = token.is_some_and(|token| matches!(token.owner, Owner::User(..)));
-        Self::named(app, realm, token.map_or(client, |token| &token.sub), is_user)
-    }
-
     /// Returns the user or client `name`.
     pub const fn named(app: &'a AppState, realm: &'a RealmPath, name: &'a str, is_user: bool) -> Self {
         Self { name, is_user, app, realm }

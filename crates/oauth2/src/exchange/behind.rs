@@ -3,10 +3,9 @@
 
 use super::origin::Origin;
 use crate::{
-    client_auth,
     oidc::session_reference::SessionReference,
-    settings::provider::Provider,
-    tokens::{details::Details, issue::now},
+    settings::{client::Client, provider::Provider},
+    tokens::details::Details,
 };
 use quorate_app::app::AppState;
 use quorate_crypto::{
@@ -60,7 +59,7 @@ impl IdTokenGrant {
 
 /// Returns for how many seconds the end of a client's grant is remembered.
 fn memory(app: &AppState, realm: &RealmPath, client: &str) -> u64 {
-    let profile = client_auth::find(app, realm, client);
+    let profile = Client::find(app, realm, client);
     let lifetime = profile.map(|(client, _)| Provider::of(app, realm).settings(&client).id_token_secs);
     lifetime.unwrap_or_default().max(MIN_MEMORY)
 }
@@ -73,14 +72,14 @@ pub fn retention(app: &AppState, realm: &RealmPath, client: &str) -> Span {
 /// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of it
 /// could be exchanged.
 pub fn remembered(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
-    until.max(now(app) + retention(app, realm, client))
+    until.max(app.views().now() + retention(app, realm, client))
 }
 
 /// Returns until when an ID token that a client presents now counts, and with it all that comes of it. The end of its
 /// grant would be remembered that long, also after the lifetime of ID tokens was lowered (G3). All times are seconds
 /// since the epoch.
 pub fn counts_until(app: &AppState, realm: &RealmPath, client: &str, (iat, exp): (u64, u64)) -> u64 {
-    exp.min(iat.saturating_add(memory(app, realm, client))).min(now(app).unix_secs() + MIN_MEMORY)
+    exp.min(iat.saturating_add(memory(app, realm, client))).min(app.views().now().unix_secs() + MIN_MEMORY)
 }
 
 /// Returns the value of the claim.

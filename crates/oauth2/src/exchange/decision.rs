@@ -11,10 +11,10 @@
 //! | RFC 8705 §3 | a client proves the key of a token of its own                    | [`Presented::key_of`] |
 
 use super::{
-    Exchanged,
-    actor::Actor,
+    chain,
+    exchanged::Exchanged,
     may_act::{self, Permission},
-    presented::Presented,
+    presented::{self, Presented},
     record::ExchangeRecord,
 };
 use crate::{
@@ -32,7 +32,7 @@ use crate::{
         exchange::TokenType,
         provider::{Provider, TokenSettings},
     },
-    tokens::{issue::Owner, proof_of_possession},
+    tokens::{owner::Owner, proof_of_possession},
 };
 use std::sync::Arc;
 
@@ -87,7 +87,7 @@ impl ExchangeRequest<'_> {
         record.parties(&subject, actor.as_ref());
         let by = Acting {
             subject: subject.subject().with_level(client.exchange.level_for(subject.auth_level)),
-            actor: Actor::of(request.app, &request.realm, actor.as_ref(), id),
+            actor: presented::actor(request.app, &request.realm, actor.as_ref(), id),
             needs_permission: self.permitted(&subject, actor.as_ref())?,
             trail: &record.trail,
         };
@@ -101,7 +101,7 @@ impl ExchangeRequest<'_> {
         if needs_scope && scope.is_empty() {
             return Err(record.refuse("no policy lets it have any of the scope"));
         }
-        let exchanged = Exchanged::of(&subject, actor.as_ref());
+        let exchanged = chain::extend(&subject, actor.as_ref());
         let mut exchanged =
             exchanged.ok_or_else(|| record.refuse("too many exchanges stand behind the subject's token"))?;
         let by = [Parameter::Audience, Parameter::Resource];
@@ -154,7 +154,7 @@ impl ExchangeRequest<'_> {
         let said = match &subject.may_act {
             Some(claim) => {
                 record.trail.note(may_act::CLAIM);
-                let actor = actor.map(|token| Actor::of(request.app, &request.realm, Some(token), id));
+                let actor = actor.map(|token| presented::actor(request.app, &request.realm, Some(token), id));
                 may_act::allows(claim, id, actor, rules.needs_no_actor)
             }
             None => Ok(Permission::ByPolicy),

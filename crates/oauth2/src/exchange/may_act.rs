@@ -1,11 +1,11 @@
 //! The claim `may_act` (RFC 8693 §4.4): who may act for the subject of a token.
 //!
-//! | rule                                                                | implemented in                    |
-//! |---------------------------------------------------------------------|-----------------------------------|
-//! | a script, policies or the client's settings set it at issuance      | `scripts::may_act`, `named_by`    |
-//! | `client_id` names the clients that may exchange the token           | [`allows`]                        |
-//! | `sub` names those for whom they may act, who prove it by a token    | [`allows`]                        |
-//! | what the claim leaves open, only a policy can allow                 | [`Permission::ByPolicy`]          |
+//! | rule                                                             | implemented in                 |
+//! |------------------------------------------------------------------|--------------------------------|
+//! | a script, policies or the client's settings set it at issuance   | `scripts::may_act`, `named_by` |
+//! | `client_id` names the clients that may exchange the token        | [`allows`]                     |
+//! | `sub` names those for whom they may act, who prove it by a token | [`allows`]                     |
+//! | what the claim leaves open, only a policy can allow              | [`Permission::ByPolicy`]       |
 
 use super::actor::Actor;
 use serde_json::Value;
@@ -60,6 +60,7 @@ pub fn allows(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::exchange::presented;
     use crate::exchange::presented::Presented;
     use serde_json::json;
 
@@ -81,7 +82,7 @@ mod tests {
             (&json!({}), "shop", None, None),
             (&json!({"sub": "bob"}), "shop", Some(&bob), None),
         ] {
-            let actor = actor.map(|token| Actor::of(&app, &realm, Some(token), client));
+            let actor = actor.map(|token| presented::actor(&app, &realm, Some(token), client));
             assert_eq!(allows(claim, client, actor, false).ok(), may, "{claim} {client} {}", actor.is_some());
         }
         assert_eq!(allows(&both, "shop", None, true).ok(), given, "switched on");

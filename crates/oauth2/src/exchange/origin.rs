@@ -1,15 +1,12 @@
 //! Tokens that others came from. What was exchanged for a token ends when that token ends (G3), in the moment in which
 //! its end is true: this is looked up whenever the later token is used, so nothing has to be found and revoked.
 
-use crate::{
-    oidc::session_reference::SessionReference,
-    tokens::active::{self, Active},
-};
+use crate::{oidc::session_reference::SessionReference, tokens::principals};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
 use quorate_crypto::{
     keys::{KeyError, Ring, aead},
-    secrets::{grant_generation, grant_text, parse_grant},
+    secrets::{grant_text, parse_grant},
 };
 use quorate_raft::{ClientId, GrantId, OwnerId, RealmPath, Seq, TokenHash};
 use serde::{Deserialize, Serialize};
@@ -51,39 +48,13 @@ pub enum Revocable {
 }
 
 impl Origin {
-    /// Returns the origin of what is exchanged for an access token; `None` if its grant cannot be read.
-    pub fn of(token: &Active) -> Option<Self> {
-        Some(match token {
-            Active::Opaque(token) => {
-                let template = &token.template;
-                Self {
-                    token: Revocable::Opaque(token.id.hash),
-                    client: Some((template.client.clone(), template.client_fence)),
-                    owner: template.owner_fence.map(|fence| (template.owner.clone(), fence)),
-                    session: None,
-                    is_of_actor: false,
-                }
-            }
-            Active::ClientBased(claims) => {
-                let grant = claims.grant()?;
-                Self {
-                    token: Revocable::ClientBased(claims.jti_hash(), grant),
-                    client: Some(((&*claims.client_id).into(), grant_generation(&grant))),
-                    owner: claims.owner_fence().map(|fence| ((&*claims.sub).into(), fence)),
-                    session: None,
-                    is_of_actor: false,
-                }
-            }
-        })
-    }
-
     /// Whether the token is not revoked, and client and owner are still the ones of that time. Whoever came from it does
     /// not live longer, so its expiry needs no check.
     pub fn is_live(&self, app: &AppState, realm: &RealmPath) -> bool {
         let owner = self.owner.as_ref().map(|(name, fence)| (name.as_str(), *fence));
         let stand = match &self.client {
-            Some((id, fence)) => active::principals_stand(app, realm, (id.as_str(), *fence), owner),
-            None => owner.is_some_and(|owner| active::user_stands(app, realm, owner)),
+            Some((id, fence)) => principals::principals_stand(app, realm, (id.as_str(), *fence), owner),
+            None => owner.is_some_and(|owner| principals::user_stands(app, realm, owner)),
         };
         stand && !self.is_revoked(app)
     }

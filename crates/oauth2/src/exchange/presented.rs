@@ -1,6 +1,7 @@
 //! Tokens that a client presents to have them exchanged: the subject's, and the actor's.
 
 use super::{
+    actor::Actor,
     behind::{self, IdTokenGrant},
     origin::{self, Origin, Revocable},
 };
@@ -10,16 +11,13 @@ use crate::{
     request::Request,
     settings::exchange::TokenType,
     tokens::{
-        active::{self, Active},
-        audience_claim::Addressees,
-        confirmation::Confirmation,
-        issue::{Owner, now},
+        active, active_token::Active, audience_claim::Addressees, confirmation::Confirmation, owner::Owner,
         token_subject::TokenSubject,
     },
 };
-use quorate_app::{decisions::tokens::Login, identity::caller::Caller};
+use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller::Caller};
 use quorate_crypto::{jose::RegisteredClaims, secrets::grant_generation};
-use quorate_raft::{ClientId, Stamp};
+use quorate_raft::{ClientId, RealmPath, Stamp};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -94,7 +92,7 @@ impl Presented {
             let hidden = request.app.ring().ok().and_then(|ring| claims.hidden(&ring));
             (modification.session, modification.origins) = hidden.ok_or(ENDED)?;
         }
-        let own = Origin { session: modification.session, ..Origin::of(token).ok_or(ENDED)? };
+        let own = Origin { session: modification.session, ..token.origin().ok_or(ENDED)? };
         let mut origins = modification.origins;
         origins.push(own.clone());
         let auth_time = match token {
@@ -151,7 +149,7 @@ impl Presented {
         let app = request.app;
         let text = |name: &str| claims.get(name).and_then(Value::as_str);
         let number = |name: &str| claims.get(name).and_then(Value::as_u64);
-        let now = now(app);
+        let now = app.views().now();
         let RegisteredClaims { aud, iat, exp, .. } = RegisteredClaims::of(&claims);
         let client = ClientId::from(aud.as_str().ok_or(NOT_OURS)?);
         let life = iat.integer().zip(exp.integer()).ok_or(NOT_OURS)?;
@@ -241,4 +239,10 @@ impl Presented {
             origins: Vec::new(),
         }
     }
+}
+
+/// Returns the owner of the actor's `token`, or else the `client` that asks for the exchange.
+pub fn actor<'a>(app: &'a AppState, realm: &'a RealmPath, token: Option<&'a Presented>, client: &'a str) -> Actor<'a> {
+    let is_user = token.is_some_and(|token| matches!(token.owner, Owner::User(..)));
+    Actor::named(app, realm, token.map_or(client, |token| &token.sub), is_user)
 }

@@ -14,12 +14,12 @@
 use crate::{
     authorization::{pkce, redirect},
     client_auth,
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result, unexpected},
     grants::redeem,
     request::Request,
     settings::security_profile::Profile,
     tokens::{
+        admission::TokenRequest,
         details::Details,
         dpop::Proof,
         issue::TokenResponse,

@@ -1,18 +1,19 @@
 //! Grant of backchannel authentication, at the token endpoint.
 //!
-//! | CIBA Core | requirement                                                | implemented in      |
-//! |-----------|------------------------------------------------------------|---------------------|
-//! | §10.1     | `auth_req_id` REQUIRED, issued to this client              | [`grant`]           |
-//! | §11       | `slow_down`; clients in push mode do not poll              | [`grant`]           |
-//! | §11       | `authorization_pending`, `access_denied`, `expired_token`  | [`redeem`]          |
-//! | §10.1.1   | it works once                                              | `StartGrant` (raft) |
+//! | CIBA Core | requirement                                               | implemented in      |
+//! |-----------|-----------------------------------------------------------|---------------------|
+//! | §10.1     | `auth_req_id` REQUIRED, issued to this client             | [`grant`]           |
+//! | §11       | `slow_down`; clients in push mode do not poll             | [`grant`]           |
+//! | §11       | `authorization_pending`, `access_denied`, `expired_token` | [`redeem`]          |
+//! | §10.1.1   | it works once                                             | `StartGrant` (raft) |
 
 use crate::{
-    endpoints::{backchannel::stored::BackchannelRequest, token::TokenRequest},
+    endpoints::backchannel::stored::BackchannelRequest,
     error::{Code, Error, Result, unexpected},
     settings::backchannel::DeliveryMode,
     tokens::{
-        issue::{TokenResponse, now},
+        admission::TokenRequest,
+        issue::TokenResponse,
         user_tokens::{self, UserTokens},
     },
 };
@@ -64,7 +65,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
 /// See CIBA Core §11.
 pub async fn redeem(asked: &TokenRequest<'_>, stored: &BackchannelRequest) -> Result<TokenResponse> {
     let app = asked.http.app;
-    let record = app.views().devices.get(&stored.hash).filter(|record| now(app) < record.expires);
+    let record = app.views().devices.get(&stored.hash).filter(|record| app.views().now() < record.expires);
     let denied = || Error::new(Code::AccessDenied, "Login failure");
     let authorization = match &record.ok_or(Error::of(Code::ExpiredToken))?.decision {
         Decision::Pending => {
@@ -73,7 +74,8 @@ pub async fn redeem(asked: &TokenRequest<'_>, stored: &BackchannelRequest) -> Re
         Decision::Denied(_) => return Err(denied()),
         Decision::Allowed(_, authorization) => authorization.clone(),
     };
-    let user = user_tokens::owner(asked, &authorization).ok().filter(|user| !lockout::is_locked(user, now(app)));
+    let user =
+        user_tokens::owner(asked, &authorization).ok().filter(|user| !lockout::is_locked(user, app.views().now()));
     let (user, scope) = (user.ok_or_else(denied)?, authorization.scope.clone());
     let tokens = UserTokens::prepare(asked, authorization, user, scope).await?;
     let pushed = stored.contents.auth_req_id.as_deref().filter(|_| stored.contents.mode == DeliveryMode::Push);

@@ -15,16 +15,17 @@ use crate::{
         authorization_details,
         resources::{self, Parameter},
     },
-    endpoints::token::TokenRequest,
     error::Result,
-    exchange::Exchanged,
+    exchange::exchanged::Exchanged,
     scope::{self, scope_policy},
     scripts::scope::Purpose,
     settings::grant_type::GrantType,
     tokens::{
+        admission::TokenRequest,
         audience_claim::Addressees,
-        issue::{Grant, Owner, TokenResponse, now},
-        modification::Draft,
+        draft::Draft,
+        issue::{Grant, TokenResponse},
+        owner::Owner,
         token_subject::TokenSubject,
     },
 };
@@ -83,7 +84,7 @@ pub async fn prepare<'g>(
     content.modification.aud = content.modification.aud.or(default_audience);
     authorization_details::add(&mut content, granted);
     if let Some(addressed) = Exchanged::addressed(audience) {
-        content = addressed.shape(content, client.id.as_str(), now(app));
+        content = addressed.shape(content, client.id.as_str(), app.views().now());
     }
     Ok(Grant {
         app,

@@ -10,9 +10,9 @@
 
 use crate::{
     authorization::pkce,
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result, unexpected},
     tokens::{
+        admission::TokenRequest,
         issue::TokenResponse,
         user_tokens::{self, UserTokens},
     },

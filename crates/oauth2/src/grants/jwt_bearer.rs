@@ -1,17 +1,18 @@
 //! JWT bearer grant (RFC 7523 §2.1): a trusted issuer says who a user is, and what the user has consented to.
 //!
-//! | source        | requirement                                                | implemented in  |
-//! |---------------|------------------------------------------------------------|-----------------|
-//! | 7523 §3       | the realm trusts the issuer, for this user and this scope  | `TrustedIssuer` |
-//! | 7523 §3       | signature, addressee, times; each assertion is used once   | [`external_jwt`] |
-//! | RFC 7521 §4.1 | no refresh token: the client gets a new assertion          | [`grant`]       |
+//! | source        | requirement                                               | implemented in   |
+//! |---------------|-----------------------------------------------------------|------------------|
+//! | 7523 §3       | the realm trusts the issuer, for this user and this scope | `TrustedIssuer`  |
+//! | 7523 §3       | signature, addressee, times; each assertion is used once  | [`external_jwt`] |
+//! | RFC 7521 §4.1 | no refresh token: the client gets a new assertion         | [`grant`]        |
 
 use crate::{
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     external_jwt,
     grants::trusted_issuer::{TrustedIssuer, Vouched},
-    tokens::{issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens},
+    tokens::{
+        admission::TokenRequest, issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens,
+    },
 };
 use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller, state::views::Entry};
 use quorate_crypto::{jose::UnverifiedJwt, keys::Algorithm};

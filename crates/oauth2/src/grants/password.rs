@@ -10,12 +10,14 @@
 //! | AM          | a journey that asks for more than a password is a fault | [`grant`]            |
 
 use crate::{
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     grants::basis::{Approval, Basis},
     scope::{self, scope_policy},
     scripts::scope::Purpose,
-    tokens::{details::Details, issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens},
+    tokens::{
+        admission::TokenRequest, details::Details, issue::TokenResponse, new_authorization::without_redirect,
+        user_tokens::UserTokens,
+    },
 };
 use quorate_app::{decisions::tokens::Login, identity::caller};
 use quorate_authn::{

@@ -1,20 +1,19 @@
 //! Applies today's rules to an authorization from earlier: at a refresh, and when a code, a device code or an
 //! `auth_req_id` is redeemed. The stored authorization does not change.
 //!
-//! | what is dropped                                                       | implemented in                     |
-//! |-----------------------------------------------------------------------|------------------------------------|
-//! | scope that the client may no longer request                           | [`reassess`]                       |
-//! | consented scope that a policy denies                                  | [`by_policy`]                      |
-//! | scope without consent that the policies would not grant again         | [`by_policy`]                      |
-//! | claims that were requested by name, with the scope they belong to     | [`reassess`]                       |
-//! | authorization details that are denied, or whose type the client lacks | [`reassess`]                       |
-//! | audience scopes that the audience's policies do not grant             | [`audience`](crate::scope::audience)      |
-//! | resources that the client may no longer name                          | [`resources`](crate::authorization::resources)    |
+//! | what is dropped                                                       | implemented in                                 |
+//! |-----------------------------------------------------------------------|------------------------------------------------|
+//! | scope that the client may no longer request                           | [`reassess`]                                   |
+//! | consented scope that a policy denies                                  | [`by_policy`]                                  |
+//! | scope without consent that the policies would not grant again         | [`by_policy`]                                  |
+//! | claims that were requested by name, with the scope they belong to     | [`reassess`]                                   |
+//! | authorization details that are denied, or whose type the client lacks | [`reassess`]                                   |
+//! | audience scopes that the audience's policies do not grant             | [`audience`](crate::scope::audience)           |
+//! | resources that the client may no longer name                          | [`resources`](crate::authorization::resources) |
 
 use super::basis::{Approval, Basis};
 use crate::{
     authorization::authorization_details,
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     exchange::actor::Actor,
     oidc::claims::ClaimsRequest,
@@ -22,7 +21,7 @@ use crate::{
         self,
         scope_policy::{self, Acting, PolicySubject},
     },
-    tokens::{details::Details, token_subject::TokenSubject},
+    tokens::{admission::TokenRequest, details::Details, token_subject::TokenSubject},
 };
 use quorate_app::decisions::trail::PolicyTrail;
 use quorate_raft::grant_sets::Authorization;

@@ -2,7 +2,7 @@
 //!
 //! A replay revokes the grant. The revocation must outlast the grant's ID tokens, because those can be exchanged (G3).
 
-use crate::{endpoints::revoke, error::Result, exchange::behind, request::Request};
+use crate::{error::Result, exchange::behind, request::Request, tokens::revocation};
 use quorate_crypto::secrets::grant_set_hint;
 use quorate_raft::{
     Command, FormatLevel, Outcome, Refusal,
@@ -30,7 +30,7 @@ pub async fn propose(request: &Request<'_>, authorization: &Authorization, redem
     let revoked_until = app.views().revoked.pin().get(grant).copied();
     if let (Outcome::Refused(Refusal::Replayed), Some(until)) = (&outcome, revoked_until) {
         let hint = grant_set_hint(realm, client, owner);
-        Box::pin(revoke::grant(request, (client, owner), (hint, *grant), until)).await?;
+        Box::pin(revocation::grant(request, (client, owner), (hint, *grant), until)).await?;
     }
     Ok(outcome)
 }

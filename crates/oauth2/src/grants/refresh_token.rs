@@ -14,13 +14,13 @@
 
 use crate::{
     client_auth,
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result, unexpected},
     grants::redeem,
     request::Request,
     scope,
     scripts::scope::Purpose,
     tokens::{
+        admission::TokenRequest,
         issue::TokenResponse,
         macaroon::{self, Unwrapped},
         proof_of_possession::{self, Binding},

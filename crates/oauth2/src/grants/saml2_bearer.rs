@@ -12,11 +12,10 @@ mod assertion;
 
 use super::jwt_bearer::issue;
 use crate::{
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     external_jwt::{Accepted, Rules},
     grants::trusted_issuer::{TrustedIssuer, Vouched},
-    tokens::issue::TokenResponse,
+    tokens::{admission::TokenRequest, issue::TokenResponse},
 };
 use assertion::SamlAssertion;
 use base64::{

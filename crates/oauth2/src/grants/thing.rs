@@ -5,14 +5,13 @@
 
 use super::jwt_bearer::{issue, login};
 use crate::{
-    client_auth::AuthenticatedClient,
-    endpoints::token::TokenRequest,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result},
     request::Request,
     scope::{self, scope_policy},
     scripts::scope::Purpose,
     settings::grant_type::GrantType,
-    tokens::issue::TokenResponse,
+    tokens::{admission::TokenRequest, issue::TokenResponse},
 };
 use quorate_app::identity::caller::Caller;
 

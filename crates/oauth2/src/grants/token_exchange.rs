@@ -10,11 +10,10 @@
 use super::basis::{Approval, Basis};
 use crate::{
     authorization::authorization_details,
-    endpoints::token::TokenRequest,
     error::{Error, Result},
     exchange::{
-        Exchanged,
         decision::{AllowedExchange, ExchangeRequest},
+        exchanged::Exchanged,
         origin::Origin,
         presented::Presented,
         record::ExchangeRecord,
@@ -26,10 +25,12 @@ use crate::{
     request::Unconfirmed,
     settings::{exchange::TokenType, grant_type::GrantType},
     tokens::{
+        admission::TokenRequest,
         details::Details,
-        issue::{self, Grant, Owner, TokenResponse},
-        modification::Draft,
+        draft::Draft,
+        issue::{Grant, TokenResponse},
         new_authorization::without_redirect,
+        owner::Owner,
         proof_of_possession::Binding,
         user_tokens::{self, UserTokens},
     },
@@ -184,7 +185,7 @@ impl Exchange<'_> {
         };
         let mut content = draft.modify().await?;
         content.modification.session = subject.session;
-        let content = exchanged.shape(content, client.id.as_str(), issue::now(request.app));
+        let content = exchanged.shape(content, client.id.as_str(), request.app.views().now());
         let grant = Grant {
             app: request.app,
             realm: &request.realm,
@@ -225,7 +226,7 @@ async fn id_token_alone(
         profile,
         is_all_it_gets: true,
     };
-    let issued = issue::now(request.app);
+    let issued = request.app.views().now();
     let id_token = IdToken {
         app: request.app,
         realm: &request.realm,

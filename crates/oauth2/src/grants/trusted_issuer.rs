@@ -8,11 +8,11 @@
 
 use super::jwt_bearer;
 use crate::{
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     request::Request,
     scope::{self, scope_policy},
     scripts::{jwt_issuer, scope::Purpose},
+    tokens::admission::TokenRequest,
 };
 use quorate_app::{
     app::AppState,

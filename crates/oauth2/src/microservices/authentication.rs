@@ -4,7 +4,6 @@
 use super::settings::MicroserviceSettings;
 use crate::{
     client_auth::authenticate,
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     grants::client_credentials,
     request::Request,
@@ -14,7 +13,7 @@ use crate::{
         grant_type::GrantType,
         provider::{self, Format, Provider},
     },
-    tokens::audience_claim::Addressees,
+    tokens::{admission::TokenRequest, audience_claim::Addressees},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_crypto::keys::Algorithm;

@@ -14,14 +14,17 @@
 
 use super::{
     authentication::{signed, spellings},
-    authorized,
     settings::MicroserviceSettings,
 };
 use crate::{
-    client_auth::AuthenticatedClient,
-    endpoints::token::TokenRequest,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result},
-    exchange::{Exchanged, actor::Actor, may_act, presented::Presented, record::ExchangeRecord},
+    exchange::{
+        actor::Actor,
+        chain, may_act,
+        presented::{self, Presented},
+        record::ExchangeRecord,
+    },
     oidc::id_token,
     request::Request,
     response as http_answer,
@@ -37,11 +40,13 @@ use crate::{
         provider::Provider,
     },
     tokens::{
-        active::{self, Active},
+        active,
+        active_token::Active,
+        admission::TokenRequest,
         audience_claim::Addressees,
         issue::{self, Grant},
         modification::{Content, Modification},
-        proof_of_possession::Binding,
+        proof_of_possession::{Binding, authorized},
     },
 };
 use actix_web::{HttpResponse, http::StatusCode};
@@ -136,9 +141,9 @@ pub async fn decide(
     let by = Exchanger { request, settings, client, profile, record, subject: &subject, actor: actor.as_ref() };
     by.permitted()?;
     let content = if is_reissue(request) { by.reissued(scope).await? } else { by.by_policy().await? };
-    let exchanged = Exchanged::of(&subject.token, of_actor);
+    let exchanged = chain::extend(&subject.token, of_actor);
     let exchanged = exchanged.ok_or_else(|| refused("too many exchanges stand behind the token"))?;
-    Ok(AllowedToken { subject: subject.token, content: exchanged.shape(content, client, issue::now(request.app)) })
+    Ok(AllowedToken { subject: subject.token, content: exchanged.shape(content, client, request.app.views().now()) })
 }
 
 /// Reads a token, whatever the client says it is: the old service did not look at the type, and clients send wrong ones.
@@ -284,7 +289,7 @@ impl Exchanger<'_> {
     }
 
     fn acting(&self) -> Actor<'_> {
-        Actor::of(self.request.app, &self.request.realm, self.actor.map(|actor| &actor.token), self.client)
+        presented::actor(self.request.app, &self.request.realm, self.actor.map(|actor| &actor.token), self.client)
     }
 
     /// Checks that the subject's token lets somebody act, if there is an actor.

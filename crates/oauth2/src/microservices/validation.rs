@@ -1,6 +1,6 @@
 //! `service/introspect`: what a token says (RFC 7662 in shape). Resource servers ask with a token of their own.
 
-use super::{authorized, settings::MicroserviceSettings};
+use super::settings::MicroserviceSettings;
 use crate::{
     endpoints::introspect,
     error::{Error, Result},
@@ -9,10 +9,7 @@ use crate::{
     request::Request,
     response as http_answer,
     settings::provider::Provider,
-    tokens::{
-        active::{self, Active},
-        client_based,
-    },
+    tokens::{active, active_token::Active, client_based, proof_of_possession::authorized},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use serde_json::{Value, json};

@@ -11,8 +11,8 @@
 //! | RFC 6749 §3.3      | no claims of scopes that the client's profile lacks | [`ClaimsRequest::limit`]   |
 
 use crate::{
-    endpoints::userinfo,
     error::{Error, Result},
+    oidc::standard_claims,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -124,7 +124,7 @@ impl ClaimsRequest {
     pub fn parse(sent: &str) -> Result<Self> {
         let mut request = Self::parse_all(sent)?;
         for place in [&mut request.id_token, &mut request.userinfo] {
-            place.retain(|name| userinfo::scope_of(name).is_some());
+            place.retain(|name| standard_claims::scope_of(name).is_some());
         }
         Ok(request)
     }
@@ -166,7 +166,7 @@ impl ClaimsRequest {
     /// Keeps only the claims of permitted scopes, and those that belong to none.
     pub fn limit(&mut self, is_permitted: impl Fn(&str) -> bool) {
         for place in [&mut self.id_token, &mut self.userinfo] {
-            place.retain(|name| userinfo::scope_of(name).is_none_or(&is_permitted));
+            place.retain(|name| standard_claims::scope_of(name).is_none_or(&is_permitted));
         }
     }
 
@@ -174,7 +174,7 @@ impl ClaimsRequest {
     /// requested.
     pub fn scopes(&self) -> BTreeSet<&'static str> {
         let names = self.id_token.0.keys().chain(self.userinfo.0.keys());
-        names.filter_map(|name| userinfo::scope_of(name)).collect()
+        names.filter_map(|name| standard_claims::scope_of(name)).collect()
     }
 }
 

@@ -16,10 +16,10 @@
 use super::{
     session_reference::SessionReference,
     signer::{self, Signer},
+    user_claims::UserClaims,
 };
 use crate::{
-    client_auth::{self, AuthenticatedClient},
-    endpoints::userinfo::UserClaims,
+    client_auth::authenticated::AuthenticatedClient,
     error::Result,
     exchange::{behind, may_act},
     request::Request,
@@ -201,7 +201,7 @@ impl Hint {
 
     /// Returns the user that the token is about. A pairwise subject does not tell who it is.
     pub fn whose(&self, app: &AppState, realm: &RealmPath) -> Whose {
-        match client_auth::find(app, realm, &self.client) {
+        match Client::find(app, realm, &self.client) {
             Some((client, _)) if client.openid.subject_type != SubjectType::Pairwise => {
                 Whose::User(self.subject.as_str().into())
             }
@@ -211,7 +211,7 @@ impl Hint {
 
     /// Whether the token is about this user.
     pub fn is_about(&self, app: &AppState, realm: &RealmPath, provider: &Provider, user: &str) -> bool {
-        match client_auth::find(app, realm, &self.client) {
+        match Client::find(app, realm, &self.client) {
             Some((client, _)) if client.openid.subject_type == SubjectType::Pairwise => {
                 client.subject(provider, user).is_ok_and(|subject| *subject == *self.subject)
             }

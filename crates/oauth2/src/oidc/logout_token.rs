@@ -11,9 +11,8 @@
 
 use super::{session_reference::SessionReference, signer::Signer};
 use crate::{
-    client_auth,
     error::{Result, unexpected},
-    settings::{openid::LogoutEndpoint, provider::Provider},
+    settings::{client::Client, openid::LogoutEndpoint, provider::Provider},
     tokens::client_based,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -141,7 +140,7 @@ impl Notice {
     pub fn token(&self, app: &AppState) -> Result<Option<(Box<str>, String)>> {
         let data = &self.ended.session.data;
         let realm: &RealmPath = &data.realm;
-        let Some((client, _)) = client_auth::find(app, realm, &self.client) else { return Ok(None) };
+        let Some((client, _)) = Client::find(app, realm, &self.client) else { return Ok(None) };
         let Some(address) = &client.openid.backchannel else { return Ok(None) };
         let provider = Provider::of(app, realm);
         let (sid, issuer) = self.known.split_once(' ').unwrap_or_default();

@@ -1,16 +1,15 @@
 //! Signs what clients get as a JWT, and encrypts it if they want that: ID tokens, logout tokens, authorization responses,
 //! userinfo and introspection.
 //!
-//! | source           | requirement                                                     | implemented in      |
-//! |------------------|-----------------------------------------------------------------|---------------------|
-//! | OIDC Core §10.1  | signed with a key of the realm, or with the client's secret     | [`Signer::new`]     |
-//! | OIDC Core §10.2  | signed first, then encrypted                                    | [`Signer::sign`]    |
-//! | AM               | a mark of this cluster in what is signed with a client's secret | [`Signer::sign_as`] |
+//! | source          | requirement                                                     | implemented in      |
+//! |-----------------|-----------------------------------------------------------------|---------------------|
+//! | OIDC Core §10.1 | signed with a key of the realm, or with the client's secret     | [`Signer::new`]     |
+//! | OIDC Core §10.2 | signed first, then encrypted                                    | [`Signer::sign`]    |
+//! | AM              | a mark of this cluster in what is signed with a client's secret | [`Signer::sign_as`] |
 //!
 //! A client knows its secret, and could sign with it whatever it likes. The mark shows what this cluster has signed.
 
 use crate::{
-    client_auth,
     error::{Code, Error, Result},
     settings::{algorithms::JwtKind, client::Client, provider::Provider, security_profile::Profile},
 };
@@ -169,7 +168,7 @@ pub fn verified(app: &AppState, realm: &RealmPath, token: &str) -> Option<Map<St
         return if let Value::Object(claims) = claims { Some(claims) } else { None };
     }
     let signed = UnverifiedJwt::parse(token).filter(|signed| signed.algorithm.asymmetric().is_none())?;
-    let (client, _) = client_auth::find(app, realm, signed.registered_claims().aud.as_str()?)?;
+    let (client, _) = Client::find(app, realm, signed.registered_claims().aud.as_str()?)?;
     let mut claims = client.secrets.keys(app).find_map(|secret| signed.verify_with_secret(&secret).cloned())?;
     let mark = claims.remove(MARK)?;
     let marked = aead::decrypt(&ring, LABEL, mark.get("sig")?.as_str()?)?;

@@ -15,11 +15,10 @@ use crate::{
     exchange::may_act,
     tokens::{
         audience_claim::Addressees,
-        issue::now,
-        modification::{Content, Draft, Modification, failed},
+        draft::{Draft, failed},
+        modification::{Content, Modification},
     },
 };
-use quorate_policy::protected_claims::is_protected_from_scripts;
 use quorate_raft::Span;
 use serde_json::{Map, Value, json};
 
@@ -46,7 +45,7 @@ const RESPONSE: [&str; 10] = [
 /// `server_error` if the script fails. Without its decision, no token may be issued.
 pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
     let Draft { request, client, settings, subject, grant_type, scope, auth_time, auth_level, .. } = draft;
-    let now = now(request.app);
+    let now = request.app.views().now();
     let expires = (now + settings.access_ttl).unix_secs() * 1000;
     let mut input = input(request, client.0, subject.user());
     let token = json!({

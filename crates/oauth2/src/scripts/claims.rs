@@ -8,8 +8,11 @@
 
 use super::{REFUSAL, input, refused, run};
 use crate::{
-    endpoints::userinfo::{self, UserClaims},
     error::{Code, Error, Result},
+    oidc::{
+        standard_claims,
+        user_claims::{self, UserClaims},
+    },
     settings::{
         claims::{OVERRIDABLE, is_fixed},
         openid::SubjectType,
@@ -33,8 +36,9 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
     if provider.subname && client.1.openid.subject_type == SubjectType::Public {
         own.insert("subname".into(), (*owner).into());
     }
-    let updated_at = userinfo::claims(provider, wanted.profile, scope, requested).remove(userinfo::UPDATED_AT);
-    own.extend(updated_at.map(|at| (userinfo::UPDATED_AT.to_owned(), at)));
+    let updated_at =
+        user_claims::claims(provider, wanted.profile, scope, requested).remove(standard_claims::UPDATED_AT);
+    own.extend(updated_at.map(|at| (standard_claims::UPDATED_AT.to_owned(), at)));
 
     let mut input = input(request, client.0, Some(owner));
     let named = requested

@@ -5,7 +5,7 @@ use crate::{
     error::{Code, Error, Result},
     request::Request,
     settings::client::Client,
-    tokens::active::Active,
+    tokens::active_token::Active,
 };
 use serde_json::{Map, Value, json};
 

@@ -42,7 +42,7 @@ use quorate_app::{
 };
 use quorate_base::text::{locales::Locales, uri::redirect_uri};
 use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption};
-use quorate_raft::{RealmPath, Seq};
+use quorate_raft::{Kind, RealmPath, Seq};
 use serde_json::{Map, Value};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -191,6 +191,13 @@ pub struct Client {
 }
 
 impl Client {
+    /// Returns an active client and its fence. The client is not authenticated.
+    pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Self>, Seq)> {
+        let entry = app.document(realm, Kind::OAuth2Client, id)?;
+        let (client, fence) = Self::of(app.views(), realm, &entry);
+        client.active.then_some((client, fence))
+    }
+
     /// Returns the name that people see; without one, the client's `id`.
     pub fn name<'n>(&'n self, locales: &Locales, id: &'n str) -> &'n str {
         self.names.find("", locales).filter(|name| !name.is_empty()).unwrap_or(id)

@@ -1,14 +1,14 @@
 //! First-party caveats of [macaroons](super::macaroon): JSON objects whose members narrow the claim of the same name.
 //!
-//! | member  | effect                                                                        |
-//! |---------|-------------------------------------------------------------------------------|
-//! | `scope` | intersection                                                                  |
-//! | `exp`   | the earliest                                                                  |
-//! | `aud`   | intersection; an empty one makes the token invalid                            |
-//! | `cnf`   | binds the token to a certificate; two different keys make the token invalid   |
-//! | others  | make the token invalid, because a restriction is never ignored                |
+//! | member  | effect                                                                      |
+//! |---------|-----------------------------------------------------------------------------|
+//! | `scope` | intersection                                                                |
+//! | `exp`   | the earliest                                                                |
+//! | `aud`   | intersection; an empty one makes the token invalid                          |
+//! | `cnf`   | binds the token to a certificate; two different keys make the token invalid |
+//! | others  | make the token invalid, because a restriction is never ignored              |
 
-use super::{active::Active, audience_claim::Addressees, confirmation::Confirmation, modification::Modification};
+use super::{active_token::Active, audience_claim::Addressees, confirmation::Confirmation, modification::Modification};
 use quorate_raft::Stamp;
 use serde::Deserialize;
 use std::sync::Arc;

@@ -3,10 +3,9 @@
 
 use super::modification::{Content, Modification};
 use crate::{
-    authorization::authorization_details,
-    endpoints::authorize::journey,
+    authorization::{authorization_details, login::journey},
     error::{Error, Result},
-    exchange::{Exchanged, origin},
+    exchange::{exchanged::Exchanged, origin},
     grants::basis::Basis,
     oidc::{claims::Requested, session_reference::SessionReference},
     settings::provider::Provider,

@@ -8,15 +8,16 @@
 //! | AM          | the claims of a JWT                                | [`Grant::finish`]  |
 
 use super::{
+    admission::Admission,
     audience_claim::Addressees,
     client_based::{self, AccessClaims},
     confirmation::Confirmation,
     macaroon,
     modification::{Content, Modification},
+    owner::Owner,
 };
 use crate::{
-    client_auth::AuthenticatedClient,
-    endpoints::token::Admission,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result, unexpected},
     exchange::origin,
     request::{Reads, Request},
@@ -30,24 +31,13 @@ use quorate_crypto::{
     secrets::{self, HandleKind, Minted},
 };
 use quorate_raft::{
-    Command, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp,
+    Command, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Span, Stamp,
     blacklist::Spend,
     grant_sets::{IssueAccess, NewAccess, NewToken, Template},
 };
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::{borrow::Cow, sync::Arc};
-
-/// Resource owner of a token.
-#[derive(Clone, Debug)]
-pub enum Owner {
-    /// The client itself.
-    Client,
-    /// Another client, whose token was exchanged.
-    OtherClient(OwnerId),
-    /// A user: canonical name and fence of the user's document.
-    User(OwnerId, Seq),
-}
 
 /// Everything about a token that is known before it is stored or signed.
 pub struct Grant<'g> {
@@ -93,12 +83,6 @@ impl Prepared {
             Self::ClientBased(jti, ..) => NewToken::ClientBased { jti: jti.hash(), ttl },
         }
     }
-}
-
-/// Current time for checks that are made outside the log. It never precedes log time, so a slow clock cannot make an
-/// expired token valid again.
-pub fn now(app: &AppState) -> Stamp {
-    app.views().now()
 }
 
 /// Returns when the token that `command` issues was issued and when it expires.
@@ -164,7 +148,7 @@ impl Grant<'_> {
                 if !reads.are_confirmed() {
                     self.app.read_barrier().await?;
                 }
-                let issued = now(self.app);
+                let issued = self.app.views().now();
                 Ok((issued, issued + self.content.ttl))
             }
         }
@@ -195,7 +179,7 @@ impl Grant<'_> {
                 let access = NewAccess {
                     hash: minted.hash(),
                     template: Arc::new(self.template(audit_process)),
-                    auth_time: self.auth_time.unwrap_or_else(|| now(self.app).unix_secs()),
+                    auth_time: self.auth_time.unwrap_or_else(|| self.app.views().now().unix_secs()),
                     audit_counter,
                     ttl: self.content.ttl,
                 };

@@ -3,7 +3,7 @@
 //! The macaroon's root key is the usual token, opaque or client-based, and its identifier is that token encrypted for the
 //! cluster. So the holder never sees a token without the caveats, and expiry and revocation work as for any other.
 
-use super::{caveats::Caveats, issue::now};
+use super::caveats::Caveats;
 use crate::{
     error::{Error, Result},
     settings::macaroon::MacaroonTemplate,
@@ -72,7 +72,7 @@ pub fn unwrap<'t>(app: &AppState, http: &HttpRequest, text: &'t str) -> Result<O
     let conditions = macaroon.conditions(own.clone(), sent.filter_map(|text| Macaroon::parse(text.trim())).collect());
     let caveats = conditions.and_then(|conditions| Caveats::parse(&conditions));
     let heirs = (!own.is_empty()).then_some(MacaroonTemplate { format: macaroon.format, caveats: own });
-    let caveats = caveats.filter(|caveats| caveats.exp.is_none_or(|exp| exp > now(app).unix_secs()));
+    let caveats = caveats.filter(|caveats| caveats.exp.is_none_or(|exp| exp > app.views().now().unix_secs()));
     Ok(caveats.map(|caveats| Unwrapped { token: token.into(), caveats, heirs }))
 }
 

@@ -8,11 +8,7 @@
 //! | RFC 8705 §4 | refresh tokens of public clients are bound as well                      | [`Binding::refreshed`] |
 //! | RFC 8705 §4 | those of other clients are not: a client can change its key             | [`Binding::refreshed`] |
 
-use super::{
-    active::{self, Active},
-    confirmation::Confirmation,
-    dpop::Proof,
-};
+use super::{active, active_token::Active, confirmation::Confirmation, dpop::Proof};
 use crate::{
     bearer,
     client_auth::certificate,

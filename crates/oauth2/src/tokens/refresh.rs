@@ -10,9 +10,8 @@
 //! A client-based refresh token is a signed wrapper around an opaque one, its `jti`. So both kinds are valid as long as
 //! the log says so, and can be revoked like each other.
 
-use super::{client_based, macaroon, proof_of_possession::Binding};
+use super::{admission::TokenRequest, client_based, macaroon, proof_of_possession::Binding};
 use crate::{
-    endpoints::token::TokenRequest,
     error::Error,
     settings::{
         grant_type::GrantType,

@@ -10,15 +10,16 @@
 //! | RFC 6749 §5.1      | a refresh token, if the client gets one                   | [`refresh::offer`]      |
 
 use super::{
+    admission::TokenRequest,
     details::{self, Details},
-    issue::{self, Grant, Owner, Prepared, TokenResponse},
-    modification::Draft,
+    draft::Draft,
+    issue::{self, Grant, Prepared, TokenResponse},
+    owner::Owner,
     refresh,
     token_subject::TokenSubject,
 };
 use crate::{
     authorization::{authorization_details, resources},
-    endpoints::token::TokenRequest,
     error::Result,
     grants::reassessment::reassess,
     oidc::{
@@ -133,7 +134,7 @@ impl<'t> UserTokens<'t> {
         let wanted = authorization_details::narrow(request.params, provider, &client.client, &details.authorized)?;
         details.authorized = wanted;
         let content = draft.modify().await?;
-        let content = details::for_access_token(&authorization, details, audience, content, issue::now(request.app));
+        let content = details::for_access_token(&authorization, details, audience, content, request.app.views().now());
         let grant = Grant {
             app: request.app,
             realm: &request.realm,

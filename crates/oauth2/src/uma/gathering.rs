@@ -2,22 +2,18 @@
 //! ticket that knows the party. Only the decision uses the ticket up; a GET changes nothing.
 
 use super::{
-    GATHERING,
     party::RequestingParty,
+    paths::{GATHERING, url},
     settings::UmaSettings,
     ticket::{GatheredClaims, Ticket},
-    url,
 };
 use crate::{
-    authorization::pkce,
-    client_auth,
-    endpoints::authorize::journey,
+    authorization::{login::journey, pkce},
     error::{Code, Error, Result},
     oidc::session_reference::SessionReference,
     request::Request,
     response::{redirect, with_query},
     settings::{client::Client, grant_type::GrantType, provider::Provider},
-    tokens::issue::now,
 };
 use actix_web::{
     HttpResponse,
@@ -68,8 +64,7 @@ pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings) -> Res
         return Err(Error::new(Code::NotFound, "This realm gathers no claims: send an ID token as claim_token."));
     }
     let id = params.get("client_id").ok_or_else(|| Error::invalid_request("Missing parameter, 'client_id'"))?;
-    let client =
-        client_auth::find(app, realm, id).filter(|(client, _)| client.grant_types.contains(GrantType::UmaTicket));
+    let client = Client::find(app, realm, id).filter(|(client, _)| client.grant_types.contains(GrantType::UmaTicket));
     let (client, _) = client.ok_or(Error::of(Code::InvalidClient))?;
     let address = return_address(request, &client)?;
     let locale = params.get("ui_locales");
@@ -119,7 +114,7 @@ pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings) -> Res
     let session = provider.tokens_end_with_session.then(|| SessionReference::of(&caller));
     let party =
         RequestingParty { name: caller.name().into(), fence: caller.session.data.fence, session, exchanged: None };
-    let until = now(app) + CLAIMS_TTL;
+    let until = app.views().now() + CLAIMS_TTL;
     ticket.gathered =
         Some(GatheredClaims { party, challenge, persists: params.get("save_consent") == Some("on"), until });
     Ok(back("ticket", &ticket.successor(request, settings)?))

@@ -1,31 +1,30 @@
 //! The UMA grant (Grant §3.3): a client exchanges a ticket for an RPT.
 //!
-//! | source | requirement                                                        | implemented in |
-//! |--------|--------------------------------------------------------------------|----------------|
-//! | §5.5   | a ticket counts once; a second use revokes what the first one got  | [`answer`]     |
+//! | source | requirement                                                         | implemented in |
+//! |--------|---------------------------------------------------------------------|----------------|
+//! | §5.5   | a ticket counts once; a second use revokes what the first one got   | [`answer`]     |
 //! | §3.3.4 | wanted: the ticket's scopes, and requested ones that the client has | `assess`       |
-//! | AM     | `grantRptConditions`: when a part of them is enough                | `suffices`     |
-//! | §3.3.6 | `need_info` and `request_submitted` come with a new ticket         | [`answer`]     |
-//! |        | a party does not learn whether the owner sees or denied a request  | `submit`       |
+//! | AM     | `grantRptConditions`: when a part of them is enough                 | `suffices`     |
+//! | §3.3.6 | `need_info` and `request_submitted` come with a new ticket          | [`answer`]     |
+//! |        | a party does not learn whether the owner sees or denied a request   | `submit`       |
 
 use super::{
-    GATHERING,
+    error::error_response,
     notice::{self, Notice},
     party::{ID_TOKEN, PCT, RequestingParty},
+    paths::{GATHERING, url},
     policies::ShareRules,
-    refusal,
     resource::{AccessRequest, ProtectedResource, Scopes, SharingEventType},
     rpt::{self, GrantedPermission, Rpt},
     settings::{REQUEST_NONE, REQUEST_PARTIAL, TICKET_PARTIAL, UmaSettings},
     store::{Relation, UmaStore, size},
     ticket::Ticket,
-    url,
 };
 use crate::{
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
     request::Request,
     response as http_answer, scope,
+    tokens::admission::TokenRequest,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::principal::user_key;
@@ -88,7 +87,11 @@ pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
     assessed.retain(|it| !it.missing().is_empty());
     if !settings.takes_requests || assessed.is_empty() {
         record(store, &assessed, SharingEventType::Refused, &user).await?;
-        return Ok(refusal(StatusCode::FORBIDDEN, "request_denied", json!({"error_description": NOT_AUTHORISED})));
+        return Ok(error_response(
+            StatusCode::FORBIDDEN,
+            "request_denied",
+            json!({"error_description": NOT_AUTHORISED}),
+        ));
     }
     for it in &assessed {
         let submitted =
@@ -101,7 +104,7 @@ pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
         "{NOT_AUTHORISED}. A request has been submitted to the resource owner requesting access to the resource"
     );
     let members = json!({"error_description": says, "ticket": ticket.successor(request, settings)?});
-    Ok(refusal(StatusCode::FORBIDDEN, "request_submitted", members))
+    Ok(error_response(StatusCode::FORBIDDEN, "request_submitted", members))
 }
 
 fn need_info(request: &Request<'_>, settings: &UmaSettings, mut ticket: Ticket) -> Result<HttpResponse> {
@@ -115,7 +118,7 @@ fn need_info(request: &Request<'_>, settings: &UmaSettings, mut ticket: Ticket) 
         members["required_claims"] =
             json!([{"name": "sub", "claim_token_format": [ID_TOKEN], "issuer": [request.issuer()]}]);
     }
-    Ok(refusal(StatusCode::FORBIDDEN, "need_info", members))
+    Ok(error_response(StatusCode::FORBIDDEN, "need_info", members))
 }
 
 async fn assess(

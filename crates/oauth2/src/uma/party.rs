@@ -1,16 +1,15 @@
 //! The requesting party: how a client proves for whom it asks, and the tokens that it gets for that user.
 //!
-//! | claims gathering | proof                                                                     |
-//! |------------------|---------------------------------------------------------------------------|
-//! | off              | `claim_token`: an ID token that this realm has issued to the same client  |
-//! | on               | claims in the ticket, or `pct`: a persisted claims token                  |
+//! | claims gathering | proof                                                                    |
+//! |------------------|--------------------------------------------------------------------------|
+//! | off              | `claim_token`: an ID token that this realm has issued to the same client |
+//! | on               | claims in the ticket, or `pct`: a persisted claims token                 |
 
 use super::{settings::UmaSettings, ticket::Ticket};
 use crate::{
     authorization::pkce,
-    endpoints::token::TokenRequest,
     error::{Code, Error, Result},
-    exchange::{Exchanged, presented::Presented},
+    exchange::{chain, exchanged::Exchanged, presented::Presented},
     oidc::session_reference::SessionReference,
     settings::{
         exchange::TokenType,
@@ -18,9 +17,11 @@ use crate::{
     },
     tokens::{
         active,
-        issue::{Grant, Owner, TokenResponse, now},
+        admission::TokenRequest,
+        issue::{Grant, TokenResponse},
         modification::{Content, Modification},
-        proof_of_possession,
+        owner::Owner,
+        principals, proof_of_possession,
     },
 };
 use quorate_crypto::secrets;
@@ -58,7 +59,7 @@ impl RequestingParty {
             }
             let Self { name, fence, session, .. } = &gathered.party;
             let stands = gathered.until > request.app.views().now()
-                && active::principals_stand(request.app, &request.realm, client, Some((name.as_str(), *fence)))
+                && principals::principals_stand(request.app, &request.realm, client, Some((name.as_str(), *fence)))
                 && session.is_none_or(|session| session.is_live(request.app));
             return Ok(stands.then(|| gathered.party.clone()));
         }
@@ -68,7 +69,7 @@ impl RequestingParty {
 
     fn proved_by(proof: Presented) -> Option<Self> {
         let is_exchanged = proof.exchanges() > 1 || proof.act.is_some();
-        let exchanged = if is_exchanged { Some(Exchanged::of(&proof, None)?) } else { None };
+        let exchanged = if is_exchanged { Some(chain::extend(&proof, None)?) } else { None };
         match proof.owner {
             Owner::User(name, fence) => Some(Self { name, fence, session: proof.session, exchanged }),
             Owner::Client | Owner::OtherClient(_) => None,
@@ -87,7 +88,8 @@ impl RequestingParty {
         let fields = Map::from_iter([(field.to_owned(), value)]);
         let modification = Modification { fields, session: self.session, ..Modification::default() };
         let content = Content { modification, ttl, ..Content::default() };
-        let content = self.exchanged.clone().unwrap_or_default().shape(content, client.id.as_str(), now(request.app));
+        let content =
+            self.exchanged.clone().unwrap_or_default().shape(content, client.id.as_str(), request.app.views().now());
         let macaroons = asked.settings.macaroons.clone().filter(|_| field != PCT);
         let grant = Grant {
             app: request.app,

@@ -2,9 +2,9 @@
 
 use super::resource::ProtectedResource;
 use crate::{
-    client_auth,
     error::{Code, Error, Result},
     request::Request,
+    settings::client::Client,
     tokens::proof_of_possession,
 };
 use quorate_app::state::principal::user_key;
@@ -29,8 +29,7 @@ impl Pat {
         let (app, realm) = (request.app, &request.realm);
         let token = proof_of_possession::authorized(request, SCOPE).await?;
         let facts = token.facts();
-        let serves =
-            client_auth::find(app, realm, facts.client).is_some_and(|(client, _)| client.scope(SCOPE).is_some());
+        let serves = Client::find(app, realm, facts.client).is_some_and(|(client, _)| client.scope(SCOPE).is_some());
         if !facts.is_user || !serves {
             return Err(Error::bearer(Code::InvalidToken, realm));
         }

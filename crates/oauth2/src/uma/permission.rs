@@ -1,9 +1,9 @@
 //! The permission endpoint (FedAuthz §4): a resource server gets one ticket for all that a client has tried to do.
 
 use super::{
+    error::error_response,
     pat::Pat,
     policies::MAX_RESOURCES,
-    refusal,
     resource::Scopes,
     settings::UmaSettings,
     store::{UmaStore, size},
@@ -27,7 +27,7 @@ fn missing(attribute: &str) -> String {
 }
 
 fn invalid_id(says: &str) -> HttpResponse {
-    refusal(StatusCode::BAD_REQUEST, "invalid_resource_id", json!({"error_description": says}))
+    error_response(StatusCode::BAD_REQUEST, "invalid_resource_id", json!({"error_description": says}))
 }
 
 pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings, body: &[u8]) -> Result<HttpResponse> {

@@ -1,12 +1,11 @@
 //! The resource registration endpoint (FedAuthz §3). A server sees only what it has registered for the PAT's owner.
 
 use super::{
-    RESOURCES,
+    error::error_response,
     pat::Pat,
-    refusal,
+    paths::{RESOURCES, url},
     resource::{ProtectedResource, ResourceDescription},
     store::{Relation, UmaStore, fingerprint, size},
-    url,
 };
 use crate::{
     error::{Code, Error, Result},
@@ -85,7 +84,7 @@ fn is_current(request: &Request<'_>, resource: &ProtectedResource) -> bool {
 }
 
 fn stale() -> HttpResponse {
-    refusal(StatusCode::PRECONDITION_FAILED, "precondition_failed", json!({}))
+    error_response(StatusCode::PRECONDITION_FAILED, "precondition_failed", json!({}))
 }
 
 fn tagged(status: StatusCode, description: &ResourceDescription) -> HttpResponseBuilder {

@@ -4,11 +4,10 @@
 use super::{pat::Pat, policies::ShareRules, resource::Scopes, settings::UmaSettings, store::UmaStore};
 use crate::{
     bearer,
-    endpoints::token::TokenRequest,
     error::{Error, Result},
     request::Request,
     response,
-    tokens::{active, issue::now},
+    tokens::{active, admission::TokenRequest},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::principal::user_key;
@@ -53,7 +52,7 @@ fn blacklist_key(ticket: Uuid, client: &str) -> TokenHash {
 
 /// Revokes the RPT that the client got, or is about to get, for a ticket (Grant §5.5).
 pub(super) async fn revoke(asked: &TokenRequest<'_>, ticket: Uuid) -> Result<()> {
-    let until = now(asked.http.app) + MAX_LIFE + Span(PROPOSAL_WINDOW_MS);
+    let until = asked.http.app.views().now() + MAX_LIFE + Span(PROPOSAL_WINDOW_MS);
     let jti = blacklist_key(ticket, asked.client.id.as_str());
     match asked.http.app.propose(Command::BlacklistJti(BlacklistJti { jti, until })).await? {
         Outcome::Refused(refusal) => Err(refusal.into()),

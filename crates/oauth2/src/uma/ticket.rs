@@ -5,7 +5,6 @@ use super::{party::RequestingParty, resource::Scopes, settings::UmaSettings};
 use crate::{
     error::{Code, Error, Result},
     request::Request,
-    tokens::issue::now,
 };
 use quorate_crypto::{
     keys::aead,
@@ -58,7 +57,7 @@ pub struct Ticket {
 
 impl Ticket {
     fn new(request: &Request<'_>, settings: &UmaSettings, permissions: Permissions) -> Self {
-        let expires = now(request.app) + settings.ticket_ttl;
+        let expires = request.app.views().now() + settings.ticket_ttl;
         let last_use = if settings.gathers_claims { expires + PATIENCE } else { expires };
         Self {
             id: Uuid::new_v4(),
@@ -98,7 +97,7 @@ impl Ticket {
             aead::decrypt(&request.app.ring()?, LABEL, text).and_then(|json| serde_json::from_slice(&json).ok());
         let ticket = ticket.filter(|ticket: &Self| {
             ticket.service == settings.created
-                && ticket.expires > now(request.app)
+                && ticket.expires > request.app.views().now()
                 && ticket.client.as_deref().is_none_or(|first| first == client)
         });
         Ok(Self { client: Some(client.to_owned()), ..ticket.ok_or(Error::of(Code::InvalidGrant))? })

@@ -9,7 +9,7 @@ use quorate_app::{
     state::{consensus::Unavailable, privileges::Endpoint},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape};
-use quorate_oauth2::tokens::active::{is_authorized, principals_stand};
+use quorate_oauth2::tokens::{active::is_authorized, principals::principals_stand};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
 use serde_json::Value;
 

@@ -5,17 +5,17 @@ use super::evaluate::{count_dry_run, invalid};
 use quorate_app::identity::base_url::RealmForm;
 use quorate_crest::{Call, Error, Object, Returned};
 use quorate_oauth2::{
-    client_auth,
-    endpoints::token::check_grant_type,
     error::{self as oauth2, Code},
     exchange::{decision::ExchangeRequest, record::ExchangeRecord},
     microservices::{self, settings::MicroserviceSettings},
     params::Params,
     request::{Reads, Request},
     settings::{
+        client::Client,
         grant_type::GrantType,
         provider::{self, Provider},
     },
+    tokens::admission::check_grant_type,
 };
 use std::slice;
 
@@ -58,7 +58,7 @@ async fn decide(request: &Request<'_>, id: &str, is_grant: bool, record: &Exchan
     let Request { app, realm, .. } = request;
     provider::check(app.views(), realm)?;
     let unknown = || oauth2::Error::new(Code::InvalidClient, "the realm has no active client with this id");
-    let (client, _) = client_auth::find(app, realm, id).ok_or_else(unknown)?;
+    let (client, _) = Client::find(app, realm, id).ok_or_else(unknown)?;
     let provider = &Provider::of(app, realm);
     if is_grant {
         check_grant_type(provider, &client, GrantType::TokenExchange, None)?;

@@ -2,7 +2,7 @@
 
 use super::refused;
 use crate::{
-    endpoints::authorize::AuthorizeRequest,
+    authorization::authorize_request::AuthorizeRequest,
     error::{Code, Error, Result},
     response,
     settings::{

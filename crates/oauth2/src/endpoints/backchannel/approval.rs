@@ -1,18 +1,18 @@
 //! The user's decision on a backchannel request (CIBA Core §8).
 //!
-//! | the request names          | a user who is signed in allows it                             |
-//! |----------------------------|---------------------------------------------------------------|
-//! | no journey                 | at once                                                       |
-//! | a journey with push nodes  | by answering these; the journey decides                       |
-//! | another journey            | after signing in with that journey, later than the request    |
+//! | the request names         | a user who is signed in allows it                          |
+//! |---------------------------|------------------------------------------------------------|
+//! | no journey                | at once                                                    |
+//! | a journey with push nodes | by answering these; the journey decides                    |
+//! | another journey           | after signing in with that journey, later than the request |
 //!
 //! Every session of the user can deny it.
 
 use super::stored::{BackchannelRequest, Milestone};
 use crate::{
-    endpoints::authorize::journey,
+    authorization::login::journey,
     error::Result,
-    exchange::Exchanged,
+    exchange::exchanged::Exchanged,
     grants::basis::{self, Basis},
     oidc::logout_token,
     scope::scope_policy::{self, PolicySubject},

@@ -7,13 +7,12 @@
 //! | `login_hint_token` | a JWT that the client has signed, with the name in `sub`, and `exp`   |
 
 use crate::{
-    client_auth::AuthenticatedClient,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result},
     exchange::behind::{self, IdTokenGrant},
     oidc::id_token,
     request::Request,
     settings::provider::Provider,
-    tokens::issue::now,
 };
 use quorate_app::state::principal::resolve_user;
 use quorate_crypto::jose::{RegisteredClaims, UnverifiedJwt};
@@ -61,7 +60,7 @@ async fn of_hint_token(
     let signed = UnverifiedJwt::parse(token).ok_or_else(invalid)?;
     let claims = asker.client.verify(request.app, &signed, &provider.backchannel.algorithms).await;
     let claims = RegisteredClaims::of(claims.ok_or_else(invalid)?);
-    let now = now(request.app).unix_secs();
+    let now = request.app.views().now().unix_secs();
     let validity = claims.validity().filter(|it| it.end.is_some() && !it.is_not_yet_valid(now));
     if validity.ok_or_else(invalid)?.is_expired(now) {
         return Err(Error::of(Code::ExpiredLoginHintToken));

@@ -1,24 +1,24 @@
 //! Tells a client the result of its backchannel request.
 //!
-//! | CIBA Core | requirement                                                     | implemented in |
-//! |-----------|-----------------------------------------------------------------|----------------|
-//! | §10.2     | ping: `auth_req_id`, with the client's bearer token             | [`deliver`]    |
-//! | §10.2     | no redirect is followed; a refusal is final                     | `post`         |
-//! | §10.3.1   | push: the tokens                                                | `result`       |
-//! | §12       | push: `access_denied`, `expired_token` or `transaction_failed`  | `result`       |
+//! | CIBA Core | requirement                                                    | implemented in |
+//! |-----------|----------------------------------------------------------------|----------------|
+//! | §10.2     | ping: `auth_req_id`, with the client's bearer token            | [`deliver`]    |
+//! | §10.2     | no redirect is followed; a refusal is final                    | `post`         |
+//! | §10.3.1   | push: the tokens                                               | `result`       |
+//! | §12       | push: `access_denied`, `expired_token` or `transaction_failed` | `result`       |
 
 use super::{
     stored::{BackchannelRequest, Milestone},
     worker::Job,
 };
 use crate::{
-    client_auth::AuthenticatedClient,
-    endpoints::token::TokenRequest,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Code, Result},
     grants::backchannel::redeem,
     params::Params,
     request::{Reads, Request},
     settings::{backchannel::DeliveryMode, grant_type::GrantType},
+    tokens::admission::TokenRequest,
 };
 use actix_web::rt::time::sleep;
 use quorate_app::{

@@ -10,7 +10,7 @@
 
 use crate::{
     authorization::request_object,
-    client_auth::AuthenticatedClient,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Error, Result},
     external_jwt::Rules,
     params::Params,

@@ -1,15 +1,15 @@
 //! Backchannel requests in replicated state. They are stored like the requests of devices (ADR 32).
 //!
-//! | rule                                                              | implemented in                   |
-//! |-------------------------------------------------------------------|----------------------------------|
-//! | G5: the log has the hash of `auth_req_id`, and encrypted contents | [`BackchannelRequest::open`]     |
-//! | G8: a user has numbered slots, in the place of user codes         | `slots`                          |
-//! | no client floods a user, or takes all slots                       | `free_slot`                      |
-//! | G4: the first decision counts                                     | [`BackchannelRequest::decide`]   |
+//! | rule                                                              | implemented in                 |
+//! |-------------------------------------------------------------------|--------------------------------|
+//! | G5: the log has the hash of `auth_req_id`, and encrypted contents | [`BackchannelRequest::open`]   |
+//! | G8: a user has numbered slots, in the place of user codes         | `slots`                        |
+//! | no client floods a user, or takes all slots                       | `free_slot`                    |
+//! | G4: the first decision counts                                     | [`BackchannelRequest::decide`] |
 
 use crate::{
-    client_auth::{self, AuthenticatedClient},
-    endpoints::device,
+    authorization::device_request,
+    client_auth::authenticated::AuthenticatedClient,
     error::{Error, Result, unexpected},
     settings::{backchannel::DeliveryMode, client::Client},
 };
@@ -147,7 +147,7 @@ impl BackchannelRequest {
         let mut request = DeviceRequest { realm, client, client_fence, details: "".into(), interval, ttl };
         for _ in 0..TRIES {
             let Some(slot) = free_slot(app, &request, &contents.user) else { break };
-            let minted = Minted::new(HandleKind::Backchannel, device::hint(&slot));
+            let minted = Minted::new(HandleKind::Backchannel, device_request::hint(&slot));
             let (hint, hash, id) = (minted.hint(), minted.hash(), minted.reveal());
             contents.auth_req_id = is_notified.then(|| id.clone());
             let sealed = aead::encrypt(&app.ring()?, LABEL, &serde_json::to_vec(&contents).unwrap_or_default())?;
@@ -195,7 +195,7 @@ impl BackchannelRequest {
 
     /// Returns the client, unless its tokens were ended after the request (G3).
     pub fn client(&self, app: &AppState) -> Option<Arc<Client>> {
-        let (client, fence) = client_auth::find(app, self.realm(), self.client_id())?;
+        let (client, fence) = Client::find(app, self.realm(), self.client_id())?;
         (fence == self.record.request.client_fence).then_some(client)
     }
 
@@ -231,6 +231,6 @@ impl BackchannelRequest {
     /// # Errors
     /// Without a decision.
     pub async fn decide(&self, app: &AppState, authorization: Option<Authorization>) -> Result<bool> {
-        device::decide(app, self.hash, &self.record, authorization).await
+        device_request::decide(app, self.hash, &self.record, authorization).await
     }
 }

@@ -20,7 +20,7 @@ const HOMONYMS: &[(&str, &[&str])] = &[
         "clientId",
         &[
             "crates/oauth2/src/oidc/id_token.rs",
-            "crates/oauth2/src/tokens/modification.rs",
+            "crates/oauth2/src/tokens/draft.rs",
             "crates/oauth2/src/authorization/remote_consent.rs",
             "crates/oauth2/src/scope/scope_policy.rs",
             "crates/oauth2/src/scripts.rs",

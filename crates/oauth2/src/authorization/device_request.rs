@@ -1,0 +1,67 @@
+//! Stored device authorization requests (RFC 8628): their parameters and the decision of the user. Backchannel requests
+//! are stored in the same way.
+
+use crate::error::{Result, unexpected};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::app::AppState;
+use quorate_raft::{
+    Challenge, Command, Outcome, Refusal, TokenHash,
+    grant_sets::{
+        Authorization,
+        devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
+    },
+};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Parameters of a device's request that matter when a person allows it. Stored as JSON.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct DeviceParameters {
+    /// Requested scope.
+    pub scope: Vec<Arc<str>>,
+    /// OpenID Connect `nonce`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub nonce: Option<String>,
+    /// PKCE challenge in its stored form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) challenge: Option<String>,
+    /// Issuer, in the form in which the device names the realm.
+    pub issuer: Arc<str>,
+}
+
+impl DeviceParameters {
+    /// Reads the stored form.
+    pub fn of(request: &DeviceRequest) -> Self {
+        serde_json::from_str(&request.details).unwrap_or_default()
+    }
+
+    /// Returns the PKCE challenge.
+    pub fn challenge(&self) -> Option<Challenge> {
+        let bytes = URL_SAFE_NO_PAD.decode(self.challenge.as_ref()?).ok()?;
+        Some(Challenge(bytes.try_into().ok()?))
+    }
+}
+
+/// Allows a request, or denies it (`None`). Returns false if it was decided before, or has expired.
+///
+/// # Errors
+/// Without a decision.
+pub async fn decide(
+    app: &AppState,
+    hash: TokenHash,
+    stored: &StoredDevice,
+    authorization: Option<Authorization>,
+) -> Result<bool> {
+    let step = DeviceStep::Decide(authorization.map(Arc::new));
+    match app.propose(Command::Device(Device { hint: hint(&stored.user_code), hash, step })).await? {
+        Outcome::Done => Ok(true),
+        Outcome::Refused(Refusal::Replayed | Refusal::Expired | Refusal::UnknownCode) => Ok(false),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
+    }
+}
+
+/// Returns the shard of a request: it follows from the user code, so that no two shards have the same one.
+pub fn hint(user_code: &TokenHash) -> u8 {
+    user_code.0.first().copied().unwrap_or_default()
+}

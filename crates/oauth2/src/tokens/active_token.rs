@@ -1,0 +1,158 @@
+//! An active access token, opaque or client-based. [`active`](super::active) finds it.
+
+use super::{
+    client_based::{self, AccessClaims},
+    confirmation::Confirmation,
+    modification::Modification,
+};
+use crate::{
+    exchange::origin::{Origin, Revocable},
+    settings::grant_type::GrantType,
+};
+use quorate_app::app::AppState;
+use quorate_crypto::secrets;
+use quorate_raft::{AccessToken, Stamp};
+use std::sync::Arc;
+
+/// Token that is active now.
+pub enum Active {
+    /// Opaque token, stored in replicated state.
+    Opaque(Arc<AccessToken>),
+    /// Client-based token, which contains its own data.
+    ClientBased(Box<AccessClaims<'static>>),
+}
+
+impl Active {
+    /// Returns the data that both kinds of token have.
+    pub fn facts(&self) -> Facts<'_> {
+        match self {
+            Self::Opaque(token) => Facts {
+                realm: token.template.realm.as_str(),
+                client: token.template.client.as_str(),
+                owner: token.template.owner.as_str(),
+                is_user: token.template.owner_fence.is_some(),
+                scope: &token.template.scope,
+                grant_type: &token.template.grant_type,
+                issuer: &token.template.issuer,
+                expires: token.expires,
+            },
+            Self::ClientBased(claims) => Facts {
+                realm: &claims.realm,
+                client: &claims.client_id,
+                owner: &claims.sub,
+                is_user: claims.sub_fence.is_some(),
+                scope: &claims.scope,
+                grant_type: &claims.grant_type,
+                issuer: &claims.iss,
+                expires: claims.expires(),
+            },
+        }
+    }
+
+    pub(super) fn is_of_uma(&self) -> bool {
+        self.facts().grant_type == GrantType::UmaTicket.name()
+    }
+
+    /// Returns the origin of tokens that are exchanged for this one; `None` if its grant cannot be read.
+    pub fn origin(&self) -> Option<Origin> {
+        Some(match self {
+            Self::Opaque(token) => {
+                let template = &token.template;
+                Origin {
+                    token: Revocable::Opaque(token.id.hash),
+                    client: Some((template.client.clone(), template.client_fence)),
+                    owner: template.owner_fence.map(|fence| (template.owner.clone(), fence)),
+                    session: None,
+                    is_of_actor: false,
+                }
+            }
+            Self::ClientBased(claims) => {
+                let grant = claims.grant()?;
+                Origin {
+                    token: Revocable::ClientBased(claims.jti_hash(), grant),
+                    client: Some(((&*claims.client_id).into(), grant_generation(&grant))),
+                    owner: claims.owner_fence().map(|fence| ((&*claims.sub).into(), fence)),
+                    session: None,
+                    is_of_actor: false,
+                }
+            }
+        })
+    }
+
+    /// Returns `authGrantId`.
+    pub fn auth_grant_id(&self) -> String {
+        match self {
+            Self::Opaque(token) => secrets::grant_text(&token.id.grant),
+            Self::ClientBased(claims) => claims.auth_grant_id.clone(),
+        }
+    }
+
+    /// Returns `auditTrackingId`.
+    pub fn audit_tracking_id(&self) -> String {
+        match self {
+            Self::Opaque(token) => client_based::audit_tracking_id((token.template.audit_process, token.audit_counter)),
+            Self::ClientBased(claims) => claims.audit_tracking_id.clone(),
+        }
+    }
+
+    /// Returns the properties that differ from the usual ones. Of a client-based token, those that only this cluster can
+    /// read are left out: [`AccessClaims::hidden`] has them.
+    pub fn modification(&self) -> Modification {
+        match self {
+            Self::Opaque(token) => Modification::from_text(&token.template.extra),
+            Self::ClientBased(claims) => Modification {
+                aud: Some(claims.aud.clone()),
+                policy_result: claims.policy_result,
+                auth_level: claims.auth_level,
+                userinfo: claims.userinfo.clone(),
+                act: claims.act.clone(),
+                cnf: claims.cnf.clone(),
+                fields: claims.fields.clone(),
+                ..Modification::default()
+            },
+        }
+    }
+
+    /// Whether `aud` names the client `id`.
+    pub fn is_addressed_to(&self, id: &str) -> bool {
+        match self {
+            Self::Opaque(token) => Modification::from_text(&token.template.extra).aud.is_some_and(|aud| aud.has(id)),
+            Self::ClientBased(claims) => claims.aud.has(id),
+        }
+    }
+
+    /// Returns the key to which the token is bound; `None` for a bearer token.
+    pub fn confirmation(&self) -> Option<Confirmation> {
+        match self {
+            // Few tokens have it.
+            Self::Opaque(token) if !token.template.extra.contains("\"cnf\"") => None,
+            Self::Opaque(token) => Modification::from_text(&token.template.extra).cnf,
+            Self::ClientBased(claims) => claims.cnf.clone(),
+        }
+    }
+
+    /// Returns the remaining lifetime, seconds.
+    pub fn expires_in(&self, app: &AppState) -> u64 {
+        self.facts().expires.secs().saturating_sub(app.views().now().secs())
+    }
+}
+
+/// Data that both kinds of token have.
+pub struct Facts<'t> {
+    /// Realm in which the token was issued.
+    pub realm: &'t str,
+    /// Client to which the token was issued.
+    pub client: &'t str,
+    /// Resource owner, or the client itself.
+    pub owner: &'t str,
+    /// Whether the owner is a user.
+    pub is_user: bool,
+    /// Granted scope.
+    pub scope: &'t [Arc<str>],
+    /// Grant type, as in requests.
+    pub grant_type: &'t str,
+    /// Issuer.
+    pub issuer: &'t str,
+    /// Time at which the token expires.
+    pub expires: Stamp,
+}

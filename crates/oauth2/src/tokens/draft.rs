@@ -1,0 +1,96 @@
+//! An access token before it is issued. Policies or a script may change its content.
+//!
+//! | source   | requirement                                                          | implemented in    |
+//! |----------|----------------------------------------------------------------------|-------------------|
+//! | AM       | `accessTokenModificationPluginType` of provider or client decides    | [`Draft::modify`] |
+//! | AM       | `POLICY`: the audience's policies decide on scope                    | [`audience`]      |
+//! | AM       | `SCRIPTED`: a script sets scope, fields, expiry and response members | [`scripts`]       |
+//! | RFC 8693 | `may_act`: a script says who may act for the token's subject         | [`may_act`]       |
+//! | RFC 6749 | a plugin that fails, or is not supported, fails the request          | [`Draft::modify`] |
+
+use super::{
+    modification::{Content, Modification},
+    token_subject::TokenSubject,
+};
+use crate::{
+    error::{Code, Error, Result},
+    exchange::may_act,
+    request::Request,
+    scope::audience::{self, TokenRequester},
+    scripts,
+    settings::{client::Client, grant_type::GrantType, plugins::Plugin, provider::TokenSettings},
+};
+use quorate_raft::GrantId;
+use serde_json::json;
+use std::sync::Arc;
+
+/// Access token that is about to be issued.
+pub struct Draft<'d> {
+    /// Token request, or authorization request.
+    pub request: &'d Request<'d>,
+    /// Id and profile of the client.
+    pub client: (&'d str, &'d Client),
+    /// Settings that apply to the client.
+    pub settings: &'d TokenSettings,
+    /// Subject of the token.
+    pub subject: TokenSubject<'d>,
+    /// Grant type.
+    pub grant_type: GrantType,
+    /// Grant id.
+    pub grant: GrantId,
+    /// Scope that may be granted.
+    pub scope: Vec<Arc<str>>,
+    /// Time of the owner's login, seconds since the epoch; `None` means now.
+    pub auth_time: Option<u64>,
+    /// Authentication level of the owner's session.
+    pub auth_level: i32,
+}
+
+impl Draft<'_> {
+    /// Returns the content of the token.
+    ///
+    /// # Errors
+    /// `server_error` if a script fails, or the client is configured with a plugin that is not supported.
+    pub async fn modify(self) -> Result<Content> {
+        let Self { request, client, settings, subject, grant_type, .. } = self;
+        let mut content = self.decide().await?;
+        let token = || {
+            json!({
+                "clientId": client.0,
+                "owner": subject.name(),
+                "realm": request.realm.as_str(),
+                "scope": content.scope,
+                "grantType": grant_type.name(),
+                "tokenName": "access_token",
+                "claims": {"sub": subject.name(), "client_id": client.0, "grant_type": grant_type.name()},
+            })
+        };
+        let may_act = scripts::may_act::decide(request, client, subject, &settings.may_act.access_token, token).await?;
+        content.modification.fields.extend(may_act.map(|value| (may_act::CLAIM.to_owned(), value)));
+        Ok(content)
+    }
+
+    /// Lets a plugin decide on scope and fields, if one is configured.
+    async fn decide(self) -> Result<Content> {
+        let (id, client) = self.client;
+        if let Some(script) = self.settings.modify_access.script(self.request) {
+            return scripts::access_token::modify(&self, script).await;
+        }
+        let usual = Content { ttl: self.settings.access_ttl, ..Content::default() };
+        let (scope, modification) = match &self.settings.modify_access {
+            Plugin::BuiltIn | Plugin::Script(_) => (self.scope, Modification::default()),
+            Plugin::Policy => {
+                let asker = TokenRequester { subject: self.subject, client: id };
+                audience::modify(self.request.app, self.request.http, &self.request.realm, client, self.scope, asker)
+                    .await?
+            }
+            Plugin::Unsupported => return Err(failed()),
+        };
+        Ok(Content { scope, modification, ..usual })
+    }
+}
+
+/// Returns the error for a plugin that fails, whatever the reason. The log has it.
+pub fn failed() -> Error {
+    Error::new(Code::ServerError, "Error running access token modification plugin")
+}

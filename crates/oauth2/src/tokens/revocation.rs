@@ -1,0 +1,33 @@
+//! Writes revocations of tokens and grants to the log.
+
+use crate::{
+    error::{Result, unexpected},
+    exchange::behind,
+    request::Request,
+};
+use quorate_raft::{
+    ClientId, GrantId, Outcome, OwnerId, Stamp,
+    events::{Event, Fact, Revocation},
+    grant_sets::RevokeGrant,
+};
+
+/// Revokes all tokens of a client's grant. `until` is the time at which the last of its client-based access tokens
+/// expires.
+pub(crate) async fn grant(
+    request: &Request<'_>,
+    (client, user): (&ClientId, &OwnerId),
+    (hint, grant): (u8, GrantId),
+    until: Stamp,
+) -> Result<()> {
+    let until = behind::remembered(request.app, &request.realm, client.as_str(), until);
+    let fact = Fact::TokenRevoked { client: client.clone(), user: Some(user.clone()), grant, token: None };
+    decide(request, Revocation::Grant(RevokeGrant { hint, grant, until }), fact).await
+}
+
+pub(crate) async fn decide(request: &Request<'_>, revocation: Revocation, fact: Fact) -> Result<()> {
+    match request.app.revoke(revocation, Event { realm: request.realm.clone(), fact }).await? {
+        Outcome::Done => Ok(()),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
+    }
+}
