@@ -1,14 +1,14 @@
 //! Other providers: people sign in with an account that they have there. This server is their OAuth 2.0 client.
 //!
-//! | source             | requirement                                                                  | implemented in         |
-//! |--------------------|------------------------------------------------------------------------------|------------------------|
-//! | RFC 9700 §2.1.2    | codes only, never tokens in an address                                       | [`Provider::request`]  |
-//! | RFC 7636           | a code belongs to the one who asked for it                                   | [`Request`]            |
-//! | RFC 6749 §10.12    | an answer belongs to the request with its `state`                            | [`Provider::profile`]  |
-//! | RFC 9207           | an answer comes from the provider that was asked                             | [`Provider::profile`]  |
-//! | OIDC Core §3.1.3.7 | an ID token is for this client, for this request, and signed by the provider | [`id_token`]           |
-//! | OIDC Core §5.3.2   | the profile is that of the ID token's subject                                | [`Provider::profile`]  |
-//! | OIDC Discovery §4  | what is not configured comes from the provider's metadata                    | `metadata`             |
+//! | source             | requirement                                                                  | implemented in        |
+//! |--------------------|------------------------------------------------------------------------------|-----------------------|
+//! | RFC 9700 §2.1.2    | codes only, never tokens in an address                                       | [`Provider::request`] |
+//! | RFC 7636           | a code belongs to the one who asked for it                                   | [`Request`]           |
+//! | RFC 6749 §10.12    | an answer belongs to the request with its `state`                            | [`Provider::profile`] |
+//! | RFC 9207           | an answer comes from the provider that was asked                             | [`Provider::profile`] |
+//! | OIDC Core §3.1.3.7 | an ID token is for this client, for this request, and signed by the provider | [`id_token`]          |
+//! | OIDC Core §5.3.2   | the profile is that of the ID token's subject                                | [`Provider::profile`] |
+//! | OIDC Discovery §4  | what is not configured comes from the provider's metadata                    | `metadata`            |
 //!
 //! A request belongs to a journey, whose steps the log uses up (ADR 14). So `state`, `nonce` and code count once in the
 //! cluster.

@@ -1,4 +1,15 @@
-//! Parts of authorization requests and responses: parameters, login, consent and redirects.
+//! The parts of an authorization request and of its response. [`authorize`](crate::endpoints::authorize) calls them in order.
+//!
+//! | topic                                      | files                                                             |
+//! |--------------------------------------------|-------------------------------------------------------------------|
+//! | the request, its validation and its errors | [`authorize_request`], [`validation`], [`failure`], [`fapi`]      |
+//! | single parameters                          | [`redirect`], [`response_type`], [`prompt`], [`pkce`]             |
+//! | what the client wants access to            | [`resources`], [`authorization_details`]                          |
+//! | signed and pushed requests                 | [`request_object`], [`request_uri`], [`reference`](mod@reference) |
+//! | login                                      | [`login`], [`login_template`], [`own_parameters`]                 |
+//! | consent                                    | [`consent`], [`saved_consent`], [`remote_consent`]                |
+//! | the response                               | [`artifacts`], [`jarm`]                                           |
+//! | requests of devices                        | [`device_request`]                                                |
 
 pub mod artifacts;
 pub mod authorization_details;

@@ -4,7 +4,7 @@
 //! |-----------------------------|---------------------------------------------------------------|--------------------|
 //! | Access Evaluation API       | `subject`, `action`, `resource` required, `context` optional  | `Evaluation`       |
 //! | Access Evaluations API      | defaults at the top; without `evaluations` a single one       | `evaluations`      |
-//! | evaluations semantics       | `execute_all`, `deny_on_first_deny`, `permit_on_first_permit` | [`Semantic`]       |
+//! | evaluations semantics       | `execute_all`, `deny_on_first_deny`, `permit_on_first_permit` | `Semantic`         |
 //! | errors of one evaluation    | `decision: false`, `context.error`                            | `Failure::to_json` |
 //! | errors of a request         | an HTTP status and a text                                     | `fail`             |
 //! | unknown members are ignored |                                                               | `Evaluation`       |

@@ -1,27 +1,48 @@
-//! The OAuth 2.0 / OpenID Connect provider: every endpoint below `{context}/oauth2`.
+//! The OAuth 2.0 and OpenID Connect provider, and the protocols that are built on its tokens.
 //!
-//! Start with [`routes`], which handles every request, then read one file per endpoint. The grants are in [`grants`].
+//! To follow a request, start at [`routes`]. It parses the parameters, passes the read barrier, finds the realm, and
+//! calls `handle` in one of the [`endpoints`].
 //!
-//! | endpoint                                 | RFC                         | file              |
-//! |------------------------------------------|-----------------------------|-------------------|
-//! | `access_token`                           | 6749 §3.2, 7636             | [`token`]         |
-//! | `authorize`                              | 6749 §3.1, OIDC Core §3.1.2 | [`authorize`]     |
-//! | `par`                                    | 9126                        | [`par`]           |
-//! | `device/code`                            | 8628                        | [`device`]        |
-//! | `device/user`                            | 8628 §3.3                   | [`device_verification`]  |
-//! | `bc-authorize`                           | OIDC CIBA Core §7           | [`backchannel`]   |
-//! | `introspect`                             | 7662                        | [`introspect`]    |
-//! | `token/revoke`                           | 7009                        | [`revoke`]        |
-//! | `tokeninfo`                              | (AM)                        | [`tokeninfo`]     |
-//! | `userinfo`                               | OIDC Core §5.3, 6750        | [`userinfo`]      |
-//! | `idtokeninfo`                            | (AM)                        | [`idtokeninfo`]   |
-//! | `connect/endSession`                     | OIDC RP-Initiated Logout §2 | [`end_session`]   |
-//! | `connect/checkSession`                   | OIDC Session Management §3  | [`check_session`] |
-//! | `register`                               | 7591, 7592                  | crate `rest`      |
-//! | `connect/jwk_uri`                        | 7517                        | [`discovery`]     |
-//! | `consent_agents/jwk_uri`                 | (AM)                        | [`discovery`]     |
-//! | `.well-known/openid-configuration`       | OIDC Discovery §4           | [`discovery`]     |
-//! | `.well-known/oauth-authorization-server` | 8414                        | [`discovery`]     |
+//! # The provider
+//!
+//! | module            | purpose                                                                           |
+//! |-------------------|-----------------------------------------------------------------------------------|
+//! | [`routes`]        | mounts `{context}/oauth2` and dispatches each request                             |
+//! | [`endpoints`]     | one handler per endpoint, with the RFC requirements that it implements            |
+//! | [`grants`]        | one file per `grant_type` of the token endpoint                                   |
+//! | [`authorization`] | authorization requests: validation, redirects, PKCE, login, consent, responses    |
+//! | [`client_auth`]   | client authentication with secrets, assertions and certificates                   |
+//! | [`tokens`]        | access and refresh tokens: admission, formats, issuance, validation, revocation   |
+//! | [`oidc`]          | ID tokens, user claims, logout tokens, signed responses                           |
+//! | [`exchange`]      | token exchange (RFC 8693): who may act for whom, and what a new token inherits    |
+//! | [`scope`]         | turns the requested scope into the granted scope, by client settings and policies |
+//! | [`scripts`]       | input and results of the provider's scripts                                       |
+//! | [`settings`]      | typed settings of the provider and of clients; imports none of the modules above  |
+//!
+//! All of them share [`request`], [`params`], [`response`] and [`error`]. [`bearer`] reads access tokens from requests,
+//! [`external_jwt`] checks assertions of other issuers, and [`single_use`] rejects replays in the whole cluster.
+//!
+//! A type that several handlers need has a file of its own, outside the handlers.
+//!
+//! # Other protocols
+//!
+//! These have routes or middleware of their own.
+//!
+//! | module            | protocol                                                  |
+//! |-------------------|-----------------------------------------------------------|
+//! | [`uma`]           | User-Managed Access 2.0                                   |
+//! | [`signals`]       | Shared Signals and CAEP: revocation events                |
+//! | [`authzen`]       | OpenID AuthZEN: policy decisions                          |
+//! | [`microservices`] | the API of ForgeRock's identity microservices             |
+//! | [`cors`]          | cross-origin resource sharing, for all APIs of the server |
+//!
+//! # What this crate does not know
+//!
+//! - REST resources. Dynamic client registration writes clients through one, so it is in the crate `quorate-rest`, and the
+//!   server passes its handler to [`routes::configure`].
+//! - The login and account pages. It redirects to them, and runs journeys only through [`quorate_authn`].
+//! - Listeners, the command line and the configuration file.
+//! - Replication and storage. It reads views and proposes commands through [`quorate_app::app::AppState`].
 
 pub mod authorization;
 pub mod authzen;

@@ -1,11 +1,11 @@
 //! Turns the requested scope into the scope that may be granted.
 //!
-//! | source             | requirement                                   | implemented in                             |
-//! |--------------------|-----------------------------------------------|--------------------------------------------|
-//! | RFC 6749 §3.3, A.4 | `scope-token *( SP scope-token )`             | [`parse`]                                  |
-//! | RFC 6749 §3.3      | unknown scope: the request is refused         | [`resolve`]                                |
-//! | AM                 | default scope, allowed scope, error texts     | [`resolve`]                                |
-//! | extension          | audience scopes are decided by policies later | [`resolve`], [`audience`](audience) |
+//! | source             | requirement                                   | implemented in            |
+//! |--------------------|-----------------------------------------------|---------------------------|
+//! | RFC 6749 §3.3, A.4 | `scope-token *( SP scope-token )`             | [`parse`]                 |
+//! | RFC 6749 §3.3      | unknown scope: the request is refused         | [`resolve`]               |
+//! | AM                 | default scope, allowed scope, error texts     | [`resolve`]               |
+//! | extension          | audience scopes are decided by policies later | [`resolve`], [`audience`] |
 
 pub mod audience;
 pub mod scope_policy;

@@ -1,15 +1,15 @@
 //! Scripts that the provider runs: what they get, and what their results may change.
 //!
-//! | context                                   | file             |
-//! |-------------------------------------------|------------------|
-//! | `OAUTH2_ACCESS_TOKEN_MODIFICATION`        | [`access_token`] |
-//! | `OIDC_CLAIMS`                             | [`claims`]       |
-//! | `OAUTH2_EVALUATE_SCOPE`                   | [`evaluate`]     |
-//! | `OAUTH2_MAY_ACT`                          | [`may_act`]      |
-//! | `OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER` | [`response`]     |
-//! | `OAUTH2_DYNAMIC_CLIENT_REGISTRATION`      | [`script`]       |
-//! | `OAUTH2_SCRIPTED_JWT_ISSUER`              | [`jwt_issuer`]   |
-//! | `OAUTH2_VALIDATE_SCOPE`                   | [`scope`]        |
+//! | context                                   | file                 |
+//! |-------------------------------------------|----------------------|
+//! | `OAUTH2_ACCESS_TOKEN_MODIFICATION`        | [`access_token`]     |
+//! | `OIDC_CLAIMS`                             | [`claims`]           |
+//! | `OAUTH2_EVALUATE_SCOPE`                   | [`evaluate`]         |
+//! | `OAUTH2_MAY_ACT`                          | [`may_act`]          |
+//! | `OAUTH2_AUTHORIZE_ENDPOINT_DATA_PROVIDER` | [`response`]         |
+//! | `OAUTH2_DYNAMIC_CLIENT_REGISTRATION`      | crate `quorate-rest` |
+//! | `OAUTH2_SCRIPTED_JWT_ISSUER`              | [`jwt_issuer`]       |
+//! | `OAUTH2_VALIDATE_SCOPE`                   | [`scope`]            |
 
 pub mod access_token;
 pub mod claims;

@@ -1,4 +1,15 @@
-//! Access and refresh tokens: their formats, issuance and validation.
+//! Access and refresh tokens.
+//!
+//! | topic                            | files                                                        |
+//! |----------------------------------|--------------------------------------------------------------|
+//! | checks before issuance           | [`admission`]                                                |
+//! | whom a token is about            | [`owner`], [`token_subject`]                                 |
+//! | content                          | [`draft`], [`modification`], [`audience_claim`], [`details`] |
+//! | issuance                         | [`issue`], [`user_tokens`], [`refresh`]                      |
+//! | formats other than opaque tokens | [`client_based`], [`macaroon`], [`caveats`]                  |
+//! | sender-constrained tokens        | [`proof_of_possession`], [`confirmation`], [`dpop`]          |
+//! | validation                       | [`active`], [`active_token`], [`principals`]                 |
+//! | revocation                       | [`revocation`]                                               |
 
 pub mod active;
 pub mod active_token;

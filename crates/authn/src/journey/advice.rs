@@ -1,7 +1,7 @@
 //! Selects the service (tree, chain or module) for a request.
 //!
-//! | `authIndexType`             | implemented in                                                |
-//! |-----------------------------|---------------------------------------------------------------|
+//! | `authIndexType`             | implemented in                                                          |
+//! |-----------------------------|-------------------------------------------------------------------------|
 //! | none                        | [`RequestedService::Default`]: the realm's default                      |
 //! | `service`                   | [`RequestedService::Service`]                                           |
 //! | `module`, `module_instance` | [`RequestedService::Module`], if the realm allows it                    |
@@ -9,8 +9,8 @@
 //! | `composite_advice`          | [`RequestedService::Advice`]: any of the services it names              |
 //! | `transaction`               | [`RequestedService::Transaction`]: the service that its policy requires |
 //! | `resource`                  | [`RequestedService::Resource`]: the service that policies advise        |
-//! | `user`, `role`              | legacy, not supported: 400                                    |
-//! | other                       | 400 `Unknown Authentication Index Type`                       |
+//! | `user`, `role`              | legacy, not supported: 400                                              |
+//! | other                       | 400 `Unknown Authentication Index Type`                                 |
 
 use super::{
     context::JourneyContext,

@@ -44,7 +44,7 @@ use quorate_app::{
 /// Prepares the journey for a visit of `node`.
 ///
 /// # Errors
-/// As [`Attribution::check`].
+/// As [`Attribution::check`](state::Attribution::check).
 pub fn before_visit(visit: &mut Visit<'_, '_>, node: &NodeConfig) -> Result<Snapshot, Fault> {
     // The script that configures a node may have changed the user.
     follow_user(visit, &Snapshot::of(visit.journey), None, false);
@@ -79,7 +79,7 @@ fn restore_username(visit: &mut Visit<'_, '_>) {
 /// Attributes the result of a visit of `node`; `step` is `None` if the node has failed.
 ///
 /// # Errors
-/// As [`Attribution::check`].
+/// As [`Attribution::check`](state::Attribution::check).
 pub fn after_visit(
     visit: &mut Visit<'_, '_>,
     node: &NodeConfig,

@@ -1,13 +1,13 @@
 //! `authId`: the state of a journey between two steps, which the client stores (ADR 14).
 //!
-//! | rule                                                          | implemented in       |
-//! |---------------------------------------------------------------|----------------------|
-//! | a JWS, header exactly `{"typ":"JWT","alg":"HS256"}`           | [`jws::sign_hs256`]  |
-//! | `otk`: 130 random bits in base32, new for every step          | `one_time_key`       |
-//! | `realm`, `authIndexType`, `authIndexValue`, `exp`, `iat`      | `Claims`             |
-//! | `sessionId`: `*…*` and a nested, encrypted JWT with the state | [`direct`]           |
-//! | `Failed to parse JWT, …`, `AuthId JWT Signature not valid`    | [`open`]             |
-//! | each step can be submitted once                               | [`Opened::spend`]    |
+//! | rule                                                          | implemented in      |
+//! |---------------------------------------------------------------|---------------------|
+//! | a JWS, header exactly `{"typ":"JWT","alg":"HS256"}`           | [`jws::sign_hs256`] |
+//! | `otk`: 130 random bits in base32, new for every step          | `one_time_key`      |
+//! | `realm`, `authIndexType`, `authIndexValue`, `exp`, `iat`      | `Claims`            |
+//! | `sessionId`: `*…*` and a nested, encrypted JWT with the state | [`direct`]          |
+//! | `Failed to parse JWT, …`, `AuthId JWT Signature not valid`    | [`open`]            |
+//! | each step can be submitted once                               | [`Opened::spend`]   |
 //!
 //! All keys are derived from the cluster's key ring, so any node can continue a journey. The signing key depends on the
 //! realm, so a step of one realm is not valid in another. The state is encrypted with a separate key that is derived

@@ -5,6 +5,8 @@
 //! | [`MAX_VISITS`] nodes per request | a loop without callbacks must end                    |
 //! | [`MAX_DEPTH`] nested trees       | a tree that contains itself must end                 |
 //! | [`MAX_JOURNEY_MINUTES`]          | submitted steps are stored until the journey expires |
+//!
+//! [`MAX_JOURNEY_MINUTES`]: super::state::MAX_JOURNEY_MINUTES
 
 use super::{
     callback::{Answer, MAX_CALLBACKS},

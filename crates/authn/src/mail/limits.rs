@@ -1,10 +1,10 @@
 //! Limits for mails that people cause without logging in, so that nobody can flood a mailbox. Counted in the log, for
 //! all nodes together.
 //!
-//! | counted by                            | limit an hour        | reason                                          |
-//! |---------------------------------------|----------------------|-------------------------------------------------|
-//! | recipient and [`Kind`] of mail        | [`Kind::most`]       | a mailbox is not filled                         |
-//! | address of the client, for links only | [`MAX_FROM_ADDRESS`] | few mailboxes get links that nobody asked for   |
+//! | counted by                            | limit an hour        | reason                                        |
+//! |---------------------------------------|----------------------|-----------------------------------------------|
+//! | recipient and [`Kind`] of mail        | [`Kind::most`]       | a mailbox is not filled                       |
+//! | address of the client, for links only | [`MAX_FROM_ADDRESS`] | few mailboxes get links that nobody asked for |
 //!
 //! People who have no account are counted in the same way, by the name that was given.
 

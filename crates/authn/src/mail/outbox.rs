@@ -1,12 +1,12 @@
 //! Mails that wait for the realm's mail server. They are stored in the cluster, so they outlive a node (ADR 30).
 //!
-//! | rule                                                                      | implemented in     |
-//! |---------------------------------------------------------------------------|--------------------|
-//! | the node that got the request makes the first attempt                     | [`post`]           |
-//! | the leader makes all further ones                                         | [`run`]            |
-//! | G4 no mail twice: a node takes it out of the outbox before it sends it    | `Mail::attempt`    |
-//! | G5 stored encrypted, because of addresses and links                       | `Mail::store`      |
-//! | G8 given up after a time; limited together with suspended journeys        | `GIVE_UP_AFTER`    |
+//! | rule                                                                   | implemented in  |
+//! |------------------------------------------------------------------------|-----------------|
+//! | the node that got the request makes the first attempt                  | [`post`]        |
+//! | the leader makes all further ones                                      | [`run`]         |
+//! | G4 no mail twice: a node takes it out of the outbox before it sends it | `Mail::attempt` |
+//! | G5 stored encrypted, because of addresses and links                    | `Mail::store`   |
+//! | G8 given up after a time; limited together with suspended journeys     | `GIVE_UP_AFTER` |
 
 use super::{settings::MailSettings, templates::Text};
 use futures_util::{StreamExt, stream};

@@ -1,9 +1,9 @@
 //! AM's service `email`: the mail server of a realm, and from whom its mails are.
 //!
-//! | release of AM | where the server stands                                              |
-//! |---------------|----------------------------------------------------------------------|
-//! | up to 7.3     | in the service itself                                                |
-//! | later         | in one of its `smtpTransports`, which `transportType` names          |
+//! | release of AM | where the server stands                                     |
+//! |---------------|-------------------------------------------------------------|
+//! | up to 7.3     | in the service itself                                       |
+//! | later         | in one of its `smtpTransports`, which `transportType` names |
 //!
 //! Attributes that a realm does not set are those of the cluster. Passwords are not: they are encrypted for their
 //! document.

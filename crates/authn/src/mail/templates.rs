@@ -1,11 +1,11 @@
 //! Templates of mails, in the format of the identity manager's `emailTemplate/{name}`.
 //!
-//! | rule                                                                            | implemented in     |
-//! |---------------------------------------------------------------------------------|--------------------|
-//! | the realm's template, else the top-level realm's, else a built-in one           | [`Template::find`] |
-//! | `subject`, and `html` or `message`, in the language of the reader               | [`Template::fill`] |
-//! | `{{object.name}}` stands for a value; other expressions are left out            | `filled`           |
-//! | values are texts: escaped in HTML, without line breaks, and short               | `value`            |
+//! | rule                                                                  | implemented in     |
+//! |-----------------------------------------------------------------------|--------------------|
+//! | the realm's template, else the top-level realm's, else a built-in one | [`Template::find`] |
+//! | `subject`, and `html` or `message`, in the language of the reader     | [`Template::fill`] |
+//! | `{{object.name}}` stands for a value; other expressions are left out  | `filled`           |
+//! | values are texts: escaped in HTML, without line breaks, and short     | `value`            |
 //!
 //! Values may be what a stranger typed into a form for somebody else's address. So built-in templates repeat only data
 //! of accounts, and no value is long enough for a letter of its own.

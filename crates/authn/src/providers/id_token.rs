@@ -1,12 +1,12 @@
 //! ID tokens of other providers.
 //!
-//! | OpenID Connect Core | requirement                                                 |
-//! |---------------------|-------------------------------------------------------------|
-//! | §3.1.3.7, 2         | the issuer is the provider                                  |
-//! | §3.1.3.7, 3–5       | it is for this client                                       |
+//! | OpenID Connect Core | requirement                                                  |
+//! |---------------------|--------------------------------------------------------------|
+//! | §3.1.3.7, 2         | the issuer is the provider                                   |
+//! | §3.1.3.7, 3–5       | it is for this client                                        |
 //! | §3.1.3.7, 6–8       | the provider has signed it, or somebody who knows the secret |
-//! | §3.1.3.7, 9–10      | it has not expired, and is not from the future              |
-//! | §3.1.3.7, 11        | it belongs to the request                                   |
+//! | §3.1.3.7, 9–10      | it has not expired, and is not from the future               |
+//! | §3.1.3.7, 11        | it belongs to the request                                    |
 
 use super::{NoProfile, Provider};
 use quorate_app::app::AppState;

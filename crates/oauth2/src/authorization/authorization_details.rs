@@ -1,13 +1,13 @@
 //! Rich authorization requests (RFC 9396): a client names exactly what it wants to do, such as one payment.
 //!
-//! | source       | requirement                                                                | implemented in       |
-//! |--------------|----------------------------------------------------------------------------|----------------------|
-//! | RFC 9396 §2  | a list of objects, each with a `type`                                      | [`requested`]        |
-//! | RFC 9396 §5  | a type that the realm does not serve, or the client may not use, is refused | [`requested`]       |
-//! | RFC 9396 §6  | a token request names a part of what was authorized                        | [`narrow`]           |
-//! | RFC 9396 §7  | the token response contains them                                           | [`add`]              |
-//! | RFC 9396 §9  | so do the access token and its introspection                               | [`add`]              |
-//! |              | the policies for scopes decide on them, and the user on what those leave open | [`circumstances`] |
+//! | source      | requirement                                                                   | implemented in    |
+//! |-------------|-------------------------------------------------------------------------------|-------------------|
+//! | RFC 9396 §2 | a list of objects, each with a `type`                                         | [`requested`]     |
+//! | RFC 9396 §5 | a type that the realm does not serve, or the client may not use, is refused   | [`requested`]     |
+//! | RFC 9396 §6 | a token request names a part of what was authorized                           | [`narrow`]        |
+//! | RFC 9396 §7 | the token response contains them                                              | [`add`]           |
+//! | RFC 9396 §9 | so do the access token and its introspection                                  | [`add`]           |
+//! |             | the policies for scopes decide on them, and the user on what those leave open | [`circumstances`] |
 
 use crate::{
     error::{Code, Error, Result},

@@ -2,7 +2,7 @@
 //!
 //! | source                  | requirement                                          | implemented in            |
 //! |-------------------------|------------------------------------------------------|---------------------------|
-//! | RFC 6749 §3.1           | GET and POST; a parameter appears once               | `oauth2::serve_path`      |
+//! | RFC 6749 §3.1           | GET and POST; a parameter appears once               | `routes::serve_path`      |
 //! | RFC 6749 §4.1.1         | `response_type`, `client_id` REQUIRED                | [`answer`]                |
 //! | RFC 6749 §4.1.2.1       | no redirect before client and URI are validated      | [`answer`], [`Target`]    |
 //! | Multiple Response Types | `response_type`, `response_mode`                     | [`ResponseTypes`]         |
@@ -25,8 +25,17 @@
 //! | RFC 9396 §3             | exactly what the client wants to do                  | [`authorization_details`] |
 //! | RFC 8707 §2.1           | services that the client wants tokens for            | [`resources::named`]      |
 //! | JARM                    | signed responses                                     | [`jarm::sign`]            |
-//! | Form Post Response Mode | a page that posts the response                       | [`form_post`]             |
+//! | Form Post Response Mode | a page that posts the response                       | `form_post`               |
 //! | RFC 9700 §4.12          | no form of a browser goes on to the client           | [`consent::leave`]        |
+//!
+//! [`ClaimsRequest`]: crate::oidc::claims::ClaimsRequest
+//! [`ResponseTypes`]: crate::authorization::response_type::ResponseTypes
+//! [`Target`]: crate::authorization::redirect::Target
+//! [`authorization_details`]: crate::authorization::authorization_details
+//! [`jarm::sign`]: crate::authorization::jarm::sign
+//! [`pkce::challenge`]: crate::authorization::pkce::challenge
+//! [`resources::named`]: crate::authorization::resources::named
+//! [`scope::resolve`]: crate::scope::resolve
 
 use crate::{
     authorization::{

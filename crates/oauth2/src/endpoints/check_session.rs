@@ -1,14 +1,16 @@
 //! Session management: lets a page of a client notice that the user has logged out or in (OpenID Connect Session
 //! Management 1.0). The client loads the page [`frame`] in a frame, and asks it with messages.
 //!
-//! | source                  | requirement                                                   | implemented in |
-//! |-------------------------|---------------------------------------------------------------|----------------|
-//! | Session Management §2   | `session_state` in authorization responses                    | [`state`]      |
-//! | Session Management §3.2 | the frame answers `changed`, `unchanged` or `error`           | [`frame`]      |
-//! | Session Management §4.1 | the value depends on client, origin, browser state and a salt | `hash`         |
-//! | AM                      | only for clients that name the origin of their pages          | [`state`]      |
+//! | source                  | requirement                                                   | implemented in    |
+//! |-------------------------|---------------------------------------------------------------|-------------------|
+//! | Session Management §2   | `session_state` in authorization responses                    | [`session_state`] |
+//! | Session Management §3.2 | the frame answers `changed`, `unchanged` or `error`           | [`frame`]         |
+//! | Session Management §4.1 | the value depends on client, origin, browser state and a salt | [`session_state`] |
+//! | AM                      | only for clients that name the origin of their pages          | [`session_state`] |
 //!
 //! The frame compares hashes and knows nothing else, so that any page may load it.
+//!
+//! [`session_state`]: crate::oidc::session_state
 
 use actix_web::{
     HttpResponse,

@@ -8,9 +8,9 @@
 //! | 9126 §2.1 | the checks of the authorization endpoint            | [`authorize::examine`]                             |
 //! | 9126 §3   | a signed request; in mode `JAR`, nothing beside it  | [`request_object`], [`answer`]                     |
 //! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                                         |
-//! | 9126 §2.3 | errors are JSON, and never a redirect               | `oauth2::serve_path`                               |
+//! | 9126 §2.3 | errors are JSON, and never a redirect               | `routes::serve_path`                               |
 //! | 9126 §4   | the reference at the authorization endpoint         | [`request_uri`](crate::authorization::request_uri) |
-//! | 9126 §5   | provider or client require that requests are pushed | `authorize::AuthorizeRequest::of`                  |
+//! | 9126 §5   | provider or client require that requests are pushed | `AuthorizeRequest::of`                             |
 
 use super::authorize;
 use crate::{

@@ -2,7 +2,7 @@
 //!
 //! | RFC                  | requirement                                     | implemented in                       |
 //! |----------------------|-------------------------------------------------|--------------------------------------|
-//! | 6749 §3.2            | POST only                                       | `oauth2::serve_path`                 |
+//! | 6749 §3.2            | POST only                                       | `routes::serve_path`                 |
 //! | 6749 §4.1.3, §4.4.2  | `grant_type` REQUIRED                           | [`answer`]                           |
 //! | 6749 §3.2.1          | the client authenticates                        | [`authenticate`](crate::client_auth) |
 //! | 6749 §5.2            | `unsupported_grant_type`, `unauthorized_client` | [`TokenRequest::admit`]              |
@@ -10,6 +10,8 @@
 //! | 8705 §3, 9449 §5; AM | tokens bound to a certificate or key            | [`Binding`]                          |
 //!
 //! The checks are made in this order.
+//!
+//! [`Binding`]: crate::tokens::proof_of_possession::Binding
 
 use crate::{
     client_auth::{authenticate, authenticate_for_token},

@@ -5,8 +5,8 @@
 //! | OIDC Core §5.3.1 | bearer token in header or form                         | [`answer`]     |
 //! | 6750 §2          | not in both at once                                    | [`answer`]     |
 //! | 6750 §3.1        | 401 `invalid_token`, 403 `insufficient_scope`          | [`answer`]     |
-//! | OIDC Core §5.4   | claims by scope                                        | [`claims`]     |
-//! | OIDC Core §5.5   | claims that the authorization request names            | [`claims`]     |
+//! | OIDC Core §5.4   | claims by scope                                        | [`UserClaims`] |
+//! | OIDC Core §5.5   | claims that the authorization request names            | [`UserClaims`] |
 //! | AM               | a script may compute the claims                        | [`UserClaims`] |
 //! | OIDC Core §8     | the subject is the client's                            | [`answer`]     |
 //! | OIDC Core §5.3.2 | `sub` always; signed responses contain `iss` and `aud` | [`answer`]     |

@@ -4,8 +4,8 @@
 //! | what is dropped                                                       | implemented in                                 |
 //! |-----------------------------------------------------------------------|------------------------------------------------|
 //! | scope that the client may no longer request                           | [`reassess`]                                   |
-//! | consented scope that a policy denies                                  | [`by_policy`]                                  |
-//! | scope without consent that the policies would not grant again         | [`by_policy`]                                  |
+//! | consented scope that a policy denies                                  | `by_policy`                                    |
+//! | scope without consent that the policies would not grant again         | `by_policy`                                    |
 //! | claims that were requested by name, with the scope they belong to     | [`reassess`]                                   |
 //! | authorization details that are denied, or whose type the client lacks | [`reassess`]                                   |
 //! | audience scopes that the audience's policies do not grant             | [`audience`](crate::scope::audience)           |

@@ -11,6 +11,8 @@
 //! | who acts, and who acted before, is in `act` (RFC 8693 §4.1)                | [`Exchanged`]     |
 //! | the new token ends with the others (G3)                                    | [`Exchanged`]     |
 //! | `requested_token_type` `jwt`: the same claims as a JWT, without a policy   | `reissued`        |
+//!
+//! [`Exchanged`]: crate::exchange::exchanged::Exchanged
 
 use super::{
     authentication::{signed, spellings},

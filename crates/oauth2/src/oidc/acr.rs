@@ -1,7 +1,7 @@
 //! Authentication context classes: which journey a request asks for, and which class it reached.
 //!
-//! | source             | requirement                                                   | implemented in    |
-//! |--------------------|---------------------------------------------------------------|-------------------|
+//! | source             | requirement                                                   | implemented in              |
+//! |--------------------|---------------------------------------------------------------|-----------------------------|
 //! | OIDC Core §5.5.1.1 | `claims`, then `acr_values`, then the defaults                | [`RequestedClasses::of`]    |
 //! | AM                 | `loaMapping` maps classes to journeys; the first match counts | [`RequestedClasses::judge`] |
 //! | AM                 | another journey was used: log in with the requested one       | [`RequestedClasses::judge`] |

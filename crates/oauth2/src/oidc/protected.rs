@@ -1,9 +1,9 @@
 //! Responses that a client gets as JWTs: userinfo, introspection.
 //!
-//! | source           | requirement                                    | implemented in                |
-//! |------------------|------------------------------------------------|-------------------------------|
-//! | OIDC Core §5.3.2 | userinfo signed, encrypted, or both            | [`Protection::userinfo`]      |
-//! | RFC 9701 §5      | introspection likewise, with a type of its own | [`Protection::introspection`] |
+//! | source           | requirement                                    | implemented in              |
+//! |------------------|------------------------------------------------|-----------------------------|
+//! | OIDC Core §5.3.2 | userinfo signed, encrypted, or both            | `Protection::userinfo`      |
+//! | RFC 9701 §5      | introspection likewise, with a type of its own | `Protection::introspection` |
 
 use super::signer::{self, Signer};
 use crate::{

@@ -1,12 +1,12 @@
 //! Secrets of clients. Usually only the hash is stored, but some clients sign with their secret or get texts that are
 //! signed or encrypted with it.
 //!
-//! | source          | requirement                                                          | implemented in        |
-//! |-----------------|----------------------------------------------------------------------|-----------------------|
-//! | OIDC Core §9    | `client_secret_jwt`: the client signs with its secret                | [`Secrets::keys`]     |
-//! | OIDC Core §10   | `HS256` and its like, `dir` and its like: the secret is the key      | [`Secrets::current`]  |
-//! | G5              | the secret is encrypted with the master key, and stored only if the client needs it | [`is_key`], [`seal`] |
-//! | change of secrets | the former secret counts for `formerSecretLifetime`                | [`Secrets::fit`]      |
+//! | source            | requirement                                                                         | implemented in       |
+//! |-------------------|-------------------------------------------------------------------------------------|----------------------|
+//! | OIDC Core §9      | `client_secret_jwt`: the client signs with its secret                               | [`Secrets::keys`]    |
+//! | OIDC Core §10     | `HS256` and its like, `dir` and its like: the secret is the key                     | [`Secrets::current`] |
+//! | G5                | the secret is encrypted with the master key, and stored only if the client needs it | [`is_key`], [`seal`] |
+//! | change of secrets | the former secret counts for `formerSecretLifetime`                                 | [`Secrets::fit`]     |
 
 use super::{
     config::{

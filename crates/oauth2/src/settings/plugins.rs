@@ -1,13 +1,13 @@
 //! Plugin points of the provider: what scripts or policies may decide instead of the server.
 //!
-//! | attributes of AM                 | decide on                             | implemented in                        |
-//! |----------------------------------|---------------------------------------|---------------------------------------|
-//! | `validateScope…`                 | requested scope                       | `scope`                               |
-//! | `accessTokenModification…`       | scope and content of access tokens    | `tokens::modification`                |
-//! | `oidcClaims…`                    | claims about users                    | `endpoints::userinfo`                 |
-//! | `evaluateScope…`                 | further members of `tokeninfo`        | `endpoints::tokeninfo`                |
-//! | `authorizeEndpointDataProvider…` | parameters of authorization responses | `scripts::response`                   |
-//! | `…MayActScript`                  | who may act for a token's subject     | `scripts::may_act`                    |
+//! | attributes of AM                 | decide on                             | implemented in         |
+//! |----------------------------------|---------------------------------------|------------------------|
+//! | `validateScope…`                 | requested scope                       | `scope`                |
+//! | `accessTokenModification…`       | scope and content of access tokens    | `tokens::modification` |
+//! | `oidcClaims…`                    | claims about users                    | `endpoints::userinfo`  |
+//! | `evaluateScope…`                 | further members of `tokeninfo`        | `endpoints::tokeninfo` |
+//! | `authorizeEndpointDataProvider…` | parameters of authorization responses | `scripts::response`    |
+//! | `…MayActScript`                  | who may act for a token's subject     | `scripts::may_act`     |
 
 use super::{
     claims::OverridableClaims,

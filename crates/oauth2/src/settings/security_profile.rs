@@ -1,21 +1,21 @@
 //! FAPI 2.0, for realms and clients whose attribute `securityProfile` names a profile. It refuses what the profile
 //! forbids, whatever else is configured, and names the rule.
 //!
-//! | Security Profile | rule                                                             | implemented in               |
-//! |------------------|------------------------------------------------------------------|------------------------------|
-//! | §5.3.2.1         | clients prove themselves with a key or a certificate             | [`Profile::check_client`]    |
-//! | §5.3.2.1         | `aud` of their assertions is the issuer, as a string             | [`Profile::accepts`]         |
-//! | §5.3.2.1         | no password grant; no bearer tokens                              | [`Profile::check_token`]     |
-//! | §5.3.2.1         | codes live for a minute at most; refresh tokens are not replaced | [`Profile::limit`]           |
-//! | §5.3.2.2         | pushed requests with `code`, `redirect_uri` and S256             | `fapi::check_request`        |
-//! | §5.3.2.2         | responses go to https, or to an app on the same device           | `fapi::check_request`        |
-//! | §5.4.1           | everybody signs with PS256, ES256 or EdDSA                       | [`Profile::allows`]          |
+//! | Security Profile | rule                                                             | implemented in            |
+//! |------------------|------------------------------------------------------------------|---------------------------|
+//! | §5.3.2.1         | clients prove themselves with a key or a certificate             | [`Profile::check_client`] |
+//! | §5.3.2.1         | `aud` of their assertions is the issuer, as a string             | [`Profile::accepts`]      |
+//! | §5.3.2.1         | no password grant; no bearer tokens                              | [`Profile::check_token`]  |
+//! | §5.3.2.1         | codes live for a minute at most; refresh tokens are not replaced | [`Profile::limit`]        |
+//! | §5.3.2.2         | pushed requests with `code`, `redirect_uri` and S256             | `fapi::check_request`     |
+//! | §5.3.2.2         | responses go to https, or to an app on the same device           | `fapi::check_request`     |
+//! | §5.4.1           | everybody signs with PS256, ES256 or EdDSA                       | [`Profile::allows`]       |
 //!
-//! | Message Signing  | rule                                                             | implemented in               |
-//! |------------------|------------------------------------------------------------------|------------------------------|
-//! | §5.3.1           | requests are signed, for this issuer, and for an hour at most    | `RequestObjectSettings`      |
-//! | §5.4.1           | responses are signed                                             | `fapi::check_request`        |
-//! | §5.5.1           | introspection responses are signed for those who ask             | `introspect`                 |
+//! | Message Signing | rule                                                          | implemented in          |
+//! |-----------------|---------------------------------------------------------------|-------------------------|
+//! | §5.3.1          | requests are signed, for this issuer, and for an hour at most | `RequestObjectSettings` |
+//! | §5.4.1          | responses are signed                                          | `fapi::check_request`   |
+//! | §5.5.1          | introspection responses are signed for those who ask          | `introspect`            |
 //!
 //! Discovery, `iss` in responses and codes bound to DPoP keys are there for everybody.
 

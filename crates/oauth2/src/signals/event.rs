@@ -1,11 +1,11 @@
 //! Events as receivers see them: types, subjects and members.
 //!
-//! | source        | requirement                                                      | implemented in       |
-//! |---------------|------------------------------------------------------------------|----------------------|
-//! | SSF §3        | the subject is in `sub_id`                                       | [`Told`]             |
-//! | CAEP §2, §3   | `session-revoked`, `credential-change`; time and reason          | [`Wording::told`]    |
-//! | OIDC Core §8  | a client with pairwise subjects gets its own                     | `Wording::user`      |
-//! | G5            | nothing in an event can be used as a token or session            | [`Wording::told`]    |
+//! | source       | requirement                                             | implemented in    |
+//! |--------------|---------------------------------------------------------|-------------------|
+//! | SSF §3       | the subject is in `sub_id`                              | [`Told`]          |
+//! | CAEP §2, §3  | `session-revoked`, `credential-change`; time and reason | [`Wording::told`] |
+//! | OIDC Core §8 | a client with pairwise subjects gets its own            | `Wording::user`   |
+//! | G5           | nothing in an event can be used as a token or session   | [`Wording::told`] |
 
 use super::receiver::Receiver;
 use crate::{error::Result, oidc::session_reference, settings::provider::Provider};

@@ -1,13 +1,13 @@
 //! Management of streams by their receivers.
 //!
-//! | SSF      | requirement                                            | implemented in       |
-//! |----------|--------------------------------------------------------|----------------------|
-//! | §8.1.1.1 | a new id for each stream; poll unless push is named    | [`create`]           |
-//! | §8.1.1.2 | without an id, the list of the receiver's streams      | [`read`]             |
-//! | §8.1.1.3 | what the transmitter supplies must be sent as it is    | [`update`]           |
-//! | §8.1.2   | a paused stream keeps its events, a disabled one not   | [`set_status`]       |
-//! | §8.1.4.2 | `state` comes back; 429 for those who ask too often    | [`verify`]           |
-//! | G10      | no stream while a node could not read its commands     | [`create`]           |
+//! | SSF      | requirement                                          | implemented in |
+//! |----------|------------------------------------------------------|----------------|
+//! | §8.1.1.1 | a new id for each stream; poll unless push is named  | [`create`]     |
+//! | §8.1.1.2 | without an id, the list of the receiver's streams    | [`read`]       |
+//! | §8.1.1.3 | what the transmitter supplies must be sent as it is  | [`update`]     |
+//! | §8.1.2   | a paused stream keeps its events, a disabled one not | [`set_status`] |
+//! | §8.1.4.2 | `state` comes back; 429 for those who ask too often  | [`verify`]     |
+//! | G10      | no stream while a node could not read its commands   | [`create`]     |
 
 use super::{
     receiver::{Receiver, no_stream},

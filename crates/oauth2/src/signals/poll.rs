@@ -1,10 +1,10 @@
 //! Delivery by poll (RFC 8936).
 //!
-//! | RFC 8936 | requirement                                                        | implemented in |
-//! |----------|--------------------------------------------------------------------|----------------|
-//! | §2.2     | `maxEvents`, `returnImmediately`; without it the request waits     | [`answer`]     |
-//! | §2.3     | `sets` by `jti`, and `moreAvailable`                               | `Answer`       |
-//! | §2.4     | an event comes again until it is in `ack` or `setErrs`             | [`answer`]     |
+//! | RFC 8936 | requirement                                                    | implemented in |
+//! |----------|----------------------------------------------------------------|----------------|
+//! | §2.2     | `maxEvents`, `returnImmediately`; without it the request waits | [`answer`]     |
+//! | §2.3     | `sets` by `jti`, and `moreAvailable`                           | `Answer`       |
+//! | §2.4     | an event comes again until it is in `ack` or `setErrs`         | [`answer`]     |
 
 use super::{
     push::{self, Delivery},

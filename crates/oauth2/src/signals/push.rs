@@ -1,12 +1,12 @@
 //! Delivery by push (RFC 8935). The leader does it, and finds all of it in replicated state, so the next leader goes on
 //! after the last acknowledgement.
 //!
-//! | rule                                                                        | implemented in   |
-//! |-----------------------------------------------------------------------------|------------------|
-//! | an event is sent once the former one of its subject was taken               | `round`          |
-//! | the subjects of a round are served side by side                             | `AT_ONCE`        |
-//! | RFC 8935 §2.3, §4: only an event that is invalid in itself is not repeated  | `send`           |
-//! | no address of this machine or of the local link, no redirects               | `WebClient`      |
+//! | rule                                                                       | implemented in |
+//! |----------------------------------------------------------------------------|----------------|
+//! | an event is sent once the former one of its subject was taken              | `round`        |
+//! | the subjects of a round are served side by side                            | `AT_ONCE`      |
+//! | RFC 8935 §2.3, §4: only an event that is invalid in itself is not repeated | `send`         |
+//! | no address of this machine or of the local link, no redirects              | `WebClient`    |
 
 use super::{
     reader::{Item, Page, Reader, Taken},

@@ -1,12 +1,12 @@
 //! Reading a stream: the events that it has not got yet, as security event tokens, and their acknowledgement. Push, poll
 //! and the plain list all read through this file.
 //!
-//! | source        | requirement                                                 | implemented in      |
-//! |---------------|-------------------------------------------------------------|---------------------|
-//! | RFC 8417 §2.2 | `iss`, `aud`, `iat`, `jti`, `txn`, `events`                 | [`Reader::sign`]    |
-//! | SSF §4.1      | typed `secevent+jwt`; neither `sub` nor `exp`               | [`Reader::sign`]    |
-//! | RFC 8935 §2   | an event has the same `jti` on every node, at every attempt | [`Item::jti`]       |
-//! | G8            | a receiver that has lost events learns so before any other  | [`Reader::page`]    |
+//! | source        | requirement                                                 | implemented in   |
+//! |---------------|-------------------------------------------------------------|------------------|
+//! | RFC 8417 §2.2 | `iss`, `aud`, `iat`, `jti`, `txn`, `events`                 | [`Reader::sign`] |
+//! | SSF §4.1      | typed `secevent+jwt`; neither `sub` nor `exp`               | [`Reader::sign`] |
+//! | RFC 8935 §2   | an event has the same `jti` on every node, at every attempt | [`Item::jti`]    |
+//! | G8            | a receiver that has lost events learns so before any other  | [`Reader::page`] |
 
 use super::{
     event::{EventType, Told, Wording},

@@ -1,12 +1,12 @@
 //! Receivers: who may have streams, and which events each may see. Rights are those of today, not those of the time at
 //! which a stream was created.
 //!
-//! | events about             | a client needs in its profile | an agent needs         |
-//! |--------------------------|-------------------------------|------------------------|
-//! | its own tokens           | nothing more                  |                        |
-//! | all tokens of the realm  | `am-introspect-all-tokens`    | `igTokenIntrospection` |
-//! | sessions and passwords   | `am-introspect-all-tokens`    | nothing more           |
-//! | policies                 | `am-evaluate-policies`        | nothing more           |
+//! | events about            | a client needs in its profile | an agent needs         |
+//! |-------------------------|-------------------------------|------------------------|
+//! | its own tokens          | nothing more                  |                        |
+//! | all tokens of the realm | `am-introspect-all-tokens`    | `igTokenIntrospection` |
+//! | sessions and passwords  | `am-introspect-all-tokens`    | nothing more           |
+//! | policies                | `am-evaluate-policies`        | nothing more           |
 
 use super::event::EventType;
 use crate::{

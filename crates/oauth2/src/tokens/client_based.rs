@@ -1,12 +1,12 @@
 //! Client-based access tokens: signed JWTs, compressed or encrypted if the realm is configured so.
 //!
-//! | source         | requirement                                          | implemented in                             |
-//! |----------------|------------------------------------------------------|--------------------------------------------|
-//! | AM             | the claims                                           | [`AccessClaims`]                           |
-//! | AM             | algorithm by key; `cts`, `tokenName`, `iss`, `realm` | [`read`]                                   |
-//! | RFC 9068       | the standard form, for realms and clients that want it | [`AccessClaims::standard`]              |
-//! | RFC 8725 §3.12 | no other JWT of this server is an access token       | [`Read`]                                   |
-//! | G3             | tokens contain fences of client and owner            | [`AccessClaims::sub_fence`], `authGrantId` |
+//! | source         | requirement                                            | implemented in                             |
+//! |----------------|--------------------------------------------------------|--------------------------------------------|
+//! | AM             | the claims                                             | [`AccessClaims`]                           |
+//! | AM             | algorithm by key; `cts`, `tokenName`, `iss`, `realm`   | [`read`]                                   |
+//! | RFC 9068       | the standard form, for realms and clients that want it | [`AccessClaims::standard`]                 |
+//! | RFC 8725 §3.12 | no other JWT of this server is an access token         | [`Read`]                                   |
+//! | G3             | tokens contain fences of client and owner              | [`AccessClaims::sub_fence`], `authGrantId` |
 //!
 //! `aud` names the audience, and a policy may set it to the name of an API. So a separate claim, which newer AM
 //! releases also have, holds the client to which the token was issued. The token becomes invalid when that client is

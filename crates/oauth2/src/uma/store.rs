@@ -1,11 +1,11 @@
 //! Documents of UMA, all of the kind `Settings`.
 //!
-//! | id                                 | content                                                                   |
-//! |------------------------------------|---------------------------------------------------------------------------|
-//! | `uma/resource/{id}`                | a [`ProtectedResource`]                                                   |
-//! | `uma/{relation}/{name}/{id}`       | none: an index entry, written with the resource                           |
-//! | `uma/registrations/{name}`         | none: its revision orders an owner's registrations, for quota and names   |
-//! | `uma/labels/{name}`                | labels of a user                                                          |
+//! | id                           | content                                                                 |
+//! |------------------------------|-------------------------------------------------------------------------|
+//! | `uma/resource/{id}`          | a [`ProtectedResource`]                                                 |
+//! | `uma/{relation}/{name}/{id}` | none: an index entry, written with the resource                         |
+//! | `uma/registrations/{name}`   | none: its revision orders an owner's registrations, for quota and names |
+//! | `uma/labels/{name}`          | labels of a user                                                        |
 //!
 //! `{name}` is a hash of a user's or client's id. Documents about a user reference the user, so the log refuses to delete
 //! a user whom a resource still names, and a later user of that name inherits nothing.

@@ -1,12 +1,12 @@
 //! Answers of browsers and apps: text, or JSON that contains the same text.
 //!
-//! | answer                                                                              | meaning                 |
-//! |-------------------------------------------------------------------------------------|-------------------------|
-//! | `unsupported`                                                                       | there is no WebAuthn    |
-//! | `ERROR::{name}:{message}`                                                           | the browser has refused |
-//! | `{client data}::{attestation}::{credential id}[::{device name}]`                    | registration            |
-//! | `{client data}::{authenticator data}::{signature}::{credential id}[::{user handle}]`| authentication          |
-//! | `{"authenticatorAttachment": …, "legacyData": "{one of these}"}`                    | the same                |
+//! | answer                                                                               | meaning                 |
+//! |--------------------------------------------------------------------------------------|-------------------------|
+//! | `unsupported`                                                                        | there is no WebAuthn    |
+//! | `ERROR::{name}:{message}`                                                            | the browser has refused |
+//! | `{client data}::{attestation}::{credential id}[::{device name}]`                     | registration            |
+//! | `{client data}::{authenticator data}::{signature}::{credential id}[::{user handle}]` | authentication          |
+//! | `{"authenticatorAttachment": …, "legacyData": "{one of these}"}`                     | the same                |
 //!
 //! Binary parts are signed byte numbers with commas.
 
