@@ -22,7 +22,7 @@ use quorate_app::{
 };
 use quorate_base::text::reach::Reach;
 use quorate_crypto::secrets::{HandleKind, hash};
-use quorate_oauth2::oidc::logout_token::Notice;
+use quorate_oauth2::oidc::logout_token::LogoutNotification;
 use quorate_raft::{Command, Span, blacklist::BlacklistJti};
 use rustls::RootCertStore;
 use std::{
@@ -58,7 +58,7 @@ impl Deliveries {
         let waiting = Arc::new(AtomicUsize::new(0));
         actix_web::rt::spawn(async move {
             while let Some(session) = ended.recv().await {
-                for notice in Notice::of(&session) {
+                for notice in LogoutNotification::of(&session) {
                     if waiting.fetch_add(1, Ordering::Relaxed) >= MAX_WAITING {
                         waiting.fetch_sub(1, Ordering::Relaxed);
                         continue;
@@ -77,18 +77,18 @@ impl Deliveries {
     /// Queues the notices for the clients of a session that has ended. Does not wait.
     pub fn enqueue(&self, ended: &EndedSession, app: &AppState) {
         let is_recent = app.views().now() < ended.at + MEMORY;
-        if is_recent && Notice::of(ended).next().is_some() {
+        if is_recent && LogoutNotification::of(ended).next().is_some() {
             // If the queue is full, other nodes deliver the notice.
             let _ = self.0.try_send(ended.clone());
         }
     }
 }
 
-async fn deliver(app: &AppState, notice: Notice, sender: &Sender) {
+async fn deliver(app: &AppState, notice: LogoutNotification, sender: &Sender) {
     let id = notice.id();
     let delivered = hash(HandleKind::Notice, &id);
     // Without a quorum, assume that the session has ended: an extra logout is safer than a missed one.
-    if notice.goes_on(app).await.unwrap_or_default() {
+    if notice.is_replaced(app).await.unwrap_or_default() {
         return;
     }
     let mut waited = 0;
@@ -141,10 +141,10 @@ impl Sender {
         Self { client, in_flight: Semaphore::new(MAX_IN_FLIGHT) }
     }
 
-    async fn send(&self, app: &AppState, notice: &Notice) -> Result<(), String> {
+    async fn send(&self, app: &AppState, notice: &LogoutNotification) -> Result<(), String> {
         // The token is short-lived, so it is signed after the wait.
         let _permit = self.in_flight.acquire().await.map_err(|error| error.to_string())?;
-        let token = notice.token(app).map_err(|error| error.says().to_owned())?;
+        let token = notice.token(app).map_err(|error| error.description().to_owned())?;
         let Some((url, token)) = token else { return Ok(()) };
         let url = Url::parse(&url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
         let url = url.ok_or("not an http or https URL")?;

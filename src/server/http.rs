@@ -316,7 +316,7 @@ pub fn service_with(
         .app_data(web::Data::new(app))
         .app_data(web::Data::new(status))
         .app_data(web::Data::new(measuring))
-        .wrap(from_fn(cors::answer))
+        .wrap(from_fn(cors::middleware))
         .wrap(from_fn(measure))
         .service(
             web::scope(&context)

@@ -67,7 +67,7 @@ pub struct Attempt {
 
 /// Reason why an attempt was not decided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Stopped {
+pub enum AttemptError {
     /// Too many attempts have failed; the caller may retry after this time.
     #[error("too many failed attempts")]
     Paused(Span),
@@ -315,8 +315,8 @@ fn report(attempt: &Attempt, count: &Count, of_address: bool) {
 /// secret is correct.
 ///
 /// # Errors
-/// [`Stopped`] means that the attempt has not succeeded.
-pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), Stopped> {
+/// [`AttemptError`] means that the attempt has not succeeded.
+pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), AttemptError> {
     if SuccessCache::holds(app, attempt) {
         return Ok(());
     }
@@ -327,7 +327,7 @@ pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), Stopped>
         let (counts, is_open) = match attempt.gate_by(app, usual) {
             Gate::Open(counts) => (counts, true),
             Gate::Ajar(counts, _) => (counts, false),
-            Gate::Closed(_, pause) => return Err(Stopped::Paused(pause)),
+            Gate::Closed(_, pause) => return Err(AttemptError::Paused(pause)),
         };
         if !counts.cleared().any(|count| app.views().attempts(&count.key).is_some()) {
             remember(app, attempt, &usual).await;
@@ -346,7 +346,7 @@ pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), Stopped>
             }
         }
     }
-    Err(Stopped::Paused(blocked(app, attempt).unwrap_or_default()))
+    Err(AttemptError::Paused(blocked(app, attempt).unwrap_or_default()))
 }
 
 /// Records the caller as familiar, if it is not yet. Half of the space for counters is reserved for failures.
@@ -370,15 +370,15 @@ async fn remember(app: &AppState, attempt: &Attempt, counts: &Counts) {
 /// `verify` does not run. The result is returned only after it has been counted.
 ///
 /// # Errors
-/// [`Stopped`] if the attempt is blocked or was not decided.
+/// [`AttemptError`] if the attempt is blocked or was not decided.
 pub async fn guarded(
     state: Consistent<'_>,
     attempt: &Attempt,
     verify: impl Future<Output = Result<bool, Unavailable>>,
-) -> Result<bool, Stopped> {
+) -> Result<bool, AttemptError> {
     let start = Instant::now();
     let decided = decide(&state, attempt, verify).await;
-    if matches!(decided, Err(Stopped::Paused(_))) {
+    if matches!(decided, Err(AttemptError::Paused(_))) {
         sleep_until(start + TURNED_AWAY_AFTER).await;
     }
     decided
@@ -388,13 +388,13 @@ async fn decide(
     app: &AppState,
     attempt: &Attempt,
     verify: impl Future<Output = Result<bool, Unavailable>>,
-) -> Result<bool, Stopped> {
+) -> Result<bool, AttemptError> {
     let pause = match SuccessCache::holds(app, attempt) {
         true => None,
         false => match attempt.gate(app) {
             Gate::Open(_) => None,
             Gate::Ajar(_, pause) => Some(pause),
-            Gate::Closed(_, pause) => return Err(Stopped::Paused(pause)),
+            Gate::Closed(_, pause) => return Err(AttemptError::Paused(pause)),
         },
     };
     if verify.await? {
@@ -405,7 +405,7 @@ async fn decide(
         None => Ok(false),
         Some(pause) => {
             Box::pin(lock_out(app, &attempt.account)).await?;
-            Err(Stopped::Paused(pause))
+            Err(AttemptError::Paused(pause))
         }
     }
 }
@@ -424,15 +424,15 @@ async fn lock_out(app: &AppState, account: &DocumentKey) -> Result<(), Unavailab
     }
 }
 
-impl From<Stopped> for crest::Error {
+impl From<AttemptError> for crest::Error {
     /// Returns 429 with AM's error code 121 and the time to wait. During a lockout, the response does not depend on the
     /// password.
-    fn from(stopped: Stopped) -> Self {
+    fn from(stopped: AttemptError) -> Self {
         match stopped {
-            Stopped::Paused(pause) => Self::new(429, "Too Many Authentication Attempts!!")
+            AttemptError::Paused(pause) => Self::new(429, "Too Many Authentication Attempts!!")
                 .with_detail(json!({ "errorCode": "121" }))
                 .with_retry_after(pause),
-            Stopped::Unavailable(unavailable) => unavailable.into(),
+            AttemptError::Unavailable(unavailable) => unavailable.into(),
         }
     }
 }

@@ -1,12 +1,12 @@
 //! Passwords in LDAP directories.
 //!
-//! | rule                                                                  | implemented in |
-//! |-----------------------------------------------------------------------|----------------|
-//! | the limits for failed attempts hold before a directory is asked       | [`prove`]      |
-//! | they hold for all names of a person together                          | [`prove`]      |
-//! | wrong names and wrong passwords look the same, and take the same time | [`prove`]      |
-//! | settings of nodes and modules                                         | [`source`]     |
-//! | which user of the realm a person of the directory is                  | [`people`]     |
+//! | rule                                                                  | implemented in      |
+//! |-----------------------------------------------------------------------|---------------------|
+//! | the limits for failed attempts hold before a directory is asked       | [`verify_password`] |
+//! | they hold for all names of a person together                          | [`verify_password`] |
+//! | wrong names and wrong passwords look the same, and take the same time | [`verify_password`] |
+//! | settings of nodes and modules                                         | [`source`]          |
+//! | which user of the realm a person of the directory is                  | [`people`]          |
 
 pub mod people;
 pub mod source;
@@ -14,7 +14,7 @@ pub mod source;
 pub use source::Source;
 
 use crate::{
-    attempts::{self, Attempt, Stopped},
+    attempts::{self, Attempt, AttemptError},
     lockout,
 };
 use actix_web::rt::time::sleep_until;
@@ -41,22 +41,22 @@ const REFUSED_AFTER: Duration = Duration::from_millis(500);
 
 /// Reason why a login was not decided.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Undecided {
+pub enum LoginError {
     /// Too many attempts have failed, or nobody could decide.
     #[error(transparent)]
-    Stopped(#[from] Stopped),
+    Stopped(#[from] AttemptError),
     /// The settings must be changed. The text is for operators.
     #[error("{0}")]
     Misconfigured(Cow<'static, str>),
 }
 
-impl From<Unavailable> for Undecided {
+impl From<Unavailable> for LoginError {
     fn from(unavailable: Unavailable) -> Self {
         Self::Stopped(unavailable.into())
     }
 }
 
-impl From<Failure> for Undecided {
+impl From<Failure> for LoginError {
     fn from(failure: Failure) -> Self {
         match failure {
             Failure::Misconfigured(why) => Self::Misconfigured(why),
@@ -71,12 +71,12 @@ pub struct Checked {
     /// The user whom the login is about. Need not exist.
     pub user: DocumentKey,
     /// Answer of the directory, with the person that it means.
-    pub answer: Answer,
+    pub answer: DirectoryVerdict,
 }
 
 /// Verdict of a directory on a name and a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum DirectoryVerdict {
     /// The password is correct. Holding this value is the proof.
     Right(Box<Person>, Option<Notice>),
     /// The password is correct, and must be changed before it counts.
@@ -89,7 +89,7 @@ pub enum Answer {
     Expired,
 }
 
-impl Answer {
+impl DirectoryVerdict {
     const fn is_right(&self) -> bool {
         matches!(self, Self::Right(..) | Self::MustChange(_))
     }
@@ -99,36 +99,36 @@ impl Answer {
 async fn limited(
     state: Consistent<'_>,
     attempt: &Attempt,
-    verify: impl Future<Output = Result<Answer, Undecided>>,
-) -> Result<Answer, Undecided> {
+    verify: impl Future<Output = Result<DirectoryVerdict, LoginError>>,
+) -> Result<DirectoryVerdict, LoginError> {
     let mut given = None;
     let is_right = async {
         let answer = verify.await;
         // The reason does not matter: it is returned below.
-        let is_right = answer.as_ref().map(Answer::is_right).map_err(|_| Unavailable::Unknown);
+        let is_right = answer.as_ref().map(DirectoryVerdict::is_right).map_err(|_| Unavailable::Unknown);
         given = Some(answer);
         is_right
     };
     let counted = attempts::guarded(state, attempt, is_right).await;
     match given {
         Some(Err(undecided)) => Err(undecided),
-        Some(Ok(answer)) => counted.map(|_| answer).map_err(Undecided::from),
-        None => counted.map(|_| Answer::Wrong).map_err(Undecided::from),
+        Some(Ok(answer)) => counted.map(|_| answer).map_err(LoginError::from),
+        None => counted.map(|_| DirectoryVerdict::Wrong).map_err(LoginError::from),
     }
 }
 
 /// Verifies `password` with a directory, unless there were too many failures before. `from` is the client's address.
 ///
 /// # Errors
-/// [`Undecided`] if attempts are blocked, no server answers, or the settings are wrong.
-pub async fn prove(
+/// [`LoginError`] if attempts are blocked, no server answers, or the settings are wrong.
+pub async fn verify_password(
     app: &AppState,
     realm: &RealmPath,
     source: &Source,
     name: &str,
     password: &str,
     from: Option<IpAddr>,
-) -> Result<Checked, Undecided> {
+) -> Result<Checked, LoginError> {
     let start = Instant::now();
     let state = app.read_barrier().await?;
     let mut user = user_key(app.views(), realm, name);
@@ -148,12 +148,12 @@ async fn check(
     name: &str,
     password: &str,
     user: &mut DocumentKey,
-) -> Result<Answer, Undecided> {
+) -> Result<DirectoryVerdict, LoginError> {
     let app = state.app();
     let (directory, directories) = (&source.directory, app.directories());
     let password = spelling::password(password);
     if !is_name(name) || password.is_empty() {
-        return Ok(Answer::Wrong);
+        return Ok(DirectoryVerdict::Wrong);
     }
     let mut found = directories.find(directory, name).await?;
     let person = found.pop().filter(|_| found.is_empty());
@@ -165,7 +165,7 @@ async fn check(
         // Takes as long as for a person whom the directory has.
         let nobody = format!("cn={:032x},{}", host::random_id(), directory.bases.first().map_or("", String::as_str));
         directories.verify(directory, &nobody, &password).await?;
-        return Ok(Answer::Wrong);
+        return Ok(DirectoryVerdict::Wrong);
     };
     let typed = user.clone();
     if let Some(own) = source.user_name(&person) {
@@ -174,16 +174,16 @@ async fn check(
     // A user who is locked here after too many failures is not locked out there as well.
     let is_locked = |entry: &Entry| !is_active(Kind::User, entry) || lockout::is_locked(entry, host::now());
     if app.views().entry(user).is_some_and(|entry| is_locked(&entry)) {
-        return Ok(Answer::Locked);
+        return Ok(DirectoryVerdict::Locked);
     }
     let verify = async {
         Ok(match directories.verify(directory, &person.dn, &password).await? {
-            Verdict::Right(_) if source.is_inactive(&person) => Answer::Locked,
-            Verdict::Right(notice) => Answer::Right(Box::new(person), notice),
-            Verdict::MustChange => Answer::MustChange(Box::new(person)),
-            Verdict::Wrong => Answer::Wrong,
-            Verdict::Locked => Answer::Locked,
-            Verdict::Expired => Answer::Expired,
+            Verdict::Right(_) if source.is_inactive(&person) => DirectoryVerdict::Locked,
+            Verdict::Right(notice) => DirectoryVerdict::Right(Box::new(person), notice),
+            Verdict::MustChange => DirectoryVerdict::MustChange(Box::new(person)),
+            Verdict::Wrong => DirectoryVerdict::Wrong,
+            Verdict::Locked => DirectoryVerdict::Locked,
+            Verdict::Expired => DirectoryVerdict::Expired,
         })
     };
     // A person may have several names, and directories ignore some differences. The limits of the account hold for all.
@@ -197,14 +197,14 @@ async fn check(
 /// it, if it does.
 ///
 /// # Errors
-/// [`Undecided`] if no server answers, or the settings are wrong.
+/// [`LoginError`] if no server answers, or the settings are wrong.
 pub async fn change(
     app: &AppState,
     source: &Source,
     person: &Person,
     old: &str,
     new: &str,
-) -> Result<Option<Refusal>, Undecided> {
+) -> Result<Option<Refusal>, LoginError> {
     let (old, new) = (spelling::password(old), spelling::password(new));
     Ok(app.directories().change(&source.directory, &person.dn, &old, &new).await?)
 }

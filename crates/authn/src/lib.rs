@@ -1,19 +1,19 @@
 //! Authentication: verifies credentials and starts sessions.
 //!
-//! | topic                                             | implemented in |
-//! |---------------------------------------------------|----------------|
-//! | authentication trees, chains, callbacks, `authId` | [`journey`]    |
-//! | verification of name and password                 | [`prove`]      |
-//! | passwords of LDAP directories                     | [`directory`]  |
-//! | credentials in headers                            | [`zero_page`]  |
-//! | authentication settings of a realm                | [`settings`]   |
-//! | account lockout                                   | [`lockout`]    |
-//! | security questions                                | [`questions`]  |
-//! | authentication data in a user's document          | [`profile`]    |
-//! | log messages and audit records                    | [`events`]     |
-//! | mail to users                                     | [`mail`]       |
-//! | accounts at other providers                       | [`providers`]  |
-//! | devices, services and gateways with their keys    | [`things`]     |
+//! | topic                                             | implemented in      |
+//! |---------------------------------------------------|---------------------|
+//! | authentication trees, chains, callbacks, `authId` | [`journey`]         |
+//! | verification of name and password                 | [`verify_password`] |
+//! | passwords of LDAP directories                     | [`directory`]       |
+//! | credentials in headers                            | [`zero_page`]       |
+//! | authentication settings of a realm                | [`settings`]        |
+//! | account lockout                                   | [`lockout`]         |
+//! | security questions                                | [`questions`]       |
+//! | authentication data in a user's document          | [`profile`]         |
+//! | log messages and audit records                    | [`events`]          |
+//! | mail to users                                     | [`mail`]            |
+//! | accounts at other providers                       | [`providers`]       |
+//! | devices, services and gateways with their keys    | [`things`]          |
 
 pub mod attempts;
 pub mod directory;
@@ -28,7 +28,7 @@ pub mod settings;
 pub mod things;
 pub mod zero_page;
 
-use crate::attempts::{Attempt, Stopped};
+use crate::attempts::{Attempt, AttemptError};
 use quorate_app::{
     app::AppState,
     identity::agents,
@@ -49,7 +49,7 @@ pub enum Identities {
 
 /// Identity whose password was verified. Holding a value of this type is the proof.
 #[derive(Clone, Debug)]
-pub struct Proved {
+pub struct VerifiedIdentity {
     /// Key of the identity's document.
     pub key: DocumentKey,
     /// The document, as it was at that time.
@@ -60,7 +60,7 @@ pub struct Proved {
 #[derive(Clone, Debug)]
 pub enum Verdict {
     /// The password is correct. The caller must check whether the account is active.
-    Right(Proved),
+    Right(VerifiedIdentity),
     /// The password is wrong, or the account does not exist. Both take the same time, so they cannot be told apart.
     Wrong,
     /// The account is temporarily locked; the password may be correct.
@@ -96,15 +96,15 @@ impl Identities {
 ///
 /// # Errors
 /// If the account or address is blocked after too many failures, or if no decision was possible.
-pub async fn prove(
+pub async fn verify_password(
     app: &AppState,
     realm: &RealmPath,
     identities: Identities,
     name: &str,
     password: &str,
     from: Option<IpAddr>,
-) -> Result<Verdict, Stopped> {
-    let state = app.read_barrier().await.map_err(Stopped::from)?;
+) -> Result<Verdict, AttemptError> {
+    let state = app.read_barrier().await.map_err(AttemptError::from)?;
     let (key, entry) = identities.find(app, realm, name);
     let verifier =
         entry.as_ref().and_then(|entry| entry.json().get(identities.verifier())?.as_str().map(str::to_owned));
@@ -122,7 +122,7 @@ pub async fn prove(
     };
     let proved = attempts::guarded(state, &Attempt::new(key.clone(), from), verify).await?;
     Ok(match entry {
-        Some(entry) if proved => Verdict::Right(Proved { key, entry }),
+        Some(entry) if proved => Verdict::Right(VerifiedIdentity { key, entry }),
         Some(_) if locked => Verdict::Locked,
         _ => Verdict::Wrong,
     })
@@ -135,8 +135,8 @@ mod tests {
     use quorate_raft::Precondition;
     use serde_json::json;
 
-    async fn verdict(app: &AppState, who: Identities, name: &str, password: &str) -> Result<bool, Stopped> {
-        let verdict = prove(app, &RealmPath::root(), who, name, password, None).await?;
+    async fn verdict(app: &AppState, who: Identities, name: &str, password: &str) -> Result<bool, AttemptError> {
+        let verdict = verify_password(app, &RealmPath::root(), who, name, password, None).await?;
         Ok(matches!(verdict, Verdict::Right(_)))
     }
 
@@ -161,6 +161,6 @@ mod tests {
         }
         consensus.cut_off.store(true, std::sync::atomic::Ordering::Relaxed);
         let cut_off = verdict(&app, Identities::Users, "amadmin", testing::PASSWORD).await;
-        assert_eq!(cut_off, Err(Stopped::Unavailable(Unavailable::NoQuorum)));
+        assert_eq!(cut_off, Err(AttemptError::Unavailable(Unavailable::NoQuorum)));
     }
 }

@@ -14,7 +14,7 @@
 
 use crate::{
     events::{AuthenticationEvent, record},
-    profile::{Amended, INVALID_ATTEMPTS, amend, is_never_locked, pretend},
+    profile::{Amended, INVALID_ATTEMPTS, amend, is_never_locked, simulate_write},
 };
 use quorate_app::{
     app::{AppState, WriteError},
@@ -120,7 +120,7 @@ pub async fn failed(app: &AppState, rules: &Lockout, key: &DocumentKey, now: Sta
         Amended::Changed { value: counted, ends: for_good }
     });
     let Some(counted) = counted.await? else {
-        pretend(app).await?;
+        simulate_write(app).await?;
         return Ok(Counted::Quietly);
     };
     if counted == Counted::Locked {

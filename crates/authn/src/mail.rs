@@ -16,11 +16,11 @@ use quorate_app::app::mail::{Content, Failure, Letter};
 use settings::MailSettings;
 use templates::Text;
 
-/// Writes a letter from the realm to `to`.
+/// Composes an email from the realm to `to`.
 ///
 /// # Errors
 /// [`Failure::Invalid`] if an address is not valid or the text is too long.
-pub fn letter(settings: &MailSettings, to: &str, text: &Text) -> Result<Letter, Failure> {
+pub fn compose(settings: &MailSettings, to: &str, text: &Text) -> Result<Letter, Failure> {
     let Text { from, subject, text, is_html } = text;
     let from = from.as_deref().unwrap_or(&settings.from);
     Letter::write(Content { from, to, subject, text, is_html: *is_html })

@@ -95,7 +95,7 @@ pub fn is_never_locked(key: &DocumentKey) -> bool {
 ///
 /// # Errors
 /// If there is no quorum.
-pub async fn pretend(app: &AppState) -> Result<(), WriteError> {
+pub async fn simulate_write(app: &AppState) -> Result<(), WriteError> {
     app.propose(quorate_raft::Command::Tick).await?;
     Ok(())
 }

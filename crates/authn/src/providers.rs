@@ -10,7 +10,7 @@
 //! | OIDC Core §5.3.2   | the profile is that of the ID token's subject                                | [`Provider::profile`] |
 //! | OIDC Discovery §4  | what is not configured comes from the provider's metadata                    | `metadata`            |
 //!
-//! A request belongs to a journey, whose steps the log uses up (ADR 14). So `state`, `nonce` and code count once in the
+//! A request belongs to a journey, whose steps the log consumes (ADR 14). So `state`, `nonce` and code count once in the
 //! cluster.
 
 pub mod accounts;
@@ -30,7 +30,7 @@ use quorate_crypto::jose::{KeySet, UnverifiedJwt};
 use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use settings::{OfRealm, ProviderSettings, SERVICE};
+use settings::{CommonSettings, ProviderSettings, SERVICE};
 use std::{
     sync::{Arc, PoisonError, RwLock},
     time::Duration,
@@ -53,9 +53,9 @@ const MAX_VALUES: usize = 4096;
 /// Reason why a provider does not tell who somebody is, for operators.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct NoProfile(String);
+pub struct ProviderError(String);
 
-impl NoProfile {
+impl ProviderError {
     fn of(cause: impl Into<String>) -> Self {
         Self(cause.into())
     }
@@ -72,7 +72,7 @@ pub struct Provider {
 }
 
 /// A provider of a realm.
-pub struct Found {
+pub struct RealmProvider {
     /// Its name in the realm.
     pub name: String,
     /// The provider.
@@ -99,7 +99,7 @@ pub struct Request {
 /// Answer of a provider, as the browser brings it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Answer {
+pub struct ProviderResponse {
     /// Parameter `state`.
     pub state: String,
     /// The code.
@@ -127,8 +127,9 @@ impl Profile {
     /// Returns the mail address if it may identify a user: the provider has verified it, and the realm accepts that.
     pub fn trusted_mail(&self, app: &AppState, realm: &RealmPath) -> Option<&str> {
         // Some providers write booleans as text.
-        let is_verified = self.claims.get("email_verified").is_some_and(|said| *said == true || *said == "true");
-        let is_trusted = is_verified && settings::OfRealm::of(app, realm).accepts_mail;
+        let is_verified =
+            self.claims.get("email_verified").is_some_and(|reported| *reported == true || *reported == "true");
+        let is_trusted = is_verified && settings::CommonSettings::of(app, realm).accepts_mail;
         self.claims.get("email")?.as_str().filter(|mail| is_trusted && !mail.is_empty())
     }
 }
@@ -148,8 +149,8 @@ fn names(app: &AppState, realm: &RealmPath) -> Vec<String> {
 }
 
 /// Returns all enabled providers of a realm, by name.
-pub fn all(app: &AppState, realm: &RealmPath) -> Vec<Found> {
-    if !OfRealm::of(app, realm).enabled {
+pub fn all(app: &AppState, realm: &RealmPath) -> Vec<RealmProvider> {
+    if !CommonSettings::of(app, realm).enabled {
         return Vec::new();
     }
     let rows = app.rows(realm, Kind::Service);
@@ -158,7 +159,7 @@ pub fn all(app: &AppState, realm: &RealmPath) -> Vec<Found> {
         let provider = row.entry.typed(|json| Provider::new(ProviderSettings::read(json)));
         let key = DocumentKey::new(realm, Kind::Service, &row.id);
         let secret = settings::secret(app, &key, row.entry.json());
-        provider.settings.enabled.then(|| Found { name: name.to_owned(), provider, secret })
+        provider.settings.enabled.then(|| RealmProvider { name: name.to_owned(), provider, secret })
     });
     let mut found: Vec<_> = found.collect();
     found.sort_by(|one, other| one.name.cmp(&other.name));
@@ -223,10 +224,10 @@ impl Provider {
         app: &AppState,
         name: &str,
         default_redirect_uri: String,
-    ) -> Result<(Request, String), NoProfile> {
+    ) -> Result<(Request, String), ProviderError> {
         let ProviderSettings { authorization_endpoint, redirect_uri, .. } = &self.settings;
         let endpoint = self.endpoint(app, authorization_endpoint, |metadata| &metadata.authorization_endpoint).await;
-        let endpoint = endpoint.ok_or_else(|| NoProfile::of("its authorizationEndpoint is not known"))?;
+        let endpoint = endpoint.ok_or_else(|| ProviderError::of("its authorizationEndpoint is not known"))?;
         let request = Request {
             provider: name.to_owned(),
             state: random(),
@@ -248,26 +249,26 @@ impl Provider {
         realm: &RealmPath,
         secret: Option<&str>,
         request: &Request,
-        answer: &Answer,
-    ) -> Result<Profile, NoProfile> {
+        answer: &ProviderResponse,
+    ) -> Result<Profile, ProviderError> {
         let issuer = self.issuer(app).await;
         if answer.state != request.state {
-            return Err(NoProfile::of("its answer belongs to another request"));
+            return Err(ProviderError::of("its answer belongs to another request"));
         }
         if let Some(error) = &answer.error {
             let error: String = error.chars().filter(|c| c.is_ascii_graphic()).take(64).collect();
-            return Err(NoProfile::of(format!("it answered {error}")));
+            return Err(ProviderError::of(format!("it answered {error}")));
         }
         match &answer.iss {
             Some(iss) if !issuer.is_empty() && !self.settings.is_issuer(&issuer, iss) => {
-                return Err(NoProfile::of("another provider has answered"));
+                return Err(ProviderError::of("another provider has answered"));
             }
             None if self.metadata(app).await.authorization_response_iss_parameter_supported => {
-                return Err(NoProfile::of("its answer does not say who has sent it"));
+                return Err(ProviderError::of("its answer does not say who has sent it"));
             }
             _ => {}
         }
-        let code = answer.code.as_deref().ok_or_else(|| NoProfile::of("its answer has no code"))?;
+        let code = answer.code.as_deref().ok_or_else(|| ProviderError::of("its answer has no code"))?;
         let tokens = self.tokens(app, realm, secret, request, code).await?;
         let mut profile = self.of_tokens(app, secret, tokens, Some(&request.nonce)).await?;
         let told = answer.user.as_deref().and_then(|user| json::object(user.as_bytes(), MAX_VALUES));
@@ -287,12 +288,12 @@ impl Provider {
         secret: Option<&str>,
         tokens: Map<String, Value>,
         nonce: Option<&str>,
-    ) -> Result<Profile, NoProfile> {
+    ) -> Result<Profile, ProviderError> {
         let text = |name: &str| tokens.get(name).and_then(Value::as_str);
         let issuer = self.issuer(app).await;
         let mut claims = match text("id_token").filter(|_| !issuer.is_empty()) {
             Some(id_token) => id_token::claims(self, app, secret, &issuer, nonce, id_token).await?,
-            None if self.settings.is_openid() => return Err(NoProfile::of("it sent no ID token")),
+            None if self.settings.is_openid() => return Err(ProviderError::of("it sent no ID token")),
             None => Map::new(),
         };
         let configured = &self.settings.user_info_endpoint;
@@ -301,7 +302,7 @@ impl Provider {
             let told = self.user_info(app, url, token).await?;
             let subject = |claims: &Map<String, Value>| claims.get("sub").cloned();
             if subject(&claims).is_some() && subject(&claims) != subject(&told) {
-                return Err(NoProfile::of("its profile is that of somebody else"));
+                return Err(ProviderError::of("its profile is that of somebody else"));
             }
             claims.extend(told);
         }
@@ -321,7 +322,7 @@ impl Provider {
         request: &Request,
         kind: &str,
         token: &str,
-    ) -> Result<Profile, NoProfile> {
+    ) -> Result<Profile, ProviderError> {
         let only = |name: &str| Map::from_iter([(name.to_owned(), token.into())]);
         match kind {
             "id_token" => self.of_tokens(app, secret, only("id_token"), Some(&request.nonce)).await,
@@ -331,18 +332,18 @@ impl Provider {
                 let tokens = self.tokens(app, realm, secret, &request, token).await?;
                 self.of_tokens(app, secret, tokens, None).await
             }
-            "access_token" if self.is_ours(app, realm, secret, token).await? => {
+            "access_token" if self.is_issued_to_client(app, realm, secret, token).await? => {
                 let claims = self.of_access_token(app, token).await?;
                 Ok(Profile { subject: self.settings.subject(&claims)?, claims, tokens: only("access_token") })
             }
-            "access_token" => Err(NoProfile::of("the access token was issued to another client")),
-            _ => Err(NoProfile::of("the app sent neither an ID token, a code nor an access token")),
+            "access_token" => Err(ProviderError::of("the access token was issued to another client")),
+            _ => Err(ProviderError::of("the app sent neither an ID token, a code nor an access token")),
         }
     }
 
-    async fn of_access_token(&self, app: &AppState, token: &str) -> Result<Map<String, Value>, NoProfile> {
+    async fn of_access_token(&self, app: &AppState, token: &str) -> Result<Map<String, Value>, ProviderError> {
         let configured = &self.settings.user_info_endpoint;
         let url = self.endpoint(app, configured, |metadata| &metadata.userinfo_endpoint).await;
-        self.user_info(app, url.ok_or_else(|| NoProfile::of("its userInfoEndpoint is not known"))?, token).await
+        self.user_info(app, url.ok_or_else(|| ProviderError::of("its userInfoEndpoint is not known"))?, token).await
     }
 }

@@ -16,7 +16,7 @@ const MAX_TEXT: usize = 1024;
 const MEMBERS: [&str; 3] = ["answer", "customQuestion", "questionId"];
 
 /// Returns a text without letter case, blanks and punctuation, in which questions and answers are compared.
-pub fn normal(text: &str) -> String {
+pub fn normalize(text: &str) -> String {
     let letters: String = text.to_lowercase().chars().filter(|c| c.is_alphanumeric()).collect();
     // An answer may consist of nothing but signs.
     let compared = if letters.is_empty() { text.trim().to_lowercase() } else { letters };
@@ -34,7 +34,7 @@ pub async fn stored(passwords: &Passwords, question: &Value) -> Result<Option<Va
         MEMBERS.contains(&name.as_str())
             && value.as_str().is_some_and(|text| !text.is_empty() && text.len() <= MAX_TEXT)
     };
-    let (Some(answer), true) = (text("answer").map(normal), members.iter().all(is_known)) else { return Ok(None) };
+    let (Some(answer), true) = (text("answer").map(normalize), members.iter().all(is_known)) else { return Ok(None) };
     let of = match (text("questionId"), text("customQuestion")) {
         (Some(id), None) => ("questionId", id),
         (None, Some(custom)) => ("customQuestion", custom),
@@ -57,7 +57,7 @@ pub async fn stored(passwords: &Passwords, question: &Value) -> Result<Option<Va
 /// If it cannot be checked now.
 pub async fn verify(passwords: &Passwords, question: &Value, answer: &str) -> Result<bool, Unavailable> {
     let verifier = question.get("answer").and_then(Value::as_str);
-    if passwords.verify(verifier, &normal(answer)).await? {
+    if passwords.verify(verifier, &normalize(answer)).await? {
         return Ok(true);
     }
     // Older versions only ignored letter case.

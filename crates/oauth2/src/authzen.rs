@@ -314,7 +314,7 @@ async fn authorize(state: Consistent<'_>, realm: &RealmPath, request: &HttpReque
         .await
         .map_err(|_| Failure::new(500, "Internal Server Error"))?;
     let token = token.ok_or_else(unknown)?;
-    let facts = token.facts();
+    let facts = token.metadata();
     if facts.realm != realm.as_str() {
         return Err(unknown());
     }

@@ -89,7 +89,7 @@ pub async fn authenticate(
 ) -> Result<AuthenticatedClient> {
     let (client, assertion) = check(app, realm, http, params, reads).await?;
     if let Some(Spend { hash, until }) = assertion
-        && !single_use::use_up(app, http, hash, until).await?
+        && !single_use::consume(app, http, hash, until).await?
     {
         return Err(rejected(app, realm, http, (client.id.as_str(), false), RejectionReason::Used, reads));
     }
@@ -97,7 +97,7 @@ pub async fn authenticate(
     Ok(client)
 }
 
-/// Like [`authenticate`] before the barrier, but the client's assertion is not used up yet. The caller must give the client
+/// Like [`authenticate`] before the barrier, but the client's assertion is not consumed yet. The caller must give the client
 /// nothing until the log has accepted the command that is returned, and can propose it together with the token.
 ///
 /// # Errors
@@ -127,7 +127,7 @@ fn rejected(
     }
 }
 
-/// Checks the proof of a client. Returns the client, and the command that uses up its assertion.
+/// Checks the proof of a client. Returns the client, and the command that consumes its assertion.
 async fn check(
     app: &AppState,
     realm: &RealmPath,
@@ -139,11 +139,11 @@ async fn check(
     let doubted = |doubt| rejected(app, realm, http, (&presented.id, presented.proof.is_in_header()), doubt, reads);
     let assertion = match &presented.proof {
         Proof::Assertion(assertion) => {
-            let accepted = assertion.check(app, realm).map_err(|says| {
+            let accepted = assertion.check(app, realm).map_err(|description| {
                 if reads.are_confirmed() {
-                    report(app, realm, http, &presented.id, (FailureReason::LoginFailed, says));
+                    report(app, realm, http, &presented.id, (FailureReason::LoginFailed, description));
                 }
-                Error::new(Code::InvalidClient, says)
+                Error::new(Code::InvalidClient, description)
             })?;
             Some((assertion, accepted))
         }
@@ -167,7 +167,7 @@ async fn check(
                 // Checking takes as long if there is no such client.
                 (None, secret) => {
                     let secrets = known.map(|client| client.secrets.clone()).unwrap_or_default();
-                    secrets.fit(app, &key, revision, secret.unwrap_or_default()).await?
+                    secrets.matches(app, &key, revision, secret.unwrap_or_default()).await?
                 }
             };
             Ok(fits && active)

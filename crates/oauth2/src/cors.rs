@@ -1,15 +1,15 @@
 //! Cross-origin resource sharing (CORS): lets pages of other origins read responses (WHATWG Fetch §3.3).
 //!
-//! | rule                                                               | implemented in             |
-//! |--------------------------------------------------------------------|----------------------------|
-//! | global service `CorsService` with instances of `configuration`     | `Configuration`            |
-//! | origins must match exactly; unknown origins are never reflected    | `granted`                  |
-//! | `*` is never combined with credentials                             | [`is_reckless`], `Grant`   |
-//! | `javascriptOrigins` of active clients of the realm, OAuth 2.0 only | `ClientOrigins`            |
-//! | discovery documents and keys are readable from any origin          | `oauth2::answer::metadata` |
-//! | RFC 9700 §2.6: no CORS at the authorization endpoint               | `Place::of`                |
-//! | Fetch §3.3.3: a preflight names origin, method and headers         | `Grant::preflight`         |
-//! | Fetch §3.3.5: responses depend on the origin                       | `vary`                     |
+//! | rule                                                               | implemented in         |
+//! |--------------------------------------------------------------------|------------------------|
+//! | global service `CorsService` with instances of `configuration`     | `Configuration`        |
+//! | origins must match exactly; unknown origins are never reflected    | `granted`              |
+//! | `*` is never combined with credentials                             | [`is_unsafe`], `Grant` |
+//! | `javascriptOrigins` of active clients of the realm, OAuth 2.0 only | `ClientOrigins`        |
+//! | discovery documents and keys are readable from any origin          | `response::metadata`   |
+//! | RFC 9700 §2.6: no CORS at the authorization endpoint               | `ApiArea::of`          |
+//! | Fetch §3.3.3: a preflight names origin, method and headers         | `Grant::preflight`     |
+//! | Fetch §3.3.5: responses depend on the origin                       | `vary`                 |
 //!
 //! CORS is off until it is configured. Configurations are tried in the order of their names. The first one that accepts
 //! the origin is used; for a preflight, it must also accept method and headers. Requests from other origins are handled
@@ -82,7 +82,7 @@ pub fn is_name(text: &str) -> bool {
 }
 
 /// Whether a stored configuration is dangerous: all origins, with credentials.
-pub fn is_reckless(stored: &serde_json::Map<String, Value>) -> bool {
+pub fn is_unsafe(stored: &serde_json::Map<String, Value>) -> bool {
     let any = stored.get("acceptedOrigins").and_then(Value::as_array).into_iter().flatten().any(|origin| origin == "*");
     any && stored.get("allowCredentials") == Some(&Value::Bool(true))
 }
@@ -137,14 +137,14 @@ impl Configuration {
 
 /// Part of the API that supports CORS.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Place {
+enum ApiArea {
     /// Below `/json`.
     Json,
     /// OAuth 2.0 endpoint in a realm.
     OAuth(InPath),
 }
 
-impl Place {
+impl ApiArea {
     /// Returns `None` for paths that do not support CORS: the authorization endpoint, pages, and everything not listed
     /// here.
     fn of(app: &AppState, path: &str) -> Option<Self> {
@@ -153,7 +153,7 @@ impl Place {
             return (rest.is_empty() || rest.starts_with('/')).then_some(Self::Json);
         }
         let (endpoint, realm) = oauth2::request::addressed(below.strip_prefix("/oauth2/")?)?;
-        (!endpoint.is_visited()).then_some(Self::OAuth(realm))
+        (!endpoint.is_navigation_only()).then_some(Self::OAuth(realm))
     }
 }
 
@@ -201,7 +201,7 @@ fn configurations(app: &AppState) -> Option<Configurations> {
 }
 
 /// Returns the permission for a request, if there is one, from this node's current views.
-fn granted(app: &AppState, place: &Place, request: &HttpRequest, asked: &CorsRequest<'_>) -> Option<Grant> {
+fn granted(app: &AppState, place: &ApiArea, request: &HttpRequest, asked: &CorsRequest<'_>) -> Option<Grant> {
     let all = configurations(app)?;
     let exact = |configuration: &&Arc<Configuration>| configuration.origins.contains(asked.origin);
     let found = all.iter().filter(exact).find(|configuration| asked.suits(configuration));
@@ -209,7 +209,7 @@ fn granted(app: &AppState, place: &Place, request: &HttpRequest, asked: &CorsReq
         let origin = HeaderValue::from_str(asked.origin).ok()?;
         return Some(Grant { configuration: configuration.clone(), origin });
     }
-    if let Place::OAuth(in_path) = place
+    if let ApiArea::OAuth(in_path) = place
         && of_a_client(app, in_path, request, asked.origin)
     {
         let configuration = Arc::new(Configuration::of_clients());
@@ -323,12 +323,12 @@ impl Grant {
 ///
 /// # Errors
 /// Returns the errors of `next`.
-pub async fn answer<B: MessageBody + 'static>(
+pub async fn middleware<B: MessageBody + 'static>(
     app: web::Data<AppState>,
     request: ServiceRequest,
     next: Next<B>,
 ) -> Result<ServiceResponse<EitherBody<B>>, Error> {
-    let Some(place) = Place::of(&app, request.path()) else {
+    let Some(place) = ApiArea::of(&app, request.path()) else {
         return Ok(next.call(request).await?.map_into_left_body());
     };
     let sent = one(request.headers(), &header::ORIGIN);
@@ -377,7 +377,7 @@ mod tests {
     #[test]
     fn a_stored_configuration_for_all_origins_allows_no_credentials() {
         let both = serde_json::json!({"enabled": true, "acceptedOrigins": ["*"], "allowCredentials": true});
-        assert!(is_reckless(both.as_object().expect("an object")));
+        assert!(is_unsafe(both.as_object().expect("an object")));
         assert!(!Configuration::read(&both).credentials);
     }
 }

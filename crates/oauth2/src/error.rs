@@ -19,7 +19,7 @@ use actix_web::{
     },
 };
 use quorate_app::{identity::realms::NoRealm, state::consensus::Unavailable};
-use quorate_authn::attempts::Stopped;
+use quorate_authn::attempts::AttemptError;
 use quorate_base::telemetry::Cause;
 use quorate_crypto::{
     keys::{KeyError, SignError},
@@ -239,7 +239,7 @@ enum Head {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     code: Code,
-    says: Cow<'static, str>,
+    description: Cow<'static, str>,
     head: Head,
 }
 
@@ -258,17 +258,17 @@ struct Body<'a> {
 impl Error {
     /// Creates an error with the default text of `code`.
     pub const fn of(code: Code) -> Self {
-        Self { code, says: Cow::Borrowed(code.default_text()), head: Head::Plain }
+        Self { code, description: Cow::Borrowed(code.default_text()), head: Head::Plain }
     }
 
     /// Creates an error with its own text.
-    pub fn new(code: Code, says: impl Into<Cow<'static, str>>) -> Self {
-        Self { code, says: says.into(), head: Head::Plain }
+    pub fn new(code: Code, description: impl Into<Cow<'static, str>>) -> Self {
+        Self { code, description: description.into(), head: Head::Plain }
     }
 
     /// Creates an `invalid_request` with its own text.
-    pub fn invalid_request(says: impl Into<Cow<'static, str>>) -> Self {
-        Self::new(Code::InvalidRequest, says)
+    pub fn invalid_request(description: impl Into<Cow<'static, str>>) -> Self {
+        Self::new(Code::InvalidRequest, description)
     }
 
     /// Error for failed client authentication. RFC 6749 §5.2: one text for every reason, and 401 if the client used the
@@ -285,8 +285,8 @@ impl Error {
 
     /// Returns the same error with another text.
     #[must_use]
-    pub fn saying(self, says: &'static str) -> Self {
-        Self { says: says.into(), ..self }
+    pub fn with_description(self, description: &'static str) -> Self {
+        Self { description: description.into(), ..self }
     }
 
     /// Returns the error with status 401 and a challenge, if that is `wanted`.
@@ -308,8 +308,8 @@ impl Error {
     pub fn lacks_scope(realm: &RealmPath, scope: &str) -> Self {
         let challenge =
             format!("Bearer realm=\"{}\", error=\"insufficient_scope\", scope=\"{scope}\"", quotable(realm.as_str()));
-        let says = format!("The resource requested requires scope: {scope}");
-        Self { head: Head::Challenge(challenge), ..Self::new(Code::InsufficientScope, says) }
+        let description = format!("The resource requested requires scope: {scope}");
+        Self { head: Head::Challenge(challenge), ..Self::new(Code::InsufficientScope, description) }
     }
 
     /// Error for a request without a token. RFC 6750 §3.1: the challenge then contains no error code.
@@ -320,14 +320,14 @@ impl Error {
 
     /// Error for a token in the query, where it does not count.
     pub fn bearer_in_query(realm: &RealmPath) -> Self {
-        let says = "Send the access token in the header Authorization. The server takes it from the query with its setting \
+        let description = "Send the access token in the header Authorization. The server takes it from the query with its setting \
                     compat.tokeninfo_query_token.";
-        Self { head: Self::no_bearer(realm).head, ..Self::new(Code::InvalidToken, says) }
+        Self { head: Self::no_bearer(realm).head, ..Self::new(Code::InvalidToken, description) }
     }
 
     pub fn method(required: &'static str, allow: &'static str, found: &str) -> Self {
-        let says = format!("Required Method: {required} found: {found}");
-        Self { head: Head::Allow(allow), ..Self::new(Code::MethodNotAllowed, says) }
+        let description = format!("Required Method: {required} found: {found}");
+        Self { head: Head::Allow(allow), ..Self::new(Code::MethodNotAllowed, description) }
     }
 
     pub fn realm(named: &str) -> Self {
@@ -341,8 +341,9 @@ impl Error {
 
     /// Error for a body that exceeds its configured limit.
     pub fn body_too_large() -> Self {
-        let says = "The request is too large: limits.form_bytes is the limit of forms, limits.json_bytes that of JSON.";
-        Self { head: Head::TooLarge, ..Self::invalid_request(says) }
+        let description =
+            "The request is too large: limits.form_bytes is the limit of forms, limits.json_bytes that of JSON.";
+        Self { head: Head::TooLarge, ..Self::invalid_request(description) }
     }
 
     /// Error for an attempt that was not decided: 429 with the time to wait, otherwise 503.
@@ -368,15 +369,15 @@ impl Error {
         self
     }
 
-    /// Error for a caller that has used up a quota: 429 with the time to wait, seconds.
-    pub fn too_many(seconds: u32, says: impl Into<Cow<'static, str>>) -> Self {
-        Self { head: Head::Paused(seconds), ..Self::new(Code::TemporarilyUnavailable, says) }
+    /// Error for a caller that has exhausted a quota: 429 with the time to wait, seconds.
+    pub fn too_many(seconds: u32, description: impl Into<Cow<'static, str>>) -> Self {
+        Self { head: Head::Paused(seconds), ..Self::new(Code::TemporarilyUnavailable, description) }
     }
 
     /// Error for a grant that needs a higher format level than the cluster has.
     pub fn upgrading() -> Self {
-        let says = "The server is being upgraded: this works after `quorate cluster upgrade`.";
-        Self { head: Head::RetryAfter(60), ..Self::new(Code::TemporarilyUnavailable, says) }
+        let description = "The server is being upgraded: this works after `quorate cluster upgrade`.";
+        Self { head: Head::RetryAfter(60), ..Self::new(Code::TemporarilyUnavailable, description) }
     }
 
     /// The OAuth error code.
@@ -385,8 +386,8 @@ impl Error {
     }
 
     /// The `error_description`; may be empty.
-    pub fn says(&self) -> &str {
-        &self.says
+    pub fn description(&self) -> &str {
+        &self.description
     }
 
     /// Whether the status is 503: no decision was made.
@@ -407,7 +408,7 @@ impl Error {
 
     /// Returns the JSON response; `state` is echoed by endpoints that promise it.
     pub fn response(&self, state: Option<&str>) -> HttpResponse {
-        let body = Body { error_description: &self.says, error: self.code.name(), state };
+        let body = Body { error_description: &self.description, error: self.code.name(), state };
         let mut response = response::json(self.status(), &body);
         self.amend(&mut response);
         response
@@ -472,14 +473,14 @@ impl From<Unavailable> for Error {
 }
 
 /// RFC 6585 §4: the request fails while login is paused, even if the secret is correct.
-impl From<Stopped> for Error {
-    fn from(stopped: Stopped) -> Self {
+impl From<AttemptError> for Error {
+    fn from(stopped: AttemptError) -> Self {
         match stopped {
-            Stopped::Unavailable(unavailable) => unavailable.into(),
-            Stopped::Paused(pause) => {
+            AttemptError::Unavailable(unavailable) => unavailable.into(),
+            AttemptError::Paused(pause) => {
                 let seconds = u32::try_from(pause.0.div_ceil(1000)).unwrap_or(u32::MAX).max(1);
-                let says = "Too many failed attempts, try again later.";
-                Self { head: Head::Paused(seconds), ..Self::new(Code::TemporarilyUnavailable, says) }
+                let description = "Too many failed attempts, try again later.";
+                Self { head: Head::Paused(seconds), ..Self::new(Code::TemporarilyUnavailable, description) }
             }
         }
     }
@@ -566,12 +567,13 @@ mod tests {
 
     #[test]
     fn every_reason_why_a_code_fails_sounds_the_same() {
-        let says: Vec<_> = [Refusal::UnknownCode, Refusal::OtherClient, Refusal::Replayed, Refusal::OtherRedirect]
-            .into_iter()
-            .chain([Refusal::WrongVerifier])
-            .map(Error::from)
-            .collect();
-        assert!(says.iter().all(|error| *error == Error::of(Code::InvalidGrant)));
+        let description: Vec<_> =
+            [Refusal::UnknownCode, Refusal::OtherClient, Refusal::Replayed, Refusal::OtherRedirect]
+                .into_iter()
+                .chain([Refusal::WrongVerifier])
+                .map(Error::from)
+                .collect();
+        assert!(description.iter().all(|error| *error == Error::of(Code::InvalidGrant)));
         let full = Error::from(Refusal::Full).response(None);
         assert_eq!((full.status().as_u16(), full.headers().contains_key("retry-after")), (503, true));
     }

@@ -11,10 +11,10 @@
 //! |           | never more scope, never a longer life than the subject's  | [`exchanged`]          |
 
 pub mod actor;
-pub mod behind;
 pub mod chain;
 pub mod decision;
 pub mod exchanged;
+pub mod id_token_grant;
 pub mod may_act;
 pub mod may_act_policy;
 pub mod origin;

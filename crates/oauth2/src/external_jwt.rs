@@ -1,12 +1,12 @@
 //! Rules for JWTs that others have issued to prove something here: client assertions, authorization grants, statements.
 //!
-//! | source          | requirement                                                                                   | implemented in       |
-//! |-----------------|-----------------------------------------------------------------------------------------------|----------------------|
-//! | RFC 7523 §3     | `iss`, `sub`, `aud` and `exp` are there                                                       | [`Rules::check`]     |
-//! | RFC 7523 §3     | `aud` is this realm's issuer or token endpoint, and nobody else                               | [`Rules::check`]     |
-//! | RFC 7523 §3     | not expired, not from the future, not valid for too long                                      | [`Rules::check`]     |
-//! | RFC 7523 §3, §5 | used once in the whole cluster: the log decides (G4)                                          | [`Accepted::use_up`] |
-//! | AM              | `jwtTokenUnreasonableLifetime`, `jwtTokenLifetimeValidationEnabled`, `jwtTokenRequiredClaims` | [`Rules::of`]        |
+//! | source          | requirement                                                                                   | implemented in                 |
+//! |-----------------|-----------------------------------------------------------------------------------------------|--------------------------------|
+//! | RFC 7523 §3     | `iss`, `sub`, `aud` and `exp` are there                                                       | [`AssertionSettings::check`]   |
+//! | RFC 7523 §3     | `aud` is this realm's issuer or token endpoint, and nobody else                               | [`AssertionSettings::check`]   |
+//! | RFC 7523 §3     | not expired, not from the future, not valid for too long                                      | [`AssertionSettings::check`]   |
+//! | RFC 7523 §3, §5 | used once in the whole cluster: the log decides (G4)                                          | [`AcceptedAssertion::consume`] |
+//! | AM              | `jwtTokenUnreasonableLifetime`, `jwtTokenLifetimeValidationEnabled`, `jwtTokenRequiredClaims` | [`AssertionSettings::of`]      |
 
 use crate::{
     error::Result,
@@ -30,8 +30,8 @@ use std::sync::Arc;
 /// Longest time that the configuration may allow, seconds: used JWTs are remembered for so long.
 pub const MAX_LIFETIME: u64 = 86_400;
 
-/// Rules of this server for the contents of such JWTs.
-pub struct Rules {
+/// Settings of this server for the claims of such JWTs.
+pub struct AssertionSettings {
     lifetime: u64,
     checks_lifetime: bool,
     required: Vec<Box<str>>,
@@ -39,14 +39,14 @@ pub struct Rules {
 }
 
 /// Assertion whose claims are in order.
-pub struct Accepted {
+pub struct AcceptedAssertion {
     /// Time at which nobody accepts it any more.
     until: Stamp,
     /// Id among the JWTs of its issuer.
     id: String,
 }
 
-impl Rules {
+impl AssertionSettings {
     /// Reads the rules from the global settings of the provider, and from those of the realm.
     pub fn of(app: &AppState, realm: &RealmPath) -> Self {
         let entry = app.document(&RealmPath::root(), Kind::GlobalService, PROVIDER);
@@ -69,7 +69,7 @@ impl Rules {
         realm: &RealmPath,
         claims: &Map<String, Value>,
         whole: &str,
-    ) -> std::result::Result<Accepted, &'static str> {
+    ) -> std::result::Result<AcceptedAssertion, &'static str> {
         const WRONG: &str = "JWT is not valid";
         let log_time = app.views().now();
         let now = log_time.unix_secs();
@@ -92,7 +92,7 @@ impl Rules {
         if expires > now + most + SKEW || self.checks_lifetime && is_too_old {
             return Err("JWT expiration time is unreasonable");
         }
-        if !registered.aud.all(|audience| self.is_ours(app, realm, audience)) {
+        if !registered.aud.all(|audience| self.is_own_audience(app, realm, audience)) {
             return Err("Audience validation failed");
         }
         let id = match registered.jti {
@@ -101,11 +101,11 @@ impl Rules {
             Claim::Present(id) if !id.is_empty() && id.len() <= 1024 => id.to_owned(),
             _ => return Err(WRONG),
         };
-        Ok(Accepted::new(id, expires, log_time))
+        Ok(AcceptedAssertion::new(id, expires, log_time))
     }
 
-    /// Whether an addressee is this realm: its issuer, one of its endpoints, or a name that it has chosen.
-    pub fn is_ours(&self, app: &AppState, realm: &RealmPath, url: &str) -> bool {
+    /// Whether an audience is this realm: its issuer, one of its endpoints, or a name that it has chosen.
+    pub fn is_own_audience(&self, app: &AppState, realm: &RealmPath, url: &str) -> bool {
         const ENDPOINTS: [&str; 6] =
             ["access_token", "introspect", "token/revoke", "par", "device/code", "bc-authorize"];
         let issuer = ENDPOINTS.iter().find_map(|path| url.strip_suffix(path)?.strip_suffix('/')).unwrap_or(url);
@@ -115,17 +115,17 @@ impl Rules {
     }
 }
 
-impl Accepted {
+impl AcceptedAssertion {
     /// Accepts the assertion `id`, which `expires` in seconds since the epoch.
     pub fn new(id: String, expires: u64, now: Stamp) -> Self {
         Self { until: now + Span::from_secs((expires + SKEW).saturating_sub(now.unix_secs())), id }
     }
 
-    /// Uses up the assertion of `issuer` for `purpose`. Returns false if it was used before, wherever in the cluster.
+    /// Consumes the assertion of `issuer` for `purpose`. Returns false if it was used before, wherever in the cluster.
     ///
     /// # Errors
     /// Without a decision.
-    pub async fn use_up(
+    pub async fn consume(
         &self,
         request: (&AppState, &HttpRequest),
         realm: &RealmPath,
@@ -133,10 +133,10 @@ impl Accepted {
         issuer: &str,
     ) -> Result<bool> {
         let Spend { hash, until } = self.spend(realm, purpose, issuer);
-        Ok(single_use::use_up(request.0, request.1, hash, until).await?)
+        Ok(single_use::consume(request.0, request.1, hash, until).await?)
     }
 
-    /// Returns the command that [`use_up`](Self::use_up) proposes.
+    /// Returns the command that [`consume`](Self::consume) proposes.
     pub fn spend(&self, realm: &RealmPath, purpose: &str, issuer: &str) -> Spend {
         // The lengths keep the parts apart.
         let text = format!("{purpose} {} {} {realm} {issuer} {}", realm.as_str().len(), issuer.len(), self.id);

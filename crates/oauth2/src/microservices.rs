@@ -24,7 +24,7 @@ use crate::{
     error::{Code, Error, Result},
     params::Params,
     request::{Reads, Request, is_form, receive_body},
-    response as http_answer,
+    response,
     settings::provider,
 };
 use actix_web::{
@@ -78,7 +78,7 @@ pub fn configure_root(config: &mut web::ServiceConfig) {
 async fn ping(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
     let realm = realms::find(&app, &http, &realms::InPath::Nothing, None).ok();
     match realm.and_then(|realm| MicroserviceSettings::of(&app, &realm)) {
-        Some(_) => http_answer::json(StatusCode::OK, &json!({"status": "ok"})),
+        Some(_) => response::json(StatusCode::OK, &json!({"status": "ok"})),
         None => Error::of(Code::NotFound).response(None),
     }
 }
@@ -107,9 +107,9 @@ async fn answer(app: &AppState, http: &HttpRequest, payload: web::Payload) -> Re
     let form = RealmForm::of(&addressed.realm);
     let request = Request { app, http, realm, form, params: &params, reference: None, reads };
     match service {
-        Service::Authentication => authentication::answer(&request, &settings).await,
-        Service::Validation => validation::answer(&request, &settings).await,
-        Service::Exchange => exchange::answer(&request, &settings).await,
+        Service::Authentication => authentication::handle(&request, &settings).await,
+        Service::Validation => validation::handle(&request, &settings).await,
+        Service::Exchange => exchange::handle(&request, &settings).await,
     }
 }
 

@@ -64,7 +64,7 @@ impl OptimisticWrite {
         let request = Request { app, http, realm, form, params, reference: None, reads };
         let response = match self {
             Self::Issue => token::issue_optimistically(&request).await?,
-            Self::Revoke => revoke::answer(&request).await?,
+            Self::Revoke => revoke::handle(&request).await?,
         };
         if app.views().documents_epoch() == epoch { Ok(response) } else { Err(Unconfirmed::NeedsBarrier) }
     }

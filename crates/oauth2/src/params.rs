@@ -124,14 +124,14 @@ mod tests {
 
     #[test]
     fn a_name_appears_once_wherever() {
-        let says = |sources: &[&[u8]]| Params::parse(sources).expect_err("twice").says().to_owned();
+        let description = |sources: &[&[u8]]| Params::parse(sources).expect_err("twice").description().to_owned();
         let text = "Invalid Request, duplicate request parameter found : scope";
-        assert_eq!(says(&[b"scope=a&x=1&scope=b"]), text);
-        assert_eq!(says(&[b"scope=a", b"scope=a"]), text);
-        assert_eq!(says(&[b"scope=&s%63ope="]), text);
+        assert_eq!(description(&[b"scope=a&x=1&scope=b"]), text);
+        assert_eq!(description(&[b"scope=a", b"scope=a"]), text);
+        assert_eq!(description(&[b"scope=&s%63ope="]), text);
         let long = "n".repeat(5000);
         let twice = format!("{long}&{long}");
-        assert!(!says(&[twice.as_bytes()]).contains("nnn"));
+        assert!(!description(&[twice.as_bytes()]).contains("nnn"));
     }
 
     #[test]

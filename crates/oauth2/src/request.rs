@@ -151,7 +151,7 @@ impl Endpoint {
 
     /// Whether browsers only navigate to the endpoint. Scripts of other origins then have no reason to call it (RFC 9700
     /// §2.6). The end of a session is also requested by scripts, AM's SDK for one.
-    pub const fn is_visited(self) -> bool {
+    pub const fn is_navigation_only(self) -> bool {
         matches!(self, Self::Authorize | Self::DeviceUser | Self::CheckSession)
     }
 

@@ -126,11 +126,11 @@ pub fn resolve(requested: Option<&str>, client: &Client, settings: &TokenSetting
             None => unknown.push(value),
         }
     }
-    if unknown.is_empty() { Ok(granted) } else { Err(refused(&unknown)) }
+    if unknown.is_empty() { Ok(granted) } else { Err(invalid_scope(&unknown)) }
 }
 
 /// Returns the error for scope that cannot be granted.
-pub fn refused(unknown: &[&str]) -> Error {
+pub fn invalid_scope(unknown: &[&str]) -> Error {
     let list = unknown.join(", ");
     if list.len() > MAX_ECHO_BYTES {
         return Error::of(Code::InvalidScope);
@@ -164,7 +164,7 @@ mod tests {
         let settings = Provider::compile(&Value::Null).settings(&client);
         match resolve(requested, &client, &settings) {
             Ok(scope) => Ok(joined(&scope).unwrap_or_default()),
-            Err(error) => Err(format!("{}: {}", error.code().name(), error.says())),
+            Err(error) => Err(format!("{}: {}", error.code().name(), error.description())),
         }
     }
 

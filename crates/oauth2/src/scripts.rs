@@ -175,7 +175,7 @@ fn custom_properties(entries: &[impl AsRef<str>]) -> Map<String, Value> {
 }
 
 /// Returns the error for a script without a result: `otherwise`, unless the server only has too much to do.
-pub fn refused(error: &NoResult, otherwise: Error) -> Error {
+pub fn script_error(error: &NoResult, otherwise: Error) -> Error {
     match error {
         NoResult::Failed(Failure::Busy | Failure::Unavailable(_)) => Unavailable::Overloaded.into(),
         NoResult::Failed(_) | NoResult::Unknown => otherwise,

@@ -123,8 +123,8 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload, pat
         (STATUS, "GET") => management::status(request, receiver),
         (STATUS, _) => management::set_status(request, receiver, parse(&body)?).await,
         (VERIFY, _) => management::verify(request, receiver, parse(&body)?).await,
-        (POLL, _) => poll::answer(request, receiver, parse(&body)?).await,
-        _ => cursor::answer(request, receiver).await,
+        (POLL, _) => poll::handle(request, receiver, parse(&body)?).await,
+        _ => cursor::handle(request, receiver).await,
     }
 }
 
@@ -134,9 +134,10 @@ fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T> {
     let invalid = || Error::invalid_request(format!("Send a JSON object with at most {MAX_VALUES} values."));
     serde_json::from_value(Value::Object(object.ok_or_else(invalid)?)).map_err(|error| {
         // The parser's message would repeat a wrong value, which may be a secret.
-        let said = error.to_string();
-        let says = if said.starts_with("missing field") { &said } else { "a member has a wrong type or value" };
-        Error::invalid_request(format!("Invalid request: {says}."))
+        let message = error.to_string();
+        let description =
+            if message.starts_with("missing field") { &message } else { "a member has a wrong type or value" };
+        Error::invalid_request(format!("Invalid request: {description}."))
     })
 }
 

@@ -1,20 +1,20 @@
-//! Uses up what counts once in the whole cluster: assertions, proofs, pushed requests.
+//! Consumes single-use credentials in the whole cluster: assertions, proofs, pushed requests.
 
 use actix_web::{HttpMessage, HttpRequest};
 use quorate_app::{app::AppState, state::consensus::Unavailable};
 use quorate_raft::{Stamp, TokenHash};
 
-/// Hashes that this HTTP request has used up. It may be handled twice: a failure on data that may be stale is repeated
+/// Hashes that this HTTP request has consumed. It may be handled twice: a failure on data that may be stale is repeated
 /// on confirmed data.
 #[derive(Default)]
-struct UsedHere(Vec<TokenHash>);
+struct ConsumedHashes(Vec<TokenHash>);
 
-/// Uses up what has this hash. Returns false if another request has done that before, on whatever node (G4).
+/// Consumes the credential with this hash. Returns false if another request has done that before, on whatever node (G4).
 ///
 /// # Errors
 /// Without a decision.
-pub async fn use_up(app: &AppState, http: &HttpRequest, hash: TokenHash, until: Stamp) -> Result<bool, Unavailable> {
-    if http.extensions().get::<UsedHere>().is_some_and(|used| used.0.contains(&hash)) {
+pub async fn consume(app: &AppState, http: &HttpRequest, hash: TokenHash, until: Stamp) -> Result<bool, Unavailable> {
+    if http.extensions().get::<ConsumedHashes>().is_some_and(|used| used.0.contains(&hash)) {
         return Ok(true);
     }
     let is_first = app.use_up(hash, until).await?;
@@ -24,7 +24,7 @@ pub async fn use_up(app: &AppState, http: &HttpRequest, hash: TokenHash, until: 
     Ok(is_first)
 }
 
-/// Notes that the log has let this request use up what has this hash.
+/// Notes that the log has let this request consume the credential with this hash.
 pub fn note(http: &HttpRequest, hash: TokenHash) {
-    http.extensions_mut().get_or_insert_with(UsedHere::default).0.push(hash);
+    http.extensions_mut().get_or_insert_with(ConsumedHashes::default).0.push(hash);
 }

@@ -99,9 +99,9 @@ async fn dispatch(app: &AppState, http: &HttpRequest, payload: web::Payload) -> 
     match (endpoint, http.method().as_str(), id) {
         (METADATA, "GET" | "HEAD", _) => Ok(metadata(&request, &settings)),
         (METADATA, ..) => Ok(other_method("GET, HEAD")),
-        (PERMISSIONS, "POST", _) => permission::answer(&request, &settings, &body).await,
+        (PERMISSIONS, "POST", _) => permission::handle(&request, &settings, &body).await,
         (PERMISSIONS, ..) => Ok(other_method("POST")),
-        (GATHERING, "GET" | "POST", _) => gathering::answer(&request, &settings).await,
+        (GATHERING, "GET" | "POST", _) => gathering::handle(&request, &settings).await,
         (RESOURCES, "GET" | "HEAD", None) => registration::list(&request).await,
         (RESOURCES, "POST", None) => registration::create(&request, &body).await,
         (RESOURCES, "GET" | "HEAD", Some(id)) => registration::read(&request, id).await,

@@ -458,7 +458,7 @@ impl Resource for Realms {
         body.insert("active".into(), fields.active.into());
         body.insert("aliases".into(), fields.aliases.clone().into());
         // Deactivating the realm invalidates everything issued before; activating it again does not bring it back.
-        let turned = realms::standing(call.app.views(), &path).active != fields.active;
+        let turned = realms::state(call.app.views(), &path).active != fields.active;
         let write = put(key(&path), when, &Value::Object(body.clone()), entry.document.references.clone(), turned);
         let writes = [vec![write], alias_writes(call, &path, &former, &fields.aliases)].concat();
         let revision =

@@ -96,7 +96,7 @@ async fn registrant(request: &Request<'_>, provider: &Provider) -> Result<Regist
     };
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let token = proof_of_possession::find_in(request, token).await?.ok_or_else(invalid)?;
-    let facts = token.facts();
+    let facts = token.metadata();
     if facts.realm != request.realm.as_str() {
         return Err(invalid());
     }

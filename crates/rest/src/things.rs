@@ -205,7 +205,7 @@ impl<'c> Thing<'c> {
         let token = content.get("token").and_then(Value::as_str).ok_or_else(|| Error::invalid_value("token"))?;
         let client = self.client(call);
         let found = active::find(&call.app, &call.request, token).map_err(told)?.filter(|token| {
-            let facts = token.facts();
+            let facts = token.metadata();
             facts.realm == call.realm.as_str() && facts.client == client
         });
         let provider = Provider::of(&call.app, &call.realm);
@@ -224,8 +224,8 @@ fn is_here(call: &PlainCall, url: &str) -> bool {
 
 /// Returns an OAuth error as AM's REST API shows it.
 fn told(error: error::Error) -> Error {
-    let detail = json!({"error": error.code().name(), "error_description": error.says()});
-    Error::new(error.status().as_u16(), error.says()).with_detail(detail)
+    let detail = json!({"error": error.code().name(), "error_description": error.description()});
+    Error::new(error.status().as_u16(), error.description()).with_detail(detail)
 }
 
 async fn answer(call: &PlainCall) -> Result<Value, Error> {

@@ -32,7 +32,7 @@ use quorate_authn::{
         reply::Reply,
         state::Journey,
     },
-    providers::{self, Answer},
+    providers::{self, ProviderResponse},
 };
 use quorate_crest::{Object, Params};
 use quorate_crypto::secrets::sha256;
@@ -102,8 +102,13 @@ pub async fn receive(
     let form = Fields::receive(payload).await;
     let text = |name: &str| form.get(name).filter(|text| text.len() <= MAX_PART).map(str::to_owned);
     let Some(state) = text("state") else { return HttpResponse::BadRequest().finish() };
-    let answer =
-        Answer { state: state.clone(), code: text("code"), error: text("error"), iss: text("iss"), user: text("user") };
+    let answer = ProviderResponse {
+        state: state.clone(),
+        code: text("code"),
+        error: text("error"),
+        iss: text("iss"),
+        user: text("user"),
+    };
     let Some(entry) = posted(&app, answer) else { return HttpResponse::InternalServerError().finish() };
     let address = realms::address(&format!("{in_path}x"), |rest| rest == "x").map(|addressed| addressed.realm);
     let realm = match address {

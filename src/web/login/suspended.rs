@@ -23,7 +23,7 @@ impl Login<'_> {
     /// Asks whether to go on.
     pub(super) fn ask_to_go_on(&self, id: &str, problem: Option<Text>) -> HttpResponse {
         let frame = &self.visit.frame;
-        if !suspended::waits(self.state, id) {
+        if !suspended::is_pending(self.state, id) {
             let anew = self.visit.link("UI/Login", &[]);
             let again = Some((frame.say(Text::SignIn), &*anew));
             return frame.note(StatusCode::OK, Text::LinkOverTitle, Text::LinkOver, again);

@@ -7,7 +7,7 @@ use quorate::web::login::page::Step;
 use quorate_app::app::mail::mock_smtp::MockSmtpServer;
 use quorate_authn::journey::{
     auth_id,
-    callback::{self, AttributeType, Callback, Message, PhonePrompt, Validation, answers, filled},
+    callback::{self, AttributeType, Callback, Message, PhonePrompt, Validation, filled, parse_responses},
     prompt::Prompt,
 };
 use quorate_pages::Frame;
@@ -217,7 +217,7 @@ fn callbacks() -> Vec<Callback> {
         Callback::suspended_text_output(Message::Information, "Look into your mail"),
         Callback::hidden_value("id", "value"),
         Callback::polling_wait(8000, "Please wait"),
-        Callback::way_out("Exit"),
+        Callback::exit_option("Exit"),
         Callback::redirect("https://idp.example/", None, false),
         Callback::redirect("https://idp.example/post", data, false),
         Callback::metadata(serde_json::Map::new()),
@@ -265,7 +265,7 @@ async fn every_callback_has_a_control_that_answers_it() {
         assert!(!text.contains("<script>alert") && !text.contains("</form><script"), "{name}");
         let (_, fields) = crate::support::browser::form(&text);
         let sent = filled(&asked, |field| fields.get(field).map(String::as_str));
-        assert!(answers(&asked, Some(&sent)).is_ok(), "{name}: {sent} in {text}");
+        assert!(parse_responses(&asked, Some(&sent)).is_ok(), "{name}: {sent} in {text}");
     }
 }
 

@@ -4,10 +4,10 @@ use crate::support::{TestServer, journeys::PASSWORD as CURRENT};
 use actix_web::test::TestRequest;
 use quorate_authn::{
     journey::{
-        context::{Incoming, JourneyContext},
+        context::{JourneyContext, JourneyRequest},
         objects::{
             find,
-            write::{Draft, Written, create, patch},
+            write::{ObjectChanges, Written, create, patch},
         },
     },
     settings::AuthenticationSettings,
@@ -17,15 +17,15 @@ use quorate_raft::{DocumentKey, Kind, RealmPath};
 use serde_json::{Value, json};
 
 /// Runs `test` as a node would, in the top-level realm.
-async fn on_scene<T>(server: &TestServer, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
+async fn in_context<T>(server: &TestServer, test: impl AsyncFnOnce(&JourneyContext<'_>) -> T) -> T {
     let (app, realm) = (&quorate_app::testing::consistent(&server.app), RealmPath::root());
-    let request = Incoming::of(*app, &realm, &TestRequest::default().to_http_request(), Params::default());
+    let request = JourneyRequest::of(*app, &realm, &TestRequest::default().to_http_request(), Params::default());
     let settings = AuthenticationSettings::of(app, &realm);
     test(&JourneyContext { app, realm: &realm, request: &request, settings, now: app.views().now() }).await
 }
 
-fn draft(values: Value) -> Draft {
-    Draft { values: values.as_object().cloned().expect("an object"), terms: None, accounts: Vec::new() }
+fn draft(values: Value) -> ObjectChanges {
+    ObjectChanges { values: values.as_object().cloned().expect("an object"), terms: None, accounts: Vec::new() }
 }
 
 #[actix_web::test]
@@ -36,9 +36,9 @@ async fn users_are_found_and_read() {
         "kbaInfo": [{"questionId": "1", "answer": "$argon2id$"}]});
     server.store_user("ann", more).await;
     server.store_user("twin", json!({"sn": ["Smith"]})).await;
-    on_scene(&server, async |scene| {
+    in_context(&server, async |context| {
         let found = async |attribute: &str, value: &str| {
-            let found = find(scene, attribute, value).await.expect("a search");
+            let found = find(context, attribute, value).await.expect("a search");
             found.map(|user| user.key.id.to_string())
         };
         let ann = Some("ann".to_owned());
@@ -52,9 +52,9 @@ async fn users_are_found_and_read() {
             assert_eq!(found(attribute, value).await, None, "{attribute} {value}");
         }
         for attribute in ["password", "userpassword", "_managedObject", "city", "kbaInfo"] {
-            assert!(find(scene, attribute, "x").await.is_err(), "{attribute}");
+            assert!(find(context, attribute, "x").await.is_err(), "{attribute}");
         }
-        let ann = find(scene, "userName", "ann").await.expect("a search").expect("a user");
+        let ann = find(context, "userName", "ann").await.expect("a search").expect("a user");
         for (name, value) in [
             ("_id", json!("ann")),
             ("userName", json!("ann")),
@@ -84,8 +84,8 @@ async fn journeys_write_what_users_may_write_themselves() {
         .store_user("ann", json!({"employeeType": ["staff"], "_managedObject": {"preferences": {"updates": true}}}))
         .await;
     let before = server.profile("ann");
-    on_scene(&server, async |scene| {
-        let user = async || find(scene, "userName", "ann").await.expect("a search").expect("a user");
+    in_context(&server, async |context| {
+        let user = async || find(context, "userName", "ann").await.expect("a search").expect("a user");
         for (values, reason) in [
             (json!({"employeeType": "director"}), "employeeType cannot be changed here."),
             (json!({"custom-role": "admin"}), "custom-role cannot be changed here."),
@@ -109,32 +109,32 @@ async fn journeys_write_what_users_may_write_themselves() {
             // One refused value keeps the others from being written.
             let mut values = draft(values);
             values.values.insert("sn".into(), "Changed".into());
-            let written = patch(scene, &user().await, &values).await.expect("a decision");
+            let written = patch(context, &user().await, &values).await.expect("a decision");
             assert_eq!(written, Written::Refused(reason.to_owned()));
             assert_eq!(server.profile("ann"), before);
         }
-        let administrator = find(scene, "userName", "amAdmin").await.expect("a search").expect("a user");
-        let written = patch(scene, &administrator, &draft(json!({"mail": "x@example.com"}))).await;
+        let administrator = find(context, "userName", "amAdmin").await.expect("a search").expect("a user");
+        let written = patch(context, &administrator, &draft(json!({"mail": "x@example.com"}))).await;
         assert!(matches!(written, Ok(Written::Refused(_))));
 
         let values = json!({"mail": "ann@example.com", "sn": "", "userName": "Ann", "accountStatus": "active",
             "employeeType": "staff", "aliasList": [], "password": CURRENT, "preferences": {"marketing": false}});
-        let written = patch(scene, &user().await, &draft(values)).await.expect("a decision");
+        let written = patch(context, &user().await, &draft(values)).await.expect("a decision");
         assert_eq!(written, Written::Done { key: user().await.key, ends: false });
         let profile = server.profile("ann");
         assert_eq!(profile["mail"], json!(["ann@example.com"]));
         assert_eq!(profile["_managedObject"], json!({"preferences": {"marketing": false, "updates": true}}));
         assert_eq!(profile["userpassword"], before["userpassword"], "the same password keeps sessions alive");
 
-        let written = patch(scene, &user().await, &draft(json!({"password": "a new password"}))).await;
+        let written = patch(context, &user().await, &draft(json!({"password": "a new password"}))).await;
         assert!(matches!(written, Ok(Written::Done { ends: true, .. })));
         assert_ne!(server.profile("ann")["userpassword"], before["userpassword"]);
     })
     .await;
     server.store_user("asleep", json!({"inetUserStatus": ["Inactive"]})).await;
-    on_scene(&server, async |scene| {
-        let asleep = find(scene, "userName", "asleep").await.expect("a search").expect("a user");
-        let written = patch(scene, &asleep, &draft(json!({"password": "a new password"}))).await;
+    in_context(&server, async |context| {
+        let asleep = find(context, "userName", "asleep").await.expect("a search").expect("a user");
+        let written = patch(context, &asleep, &draft(json!({"password": "a new password"}))).await;
         assert_eq!(written.expect("a decision"), Written::Refused("This account is not active.".to_owned()));
     })
     .await;
@@ -144,8 +144,8 @@ async fn journeys_write_what_users_may_write_themselves() {
 async fn new_users_have_a_name_of_their_own() {
     let server = TestServer::for_journeys().await;
     server.put(Kind::OAuth2Client, "shop", &json!({})).await;
-    on_scene(&server, async |scene| {
-        let written = async |values: Value| create(scene, &draft(values)).await.expect("a decision");
+    in_context(&server, async |context| {
+        let written = async |values: Value| create(context, &draft(values)).await.expect("a decision");
         let refused = |reason: &str| Written::Refused(reason.to_owned());
         for (values, reason) in [
             (json!({}), "A user name is needed."),
@@ -160,9 +160,9 @@ async fn new_users_have_a_name_of_their_own() {
         ] {
             assert_eq!(written(values).await, refused(reason));
         }
-        assert!(scene.app.document(scene.realm, Kind::User, "new").is_none());
+        assert!(context.app.document(context.realm, Kind::User, "new").is_none());
         let values = json!({"userName": "New", "password": "long enough", "givenName": "Nora", "city": "Bergen"});
-        let key = DocumentKey::new(scene.realm, Kind::User, "new");
+        let key = DocumentKey::new(context.realm, Kind::User, "new");
         assert_eq!(written(values.clone()).await, Written::Done { key, ends: false });
         assert_eq!(written(values).await, refused("This user name is taken."));
         let profile = server.profile("new");

@@ -2,7 +2,7 @@ use crate::support::{
     TestServer,
     provider::{FakeProvider, SECRET, setup},
 };
-use quorate_authn::providers::{Answer, Provider, Request, settings::ProviderSettings};
+use quorate_authn::providers::{Provider, ProviderResponse, Request, settings::ProviderSettings};
 use reqwest::Url;
 use serde_json::{Value, json};
 use std::net::TcpListener;
@@ -11,10 +11,10 @@ async fn asked(server: &TestServer, provider: &Provider) -> (Request, String) {
     provider.request(&server.app, "there", "https://us.example/back".into()).await.expect("a request")
 }
 
-fn answer(address: &str) -> Answer {
+fn answer(address: &str) -> ProviderResponse {
     let pairs: std::collections::BTreeMap<_, _> =
         Url::parse(address).expect("an address").query_pairs().into_owned().collect();
-    Answer { state: pairs["state"].clone(), code: pairs.get("code").cloned(), ..Answer::default() }
+    ProviderResponse { state: pairs["state"].clone(), code: pairs.get("code").cloned(), ..ProviderResponse::default() }
 }
 
 /// OpenID Connect Core §3.1.3.7 and §5.3.2: each row changes one claim.
@@ -78,7 +78,7 @@ async fn an_answer_counts_for_its_request() {
     let ((first, address), (second, _)) = (asked(&server, &provider).await, asked(&server, &provider).await);
     let good = answer(&there.sign_in(&address, &ann));
     let app = &server.app;
-    let ask = async |request: &Request, answer: &Answer| {
+    let ask = async |request: &Request, answer: &ProviderResponse| {
         provider
             .profile(app, &"/".into(), Some(SECRET), request, answer)
             .await
@@ -88,13 +88,16 @@ async fn an_answer_counts_for_its_request() {
     let told = |text: &str| Err(text.to_owned());
     assert_eq!(ask(&second, &good).await, told("its answer belongs to another request"));
     // Somebody else's code in one's own answer: the verifier does not fit, and the code is used up.
-    let forged = Answer { state: second.state.clone(), ..good.clone() };
+    let forged = ProviderResponse { state: second.state.clone(), ..good.clone() };
     assert_eq!(ask(&second, &forged).await, told("its token endpoint answered 400 invalid_grant"));
     assert_eq!(ask(&first, &good).await, told("its token endpoint answered 400 invalid_grant"));
     for (wrong, says) in [
-        (Answer { iss: Some("https://other.example".into()), ..good.clone() }, "another provider has answered"),
-        (Answer { error: Some("access_denied\nx".into()), ..good.clone() }, "it answered access_deniedx"),
-        (Answer { code: None, ..good.clone() }, "its answer has no code"),
+        (
+            ProviderResponse { iss: Some("https://other.example".into()), ..good.clone() },
+            "another provider has answered",
+        ),
+        (ProviderResponse { error: Some("access_denied\nx".into()), ..good.clone() }, "it answered access_deniedx"),
+        (ProviderResponse { code: None, ..good.clone() }, "its answer has no code"),
     ] {
         assert_eq!(ask(&first, &wrong).await, told(says));
     }
@@ -111,7 +114,8 @@ async fn a_provider_that_is_away_or_not_secure_is_named() {
     let said = json!({ "clientId": "us", "authorizationEndpoint": closed, "tokenEndpoint": closed });
     let provider = Provider::new(ProviderSettings::read(&said));
     let (request, _) = asked(&server, &provider).await;
-    let answer = Answer { state: request.state.clone(), code: Some("x".into()), ..Answer::default() };
+    let answer =
+        ProviderResponse { state: request.state.clone(), code: Some("x".into()), ..ProviderResponse::default() };
     let failed =
         provider.profile(&server.app, &"/".into(), Some(SECRET), &request, &answer).await.expect_err("nobody is there");
     assert!(failed.to_string().starts_with("its token endpoint at 127.0.0.1 does not answer"), "{failed}");

@@ -94,11 +94,11 @@ async fn nobody_learns_who_has_an_account() {
         assert_eq!((ask(&server, name).await.text, known.status), (known.text.clone(), 200), "{name}");
     }
     // After a few mails, there are no more, and the answer stays the same.
-    for _ in 1..Kind::Link.most() + 3 {
+    for _ in 1..Kind::Link.hourly_limit() + 3 {
         assert_eq!(ask(&server, "demo").await.text, known.text);
     }
     server.app.mailer().settle(std::time::Duration::from_secs(5)).await;
-    assert_eq!(smtp.messages().len(), Kind::Link.most() as usize);
+    assert_eq!(smtp.messages().len(), Kind::Link.hourly_limit() as usize);
 }
 
 #[actix_web::test]

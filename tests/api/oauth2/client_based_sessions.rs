@@ -9,7 +9,7 @@ use quorate_app::{
     state::views::EndedSession,
     testing::lookup_session,
 };
-use quorate_oauth2::oidc::logout_token::Notice;
+use quorate_oauth2::oidc::logout_token::LogoutNotification;
 
 pub(super) async fn sign_in(server: &TestServer, upgraded: Option<Caller>) -> (String, Caller) {
     server.advance_clock(1).await;
@@ -36,7 +36,7 @@ pub(super) fn clients_to_tell(server: &TestServer, token: &str) -> Vec<String> {
     let hash = lookup_session(&server.app, token).expect("live").hash;
     let session = server.app.views().session(&hash).expect("stored");
     let ended = EndedSession { hash, at: session.created, session };
-    Notice::of(&ended).map(|notice| notice.client().to_owned()).collect()
+    LogoutNotification::of(&ended).map(|notice| notice.client().to_owned()).collect()
 }
 
 #[actix_web::test]

@@ -18,7 +18,7 @@ use crate::{
         sessions::{self, client_based, settings::touch_after, token},
     },
     state::{
-        inheritance::{self, Standing},
+        inheritance::{self, AccountState},
         principal::{ADMINISTRATOR_ID, is_administrator},
         privileges::{self, Endpoint, Privileges, Right, of_user},
         user_profile::{self, Status},
@@ -150,22 +150,22 @@ impl Caller {
 
 /// Whether a stored user or agent is active according to its own document: `inetUserStatus` of users, `status` of
 /// agents; absent means active. An agent that inherits its status from a group counts as inactive here; use
-/// [`standing`] for it.
+/// [`account_state`] for it.
 pub fn is_active(kind: Kind, entry: &Entry) -> bool {
     if kind != Kind::User {
-        return inheritance::standing(entry, None).active;
+        return inheritance::account_state(entry, None).active;
     }
     user_profile::STATUS.get(entry.json()) == Status::Active
 }
 
 /// Returns whether the user or agent at `key` is active, and its fence. Both combine its own document, its group and
 /// its realm.
-pub fn standing(views: &Views, key: &DocumentKey, entry: &Entry) -> Standing {
+pub fn account_state(views: &Views, key: &DocumentKey, entry: &Entry) -> AccountState {
     let own = match key.kind {
-        Kind::User => Standing { active: is_active(key.kind, entry), fence: entry.document.fence },
-        _ => inheritance::standing(entry, inheritance::group(views, entry).as_deref()),
+        Kind::User => AccountState { active: is_active(key.kind, entry), fence: entry.document.fence },
+        _ => inheritance::account_state(entry, inheritance::group(views, entry).as_deref()),
     };
-    own.with(realms::standing(views, &key.realm))
+    own.with(realms::state(views, &key.realm))
 }
 
 /// Returns the tokens of a request: from headers with the name of the session cookie, or else from cookies.
@@ -241,7 +241,7 @@ impl Consistent<'_> {
         };
         let data = &session.data;
         let entry = app.views().entry(&data.subject)?;
-        if standing(app.views(), &data.subject, &entry) != (Standing { active: true, fence: data.fence }) {
+        if account_state(app.views(), &data.subject, &entry) != (AccountState { active: true, fence: data.fence }) {
             return None;
         }
         let role = match data.subject.kind {

@@ -17,7 +17,7 @@
 use crate::{
     app::AppState,
     identity::base_url::BaseUrl,
-    state::{consensus::Unavailable, inheritance::Standing, views::Views},
+    state::{consensus::Unavailable, inheritance::AccountState, views::Views},
 };
 use actix_web::HttpRequest;
 use quorate_raft::{Kind, RealmPath};
@@ -242,11 +242,11 @@ pub fn find(
 
 /// Returns whether a realm is active, and its fence. Deactivating a realm permanently invalidates the sessions, codes
 /// and tokens issued in it.
-pub fn standing(views: &Views, realm: &RealmPath) -> Standing {
+pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
     if *realm == RealmPath::root() {
-        return Standing::ALWAYS;
+        return AccountState::ALWAYS;
     }
-    views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).map_or(Standing::ALWAYS, |entry| Standing {
+    views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).map_or(AccountState::ALWAYS, |entry| AccountState {
         active: entry.json().get("active") != Some(&Value::Bool(false)),
         fence: entry.document.fence,
     })

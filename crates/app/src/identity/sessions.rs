@@ -328,7 +328,7 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
     }
     SessionData {
         realm: new.realm.clone(),
-        fence: caller::standing(app.views(), key, &new.entry).fence,
+        fence: caller::account_state(app.views(), key, &new.entry).fence,
         name: name.into(),
         universal_id: universal_id(&new.realm, key).into(),
         subject: key.clone(),

@@ -5,7 +5,7 @@
 //! | `inherited: true` uses the group's current value, in reads and at run time | [`merged`]                |
 //! | a group in use cannot be deleted; an assigned one exists                   | the document's references |
 //! | never inherited: secret, group, id                                         | `rest::schema`            |
-//! | G3, for a status that comes from the group                                 | [`standing`]              |
+//! | G3, for a status that comes from the group                                 | [`account_state`]              |
 //!
 //! A document names its group by its only reference to a [`Kind::AgentGroup`]. The member [`INHERITED`] lists the
 //! inherited attributes by section. Own values of inherited attributes are not stored.
@@ -35,15 +35,15 @@ const STATUS: [(&str, &str); 4] =
 
 /// Whether a subject is active, and its fence. Sessions and tokens with another fence are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct AccountState {
     /// Whether the subject is active.
     pub active: bool,
     /// Effective fence.
     pub fence: Seq,
 }
 
-impl Standing {
-    /// Standing of something that cannot be deactivated.
+impl AccountState {
+    /// State of something that cannot be deactivated.
     pub const ALWAYS: Self = Self { active: true, fence: Seq(0) };
 
     /// Combines this with `other`, on which it depends: active only if both are, with the newer fence.
@@ -135,14 +135,14 @@ pub fn inherits_status(body: &Value) -> bool {
     inherited(body).any(|place| STATUS.contains(&place))
 }
 
-/// Returns the standing of a client or agent, with the attributes it inherits from `group`.
-pub fn standing(entry: &Entry, group: Option<&Entry>) -> Standing {
+/// Returns the state of a client or agent, with the attributes it inherits from `group`.
+pub fn account_state(entry: &Entry, group: Option<&Entry>) -> AccountState {
     let own = entry.document.fence;
     let body = entry.json();
     let active = body.is_object() && is_active(body, group.map(Entry::json));
     match group.filter(|_| inherits_status(body)) {
-        Some(group) => Standing { active, fence: own.max(group.document.fence) },
-        None => Standing { active, fence: own },
+        Some(group) => AccountState { active, fence: own.max(group.document.fence) },
+        None => AccountState { active, fence: own },
     }
 }
 
@@ -177,16 +177,16 @@ mod tests {
             entry(&json!({"coreOAuth2ClientConfig": {}, "_inherited": inherited}), 5)
         };
         let group = |status: &str, fence| entry(&json!({"coreOAuth2ClientConfig": {"status": status}}), fence);
-        let stands = |active, fence| Standing { active, fence: Seq(fence) };
-        assert_eq!(standing(&client(true), Some(&group("Inactive", 7))), stands(false, 7));
-        assert_eq!(standing(&client(true), Some(&group("Active", 3))), stands(true, 5));
-        assert_eq!(standing(&client(false), Some(&group("Inactive", 7))), stands(true, 5));
-        assert_eq!(standing(&client(true), None), stands(false, 5), "without its group nobody knows");
+        let stands = |active, fence| AccountState { active, fence: Seq(fence) };
+        assert_eq!(account_state(&client(true), Some(&group("Inactive", 7))), stands(false, 7));
+        assert_eq!(account_state(&client(true), Some(&group("Active", 3))), stands(true, 5));
+        assert_eq!(account_state(&client(false), Some(&group("Inactive", 7))), stands(true, 5));
+        assert_eq!(account_state(&client(true), None), stands(false, 5), "without its group nobody knows");
         for body in
             [json!({"status": "inactive"}), json!({"globalWebAgentConfig": {"status": "Inactive"}}), json!(null)]
         {
-            assert!(!standing(&entry(&body, 1), None).active, "{body}");
+            assert!(!account_state(&entry(&body, 1), None).active, "{body}");
         }
-        assert!(standing(&entry(&json!({}), 1), None).active);
+        assert!(account_state(&entry(&json!({}), 1), None).active);
     }
 }

@@ -27,10 +27,10 @@ async fn user(app: &AppState, name: &str) {
 
 /// Result of a login: `ok`, `denied` or `paused`.
 async fn login(app: &AppState, name: &str, password: &str, from: &str) -> &'static str {
-    match authn::prove(app, &RealmPath::root(), Identities::Users, name, password, address(from)).await {
+    match authn::verify_password(app, &RealmPath::root(), Identities::Users, name, password, address(from)).await {
         Ok(Verdict::Right(_)) => "ok",
         Ok(Verdict::Wrong | Verdict::Locked) => "denied",
-        Err(Stopped::Paused(pause)) => {
+        Err(AttemptError::Paused(pause)) => {
             assert!(pause <= app.guard().limits.pause, "{pause:?}");
             "paused"
         }
@@ -236,7 +236,7 @@ async fn a_right_guess_does_not_outrun_the_wrong_ones_beside_it() {
         fail(&app, "demo", "192.0.2.1", 5).await; // meanwhile
         Ok(true)
     };
-    assert!(matches!(guarded(testing::consistent(&app), &attempt, verify).await, Err(Stopped::Paused(_))));
+    assert!(matches!(guarded(testing::consistent(&app), &attempt, verify).await, Err(AttemptError::Paused(_))));
 }
 
 /// G7: a failure that could not be counted is not reported.
@@ -252,7 +252,7 @@ async fn without_quorum_nothing_is_said_about_a_password() {
     };
     assert_eq!(
         guarded(testing::consistent(&app), &attempt, verify).await,
-        Err(Stopped::Unavailable(Unavailable::NoQuorum))
+        Err(AttemptError::Unavailable(Unavailable::NoQuorum))
     );
 }
 

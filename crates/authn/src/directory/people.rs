@@ -14,7 +14,7 @@
 //!
 //! Only administrators change aliases. A profile that is created has the directory as its alias.
 
-use super::{Source, Undecided, alias};
+use super::{LoginError, Source, alias};
 use crate::settings::AuthenticationSettings;
 use quorate_app::{
     app::{AppState, WriteError, directory::Person, put},
@@ -97,8 +97,8 @@ pub async fn user(
     realm: &RealmPath,
     source: &Source,
     person: &Person,
-) -> Result<DocumentKey, Undecided> {
-    let wrong = |why: &'static str| Undecided::Misconfigured(why.into());
+) -> Result<DocumentKey, LoginError> {
+    let wrong = |why: &'static str| LoginError::Misconfigured(why.into());
     let name = source.user_name(person);
     let name = name.ok_or_else(|| wrong("a person has no user name, or several: see userProfileAttribute"))?;
     let key = user_key(app.views(), realm, name);
@@ -111,7 +111,7 @@ pub async fn user(
         return Ok(key);
     }
     let unfit =
-        |error| Undecided::Misconfigured(format!("no profile was created for a directory entry: {error}").into());
+        |error| LoginError::Misconfigured(format!("no profile was created for a directory entry: {error}").into());
     let mut body = attributes::of_new_user(NewName::parse(name).map_err(unfit)?);
     let own =
         source.attributes(person).filter_map(|(name, values)| Some((name.clone(), stored(&name, &json!(values))?)));

@@ -8,7 +8,7 @@
 //! | `heartbeatInterval`, `ldapOperationsTimeout`       | no effect: the limits are fixed                         |
 //! | `mtlsEnabled`                                      | refused: there are no client certificates               |
 
-use super::Undecided;
+use super::LoginError;
 use ldap3::Scope;
 use quorate_app::{
     app::{
@@ -136,11 +136,11 @@ impl Source {
     ///
     /// # Errors
     /// If there is no such module, or its settings are wrong.
-    pub fn of_module(app: &AppState, realm: &RealmPath, name: &str) -> Result<Self, Undecided> {
+    pub fn of_module(app: &AppState, realm: &RealmPath, name: &str) -> Result<Self, LoginError> {
         let key = DocumentKey::new(realm, Kind::AuthenticationModule, &format!("ldap/{name}"));
         let entry = app.views().entry(&key);
         let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
-        let missing = || Undecided::Misconfigured(format!("the realm has no module {name} of type ldap").into());
+        let missing = || LoginError::Misconfigured(format!("the realm has no module {name} of type ldap").into());
         Self::read(app, &key, stored.ok_or_else(missing)?, &MODULE)
     }
 
@@ -153,8 +153,8 @@ impl Source {
         key: &DocumentKey,
         stored: &Map<String, Value>,
         names: &Names,
-    ) -> Result<Self, Undecided> {
-        let wrong = |why: &'static str| Undecided::Misconfigured(why.into());
+    ) -> Result<Self, LoginError> {
+        let wrong = |why: &'static str| LoginError::Misconfigured(why.into());
         let all = |name: &str| texts(stored.get(name));
         let text = |name: &str| all(name).first().map(|text| (*text).to_owned());
         if flag(stored, "mtlsEnabled", false) {

@@ -23,10 +23,10 @@ async fn asked(limits: AttemptLimits, people: &[Entry]) -> (AppState, MockLdapSe
 
 async fn login(app: &AppState, source: &Source, name: &str, password: &str, from: u8) -> &'static str {
     let from = Some([192, 0, 2, from].into());
-    match prove(app, &RealmPath::root(), source, name, password, from).await {
-        Ok(Checked { answer: Answer::Right(..), .. }) => "ok",
-        Ok(Checked { answer: Answer::Wrong, .. }) => "denied",
-        Err(Undecided::Stopped(Stopped::Paused(_))) => "paused",
+    match verify_password(app, &RealmPath::root(), source, name, password, from).await {
+        Ok(Checked { answer: DirectoryVerdict::Right(..), .. }) => "ok",
+        Ok(Checked { answer: DirectoryVerdict::Wrong, .. }) => "denied",
+        Err(LoginError::Stopped(AttemptError::Paused(_))) => "paused",
         other => panic!("{other:?}"),
     }
 }
@@ -108,6 +108,6 @@ async fn settings_are_read_as_in_am() {
         ("userProfileAttribute", json!("u id")),
         ("mtlsEnabled", json!(true)),
     ] {
-        assert!(matches!(with(name, value.clone()), Err(Undecided::Misconfigured(_))), "{name} {value}");
+        assert!(matches!(with(name, value.clone()), Err(LoginError::Misconfigured(_))), "{name} {value}");
     }
 }

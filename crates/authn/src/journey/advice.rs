@@ -69,7 +69,7 @@ impl Index {
     ///
     /// # Errors
     /// 400 for an unknown type, or a value that does not match the type.
-    pub fn of(scene: &JourneyContext<'_>, params: &Params) -> Result<Self, Failure> {
+    pub fn of(context: &JourneyContext<'_>, params: &Params) -> Result<Self, Failure> {
         let value = params.get("authIndexValue").filter(|value| !value.is_empty());
         let Some(kind) = params.get("authIndexType").filter(|kind| !kind.is_empty()) else {
             return match value {
@@ -92,7 +92,7 @@ impl Index {
             }
             ("composite_advice", Some(advice)) => {
                 let pairs = parse(advice).unwrap_or_default();
-                let advices = scene_advices(scene, &pairs);
+                let advices = scene_advices(context, &pairs);
                 let transaction = || pairs.iter().find(|(name, _)| name == TRANSACTION).map(|(_, id)| id.clone());
                 // Other advice has precedence over a transaction.
                 match advices.is_empty() {
@@ -111,14 +111,14 @@ impl Index {
 }
 
 /// Converts advice to services of this realm. Advice for other realms is ignored.
-fn scene_advices(scene: &JourneyContext<'_>, pairs: &[(String, String)]) -> Vec<RequestedService> {
+fn scene_advices(context: &JourneyContext<'_>, pairs: &[(String, String)]) -> Vec<RequestedService> {
     let own = |value: &str| match value.split_once(':') {
-        Some((realm, rest)) if realm.starts_with('/') => (realm == scene.realm.as_str()).then(|| rest.to_owned()),
+        Some((realm, rest)) if realm.starts_with('/') => (realm == context.realm.as_str()).then(|| rest.to_owned()),
         _ => Some(value.to_owned()),
     };
     // A realm is named by its path, with or without the first slash.
     let is_here = |named: &str| {
-        let path = scene.realm.as_str();
+        let path = context.realm.as_str();
         named == path || (!named.is_empty() && path.strip_prefix('/') == Some(named))
     };
     let wanted = |(name, value): &(String, String)| match name.as_str() {
@@ -200,7 +200,7 @@ fn unescape(text: &str) -> Option<String> {
 
 impl RequestedService {
     /// Converts the strategy of a policy to a service of this realm; `None` if it does not apply here.
-    pub fn confirming(scene: &JourneyContext<'_>, strategy: &str, specifier: &str) -> Option<Self> {
+    pub fn confirming(context: &JourneyContext<'_>, strategy: &str, specifier: &str) -> Option<Self> {
         let advice = match Strategy::of(strategy)? {
             Strategy::Realm => "AuthenticateToRealmConditionAdvice",
             Strategy::Tree => "AuthenticateToTreeConditionAdvice",
@@ -208,7 +208,7 @@ impl RequestedService {
             Strategy::Service => "AuthenticateToServiceConditionAdvice",
             Strategy::Module => "AuthSchemeConditionAdvice",
         };
-        scene_advices(scene, &[(advice.to_owned(), specifier.to_owned())]).pop()
+        scene_advices(context, &[(advice.to_owned(), specifier.to_owned())]).pop()
     }
 
     /// Returns the service that the policies of the default set advise to the owner of `existing` for access to
@@ -217,18 +217,19 @@ impl RequestedService {
     /// # Errors
     /// 400 if no advice applies to this realm.
     pub async fn for_resource(
-        scene: &JourneyContext<'_>,
+        context: &JourneyContext<'_>,
         resource: &str,
         existing: Option<&Caller>,
     ) -> Result<Self, Failure> {
         let none = || Failure::plain(Code::NoConfiguration);
-        let (app, realm, name) = (scene.app, scene.realm, PolicySet::DEFAULT);
+        let (app, realm, name) = (context.app, context.realm, PolicySet::DEFAULT);
         let set = app.policy_set(realm, name).ok_or_else(none)?;
-        let who = existing.map(|caller| DecisionSubject::session(app, caller, scene.request.from)).ok_or_else(none)?;
+        let who =
+            existing.map(|caller| DecisionSubject::session(app, caller, context.request.from)).ok_or_else(none)?;
         let environment = Environment::new();
         let question = Question {
             app,
-            http: &scene.request.http,
+            http: &context.request.http,
             realm,
             name,
             set: &set,
@@ -244,7 +245,7 @@ impl RequestedService {
         let advices = decisions.iter().flat_map(|decision| &decision.advices);
         let pairs: Vec<_> =
             advices.flat_map(|(name, values)| values.iter().map(|value| (name.clone(), value.clone()))).collect();
-        let advices = scene_advices(scene, &pairs);
+        let advices = scene_advices(context, &pairs);
         if advices.is_empty() { Err(none()) } else { Ok(Self::Advice(advices)) }
     }
 
@@ -266,7 +267,7 @@ impl RequestedService {
     ///
     /// # Errors
     /// The last error, if no service is suitable.
-    pub async fn services(&self, scene: &JourneyContext<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
+    pub async fn services(&self, context: &JourneyContext<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
         let mut found: Vec<Service> = Vec::new();
         let mut refused = Failure::plain(Code::NoConfiguration);
         let all: Vec<&Self> = match self {
@@ -274,7 +275,7 @@ impl RequestedService {
             one => iter::once(one).collect(),
         };
         for wanted in all {
-            match wanted.one(scene, confirming).await {
+            match wanted.one(context, confirming).await {
                 Ok(services) => {
                     found.extend(services.into_iter().filter(|new| !found.contains(new)).collect::<Vec<_>>())
                 }
@@ -284,26 +285,26 @@ impl RequestedService {
         if found.is_empty() { Err(refused) } else { Ok(found) }
     }
 
-    async fn one(&self, scene: &JourneyContext<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
+    async fn one(&self, context: &JourneyContext<'_>, confirming: bool) -> Result<Vec<Service>, Failure> {
         match self {
-            Self::Default => service(scene, &scene.settings.core.org_config, confirming),
+            Self::Default => service(context, &context.settings.core.org_config, confirming),
             Self::Service(name) if name == crate::settings::ADMIN_SERVICE => {
-                service(scene, &scene.settings.core.admin_auth_module, confirming)
+                service(context, &context.settings.core.admin_auth_module, confirming)
             }
-            Self::Service(name) => service(scene, name, confirming),
-            Self::Module(_) if !scene.settings.security.module_based_auth_enabled => {
+            Self::Service(name) => service(context, name, confirming),
+            Self::Module(_) if !context.settings.security.module_based_auth_enabled => {
                 Err(Failure::plain(Code::ModulesNotAllowed))
             }
-            Self::Module(name) => match model::module(scene.app, scene.realm, name) {
+            Self::Module(name) => match model::module(context.app, context.realm, name) {
                 Some(module) if module.kind == "datastore" => Ok(vec![Service::Module(name.clone())]),
                 Some(_) => Err(Failure::plain(Code::NoConfiguration)),
                 None => Err(Failure::plain(Code::NoModule)),
             },
             Self::Level(level) => {
-                let stored = scene.app.rows(scene.realm, Kind::AuthenticationModule);
+                let stored = context.app.rows(context.realm, Kind::AuthenticationModule);
                 let names = stored.iter().filter_map(|row| row.id.strip_prefix("datastore/").map(str::to_owned));
                 let gives = |name: &String| {
-                    model::module(scene.app, scene.realm, name).is_some_and(|module| module.level >= *level)
+                    model::module(context.app, context.realm, name).is_some_and(|module| module.level >= *level)
                 };
                 Ok(names.filter(gives).take(MAX_ADVICES).map(Service::Module).collect())
             }
@@ -313,14 +314,14 @@ impl RequestedService {
 }
 
 /// Finds a tree or chain. A tree has precedence over a chain of the same name.
-fn service(scene: &JourneyContext<'_>, name: &str, confirming: bool) -> Result<Vec<Service>, Failure> {
+fn service(context: &JourneyContext<'_>, name: &str, confirming: bool) -> Result<Vec<Service>, Failure> {
     let none = || Failure::plain(Code::NoConfiguration);
-    if model::tree_exists(scene.app, scene.realm, name) {
-        let tree = model::tree(scene.app, scene.realm, name).ok_or_else(none)?;
+    if model::tree_exists(context.app, context.realm, name) {
+        let tree = model::tree(context.app, context.realm, name).ok_or_else(none)?;
         let usable = !tree.inner_tree_only && (confirming || !tree.transactional_only);
         return if usable { Ok(vec![Service::Tree(name.to_owned())]) } else { Err(none()) };
     }
-    model::chain(scene.app, scene.realm, name).map(|_| vec![Service::Chain(name.to_owned())]).ok_or_else(none)
+    model::chain(context.app, context.realm, name).map(|_| vec![Service::Chain(name.to_owned())]).ok_or_else(none)
 }
 
 #[cfg(test)]

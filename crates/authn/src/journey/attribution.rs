@@ -27,8 +27,8 @@ use self::{
     snapshot::{Snapshot, USER_KEYS},
 };
 use super::{
-    node::{Step, Visit},
-    node_error::Fault,
+    node::{NodeContext, Step},
+    node_error::NodeError,
     nodes::NodeConfig,
     objects::{COLLECTED, USER_NAME, collected},
     state::Journey,
@@ -45,7 +45,7 @@ use quorate_app::{
 ///
 /// # Errors
 /// As [`Attribution::check`](state::Attribution::check).
-pub fn before_visit(visit: &mut Visit<'_, '_>, node: &NodeConfig) -> Result<Snapshot, Fault> {
+pub fn before_visit(visit: &mut NodeContext<'_, '_>, node: &NodeConfig) -> Result<Snapshot, NodeError> {
     // The script that configures a node may have changed the user.
     follow_user(visit, &Snapshot::of(visit.journey), None, false);
     if matches!(
@@ -64,8 +64,8 @@ pub fn before_visit(visit: &mut Visit<'_, '_>, node: &NodeConfig) -> Result<Snap
 
 /// Resets `username` to the verified user if it names another one. A name that is typed after a user was found does not
 /// change the journey's user, but scripts take `username` for that user.
-fn restore_username(visit: &mut Visit<'_, '_>) {
-    let (views, realm) = (visit.scene.app.views(), visit.scene.realm);
+fn restore_username(visit: &mut NodeContext<'_, '_>) {
+    let (views, realm) = (visit.context.app.views(), visit.context.realm);
     if !visit.journey.attribution.factors.is_empty()
         && let Some(named) = visit.journey.username().and_then(|name| resolve_user(views, realm, name))
         && let Some(user) = visit.user().filter(|user| user.key != named && views.entry(&named).is_some())
@@ -81,11 +81,11 @@ fn restore_username(visit: &mut Visit<'_, '_>) {
 /// # Errors
 /// As [`Attribution::check`](state::Attribution::check).
 pub fn after_visit(
-    visit: &mut Visit<'_, '_>,
+    visit: &mut NodeContext<'_, '_>,
     node: &NodeConfig,
     before: &Snapshot,
     step: Option<&Step>,
-) -> Result<(), Fault> {
+) -> Result<(), NodeError> {
     let verifier = node.node_type().and_then(Verifier::of);
     let factor = match step {
         Some(Step::Outcome(outcome)) => verifier.filter(|it| it.is_result(outcome)).map(|it| it.factor),
@@ -115,14 +115,14 @@ const fn is_identified(journey: &Journey) -> bool {
 }
 
 /// Whether codes and links go to an address that was typed, as in a registration. They verify no user then.
-fn confirms_new_address(visit: &Visit<'_, '_>) -> bool {
+fn confirms_new_address(visit: &NodeContext<'_, '_>) -> bool {
     let typed = collected(&visit.journey.state, user_profile::MAIL.name).filter(|_| !is_identified(visit.journey));
     typed.is_some_and(|address| !visit.user().is_some_and(|user| has_value(&user, user_profile::MAIL.name, &address)))
 }
 
 /// Handles a change of the user. `factor` is what the node has verified for the new one. `looks_up` tells whether the
 /// node may have resolved a typed login name, which is no user itself, to its account.
-fn follow_user(visit: &mut Visit<'_, '_>, before: &Snapshot, factor: Option<Factor>, looks_up: bool) {
+fn follow_user(visit: &mut NodeContext<'_, '_>, before: &Snapshot, factor: Option<Factor>, looks_up: bool) {
     let Ok(key) = visit.subject() else { return };
     let (user, journey) = ((key.kind, key.id.to_string()), &mut *visit.journey);
     let Some(previous) = journey.attribution.user.replace(user.clone()) else {
@@ -140,7 +140,7 @@ fn follow_user(visit: &mut Visit<'_, '_>, before: &Snapshot, factor: Option<Fact
             journey.state.remove(key);
         }
     }
-    let is_login_name = looks_up && visit.scene.app.document(visit.scene.realm, previous.0, &previous.1).is_none();
+    let is_login_name = looks_up && visit.context.app.document(visit.context.realm, previous.0, &previous.1).is_none();
     if !is_login_name {
         reset_results(journey, before, &previous.1);
     }
@@ -169,7 +169,7 @@ fn reset_results(journey: &mut Journey, before: &Snapshot, previous: &str) {
 }
 
 /// Removes the attributes that were collected for a previous user, if the current one exists and does not have them.
-fn remove_inherited(visit: &mut Visit<'_, '_>) {
+fn remove_inherited(visit: &mut NodeContext<'_, '_>) {
     if visit.journey.attribution.inherited.is_empty() {
         return;
     }

@@ -50,7 +50,7 @@ struct Claims {
 
 /// Error when the state of a journey cannot be sent to the client.
 #[derive(Debug, thiserror::Error)]
-pub enum NotSealed {
+pub enum AuthIdError {
     /// Nodes have stored more data than allowed.
     #[error("the state of the journey is larger than {MAX_STATE_BYTES} bytes")]
     TooLarge,
@@ -86,16 +86,21 @@ fn state_key(app: &AppState, realm: &RealmPath, otk: &str) -> Result<Zeroizing<[
 /// Creates the `authId` for the next step.
 ///
 /// # Errors
-/// [`NotSealed`] if the state is too large or there is no key.
-pub fn seal(app: &AppState, realm: &RealmPath, journey: &Journey) -> Result<String, NotSealed> {
+/// [`AuthIdError`] if the state is too large or there is no key.
+pub fn seal(app: &AppState, realm: &RealmPath, journey: &Journey) -> Result<String, AuthIdError> {
     seal_as(app, realm, journey, one_time_key())
 }
 
 /// As [`seal`], for a step that had this `otk` before. It still counts once.
-pub(super) fn seal_as(app: &AppState, realm: &RealmPath, journey: &Journey, otk: String) -> Result<String, NotSealed> {
+pub(super) fn seal_as(
+    app: &AppState,
+    realm: &RealmPath,
+    journey: &Journey,
+    otk: String,
+) -> Result<String, AuthIdError> {
     let state = serde_json::to_vec(journey).map_err(|_| KeyError::Crypto)?;
     if state.len() > MAX_STATE_BYTES {
-        return Err(NotSealed::TooLarge);
+        return Err(AuthIdError::TooLarge);
     }
     let encrypted = direct::encrypt(&*state_key(app, realm, &otk)?, &state)?;
     let (auth_index_type, auth_index_value) = journey.index.clone().unzip();

@@ -5,7 +5,7 @@
 //! | names and order of outputs and inputs, for each type            | the constructors of [`Callback`] |
 //! | `IDToken<n>`, numbered across all callbacks of a step           | [`render`]                       |
 //! | `_id` if the step comes from a page node                        | [`render`]                       |
-//! | the caller returns the whole step; only `input[].value` is read | [`answers`]                      |
+//! | the caller returns the whole step; only `input[].value` is read | [`parse_responses`]              |
 //!
 //! A callback is rendered once and not stored. The journey's state keeps [`SentCallback`] instead: its type and the formats of
 //! its inputs. Answers are validated against that.
@@ -20,7 +20,7 @@ pub const MAX_ANSWER_BYTES: usize = 16 << 10;
 /// Largest number of callbacks in one step.
 pub const MAX_CALLBACKS: usize = 64;
 
-/// Value of [`Callback::way_out`] if the user has not selected its option.
+/// Value of [`Callback::exit_option`] if the user has not selected its option.
 const NOT_TAKEN: u32 = 100;
 
 /// Format of an input's value.
@@ -163,7 +163,7 @@ pub struct SentCallback {
 
 /// Answer to one callback: a value for each of its inputs.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Answer {
+pub struct CallbackResponse {
     values: Vec<Value>,
     script: Map<String, Value>,
 }
@@ -278,7 +278,7 @@ impl Callback {
     }
 
     /// Offers to leave a waiting page. The value is 100 as long as the user has not selected the option.
-    pub fn way_out(option: &str) -> Self {
+    pub fn exit_option(option: &str) -> Self {
         let mut callback = Self::confirmation("", &[option.to_owned()], 0);
         callback.input = vec![input("", NOT_TAKEN, Form::Choice(NOT_TAKEN + 1))];
         callback
@@ -484,7 +484,7 @@ impl Callback {
 
     /// Tells what the callback is for, where its type does not.
     #[must_use]
-    pub fn meant_as(self, purpose: Purpose) -> Self {
+    pub fn with_purpose(self, purpose: Purpose) -> Self {
         Self { purpose, ..self }
     }
 
@@ -496,7 +496,7 @@ impl Callback {
 
     /// Keeps what a script has said about its callback, to hand it back with the answer.
     #[must_use]
-    pub fn said_by_script(self, script: Map<String, Value>) -> Self {
+    pub fn with_script_data(self, script: Map<String, Value>) -> Self {
         Self { script, ..self }
     }
 
@@ -592,7 +592,7 @@ impl SentCallback {
     }
 }
 
-impl Answer {
+impl CallbackResponse {
     /// Creates the answer to a callback: a value for each input.
     pub fn to(asked: &SentCallback, values: Vec<Value>) -> Self {
         Self { values, script: asked.script.clone() }
@@ -628,7 +628,7 @@ impl Answer {
 ///
 /// # Errors
 /// 400 unless the callbacks match those that were sent (number, order, types) and every value has the right format.
-pub fn answers(asked: &[SentCallback], callbacks: Option<&Value>) -> Result<Vec<Answer>, Failure> {
+pub fn parse_responses(asked: &[SentCallback], callbacks: Option<&Value>) -> Result<Vec<CallbackResponse>, Failure> {
     let sent = callbacks.and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
     if sent.len() != asked.len() {
         return Err(Failure::bad_request("Incorrect number of callbacks found in JSON response"));
@@ -636,7 +636,7 @@ pub fn answers(asked: &[SentCallback], callbacks: Option<&Value>) -> Result<Vec<
     asked.iter().zip(sent).map(|(asked, sent)| answer(asked, sent)).collect()
 }
 
-fn answer(asked: &SentCallback, sent: &Value) -> Result<Answer, Failure> {
+fn answer(asked: &SentCallback, sent: &Value) -> Result<CallbackResponse, Failure> {
     if sent.get("type").and_then(Value::as_str) != Some(asked.kind.as_str()) {
         return Err(Failure::bad_request("Required callback not found in JSON response"));
     }
@@ -649,7 +649,13 @@ fn answer(asked: &SentCallback, sent: &Value) -> Result<Answer, Failure> {
         };
         taken.ok_or_else(|| Failure::bad_request(format!("Invalid value for {} in JSON response", asked.kind)))
     };
-    asked.input.iter().enumerate().map(value).collect::<Result<_, _>>().map(|values| Answer::to(asked, values))
+    asked
+        .input
+        .iter()
+        .enumerate()
+        .map(value)
+        .collect::<Result<_, _>>()
+        .map(|values| CallbackResponse::to(asked, values))
 }
 
 impl Form {

@@ -1,12 +1,12 @@
 //! Runs chains. Each module asks for name and password in one step.
 
 use super::{
-    callback::{Answer, Callback},
+    callback::{Callback, CallbackResponse},
     context::JourneyContext,
     engine::Halt,
     model::{self, Chain, Criteria},
-    node::Visit,
-    node_error::Fault,
+    node::NodeContext,
+    node_error::NodeError,
     nodes::{
         credentials::{self, Checked},
         ldap,
@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     Identities,
-    attempts::Stopped,
+    attempts::AttemptError,
     directory::{self, Source},
     events::{AuthenticationEvent, record},
     zero_page,
@@ -30,12 +30,11 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// If it does not exist any more.
-pub fn of(scene: &JourneyContext<'_>, service: &Service) -> Result<Arc<Chain>, Fault> {
+pub fn of(context: &JourneyContext<'_>, service: &Service) -> Result<Arc<Chain>, NodeError> {
     match service {
         Service::Module(name) => Ok(Arc::new(model::single(name))),
-        Service::Chain(name) | Service::Tree(name) => {
-            model::chain(scene.app, scene.realm, name).ok_or_else(|| Fault::of(format!("there is no chain {name}")))
-        }
+        Service::Chain(name) | Service::Tree(name) => model::chain(context.app, context.realm, name)
+            .ok_or_else(|| NodeError::of(format!("there is no chain {name}"))),
     }
 }
 
@@ -51,12 +50,12 @@ enum Verifier {
 
 impl Verifier {
     /// Returns the verifier of the module `name`.
-    fn of(scene: &JourneyContext<'_>, kind: &str, name: &str) -> Result<Self, Fault> {
+    fn of(context: &JourneyContext<'_>, kind: &str, name: &str) -> Result<Self, NodeError> {
         match kind {
             "datastore" => Ok(Self::Users),
-            "ldap" => Ok(Self::Directory(Source::of_module(scene.app, scene.realm, name)?)),
+            "ldap" => Ok(Self::Directory(Source::of_module(context.app, context.realm, name)?)),
             "oauth2" | "authSocialOAuth2" | "authSocialOpenID" => Ok(Self::Provider),
-            _ => Err(Fault::of(format!("module {name} is unsupported here"))),
+            _ => Err(NodeError::of(format!("module {name} is unsupported here"))),
         }
     }
 
@@ -70,11 +69,13 @@ impl Verifier {
     }
 
     /// Whether the collected name and password are correct. Modules cannot change passwords that must be changed.
-    async fn accepts(&self, visit: &mut Visit<'_, '_>) -> Result<bool, Fault> {
+    async fn accepts(&self, visit: &mut NodeContext<'_, '_>) -> Result<bool, NodeError> {
         match self {
             Self::Users => Ok(matches!(credentials::check(visit, Identities::Users).await?, Checked::Right)),
-            Self::Directory(source) => Ok(matches!(ldap::check(visit, source).await?, directory::Answer::Right(..))),
-            Self::Provider => Err(Fault::of("another provider gets no passwords from here")),
+            Self::Directory(source) => {
+                Ok(matches!(ldap::check(visit, source).await?, directory::DirectoryVerdict::Right(..)))
+            }
+            Self::Provider => Err(NodeError::of("another provider gets no passwords from here")),
         }
     }
 }
@@ -90,8 +91,8 @@ fn prompt(label: &str, place: usize) -> Prompt {
 }
 
 /// Reads name and password from the headers of zero page login; `None` unless both are present.
-fn from_headers(scene: &JourneyContext<'_>) -> Result<Option<(String, String)>, Fault> {
-    let credentials = scene.credentials(zero_page::USERNAME, zero_page::PASSWORD)?;
+fn from_headers(context: &JourneyContext<'_>) -> Result<Option<(String, String)>, NodeError> {
+    let credentials = context.credentials(zero_page::USERNAME, zero_page::PASSWORD)?;
     Ok(credentials.map(|credentials| (credentials.username, credentials.password.to_string())))
 }
 
@@ -99,23 +100,27 @@ fn from_headers(scene: &JourneyContext<'_>) -> Result<Option<(String, String)>, 
 ///
 /// # Errors
 /// If a module fails.
-pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, answers: Vec<Answer>) -> Result<Halt, Fault> {
-    let chain = of(scene, &journey.service)?;
+pub async fn run(
+    context: &JourneyContext<'_>,
+    journey: &mut Journey,
+    answers: Vec<CallbackResponse>,
+) -> Result<Halt, NodeError> {
+    let chain = of(context, &journey.service)?;
     let mut given = match answers.as_slice() {
         [name, password] => Some((name.text().to_owned(), password.text().to_owned())),
-        _ if journey.asked.is_empty() => from_headers(scene)?,
+        _ if journey.asked.is_empty() => from_headers(context)?,
         _ => None,
     };
     while let Some(link) = chain.auth_chain_configuration.get(journey.links.next) {
-        let module = model::module(scene.app, scene.realm, &link.module);
-        let module = module.ok_or_else(|| Fault::of(format!("there is no module {}", link.module)))?;
-        let verifier = Verifier::of(scene, &module.kind, &module.name)?;
+        let module = model::module(context.app, context.realm, &link.module);
+        let module = module.ok_or_else(|| NodeError::of(format!("there is no module {}", link.module)))?;
+        let verifier = Verifier::of(context, &module.kind, &module.name)?;
         let proved = match (&verifier, given.take()) {
-            (Verifier::Provider, _) => match elsewhere(scene, journey, &module.kind, &module.name).await? {
+            (Verifier::Provider, _) => match elsewhere(context, journey, &module.kind, &module.name).await? {
                 Ok(right) => Ok(right),
                 Err(prompt) => return Ok(asks(journey, prompt)),
             },
-            (_, Some((name, password))) => prove(scene, journey, &verifier, name, password).await,
+            (_, Some((name, password))) => prove(context, journey, &verifier, name, password).await,
             (_, None) => {
                 let prompt = prompt(verifier.label(), journey.links.next);
                 return Ok(asks(journey, prompt));
@@ -123,7 +128,7 @@ pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, answers: Vec
         };
         let right = match proved {
             // Administrators of the realm still sign in while the directory is away.
-            Err(Fault::Stopped(Stopped::Unavailable(Unavailable::NoDirectory)))
+            Err(NodeError::Stopped(AttemptError::Unavailable(Unavailable::NoDirectory)))
                 if matches!(link.criteria, Criteria::Sufficient | Criteria::Optional) =>
             {
                 journey.links.undecided = true;
@@ -139,7 +144,7 @@ pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, answers: Vec
             outcome,
             principal: journey.username(),
         };
-        record(scene.app, scene.realm, event);
+        record(context.app, context.realm, event);
         journey.note_outcome(&link.module, outcome);
         if right {
             journey.level = journey.level.max(module.level);
@@ -171,13 +176,13 @@ fn asks(journey: &mut Journey, prompt: Prompt) -> Halt {
 
 /// Lets another provider say who the caller is. Returns what to ask if the caller has to go there.
 async fn elsewhere(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     journey: &mut Journey,
     kind: &str,
     module: &str,
-) -> Result<Result<bool, Prompt>, Fault> {
+) -> Result<Result<bool, Prompt>, NodeError> {
     let before = journey.subject.take();
-    let mut visit = Visit { scene, journey, id: module, answers: &[] };
+    let mut visit = NodeContext { context, journey, id: module, answers: &[] };
     let provider = social::Module::read(&visit, kind, module);
     let met = provider.run(&mut visit).await?;
     let Ok(right) = met else {
@@ -189,35 +194,35 @@ async fn elsewhere(
 
 /// Verifies name and password. It is an error if an earlier module authenticated another user.
 async fn prove(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     journey: &mut Journey,
     verifier: &Verifier,
     name: String,
     password: String,
-) -> Result<bool, Fault> {
+) -> Result<bool, NodeError> {
     if name.is_empty() || password.is_empty() {
         return Ok(false);
     }
     let before = journey.subject.take();
-    journey.collect_username(scene.app.views(), scene.realm, &name);
+    journey.collect_username(context.app.views(), context.realm, &name);
     journey.state.put_transient("password", password);
     let id = journey.service.name().to_owned();
-    let right = match verifier.accepts(&mut Visit { scene, journey, id: &id, answers: &[] }).await {
+    let right = match verifier.accepts(&mut NodeContext { context, journey, id: &id, answers: &[] }).await {
         Ok(right) => right,
         // The chain may go on, and must not take the name that was typed here for the one that was proved before.
-        Err(fault) => {
+        Err(error) => {
             journey.subject = before;
-            return Err(fault);
+            return Err(error);
         }
     };
     agreed(journey, before, right)
 }
 
 /// Returns the result of a module. It is an error if an earlier one has proved another user.
-fn agreed(journey: &mut Journey, before: Option<(Kind, String)>, right: bool) -> Result<bool, Fault> {
+fn agreed(journey: &mut Journey, before: Option<(Kind, String)>, right: bool) -> Result<bool, NodeError> {
     match before {
         Some(before) if right && journey.subject.as_ref() != Some(&before) => {
-            Err(Fault::of("two modules of a chain proved two different users"))
+            Err(NodeError::of("two modules of a chain proved two different users"))
         }
         Some(before) if !right => {
             journey.subject = Some(before);

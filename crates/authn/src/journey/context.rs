@@ -1,6 +1,6 @@
 //! Request data and context for everything that runs in a journey.
 
-use super::{goto, node_error::Fault, state::Journey};
+use super::{goto, node_error::NodeError, state::Journey};
 use crate::{
     settings::AuthenticationSettings,
     zero_page::{self, Credentials, Headers},
@@ -19,7 +19,7 @@ use std::net::IpAddr;
 
 /// Parts of the request that journeys use. Headers, parameters and cookies have passed the realm's [`RequestFilter`],
 /// so nodes may copy them and give them to scripts.
-pub struct Incoming {
+pub struct JourneyRequest {
     /// HTTP request without its body. It is not filtered.
     pub(super) http: HttpRequest,
     /// Request headers.
@@ -38,7 +38,7 @@ pub struct Incoming {
     locales: Locales,
 }
 
-impl Incoming {
+impl JourneyRequest {
     /// Reads a request to `realm`.
     pub fn of(state: Consistent<'_>, realm: &RealmPath, request: &HttpRequest, mut params: Params) -> Self {
         let filter = RequestFilter::new(state, realm);
@@ -90,7 +90,7 @@ pub struct JourneyContext<'s> {
     /// Realm in which the caller authenticates.
     pub realm: &'s RealmPath,
     /// The request.
-    pub request: &'s Incoming,
+    pub request: &'s JourneyRequest,
     /// Authentication settings of the realm.
     pub settings: AuthenticationSettings,
     /// Current time. It never precedes log time, so a slow clock cannot make expired data valid again.
@@ -123,13 +123,13 @@ impl JourneyContext<'_> {
     ///
     /// # Errors
     /// If a header is repeated or cannot be decoded.
-    pub fn credentials(&self, username: &str, password: &str) -> Result<Option<Credentials>, Fault> {
+    pub fn credentials(&self, username: &str, password: &str) -> Result<Option<Credentials>, NodeError> {
         if self.request.http.method().is_safe() {
             return Ok(None);
         }
         match zero_page::read(&self.request.headers, username, password) {
             Headers::Absent => Ok(None),
-            Headers::Unusable => Err(Fault::of("a header of zero page login is repeated or no text")),
+            Headers::Unusable => Err(NodeError::of("a header of zero page login is repeated or no text")),
             Headers::Present(credentials) => Ok(Some(credentials)),
         }
     }
@@ -182,7 +182,7 @@ mod tests {
         let chosen = |header: &str, query: &str| {
             let request = TestRequest::default().insert_header(("Accept-Language", header)).to_http_request();
             let params = Params::parse(query).expect("parameters");
-            Incoming::of(state, &RealmPath::root(), &request, params).localized(texts, "default").to_owned()
+            JourneyRequest::of(state, &RealmPath::root(), &request, params).localized(texts, "default").to_owned()
         };
         assert_eq!(chosen("de-AT", ""), "Servus");
         assert_eq!(chosen("de", ""), "Servus");
@@ -192,7 +192,7 @@ mod tests {
         assert_eq!(chosen("it, *;q=0.1", ""), "Sign in");
         assert_eq!(chosen("de;q=0, ;q=x,,", ""), "Sign in");
         let request =
-            Incoming::of(state, &RealmPath::root(), &TestRequest::default().to_http_request(), Params::default());
+            JourneyRequest::of(state, &RealmPath::root(), &TestRequest::default().to_http_request(), Params::default());
         assert_eq!(request.localized(&Map::new(), "default"), "default");
     }
 }

@@ -3,7 +3,7 @@
 //! The journey runs as usual, so its rules and limits apply. The credentials answer it like those of a request with
 //! headers ([`headers`](super::headers)). No session is started.
 
-use super::{answer, context::Incoming, failure::Failure, finish::Identified, reply::Reply};
+use super::{context::JourneyRequest, failure::Failure, finish::Identified, handle, reply::Reply};
 use crate::zero_page;
 use actix_web::{
     HttpRequest,
@@ -32,11 +32,11 @@ pub async fn identify(
         query.append_pair("authIndexType", "service").append_pair("authIndexValue", service);
     }
     let state = app.read_barrier().await?;
-    let mut incoming = Incoming::of(state, realm, request, Params::parse(&query.finish())?);
+    let mut incoming = JourneyRequest::of(state, realm, request, Params::parse(&query.finish())?);
     for (name, value) in [(zero_page::USERNAME, username), (zero_page::PASSWORD, password)] {
         set(&mut incoming.headers, name, value)?;
     }
-    match answer(state, realm, request, incoming, &Default::default()).await? {
+    match handle(state, realm, request, incoming, &Default::default()).await? {
         Reply::Success(success) => Ok(Some(success.identity)),
         Reply::Step { .. } | Reply::Suspended(_) | Reply::Kept(_) | Reply::Unconfirmed(_) => Ok(None),
     }

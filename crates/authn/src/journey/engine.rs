@@ -9,12 +9,12 @@
 //! [`MAX_JOURNEY_MINUTES`]: super::state::MAX_JOURNEY_MINUTES
 
 use super::{
-    callback::{Answer, MAX_CALLBACKS},
+    callback::{CallbackResponse, MAX_CALLBACKS},
     context::JourneyContext,
     headers::HeaderAnswers,
     model::{self, FAILURE, SUCCESS, Tree},
-    node::{OUTCOME, Step, Visit},
-    node_error::Fault,
+    node::{NodeContext, OUTCOME, Step},
+    node_error::NodeError,
     nodes::{self, NodeConfig},
     prompt::Prompt,
     state::{Frame, Inputs, Journey},
@@ -39,35 +39,39 @@ pub enum Halt {
     Ends(bool),
 }
 
-fn tree(scene: &JourneyContext<'_>, name: &str) -> Result<Arc<Tree>, Fault> {
-    let found = model::tree(scene.app, scene.realm, name);
-    found.ok_or_else(|| Fault::of(format!("there is no tree {name}, or it is disabled")))
+fn tree(context: &JourneyContext<'_>, name: &str) -> Result<Arc<Tree>, NodeError> {
+    let found = model::tree(context.app, context.realm, name);
+    found.ok_or_else(|| NodeError::of(format!("there is no tree {name}, or it is disabled")))
 }
 
 /// Enters a tree at its first node.
 ///
 /// # Errors
 /// If the tree cannot be used, or too many trees are nested.
-pub fn enter(scene: &JourneyContext<'_>, journey: &mut Journey, name: &str) -> Result<(), Fault> {
+pub fn enter(context: &JourneyContext<'_>, journey: &mut Journey, name: &str) -> Result<(), NodeError> {
     if journey.at.len() >= MAX_DEPTH {
-        return Err(Fault::of(format!("more than {MAX_DEPTH} trees are inside each other")));
+        return Err(NodeError::of(format!("more than {MAX_DEPTH} trees are inside each other")));
     }
-    let node = tree(scene, name)?.entry_node_id.clone();
+    let node = tree(context, name)?.entry_node_id.clone();
     journey.at.push(Frame { tree: name.to_owned(), node });
     journey.attribution.arrive(&journey.at);
     Ok(())
 }
 
 /// Moves from the current node to the one that is connected to `outcome`.
-fn follow(scene: &JourneyContext<'_>, journey: &mut Journey, outcome: &str) -> Result<(), Fault> {
+fn follow(context: &JourneyContext<'_>, journey: &mut Journey, outcome: &str) -> Result<(), NodeError> {
     let Some(Frame { tree: name, node }) = journey.at.last() else { return Err(nowhere()) };
-    let tree = tree(scene, name)?;
-    let place = tree.nodes.get(node).ok_or_else(|| Fault::of(format!("tree {name} has no node {node}")))?;
+    let tree = tree(context, name)?;
+    let place = tree.nodes.get(node).ok_or_else(|| NodeError::of(format!("tree {name} has no node {node}")))?;
     let next = place.connections.get(outcome).cloned();
-    let next = next.ok_or_else(|| Fault::of(format!("outcome {outcome} of {} leads nowhere", place.node_type)))?;
+    let next = next.ok_or_else(|| NodeError::of(format!("outcome {outcome} of {} leads nowhere", place.node_type)))?;
     let principal = journey.username();
     let node_type = place.node_type.as_str();
-    record(scene.app, scene.realm, AuthenticationEvent::Node { service: name, node_type, node, outcome, principal });
+    record(
+        context.app,
+        context.realm,
+        AuthenticationEvent::Node { service: name, node_type, node, outcome, principal },
+    );
     journey.note_outcome(node_type, outcome);
     journey.attribution.leave(&journey.at, node_type, &place.connections);
     if let Some(frame) = journey.at.last_mut() {
@@ -77,15 +81,19 @@ fn follow(scene: &JourneyContext<'_>, journey: &mut Journey, outcome: &str) -> R
     Ok(())
 }
 
-fn nowhere() -> Fault {
-    Fault::of("the journey is nowhere")
+fn nowhere() -> NodeError {
+    NodeError::of("the journey is nowhere")
 }
 
 /// Continues `journey`. `answers` belong to the node that sent the last callbacks.
 ///
 /// # Errors
 /// If a node fails.
-pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, mut answers: Vec<Answer>) -> Result<Halt, Fault> {
+pub async fn run(
+    context: &JourneyContext<'_>,
+    journey: &mut Journey,
+    mut answers: Vec<CallbackResponse>,
+) -> Result<Halt, NodeError> {
     // Credentials in headers are used only in the first request of a journey.
     let mut headers = if journey.asked.is_empty() { HeaderAnswers::Unread } else { HeaderAnswers::None };
     for _ in 0..MAX_VISITS {
@@ -103,103 +111,103 @@ pub async fn run(scene: &JourneyContext<'_>, journey: &mut Journey, mut answers:
                 }
                 Step::decided(well)
             }
-            None => visit(scene, journey, &frame, &std::mem::take(&mut answers), &mut headers).await,
+            None => visit(context, journey, &frame, &std::mem::take(&mut answers), &mut headers).await,
         };
         // No error outcome of an inner tree may catch this.
         journey.attribution.check()?;
         match step {
-            Ok(Step::Outcome(outcome)) => follow(scene, journey, &outcome)?,
+            Ok(Step::Outcome(outcome)) => follow(context, journey, &outcome)?,
             Ok(Step::Enter(_)) => {}
             Ok(Step::Suspend(suspension)) => {
-                keep(scene, journey, &suspension.prompt)?;
-                return suspended::suspend(scene, journey, *suspension).await.map(Halt::Suspended);
+                keep(context, journey, &suspension.prompt)?;
+                return suspended::suspend(context, journey, *suspension).await.map(Halt::Suspended);
             }
-            Ok(Step::Ask(prompt)) => match headers.take(scene, &prompt.callbacks)? {
+            Ok(Step::Ask(prompt)) => match headers.take(context, &prompt.callbacks)? {
                 Some(given) => answers = given,
-                None => return pause(scene, journey, prompt),
+                None => return pause(context, journey, prompt),
             },
-            Err(Fault::Node(cause)) => {
+            Err(NodeError::Node(cause)) => {
                 let (service, node) = (frame.tree.as_str(), frame.node.as_str());
-                record(scene.app, scene.realm, AuthenticationEvent::Fault { service, node, cause: &cause });
-                caught(scene, journey)?;
+                record(context.app, context.realm, AuthenticationEvent::Fault { service, node, cause: &cause });
+                caught(context, journey)?;
             }
             Err(other) => return Err(other),
         }
     }
-    Err(Fault::of(format!("more than {MAX_VISITS} nodes ran and asked nothing")))
+    Err(NodeError::of(format!("more than {MAX_VISITS} nodes ran and asked nothing")))
 }
 
 async fn visit(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     journey: &mut Journey,
     frame: &Frame,
-    answers: &[Answer],
+    answers: &[CallbackResponse],
     headers: &mut HeaderAnswers,
-) -> Result<Step, Fault> {
-    let config = config(scene, frame)?;
+) -> Result<Step, NodeError> {
+    let config = config(context, frame)?;
     if let NodeConfig::ZeroPageLogin(_) = &*config {
         *headers = HeaderAnswers::None;
     }
-    let step = config.visit(&mut Visit { scene, journey, id: &frame.node, answers }).await?;
+    let step = config.visit(&mut NodeContext { context, journey, id: &frame.node, answers }).await?;
     if let Step::Enter(tree) = &step {
-        enter(scene, journey, tree)?;
+        enter(context, journey, tree)?;
     }
     Ok(step)
 }
 
-fn config(scene: &JourneyContext<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, Fault> {
-    let tree = tree(scene, &frame.tree)?;
+fn config(context: &JourneyContext<'_>, frame: &Frame) -> Result<Arc<NodeConfig>, NodeError> {
+    let tree = tree(context, &frame.tree)?;
     let place = tree.nodes.get(&frame.node);
-    let node_type = &place.ok_or_else(|| Fault::of(format!("the tree has no node {}", frame.node)))?.node_type;
-    let found = nodes::find(scene.app, scene.realm, node_type, &frame.node);
-    found.ok_or_else(|| Fault::of(format!("there is no {node_type} {}", frame.node)))
+    let node_type = &place.ok_or_else(|| NodeError::of(format!("the tree has no node {}", frame.node)))?.node_type;
+    let found = nodes::find(context.app, context.realm, node_type, &frame.node);
+    found.ok_or_else(|| NodeError::of(format!("there is no {node_type} {}", frame.node)))
 }
 
 /// Handles a failed node. If an enclosing inner-tree node has an outcome for errors, the journey continues there;
 /// otherwise it fails.
-fn caught(scene: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), Fault> {
+fn caught(context: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), NodeError> {
     while journey.at.len() > 1 {
         journey.at.pop();
         let Some(outer) = journey.at.last() else { break };
-        if matches!(&*config(scene, outer)?, NodeConfig::InnerTree(inner) if inner.display_error_outcome) {
-            return follow(scene, journey, "error");
+        if matches!(&*config(context, outer)?, NodeConfig::InnerTree(inner) if inner.display_error_outcome) {
+            return follow(context, journey, "error");
         }
     }
-    Err(Fault::of("a node failed"))
+    Err(NodeError::of("a node failed"))
 }
 
 /// Goes on after a pause in which no callbacks were answered.
 ///
 /// # Errors
 /// If the tree has changed, and the node is gone.
-pub fn go_on(scene: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), Fault> {
+pub fn resume(context: &JourneyContext<'_>, journey: &mut Journey) -> Result<(), NodeError> {
     // A script runs again, and decides then.
-    if journey.suspended_by.is_some() { Ok(()) } else { follow(scene, journey, OUTCOME) }
+    if journey.suspended_by.is_some() { Ok(()) } else { follow(context, journey, OUTCOME) }
 }
 
-fn pause(scene: &JourneyContext<'_>, journey: &mut Journey, prompt: Prompt) -> Result<Halt, Fault> {
-    keep(scene, journey, &prompt)?;
+fn pause(context: &JourneyContext<'_>, journey: &mut Journey, prompt: Prompt) -> Result<Halt, NodeError> {
+    keep(context, journey, &prompt)?;
     Ok(Halt::Asks(prompt))
 }
 
 /// Prepares the state for the time until the next request.
-fn keep(scene: &JourneyContext<'_>, journey: &mut Journey, prompt: &Prompt) -> Result<(), Fault> {
+fn keep(context: &JourneyContext<'_>, journey: &mut Journey, prompt: &Prompt) -> Result<(), NodeError> {
     if prompt.callbacks.is_empty() || prompt.callbacks.len() > MAX_CALLBACKS {
-        return Err(Fault::of(format!("a step has one to {MAX_CALLBACKS} callbacks")));
+        return Err(NodeError::of(format!("a step has one to {MAX_CALLBACKS} callbacks")));
     }
     journey.asked = prompt.callbacks.iter().map(|callback| callback.asked()).collect();
-    let ahead = journey.at.iter().map(|frame| ahead(scene, frame)).fold(Inputs::None, Inputs::and);
+    let ahead = journey.at.iter().map(|frame| ahead(context, frame)).fold(Inputs::None, Inputs::and);
     journey.state.pause(&ahead);
     Ok(())
 }
 
 /// Returns the transient values that the nodes still reachable in this tree may need.
-fn ahead(scene: &JourneyContext<'_>, from: &Frame) -> Inputs {
-    let Ok(tree) = tree(scene, &from.tree) else { return Inputs::None };
+fn ahead(context: &JourneyContext<'_>, from: &Frame) -> Inputs {
+    let Ok(tree) = tree(context, &from.tree) else { return Inputs::None };
     let (mut seen, mut next, mut inputs) = (BTreeSet::new(), vec![from.node.as_str()], Inputs::None);
     while let Some(id) = next.pop() {
         let Some(place) = tree.nodes.get(id).filter(|_| seen.insert(id)) else { continue };
-        if let Some(config) = nodes::find(scene.app, scene.realm, &place.node_type, id) {
+        if let Some(config) = nodes::find(context.app, context.realm, &place.node_type, id) {
             inputs = inputs.and(config.inputs());
         }
         next.extend(place.connections.values().map(String::as_str));

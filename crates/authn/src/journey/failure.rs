@@ -1,6 +1,6 @@
 //! Reasons for failed authentication, and the errors that the caller gets.
 
-use crate::attempts::Stopped;
+use crate::attempts::AttemptError;
 use quorate_app::{identity::sessions::NotStarted, state::consensus::Unavailable};
 use quorate_crest as crest;
 use serde_json::{Map, Value};
@@ -112,7 +112,7 @@ impl Failure {
 
     /// Adds the URL for a redirect.
     #[must_use]
-    pub fn going_to(mut self, url: Option<String>) -> Self {
+    pub fn with_redirect(mut self, url: Option<String>) -> Self {
         self.detail.extend(url.map(|url| ("failureUrl".to_owned(), Value::from(url))));
         self
     }
@@ -126,9 +126,9 @@ impl From<Unavailable> for Failure {
     }
 }
 
-impl From<Stopped> for Failure {
+impl From<AttemptError> for Failure {
     /// Attempts are blocked temporarily, whether or not the password is correct. The response says when to retry.
-    fn from(stopped: Stopped) -> Self {
+    fn from(stopped: AttemptError) -> Self {
         let error = crest::Error::from(stopped);
         Self { instead: Some(Box::new(error.clone())), ..Self::new(error.code(), error.message()) }
     }
@@ -189,7 +189,7 @@ mod tests {
         }
         assert_eq!((Failure::timed_out(true).status, Failure::timed_out(false).status), (408, 401));
         assert_eq!(Failure::from(NotStarted::OtherSubject).status, 401);
-        let nowhere = Failure::login().going_to(None);
+        let nowhere = Failure::login().with_redirect(None);
         assert!(nowhere.detail.is_empty());
     }
 }

@@ -49,63 +49,63 @@ pub struct Success {
     pub cookies: Vec<CustomCookie>,
 }
 
-fn said(url: Option<&str>) -> Option<String> {
+fn configured(url: Option<&str>) -> Option<String> {
     url.filter(|url| !url.is_empty()).map(str::to_owned)
 }
 
 /// Returns the first URL that is configured. As in AM 7.5, a URL set by the tree replaces `goto`.
-pub fn success_url(scene: &JourneyContext<'_>, journey: &Journey, profile: Option<&Entry>) -> String {
-    let first = |urls: &[String]| said(urls.first().map(String::as_str));
+pub fn success_url(context: &JourneyContext<'_>, journey: &Journey, profile: Option<&Entry>) -> String {
+    let first = |urls: &[String]| configured(urls.first().map(String::as_str));
     let of_chain = || {
-        let chain = journey.service.is_chain().then(|| chain::of(scene, &journey.service).ok()).flatten()?;
+        let chain = journey.service.is_chain().then(|| chain::of(context, &journey.service).ok()).flatten()?;
         first(&chain.login_success_url)
     };
-    said(journey.state.text("successUrl"))
+    configured(journey.state.text("successUrl"))
         .or_else(|| journey.goto.clone())
-        .or_else(|| said(profile.and_then(|entry| user_profile::SUCCESS_URL.first(entry.json()))))
+        .or_else(|| configured(profile.and_then(|entry| user_profile::SUCCESS_URL.first(entry.json()))))
         .or_else(of_chain)
-        .or_else(|| first(scene.settings.postauthprocess.login_success_url.as_deref()?))
-        .unwrap_or_else(|| default_url(scene))
+        .or_else(|| first(context.settings.postauthprocess.login_success_url.as_deref()?))
+        .unwrap_or_else(|| default_url(context))
 }
 
 /// Returns the default URL of the server.
-pub fn default_url(scene: &JourneyContext<'_>) -> String {
-    format!("{}/console", scene.app.front().context_path)
+pub fn default_url(context: &JourneyContext<'_>) -> String {
+    format!("{}/console", context.app.front().context_path)
 }
 
 /// Returns the first URL that is configured. The URL in a profile is used only after the user has authenticated, not if
 /// only the user name is known.
-fn failure_url(scene: &JourneyContext<'_>, journey: &Journey) -> Option<String> {
-    let first = |urls: &[String]| said(urls.first().map(String::as_str));
+fn failure_url(context: &JourneyContext<'_>, journey: &Journey) -> Option<String> {
+    let first = |urls: &[String]| configured(urls.first().map(String::as_str));
     let of_chain = || {
-        let chain = journey.service.is_chain().then(|| chain::of(scene, &journey.service).ok()).flatten()?;
+        let chain = journey.service.is_chain().then(|| chain::of(context, &journey.service).ok()).flatten()?;
         first(&chain.login_failure_url)
     };
     let of_profile = || {
         let (kind, id) = journey.subject.as_ref()?;
-        let entry = scene.app.document(scene.realm, *kind, id)?;
-        said(user_profile::FAILURE_URL.first(entry.json()))
+        let entry = context.app.document(context.realm, *kind, id)?;
+        configured(user_profile::FAILURE_URL.first(entry.json()))
     };
-    said(journey.state.text("failureUrl"))
+    configured(journey.state.text("failureUrl"))
         .or_else(|| journey.goto_on_fail.clone())
         .or_else(of_profile)
         .or_else(of_chain)
-        .or_else(|| first(&scene.settings.postauthprocess.login_failure_url))
+        .or_else(|| first(&context.settings.postauthprocess.login_failure_url))
 }
 
 /// Returns the session to upgrade, if it is still valid.
-fn upgraded(scene: &JourneyContext<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
+fn upgraded(context: &JourneyContext<'_>, journey: &Journey) -> Result<Option<Caller>, NotStarted> {
     match &journey.upgrades {
         None => Ok(None),
-        Some(token) => scene.app.lookup_session(token).map(Some).ok_or(NotStarted::Ended),
+        Some(token) => context.app.lookup_session(token).map(Some).ok_or(NotStarted::Ended),
     }
 }
 
 /// Returns the session properties that nodes and the server set; the server's replace the nodes'. An upgraded session
 /// passes on its own properties separately.
-fn properties(scene: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTreeMap<String, String> {
+fn properties(context: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTreeMap<String, String> {
     let mut all = journey.properties.clone();
-    let locale = settings::locale(scene.app);
+    let locale = settings::locale(context.app);
     let ours = [
         ("IndexType", journey.service.index_type()),
         ("successURL", url),
@@ -115,7 +115,7 @@ fn properties(scene: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTree
         ("clientType", "genericHTML"),
     ];
     all.extend(ours.map(|(name, value)| (name.to_owned(), value.to_owned())));
-    all.insert("loginURL".to_owned(), format!("{}/UI/Login", scene.base_url().deployment()));
+    all.insert("loginURL".to_owned(), format!("{}/UI/Login", context.base_url().deployment()));
     all
 }
 
@@ -123,9 +123,9 @@ fn properties(scene: &JourneyContext<'_>, journey: &Journey, url: &str) -> BTree
 ///
 /// # Errors
 /// If there is no identity, no profile, or the account is inactive or locked.
-pub fn identified(scene: &JourneyContext<'_>, journey: &Journey) -> Result<(DocumentKey, Arc<Entry>), Failure> {
-    let found = match journey.identity(scene.app.views(), scene.realm) {
-        Some(_) if journey.relies_on_hearsay() => Err(
+pub fn identified(context: &JourneyContext<'_>, journey: &Journey) -> Result<(DocumentKey, Arc<Entry>), Failure> {
+    let found = match journey.identity(context.app.views(), context.realm) {
+        Some(_) if journey.relies_on_unverified_claim() => Err(
             "another provider has told a name or a mail address, which does not prove who somebody is here: ask for a \
              password, a code or a link in a mail as well",
         ),
@@ -133,18 +133,18 @@ pub fn identified(scene: &JourneyContext<'_>, journey: &Journey) -> Result<(Docu
     };
     let key = found.map_err(|cause| {
         let (service, node) = (journey.service.name(), "");
-        record(scene.app, scene.realm, AuthenticationEvent::Fault { service, node, cause });
-        refuse(scene, journey, base(journey))
+        record(context.app, context.realm, AuthenticationEvent::Fault { service, node, cause });
+        reject(context, journey, base(journey))
     })?;
-    let Some(entry) = scene.app.views().entry(&key) else {
-        return Err(refuse(scene, journey, Failure::coded(Code::ProfileRequired)));
+    let Some(entry) = context.app.views().entry(&key) else {
+        return Err(reject(context, journey, Failure::coded(Code::ProfileRequired)));
     };
-    if !caller::standing(scene.app.views(), &key, &entry).active || lockout::is_locked(&entry, scene.now) {
+    if !caller::account_state(context.app.views(), &key, &entry).active || lockout::is_locked(&entry, context.now) {
         let mut failure = Failure::coded(if journey.service.is_chain() { Code::NotActive } else { Code::Locked });
         if let Some(message) = journey.state.text("lockoutMessage") {
             failure.message = message.to_owned();
         }
-        return Err(refuse(scene, journey, failure));
+        return Err(reject(context, journey, failure));
     }
     Ok((key, entry))
 }
@@ -153,23 +153,23 @@ pub fn identified(scene: &JourneyContext<'_>, journey: &Journey) -> Result<(Docu
 ///
 /// # Errors
 /// As [`identified`], or if the session cannot be started.
-pub async fn succeed(scene: &JourneyContext<'_>, journey: Journey) -> Result<Success, Failure> {
-    let (key, entry) = identified(scene, &journey)?;
-    let url = success_url(scene, &journey, Some(&entry));
+pub async fn succeed(context: &JourneyContext<'_>, journey: Journey) -> Result<Success, Failure> {
+    let (key, entry) = identified(context, &journey)?;
+    let url = success_url(context, &journey, Some(&entry));
     let session = async {
         match journey.no_session {
             true => Ok(None),
-            false => start(scene, &journey, &key, entry.clone(), &url).await.map(Some),
+            false => start(context, &journey, &key, entry.clone(), &url).await.map(Some),
         }
     };
     // Both travel to the log together.
-    let (started, ()) = join(session, count_login(scene, &journey, &key)).await;
+    let (started, ()) = join(session, count_login(context, &journey, &key)).await;
     let started = started?;
-    let mut cookies = persistent::cookies(scene, &journey, &key, &entry);
-    forget(scene, &journey, &key, &entry).await;
-    let principal = universal_id(scene.realm, &key);
+    let mut cookies = persistent::cookies(context, &journey, &key, &entry);
+    reset_failure_counts(context, &journey, &key, &entry).await;
+    let principal = universal_id(context.realm, &key);
     let (service, session) = (journey.service.name(), started.is_some());
-    record(scene.app, scene.realm, AuthenticationEvent::Succeeded { service, principal: &principal, session });
+    record(context.app, context.realm, AuthenticationEvent::Succeeded { service, principal: &principal, session });
     cookies.extend(journey.cookies);
     if journey.no_session {
         cookies.clear();
@@ -179,52 +179,52 @@ pub async fn succeed(scene: &JourneyContext<'_>, journey: Journey) -> Result<Suc
 }
 
 async fn start(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     journey: &Journey,
     key: &DocumentKey,
     entry: Arc<Entry>,
     url: &str,
 ) -> Result<Started, Failure> {
-    let told = |refused: NotStarted| refuse(scene, journey, refused.into());
-    let former = upgraded(scene, journey).map_err(told)?;
+    let told = |refused: NotStarted| reject(context, journey, refused.into());
+    let former = upgraded(context, journey).map_err(told)?;
     let minutes = |minutes: u64| Span::from_secs(minutes.saturating_mul(60));
     let new = New {
-        realm: scene.realm.clone(),
+        realm: context.realm.clone(),
         subject: key.clone(),
         entry,
         service: journey.service.name().to_owned(),
         auth_level: journey.level,
-        properties: properties(scene, journey, url),
-        from: scene.request.from,
+        properties: properties(context, journey, url),
+        from: context.request.from,
         max_life: journey.max_session.map(minutes),
         max_idle: journey.max_idle.map(minutes),
         upgraded: former,
     };
-    sessions::start(scene.app, new).await.map_err(told)
+    sessions::start(context.app, new).await.map_err(told)
 }
 
 /// Counts the login in the user's profile if a node has asked for it. A login is not refused because it was not counted.
-async fn count_login(scene: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey) {
+async fn count_login(context: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey) {
     if journey.logins == 0 || key.kind != Kind::User {
         return;
     }
-    let counted = amend(scene.app, key, |body| {
+    let counted = amend(context.app, key, |body| {
         let so_far = body.get(LOGIN_COUNT).and_then(Value::as_u64).unwrap_or_default();
         body.insert(LOGIN_COUNT.into(), so_far.saturating_add(journey.logins).into());
         Amended::Changed { value: (), ends: false }
     });
     if let Err(error) = counted.await {
-        tracing::warn!(realm = %scene.realm, %error, "failed to record a login");
+        tracing::warn!(realm = %context.realm, %error, "failed to record a login");
     }
 }
 
 /// Resets the failure counts after a success. The session exists already, so if this cannot be stored, the counts just
 /// remain for a while.
-pub async fn forget(scene: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, entry: &Entry) {
+pub async fn reset_failure_counts(context: &JourneyContext<'_>, journey: &Journey, key: &DocumentKey, entry: &Entry) {
     let forgotten = async {
-        lockout::succeeded(scene.app, key).await?;
+        lockout::succeeded(context.app, key).await?;
         if !journey.counted.is_empty() && entry.json().get(RETRIES).is_some() {
-            let cleared = amend(scene.app, key, |body| {
+            let cleared = amend(context.app, key, |body| {
                 let Some(counts) = body.get_mut(RETRIES).and_then(Value::as_object_mut) else {
                     return Amended::Kept(());
                 };
@@ -239,7 +239,7 @@ pub async fn forget(scene: &JourneyContext<'_>, journey: &Journey, key: &Documen
         Ok::<_, quorate_app::app::WriteError>(())
     };
     if let Err(error) = forgotten.await {
-        tracing::warn!(realm = %scene.realm, %error, "failed to reset the failed login counters");
+        tracing::warn!(realm = %context.realm, %error, "failed to reset the failed login counters");
     }
 }
 
@@ -253,7 +253,7 @@ fn base(journey: &Journey) -> Failure {
 }
 
 /// Adds the URL and the members that belong to every failure of this journey, and records the event.
-pub fn refuse(scene: &JourneyContext<'_>, journey: &Journey, mut failure: Failure) -> Failure {
+pub fn reject(context: &JourneyContext<'_>, journey: &Journey, mut failure: Failure) -> Failure {
     if failure.instead.is_some() {
         return failure;
     }
@@ -261,22 +261,22 @@ pub fn refuse(scene: &JourneyContext<'_>, journey: &Journey, mut failure: Failur
         failure.detail.entry(name.clone()).or_insert_with(|| value.clone());
     }
     let (service, principal) = (journey.service.name(), journey.username());
-    record(scene.app, scene.realm, AuthenticationEvent::Failed { service, principal, message: &failure.message });
-    let url = failure_url(scene, journey);
-    failure.going_to(url)
+    record(context.app, context.realm, AuthenticationEvent::Failed { service, principal, message: &failure.message });
+    let url = failure_url(context, journey);
+    failure.with_redirect(url)
 }
 
 /// Returns the error after a node has failed. It looks like any other failure, but is not counted as a failed login.
-pub fn faulted(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
-    refuse(scene, journey, base(journey))
+pub fn node_failure(context: &JourneyContext<'_>, journey: &Journey) -> Failure {
+    reject(context, journey, base(journey))
 }
 
 /// Completes a failed journey: counts the failure and returns the error.
-pub async fn fail(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
+pub async fn fail(context: &JourneyContext<'_>, journey: &Journey) -> Failure {
     let mut failure = base(journey);
-    let rules = &scene.settings.accountlockout;
-    if let Some(key) = journey.identity(scene.app.views(), scene.realm) {
-        match lockout::failed(scene.app, rules, &key, scene.now).await {
+    let rules = &context.settings.accountlockout;
+    if let Some(key) = journey.identity(context.app.views(), context.realm) {
+        match lockout::failed(context.app, rules, &key, context.now).await {
             Ok(Counted::Quietly) => {}
             Ok(Counted::Warn(left)) => {
                 let warning = format!("Warning: You will be locked out after {left} more failure(s).");
@@ -292,14 +292,14 @@ pub async fn fail(scene: &JourneyContext<'_>, journey: &Journey) -> Failure {
             Err(quorate_app::app::WriteError::Unavailable(unavailable)) => return unavailable.into(),
             Err(quorate_app::app::WriteError::Refused(refusal)) => {
                 tracing::warn!(
-                    realm = %scene.realm, refusal = refusal.label(),
+                    realm = %context.realm, refusal = refusal.label(),
                     "failed to record a failed login attempt"
                 );
                 return quorate_app::state::consensus::Unavailable::Overloaded.into();
             }
         }
     }
-    refuse(scene, journey, failure)
+    reject(context, journey, failure)
 }
 
 /// User who has authenticated.

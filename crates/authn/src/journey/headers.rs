@@ -8,9 +8,9 @@
 //! | a Zero Page Login node replaces this mechanism | it decides which pages may send the headers    |
 
 use super::{
-    callback::{Answer, Callback, Credential},
+    callback::{Callback, CallbackResponse, Credential},
     context::JourneyContext,
-    node_error::Fault,
+    node_error::NodeError,
 };
 use crate::zero_page::{self, Credentials};
 use zeroize::Zeroizing;
@@ -37,11 +37,15 @@ impl HeaderAnswers {
     ///
     /// # Errors
     /// If a header is repeated or cannot be decoded.
-    pub fn take(&mut self, scene: &JourneyContext<'_>, callbacks: &[Callback]) -> Result<Option<Vec<Answer>>, Fault> {
+    pub fn take(
+        &mut self,
+        context: &JourneyContext<'_>,
+        callbacks: &[Callback],
+    ) -> Result<Option<Vec<CallbackResponse>>, NodeError> {
         let asked: Option<Vec<Credential>> = callbacks.iter().map(Callback::credential).collect();
         let Some(asked) = asked.filter(|asked| !asked.is_empty()) else { return Ok(None) };
         if matches!(self, Self::Unread) {
-            *self = match scene.credentials(zero_page::USERNAME, zero_page::PASSWORD)? {
+            *self = match context.credentials(zero_page::USERNAME, zero_page::PASSWORD)? {
                 Some(Credentials { username, password }) => {
                     Self::Left { username: Some(username), password: Some(password) }
                 }
@@ -54,9 +58,9 @@ impl HeaderAnswers {
                 Credential::Username => username.as_deref(),
                 Credential::Password => password.as_ref().map(|password| password.as_str()),
             };
-            Some(Answer::to(&callback.asked(), vec![value?.into()]))
+            Some(CallbackResponse::to(&callback.asked(), vec![value?.into()]))
         };
-        let answers: Option<Vec<Answer>> = callbacks.iter().zip(&asked).map(answer).collect();
+        let answers: Option<Vec<CallbackResponse>> = callbacks.iter().zip(&asked).map(answer).collect();
         if answers.is_some() {
             username.take_if(|_| asked.contains(&Credential::Username));
             password.take_if(|_| asked.contains(&Credential::Password));

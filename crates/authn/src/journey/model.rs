@@ -180,14 +180,14 @@ pub fn module(app: &AppState, realm: &RealmPath, name: &str) -> Option<Module> {
 
 /// Returns the configuration without `null` members, which mean "not set".
 pub fn without_nulls(config: &Value) -> Value {
-    let said = |members: &Map<String, Value>| {
+    let present = |members: &Map<String, Value>| {
         members
             .iter()
             .filter(|(_, value)| !value.is_null())
             .map(|(name, value)| (name.clone(), value.clone()))
             .collect()
     };
-    config.as_object().map_or_else(|| Value::Object(Map::new()), |members| Value::Object(said(members)))
+    config.as_object().map_or_else(|| Value::Object(Map::new()), |members| Value::Object(present(members)))
 }
 
 #[cfg(test)]

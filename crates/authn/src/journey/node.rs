@@ -1,18 +1,18 @@
-//! The interface between the engine and a node type: the trait `Node`, its input [`Visit`] and its result [`Step`].
+//! The interface between the engine and a node type: the trait `Node`, its input [`NodeContext`] and its result [`Step`].
 //!
 //! The node types are in [`nodes`](super::nodes).
 
 use super::{
-    callback::{Answer, Callback},
+    callback::{Callback, CallbackResponse},
     context::JourneyContext,
-    node_error::Fault,
+    node_error::NodeError,
     prompt::Prompt,
     state::{Inputs, Journey},
     suspended::Suspension,
 };
 use crate::{
     Identities,
-    attempts::{self, Attempt, Stopped},
+    attempts::{self, Attempt, AttemptError},
 };
 use quorate_app::state::{principal::universal_id, views::Entry};
 use quorate_raft::{DocumentKey, Kind};
@@ -22,7 +22,7 @@ use std::{borrow::Cow, sync::Arc};
 /// Configuration and behaviour of a node type.
 pub(crate) trait Node: DeserializeOwned {
     /// Runs the node.
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault>;
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError>;
 
     /// Returns the transient state that the node may need from earlier nodes.
     fn inputs(&self) -> Inputs {
@@ -47,54 +47,54 @@ pub enum Step {
 
 impl Step {
     /// Completes with the default outcome.
-    pub const fn done() -> Result<Self, Fault> {
+    pub const fn done() -> Result<Self, NodeError> {
         Ok(Self::Outcome(Cow::Borrowed(OUTCOME)))
     }
 
     /// Completes with a fixed outcome.
-    pub const fn to(outcome: &'static str) -> Result<Self, Fault> {
+    pub const fn to(outcome: &'static str) -> Result<Self, NodeError> {
         Ok(Self::Outcome(Cow::Borrowed(outcome)))
     }
 
     /// Completes with `true` or `false`.
-    pub const fn decided(yes: bool) -> Result<Self, Fault> {
+    pub const fn decided(yes: bool) -> Result<Self, NodeError> {
         Self::to(if yes { "true" } else { "false" })
     }
 
     /// Asks callbacks without title or description.
-    pub fn ask(callbacks: Vec<Callback>) -> Result<Self, Fault> {
+    pub fn ask(callbacks: Vec<Callback>) -> Result<Self, NodeError> {
         Ok(Self::Ask(Prompt { callbacks, ..Prompt::default() }))
     }
 }
 
 /// Context of a node while it runs.
-pub struct Visit<'v, 's> {
+pub struct NodeContext<'v, 's> {
     /// Request and realm.
-    pub scene: &'v JourneyContext<'s>,
+    pub context: &'v JourneyContext<'s>,
     /// State of the journey.
     pub journey: &'v mut Journey,
     /// Id of the node.
     pub id: &'v str,
     /// Answers to the node's callbacks; empty on the first visit.
-    pub answers: &'v [Answer],
+    pub answers: &'v [CallbackResponse],
 }
 
-impl Visit<'_, '_> {
+impl NodeContext<'_, '_> {
     /// Returns the user name, verified or not.
     ///
     /// # Errors
     /// If no node has collected one: the tree is configured incorrectly.
-    pub fn username(&self) -> Result<String, Fault> {
-        self.journey.username().map(str::to_owned).ok_or_else(|| Fault::of("no user name is known yet"))
+    pub fn username(&self) -> Result<String, NodeError> {
+        self.journey.username().map(str::to_owned).ok_or_else(|| NodeError::of("no user name is known yet"))
     }
 
     /// Returns the key of the document of the [identity](Journey::identity), verified or not.
     ///
     /// # Errors
     /// If none is known: the tree is configured incorrectly.
-    pub fn subject(&self) -> Result<DocumentKey, Fault> {
-        let identity = self.journey.identity(self.scene.app.views(), self.scene.realm);
-        identity.ok_or_else(|| Fault::of("no user name is known yet"))
+    pub fn subject(&self) -> Result<DocumentKey, NodeError> {
+        let identity = self.journey.identity(self.context.app.views(), self.context.realm);
+        identity.ok_or_else(|| NodeError::of("no user name is known yet"))
     }
 
     /// Verifies a second factor, unless too many attempts have failed before. Second factors have their own failure
@@ -103,11 +103,11 @@ impl Visit<'_, '_> {
     ///
     /// # Errors
     /// If attempts are blocked, or no decision was possible.
-    pub async fn guarded(&self, verify: impl Future<Output = Result<bool, Fault>>) -> Result<bool, Fault> {
-        let attempt = Attempt::second_factor(&self.subject()?, self.scene.request.from);
-        let app = self.scene.app;
+    pub async fn guarded(&self, verify: impl Future<Output = Result<bool, NodeError>>) -> Result<bool, NodeError> {
+        let attempt = Attempt::second_factor(&self.subject()?, self.context.request.from);
+        let app = self.context.app;
         if let Some(pause) = attempts::blocked(app, &attempt) {
-            return Err(Stopped::Paused(pause).into());
+            return Err(AttemptError::Paused(pause).into());
         }
         let right = verify.await?;
         match right {
@@ -130,9 +130,9 @@ impl Visit<'_, '_> {
     ///
     /// # Errors
     /// If nothing has proved that the caller is the user.
-    pub fn check_known(&self) -> Result<(), Fault> {
-        match self.journey.relies_on_hearsay() {
-            true => Err(Fault::of("only a provider has told who the user is: ask for a password or a code before")),
+    pub fn check_verified(&self) -> Result<(), NodeError> {
+        match self.journey.relies_on_unverified_claim() {
+            true => Err(NodeError::of("only a provider has told who the user is: ask for a password or a code before")),
             false => Ok(()),
         }
     }
@@ -140,8 +140,8 @@ impl Visit<'_, '_> {
     /// Makes an identity the one that has authenticated, without a password. If it does not exist, the journey fails in
     /// the end.
     pub fn identify(&mut self, identities: Identities, name: &str) {
-        let (key, _) = identities.find(self.scene.app, self.scene.realm, name);
-        self.journey.state.put_shared("universalId", universal_id(self.scene.realm, &key));
+        let (key, _) = identities.find(self.context.app, self.context.realm, name);
+        self.journey.state.put_shared("universalId", universal_id(self.context.realm, &key));
         self.journey.state.put_shared("username", name);
         self.journey.subject = Some((key.kind, key.id.to_string()));
     }
@@ -150,7 +150,7 @@ impl Visit<'_, '_> {
     ///
     /// # Errors
     /// As [`subject`](Self::subject).
-    pub fn profile(&self) -> Result<Option<Arc<Entry>>, Fault> {
-        Ok(self.scene.app.views().entry(&self.subject()?))
+    pub fn profile(&self) -> Result<Option<Arc<Entry>>, NodeError> {
+        Ok(self.context.app.views().entry(&self.subject()?))
     }
 }

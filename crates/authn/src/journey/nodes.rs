@@ -71,8 +71,8 @@ pub mod webauthn;
 use super::{
     attribution,
     model::without_nulls,
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     state::Inputs,
 };
 use futures_util::future::LocalBoxFuture;
@@ -83,7 +83,7 @@ use serde_json::Value;
 use std::sync::Arc;
 
 /// Runs a node in memory of its own. Otherwise, each step of a journey would need the stack for all types of nodes.
-fn apart<'f>(node: &'f impl Node, visit: &'f mut Visit<'_, '_>) -> LocalBoxFuture<'f, Result<Step, Fault>> {
+fn apart<'f>(node: &'f impl Node, visit: &'f mut NodeContext<'_, '_>) -> LocalBoxFuture<'f, Result<Step, NodeError>> {
     Box::pin(node.visit(visit))
 }
 
@@ -99,7 +99,7 @@ pub struct InnerTree {
 }
 
 /// Whether nodes of this type run here.
-pub fn runs(node_type: &str) -> bool {
+pub fn is_supported(node_type: &str) -> bool {
     TYPES.contains(&node_type) || node_type.starts_with(designed::PREFIX)
 }
 
@@ -107,8 +107,8 @@ impl NodeConfig {
     /// Runs the node, in a tree, on a page or with the configuration of a script.
     ///
     /// # Errors
-    /// See [`Fault`].
-    pub async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    /// See [`NodeError`].
+    pub async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let before = Box::new(attribution::before_visit(visit, self)?);
         let step = self.dispatch(visit).await;
         attribution::after_visit(visit, self, &before, step.as_ref().ok())?;
@@ -156,12 +156,12 @@ macro_rules! nodes {
                 }
             }
 
-            async fn dispatch(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+            async fn dispatch(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
                 match self {
                     $(Self::$name(config) => apart(config, visit).await,)*
                     Self::InnerTree(inner) => Ok(Step::Enter(inner.tree.clone())),
                     Self::Designed(node) => node.visit(visit).await,
-                    Self::Unusable(cause) => Err(Fault::of(cause.clone())),
+                    Self::Unusable(cause) => Err(NodeError::of(cause.clone())),
                 }
             }
 

@@ -6,8 +6,8 @@
 //! | `managed/user`, `managed/alpha_user` and the like are the users of the realm              | [`is_users`]                        |
 //! | values that nodes have collected are in `objectAttributes`, secrets in its transient part | [`collect`], [`collected`]          |
 //! | a name with slashes is a path into the object                                             | [`collect`], [`ManagedUser::value`] |
-//! | an authenticated or identified user is the object, whatever is typed later                | [`Visit::object`]                   |
-//! | otherwise the object is the only one with the typed value                                 | [`Visit::object`], [`find`]         |
+//! | an authenticated or identified user is the object, whatever is typed later                | [`NodeContext::object`]             |
+//! | otherwise the object is the only one with the typed value                                 | [`NodeContext::object`], [`find`]   |
 //! | terms, security questions, further attributes that journeys may write                     | [`settings`]                        |
 //! | types, titles and policies of attributes                                                  | [`schema`]                          |
 //! | what may be written                                                                       | [`write`](mod@write)                |
@@ -16,7 +16,7 @@ pub mod schema;
 pub mod settings;
 pub mod write;
 
-use super::{context::JourneyContext, node::Visit, node_error::Fault, state::NodeState};
+use super::{context::JourneyContext, node::NodeContext, node_error::NodeError, state::NodeState};
 use crate::{profile::MANAGED, questions::QUESTIONS};
 use quorate_app::state::{
     attributes::{self, canonical},
@@ -161,29 +161,33 @@ fn is_name(attribute: &str) -> bool {
 ///
 /// # Errors
 /// If users cannot be found by this attribute.
-pub async fn find(scene: &JourneyContext<'_>, attribute: &str, value: &str) -> Result<Option<ManagedUser>, Fault> {
-    let views = scene.app.views();
+pub async fn find(
+    context: &JourneyContext<'_>,
+    attribute: &str,
+    value: &str,
+) -> Result<Option<ManagedUser>, NodeError> {
+    let views = context.app.views();
     if value.is_empty() {
         return Ok(None);
     }
     if is_name(attribute) {
-        let key = user_key(views, scene.realm, value);
+        let key = user_key(views, context.realm, value);
         return Ok(views.entry(&key).map(|entry| ManagedUser { key, entry }));
     }
-    let name = canonical(attribute).ok_or_else(|| Fault::of(format!("users cannot be found by {attribute}")))?;
-    let rows = scene.app.rows(scene.realm, Kind::User);
+    let name = canonical(attribute).ok_or_else(|| NodeError::of(format!("users cannot be found by {attribute}")))?;
+    let rows = context.app.rows(context.realm, Kind::User);
     let found = scan::with_text(rows, &name, value, 2).await;
-    let found = found.map_err(|_| Fault::of("the search for a user failed"))?;
+    let found = found.map_err(|_| NodeError::of("the search for a user failed"))?;
     Ok(match found.as_slice() {
         [only] => {
-            let key = DocumentKey::new(scene.realm, Kind::User, &only.id);
+            let key = DocumentKey::new(context.realm, Kind::User, &only.id);
             Some(ManagedUser { key, entry: only.entry.clone() })
         }
         _ => None,
     })
 }
 
-impl Visit<'_, '_> {
+impl NodeContext<'_, '_> {
     /// Returns what the caller typed to name the object: the collected value of `attribute`, else the user name.
     pub fn typed_identity(&self, attribute: &str) -> Option<String> {
         let collected = collected(&self.journey.state, attribute);
@@ -199,8 +203,8 @@ impl Visit<'_, '_> {
     }
 
     /// Whether the caller has proved to be this user: in this journey, or with the session that it is to renew.
-    pub fn is_proved(&self, key: &DocumentKey) -> bool {
-        let (app, journey) = (self.scene.app, &self.journey);
+    pub fn is_verified(&self, key: &DocumentKey) -> bool {
+        let (app, journey) = (self.context.app, &self.journey);
         let session = || app.lookup_session(journey.upgrades.as_ref()?);
         journey.subject.as_ref().is_some_and(|(kind, id)| *kind == key.kind && **id == *key.id)
             || session().is_some_and(|caller| caller.session.data.subject == *key)
@@ -210,7 +214,7 @@ impl Visit<'_, '_> {
     /// its owner.
     pub fn confirm_mailbox(&mut self, address: &str) {
         let Some(id) = self.journey.identified.clone() else { return };
-        let entry = self.scene.app.document(self.scene.realm, Kind::User, &id);
+        let entry = self.context.app.document(self.context.realm, Kind::User, &id);
         let is_address = |known: &str| known.eq_ignore_ascii_case(address);
         if entry.is_some_and(|entry| user_profile::MAIL.all(entry.json()).any(is_address)) {
             self.journey.confirmed = Some(id);
@@ -220,7 +224,7 @@ impl Visit<'_, '_> {
     /// Returns the user that [`subject`](Self::subject) names, if there is one.
     pub fn user(&self) -> Option<ManagedUser> {
         let key = self.subject().ok().filter(|key| key.kind == Kind::User)?;
-        self.scene.app.views().entry(&key).map(|entry| ManagedUser { key, entry })
+        self.context.app.views().entry(&key).map(|entry| ManagedUser { key, entry })
     }
 
     /// Returns the object that the journey is about; `None` if there is no such user. Once somebody has authenticated
@@ -228,13 +232,13 @@ impl Visit<'_, '_> {
     ///
     /// # Errors
     /// If nothing names an object.
-    pub async fn object(&self, attribute: &str) -> Result<Option<ManagedUser>, Fault> {
+    pub async fn object(&self, attribute: &str) -> Result<Option<ManagedUser>, NodeError> {
         let journey = &self.journey;
         if journey.subject.is_some() || journey.identified.is_some() {
             return Ok(self.user());
         }
-        let typed = self.typed_identity(attribute).ok_or_else(|| Fault::of("nothing names a user yet"))?;
-        find(self.scene, attribute, &typed).await
+        let typed = self.typed_identity(attribute).ok_or_else(|| NodeError::of("nothing names a user yet"))?;
+        find(self.context, attribute, &typed).await
     }
 
     /// As [`object`](Self::object), for nodes that prove something about the user, or send something to the user: from
@@ -242,7 +246,7 @@ impl Visit<'_, '_> {
     ///
     /// # Errors
     /// As [`object`](Self::object).
-    pub async fn pinned_object(&mut self, attribute: &str) -> Result<Option<ManagedUser>, Fault> {
+    pub async fn pinned_object(&mut self, attribute: &str) -> Result<Option<ManagedUser>, NodeError> {
         let user = self.object(attribute).await?;
         if let Some(user) = &user {
             self.journey.identified = Some(user.key.id.to_string());

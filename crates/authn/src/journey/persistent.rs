@@ -22,8 +22,8 @@ use super::{
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quorate_app::{
     app::AppState,
-    identity::caller::standing,
-    state::{inheritance::Standing, principal::is_administrator, views::Entry},
+    identity::caller::account_state,
+    state::{inheritance::AccountState, principal::is_administrator, views::Entry},
 };
 use quorate_crypto::{
     jose::{jwe::direct, jws},
@@ -92,20 +92,20 @@ pub fn signing_key(app: &AppState, realm: &RealmPath, node: &str) -> Result<Opti
 }
 
 fn mint(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     wish: &PendingCookie,
     user: &DocumentKey,
     entry: &Entry,
 ) -> Result<String, KeyError> {
-    let secret = signing_key(scene.app, scene.realm, &wish.node)?;
-    let keys = Keys::of(scene.app, scene.realm, &wish.name, secret.as_deref())?;
+    let secret = signing_key(context.app, context.realm, &wish.node)?;
+    let keys = Keys::of(context.app, context.realm, &wish.name, secret.as_deref())?;
     let claims = Claims {
         typ: TYP.to_owned(),
         sub: user.id.to_string(),
-        realm: scene.realm.to_string(),
-        fence: standing(scene.app.views(), user, entry).fence.0,
-        ip: scene.request.from,
-        exp: wish.until(scene.now.secs()),
+        realm: context.realm.to_string(),
+        fence: account_state(context.app.views(), user, entry).fence.0,
+        ip: context.request.from,
+        exp: wish.until(context.now.secs()),
         end: wish.end,
     };
     direct::encrypt(&keys.encrypt, jws::sign_hs256(&keys.sign, &claims)?.as_bytes())
@@ -115,48 +115,53 @@ fn mint(
 ///
 /// # Errors
 /// If there are no usable keys.
-pub fn open(scene: &JourneyContext<'_>, node: &str, name: &str, cookie: &str) -> Result<Option<Opened>, KeyError> {
+pub fn open(context: &JourneyContext<'_>, node: &str, name: &str, cookie: &str) -> Result<Option<Opened>, KeyError> {
     if cookie.len() > MAX_BYTES {
         return Ok(None);
     }
-    let secret = signing_key(scene.app, scene.realm, node)?;
-    let keys = Keys::of(scene.app, scene.realm, name, secret.as_deref())?;
-    Ok(read(scene, &keys, cookie))
+    let secret = signing_key(context.app, context.realm, node)?;
+    let keys = Keys::of(context.app, context.realm, name, secret.as_deref())?;
+    Ok(read(context, &keys, cookie))
 }
 
-fn read(scene: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
+fn read(context: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opened> {
     let signed = String::from_utf8(direct::decrypt(&keys.encrypt, cookie)?).ok()?;
     let claims: Claims = jws::verify_hs256(&keys.sign, &signed)?;
-    let key = DocumentKey::new(scene.realm, Kind::User, &claims.sub);
-    let entry = scene.app.views().entry(&key)?;
+    let key = DocumentKey::new(context.realm, Kind::User, &claims.sub);
+    let entry = context.app.views().entry(&key)?;
     let counts = claims.typ == TYP
-        && claims.realm == scene.realm.as_str()
-        && scene.now.secs() < claims.exp.min(claims.end)
-        && standing(scene.app.views(), &key, &entry) == Standing { active: true, fence: Seq(claims.fence) }
+        && claims.realm == context.realm.as_str()
+        && context.now.secs() < claims.exp.min(claims.end)
+        && account_state(context.app.views(), &key, &entry) == AccountState { active: true, fence: Seq(claims.fence) }
         && !is_administrator(&key);
     counts.then_some(Opened { user: claims.sub, from: claims.ip, end: claims.end })
 }
 
 /// Creates the persistent cookies for `user`, after the journey has succeeded.
-pub fn cookies(scene: &JourneyContext<'_>, journey: &Journey, user: &DocumentKey, entry: &Entry) -> Vec<CustomCookie> {
+pub fn cookies(
+    context: &JourneyContext<'_>,
+    journey: &Journey,
+    user: &DocumentKey,
+    entry: &Entry,
+) -> Vec<CustomCookie> {
     if user.kind != Kind::User || is_administrator(user) {
         return Vec::new();
     }
-    let now = scene.now.secs();
+    let now = context.now.secs();
     let live = journey.persistent.iter().filter(|wish| wish.until(now) > now);
-    let minted = live.filter_map(|wish| match mint(scene, wish, user, entry) {
+    let minted = live.filter_map(|wish| match mint(context, wish, user, entry) {
         Ok(value) => Some(CustomCookie {
             name: wish.name.clone(),
             value,
             max_age: i64::try_from(wish.until(now) - now).ok(),
             domain: None,
             path: None,
-            secure: wish.secure || scene.has_secure_cookies(),
+            secure: wish.secure || context.has_secure_cookies(),
             http_only: wish.http_only,
             same_site: "LAX".to_owned(),
         }),
         Err(error) => {
-            tracing::error!(%error, realm = %scene.realm, "a persistent cookie was not set");
+            tracing::error!(%error, realm = %context.realm, "a persistent cookie was not set");
             None
         }
     });

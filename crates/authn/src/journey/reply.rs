@@ -38,10 +38,10 @@ pub struct UnchangedSession {
 }
 
 impl UnchangedSession {
-    pub(super) fn of(scene: &JourneyContext<'_>, journey: &Journey, caller: &Caller, token: String) -> Self {
-        let entry = scene.app.views().entry(&caller.session.data.subject);
-        let success_url = finish::success_url(scene, journey, entry.as_deref());
-        let hidden = scene.settings.trees.authentication_tree_cookie_http_only;
+    pub(super) fn of(context: &JourneyContext<'_>, journey: &Journey, caller: &Caller, token: String) -> Self {
+        let entry = context.app.views().entry(&caller.session.data.subject);
+        let success_url = finish::success_url(context, journey, entry.as_deref());
+        let hidden = context.settings.trees.authentication_tree_cookie_http_only;
         Self { token: if hidden { String::new() } else { token }, success_url }
     }
 }

@@ -370,7 +370,7 @@ impl Journey {
 
     /// Whether the caller has signed in at another provider, and that says nothing about the user whom this journey has
     /// found: a provider's mail address or name is no proof.
-    pub fn relies_on_hearsay(&self) -> bool {
+    pub fn relies_on_unverified_claim(&self) -> bool {
         let is_confirmed = self.identified.is_some() && self.identified == self.confirmed;
         !self.elsewhere.accounts.is_empty() && self.subject.is_none() && !is_confirmed
     }

@@ -14,7 +14,7 @@ use super::{
     auth_id::MAX_STATE_BYTES,
     context::JourneyContext,
     failure::Failure,
-    node_error::Fault,
+    node_error::NodeError,
     prompt::Prompt,
     state::{Journey, MAX_JOURNEY_MINUTES},
 };
@@ -25,7 +25,7 @@ use crate::{
         settings::MailSettings,
         templates::{LINK, Template, plain},
     },
-    profile::pretend,
+    profile::simulate_write,
 };
 use quorate_app::{
     app::{AppState, consistent::Consistent},
@@ -68,13 +68,13 @@ pub struct ResumeUri {
 
 impl ResumeUri {
     /// Creates an address with a random id.
-    pub fn new(scene: &JourneyContext<'_>) -> Self {
+    pub fn new(context: &JourneyContext<'_>) -> Self {
         let minted = Minted::new(HandleKind::Journey, 0);
         let (hash, id) = (minted.hash(), minted.reveal());
-        let page = format!("{}/UI/Login?", scene.base_url().deployment());
+        let page = format!("{}/UI/Login?", context.base_url().deployment());
         let query = page.len();
         let mut address = form_urlencoded::Serializer::for_suffix(page, query);
-        address.append_pair("realm", scene.realm.as_str()).append_pair(SUSPENDED_ID, &id);
+        address.append_pair("realm", context.realm.as_str()).append_pair(SUSPENDED_ID, &id);
         Self { address: address.finish(), id, hash }
     }
 }
@@ -100,8 +100,8 @@ pub fn key(app: &AppState, realm: &RealmPath, id: &str) -> Result<Zeroizing<[u8;
 }
 
 /// Returns the time for which a link is valid.
-fn life(scene: &JourneyContext<'_>, minutes: Option<u64>) -> Span {
-    let minutes = minutes.unwrap_or(scene.settings.trees.suspended_authentication_timeout);
+fn life(context: &JourneyContext<'_>, minutes: Option<u64>) -> Span {
+    let minutes = minutes.unwrap_or(context.settings.trees.suspended_authentication_timeout);
     Span::from_secs(minutes.clamp(1, MAX_JOURNEY_MINUTES) * 60)
 }
 
@@ -111,50 +111,52 @@ fn life(scene: &JourneyContext<'_>, minutes: Option<u64>) -> Span {
 /// # Errors
 /// If the journey cannot be suspended, whoever the user is.
 pub async fn suspend(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     journey: &mut Journey,
     suspension: Suspension,
-) -> Result<Prompt, Fault> {
+) -> Result<Prompt, NodeError> {
     let Suspension { prompt, minutes, uri: ResumeUri { address, id, hash }, link } = suspension;
-    let JourneyContext { app, realm, .. } = *scene;
+    let JourneyContext { app, realm, .. } = *context;
     if journey.transaction.is_some() {
-        return Err(Fault::of("a journey that confirms a transaction belongs to one session and cannot be suspended"));
+        return Err(NodeError::of(
+            "a journey that confirms a transaction belongs to one session and cannot be suspended",
+        ));
     }
     if app.format_level() < FormatLevel::L2 {
-        return Err(Fault::of("journeys can be suspended after `quorate cluster upgrade`"));
+        return Err(NodeError::of("journeys can be suspended after `quorate cluster upgrade`"));
     }
     // The person who follows the link need not be in the browser with this session.
     journey.upgrades = None;
     journey.suspended_by = journey.at.last().filter(|_| link.is_none()).map(|frame| frame.node.clone());
-    let state = serde_json::to_vec(journey).map_err(|error| Fault::of(error.to_string()))?;
+    let state = serde_json::to_vec(journey).map_err(|error| NodeError::of(error.to_string()))?;
     if state.len() > MAX_STATE_BYTES {
-        return Err(Fault::of(format!("the state of the journey is larger than {MAX_STATE_BYTES} bytes")));
+        return Err(NodeError::of(format!("the state of the journey is larger than {MAX_STATE_BYTES} bytes")));
     }
     let state = direct::encrypt(&*key(app, realm, &id)?, &state)?;
-    let life = life(scene, minutes);
+    let life = life(context, minutes);
     let suspend = Suspend { hash, state: state.into_bytes().into(), life };
     let Some(Link { settings, template, to, claimed, mut object }) = link else {
-        return store_for_script(scene, suspend).await.map(|()| prompt);
+        return store_for_script(context, suspend).await.map(|()| prompt);
     };
     object.insert(LINK.to_owned(), address.into());
     object.insert(SUSPENDED_ID.to_owned(), id.into());
     let text = match Template::find(app, realm, &template) {
-        Some(template) => template.fill(scene.request, &object),
+        Some(template) => template.fill(context.request, &object),
         None => plain(&settings, &object),
     };
     let report = |cause: &_| tracing::warn!(%realm, template, %cause, "a link was not sent");
-    let to = to.filter(|to| mail::letter(&settings, to, &text).inspect_err(report).is_ok());
-    // No address has a space: whoever types one instead of a name does not use up its owner's mails.
+    let to = to.filter(|to| mail::compose(&settings, to, &text).inspect_err(report).is_ok());
+    // No address has a space: whoever types one instead of a name does not exhaust its owner's mail quota.
     let person = to.clone().unwrap_or_else(|| format!("nobody called {claimed}"));
-    let is_admitted = limits::admit(app, realm, Kind::Link, &person, scene.request.from).await?;
+    let is_admitted = limits::admit(app, realm, Kind::Link, &person, context.request.from).await?;
     let Some(to) = to.filter(|_| is_admitted) else {
         // One entry in place of the journey, one in place of the mail.
-        pretend(app).await?;
-        pretend(app).await?;
+        simulate_write(app).await?;
+        simulate_write(app).await?;
         return Ok(prompt);
     };
     match app.propose(Command::Suspend(suspend)).await? {
-        Outcome::Issued { .. } => mail::outbox::post_expiring(app, realm, to, text, life).await?,
+        Outcome::Issued { .. } => mail::outbox::enqueue_expiring(app, realm, to, text, life).await?,
         // An error would tell that there is an account.
         Outcome::Refused(Refusal::Full) => {
             tracing::error!(%realm, "a link was not sent: too many journeys are suspended")
@@ -165,24 +167,24 @@ pub async fn suspend(
 }
 
 /// Stores a journey whose link a script has delivered. Its recipient is unknown, so only the caller's address is limited.
-async fn store_for_script(scene: &JourneyContext<'_>, suspend: Suspend) -> Result<(), Fault> {
+async fn store_for_script(context: &JourneyContext<'_>, suspend: Suspend) -> Result<(), NodeError> {
     let person = format!("recipient of {:?}", suspend.hash.0);
-    if !limits::admit(scene.app, scene.realm, Kind::Link, &person, scene.request.from).await? {
-        return Err(Fault::of("too many journeys were suspended for this network address"));
+    if !limits::admit(context.app, context.realm, Kind::Link, &person, context.request.from).await? {
+        return Err(NodeError::of("too many journeys were suspended for this network address"));
     }
-    match scene.app.propose(Command::Suspend(suspend)).await? {
+    match context.app.propose(Command::Suspend(suspend)).await? {
         Outcome::Issued { .. } => Ok(()),
         Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded.into()),
         Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
     }
 }
 
-/// Returns the journey of a link. From here on, the link is used up.
+/// Returns the journey of a link. From here on, the link is consumed.
 ///
 /// # Errors
 /// The timeout error if the link was used before, has expired or never existed; 503 if no decision was made.
-pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Failure> {
-    let JourneyContext { app, realm, .. } = *scene;
+pub async fn resume(context: &JourneyContext<'_>, id: &str) -> Result<Journey, Failure> {
+    let JourneyContext { app, realm, .. } = *context;
     let over = || Failure::timed_out(false);
     let hash = Presented::parse(HandleKind::Journey, id).ok_or_else(over)?.hash;
     let stored = app.views().suspended_journey(&hash).ok_or_else(over)?;
@@ -197,15 +199,15 @@ pub async fn resume(scene: &JourneyContext<'_>, id: &str) -> Result<Journey, Fai
         Outcome::Refused(_) | Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
     // The time in which the user has read the mail does not count.
-    journey.started = scene.now.secs();
-    let minutes = scene.settings.trees.authentication_sessions_max_duration;
+    journey.started = context.now.secs();
+    let minutes = context.settings.trees.authentication_sessions_max_duration;
     let end = journey.started.saturating_add(minutes.saturating_mul(60));
     journey.set_expiry(end);
     Ok(journey)
 }
 
 /// Whether the link with this id still leads on.
-pub fn waits(state: Consistent<'_>, id: &str) -> bool {
+pub fn is_pending(state: Consistent<'_>, id: &str) -> bool {
     let presented = Presented::parse(HandleKind::Journey, id);
     presented.is_some_and(|presented| state.views().suspended_journey(&presented.hash).is_some())
 }

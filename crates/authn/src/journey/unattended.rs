@@ -4,12 +4,12 @@
 //! |-------------------------------------------------------------------|------------------------|
 //! | the server answers the user's name, waits, and nothing else       | `Unattended::progress` |
 //! | no session is started                                             | [`Unattended::step`]   |
-//! | journeys that mail a code or a link need a browser from the start | [`Reaches::of`]        |
+//! | journeys that mail a code or a link need a browser from the start | [`UserChannel::of`]    |
 
 use super::{
     auth_id, begin,
-    callback::{Answer, Callback, Kind, Purpose, answers},
-    context::{Incoming, JourneyContext, Unattended},
+    callback::{Callback, CallbackResponse, Kind, Purpose, parse_responses},
+    context::{JourneyContext, JourneyRequest, Unattended},
     failure::Failure,
     finish::Identified,
     model,
@@ -32,7 +32,7 @@ const MIN_WAIT: Span = Span::from_secs(1);
 
 /// Way in which a journey reaches its user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Reaches {
+pub enum UserChannel {
     /// The user has to sign in with it in a browser.
     InBrowser,
     /// Its push nodes wait for an answer on the account page.
@@ -41,7 +41,7 @@ pub enum Reaches {
     ByItself,
 }
 
-impl Reaches {
+impl UserChannel {
     /// Looks at the nodes of the journey `service`, and at those of its inner trees.
     pub fn of(app: &AppState, realm: &RealmPath, service: &str) -> Self {
         let (mut types, mut seen, mut left) = (BTreeSet::new(), BTreeSet::new(), vec![service.to_owned()]);
@@ -89,48 +89,49 @@ impl Unattended {
     ) -> Result<Progress, Failure> {
         let pairs = [("noSession", "true"), ("authIndexType", "service"), ("authIndexValue", &self.service)];
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        let mut incoming = Incoming::of(state, realm, request, Params::parse(&query)?);
+        let mut incoming = JourneyRequest::of(state, realm, request, Params::parse(&query)?);
         incoming.unattended = Some(self.clone());
         let app = &state;
         let settings = AuthenticationSettings::of(app, realm);
-        let scene = JourneyContext { app, realm, request: &incoming, settings, now: app.views().now() };
+        let context = JourneyContext { app, realm, request: &incoming, settings, now: app.views().now() };
         let reply = match waited {
             Some(journey) => {
                 let untouched: Value = journey.asked.iter().map(|asked| json!({ "type": asked.kind() })).collect();
-                let given = answers(&journey.asked, Some(&untouched))?;
-                Box::pin(run(&scene, journey, given)).await?
+                let given = parse_responses(&journey.asked, Some(&untouched))?;
+                Box::pin(run(&context, journey, given)).await?
             }
             None => {
-                let first = Box::pin(begin(&scene, request, &Default::default())).await?;
-                self.give_name(&scene, first).await?
+                let first = Box::pin(begin(&context, request, &Default::default())).await?;
+                self.give_name(&context, first).await?
             }
         };
-        Self::progress(&scene, reply)
+        Self::progress(&context, reply)
     }
 
     /// Answers a step that asks only for the user's name.
-    async fn give_name(&self, scene: &JourneyContext<'_>, reply: Reply) -> Result<Reply, Failure> {
+    async fn give_name(&self, context: &JourneyContext<'_>, reply: Reply) -> Result<Reply, Failure> {
         let Reply::Step { auth_id, prompt, .. } = &reply else { return Ok(reply) };
         let [only] = &*prompt.callbacks else { return Ok(reply) };
         if !matches!(only.kind(), Kind::Name | Kind::ValidatedCreateUsername) || only.purpose() != Purpose::Plain {
             return Ok(reply);
         }
-        let journey = auth_id::open(scene.app, scene.realm, auth_id, scene.now)?.journey;
-        Box::pin(run(scene, journey, vec![Answer::to(&only.asked(), vec![self.username.clone().into()])])).await
+        let journey = auth_id::open(context.app, context.realm, auth_id, context.now)?.journey;
+        Box::pin(run(context, journey, vec![CallbackResponse::to(&only.asked(), vec![self.username.clone().into()])]))
+            .await
     }
 
-    fn progress(scene: &JourneyContext<'_>, reply: Reply) -> Result<Progress, Failure> {
+    fn progress(context: &JourneyContext<'_>, reply: Reply) -> Result<Progress, Failure> {
         let (auth_id, callbacks) = match reply {
             Reply::Success(success) => return Ok(Progress::Succeeded(success.identity)),
             Reply::Step { auth_id, prompt, .. } => (auth_id, prompt.callbacks),
             Reply::Suspended(_) | Reply::Kept(_) | Reply::Unconfirmed(_) => return Ok(Progress::Asks),
         };
-        // The default of a question is not the user's answer. Only the way out of a wait can be left untouched.
-        let way_out = Callback::way_out("");
-        let only_waits = callbacks.iter().all(|it| it.initial().is_none() || it.initial() == way_out.initial());
+        // The default of a question is not the user's answer. Only the exit option of a wait can be left untouched.
+        let exit_option = Callback::exit_option("");
+        let only_waits = callbacks.iter().all(|it| it.initial().is_none() || it.initial() == exit_option.initial());
         let wait = callbacks.iter().find_map(|it| it.output("waitTime")?.as_str()?.parse().ok());
         let Some(wait) = wait.filter(|_| only_waits) else { return Ok(Progress::Asks) };
-        let journey = auth_id::open(scene.app, scene.realm, &auth_id, scene.now)?.journey;
+        let journey = auth_id::open(context.app, context.realm, &auth_id, context.now)?.journey;
         Ok(Progress::Waits(Box::new(journey), Span(wait).max(MIN_WAIT)))
     }
 }

@@ -3,7 +3,7 @@
 
 use super::{
     model::MODULE_TYPES,
-    nodes::{amster, push, runs, webauthn::registration::has_authorities},
+    nodes::{amster, is_supported, push, webauthn::registration::has_authorities},
     objects::is_users,
 };
 use serde_json::{Map, Value};
@@ -15,13 +15,13 @@ pub const NOT_RUN: &str = "nodes that do not run here";
 /// Returns the reason why a node fails where a journey reaches it.
 pub fn of_node(node_type: &str, config: &Map<String, Value>) -> Option<String> {
     let text = |name: &str| config.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
-    if !runs(node_type) {
+    if !is_supported(node_type) {
         return Some(format!("nodes of type {node_type} are kept and do not run here"));
     }
     if push::TYPES.contains(&node_type) {
         return Some("push nodes run only in backchannel authentication, and ask on the account page".to_owned());
     }
-    if let Some(other) = text("nodeType").filter(|other| node_type == "ConfigProviderNode" && !runs(other)) {
+    if let Some(other) = text("nodeType").filter(|other| node_type == "ConfigProviderNode" && !is_supported(other)) {
         return Some(format!("it configures nodes of type {other}, which do not run here"));
     }
     if node_type == "AmsterJwtDecisionNode" && !text("authorizedKeys").is_some_and(amster::has_keys) {

@@ -1,10 +1,10 @@
 //! Limits for mails that people cause without logging in, so that nobody can flood a mailbox. Counted in the log, for
 //! all nodes together.
 //!
-//! | counted by                            | limit an hour        | reason                                        |
-//! |---------------------------------------|----------------------|-----------------------------------------------|
-//! | recipient and [`Kind`] of mail        | [`Kind::most`]       | a mailbox is not filled                       |
-//! | address of the client, for links only | [`MAX_FROM_ADDRESS`] | few mailboxes get links that nobody asked for |
+//! | counted by                            | limit an hour          | reason                                        |
+//! |---------------------------------------|------------------------|-----------------------------------------------|
+//! | recipient and [`Kind`] of mail        | [`Kind::hourly_limit`] | a mailbox is not filled                       |
+//! | address of the client, for links only | [`MAX_FROM_ADDRESS`]   | few mailboxes get links that nobody asked for |
 //!
 //! People who have no account are counted in the same way, by the name that was given.
 
@@ -36,7 +36,7 @@ pub enum Kind {
 
 impl Kind {
     /// Returns the maximum number of mails to one person in an hour.
-    pub const fn most(self) -> u32 {
+    pub const fn hourly_limit(self) -> u32 {
         match self {
             Self::Link => 5,
             Self::Code => 30,
@@ -67,7 +67,7 @@ pub async fn admit(
     let to = json!(["mail to", format!("{kind:?}"), realm.as_str(), person.to_lowercase()]);
     let by = from.filter(|_| kind == Kind::Link).map(|from| json!(["mail asked for by", network(from)]));
     let by = by.map(|by| count(&by, MAX_FROM_ADDRESS));
-    let counts: Vec<Count> = [Some(count(&to, kind.most())), by].into_iter().flatten().collect();
+    let counts: Vec<Count> = [Some(count(&to, kind.hourly_limit())), by].into_iter().flatten().collect();
     app.propose(Command::NoteFailure(NoteFailure(counts.clone()))).await?;
     let is_over = |count: &Count| app.views().attempts(&count.key).is_some_and(|counter| counter.paused);
     if by.as_ref().is_some_and(is_over) {
@@ -93,7 +93,7 @@ mod tests {
         let admitted = async |kind, realm: &str, person: &str, from: u8| {
             admit(&app, &realm.into(), kind, person, Some([192, 0, 2, from].into())).await.expect("decided")
         };
-        for n in 0..Kind::Link.most() {
+        for n in 0..Kind::Link.hourly_limit() {
             assert!(admitted(Kind::Link, "/", "demo@example.com", n as u8).await, "{n}");
         }
         assert!(!admitted(Kind::Link, "/", "Demo@example.com", 99).await);

@@ -2,7 +2,7 @@
 //!
 //! | rule                                                                   | implemented in  |
 //! |------------------------------------------------------------------------|-----------------|
-//! | the node that got the request makes the first attempt                  | [`post`]        |
+//! | the node that got the request makes the first attempt                  | [`enqueue`]     |
 //! | the leader makes all further ones                                      | [`run`]         |
 //! | G4 no mail twice: a node takes it out of the outbox before it sends it | `Mail::attempt` |
 //! | G5 stored encrypted, because of addresses and links                    | `Mail::store`   |
@@ -55,15 +55,15 @@ struct Mail {
 ///
 /// # Errors
 /// Without quorum.
-pub async fn post(app: &AppState, realm: &RealmPath, to: String, text: Text) -> Result<(), Unavailable> {
-    post_expiring(app, realm, to, text, GIVE_UP_AFTER).await
+pub async fn enqueue(app: &AppState, realm: &RealmPath, to: String, text: Text) -> Result<(), Unavailable> {
+    enqueue_expiring(app, realm, to, text, GIVE_UP_AFTER).await
 }
 
-/// Like [`post`], for a mail that is of no use after `life`.
+/// Like [`enqueue`], for a mail that is of no use after `life`.
 ///
 /// # Errors
 /// Without quorum.
-pub async fn post_expiring(
+pub async fn enqueue_expiring(
     app: &AppState,
     realm: &RealmPath,
     to: String,
@@ -181,7 +181,7 @@ impl Mail {
     /// Sends the mail with the realm's current settings: an administrator may have corrected them.
     async fn send(&self, app: &AppState, claim: impl Future<Output = bool>) -> Result<(), Failure> {
         let settings = MailSettings::of(app, &self.realm).map_err(|cause| Failure::Unreachable(cause.to_string()))?;
-        let letter = super::letter(&settings, &self.to, &self.text)?;
+        let letter = super::compose(&settings, &self.to, &self.text)?;
         app.mailer().send_claimed(&settings.server, &letter, claim).await
     }
 }

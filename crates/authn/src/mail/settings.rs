@@ -66,8 +66,8 @@ impl MailSettings {
     /// # Errors
     /// [`NotConfigured`] if it sends no mail.
     pub fn of(app: &AppState, realm: &RealmPath) -> Result<Self, NotConfigured> {
-        let said = Layers::of(app.views(), realm, SERVICE);
-        let text = |name: &str| said.value("", name).and_then(Value::as_str).filter(|text| !text.is_empty());
+        let configured = Layers::of(app.views(), realm, SERVICE);
+        let text = |name: &str| configured.value("", name).and_then(Value::as_str).filter(|text| !text.is_empty());
         let transport = text("transportType").filter(|name| *name != EMPTY);
         let key = match transport {
             None => realm_key(realm, SERVICE),
@@ -79,7 +79,7 @@ impl MailSettings {
         }
         let value = |name: &str| match (transport, &own) {
             (Some(_), Some(own)) => own.json().get(name),
-            _ => said.value("", name),
+            _ => configured.value("", name),
         };
         let required = |name: &'static str| {
             let value = value(name).and_then(Value::as_str).filter(|text| !text.is_empty());

@@ -11,7 +11,7 @@
 //! of accounts, and no value is long enough for a letter of its own.
 
 use super::settings::{MailSettings, SERVICE};
-use crate::journey::context::Incoming;
+use crate::journey::context::JourneyRequest;
 use quorate_app::{
     app::AppState,
     state::{layers::realm_key, views::Object},
@@ -96,7 +96,7 @@ impl Template {
     }
 
     /// Fills in the values of `object`, in the language of `reader`.
-    pub fn fill(&self, reader: &Incoming, object: &Object) -> Text {
+    pub fn fill(&self, reader: &JourneyRequest, object: &Object) -> Text {
         let choose = |texts| reader.choose_or(texts, &self.default_locale).unwrap_or_default();
         let text = filled(choose(&self.text), object, self.is_html);
         let styles = match self.styles.is_empty() || !self.is_html {
@@ -179,9 +179,9 @@ mod tests {
         value.as_object().cloned().expect("an object")
     }
 
-    fn reader(app: &AppState, languages: &str) -> Incoming {
+    fn reader(app: &AppState, languages: &str) -> JourneyRequest {
         let request = TestRequest::default().insert_header(("Accept-Language", languages)).to_http_request();
-        Incoming::of(quorate_app::testing::consistent(app), &RealmPath::root(), &request, Params::default())
+        JourneyRequest::of(quorate_app::testing::consistent(app), &RealmPath::root(), &request, Params::default())
     }
 
     #[test]

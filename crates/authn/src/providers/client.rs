@@ -1,6 +1,6 @@
 //! Requests to the endpoints of a provider.
 
-use super::{MAX_VALUES, NoProfile, Provider, Request, random, settings::Method};
+use super::{MAX_VALUES, Provider, ProviderError, Request, random, settings::Method};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use http_body_util::Full;
 use hyper::{Request as HttpRequest, body::Bytes};
@@ -31,9 +31,9 @@ async fn send(
     what: &str,
     url: &Url,
     request: Result<HttpRequest<Full<Bytes>>, hyper::http::Error>,
-) -> Result<(String, Bytes), NoProfile> {
+) -> Result<(String, Bytes), ProviderError> {
     let told = |cause: &dyn std::fmt::Display| {
-        NoProfile::of(format!("its {what} at {} does not answer: {cause}", url.host_str().unwrap_or_default()))
+        ProviderError::of(format!("its {what} at {} does not answer: {cause}", url.host_str().unwrap_or_default()))
     };
     if !app.front().may_call(url.as_str()) {
         return Err(told(&"only https is allowed"));
@@ -46,7 +46,7 @@ async fn send(
         let error = json::object(response.body(), MAX_VALUES);
         let error = error.as_ref().and_then(|body| body.get("error")).and_then(Value::as_str).unwrap_or_default();
         let error: String = error.chars().filter(char::is_ascii_graphic).take(64).collect();
-        return Err(NoProfile::of(format!("its {what} answered {} {error}", status.as_u16())));
+        return Err(ProviderError::of(format!("its {what} answered {} {error}", status.as_u16())));
     }
     let media_type = response.headers().get("content-type").and_then(|value| value.to_str().ok());
     Ok((media_type.unwrap_or_default().to_ascii_lowercase(), response.into_body()))
@@ -65,10 +65,10 @@ impl Provider {
         secret: Option<&str>,
         request: &Request,
         code: &str,
-    ) -> Result<Map<String, Value>, NoProfile> {
+    ) -> Result<Map<String, Value>, ProviderError> {
         let settings = &self.settings;
         let url = self.endpoint(app, &settings.token_endpoint, |metadata| &metadata.token_endpoint).await;
-        let url = url.ok_or_else(|| NoProfile::of("its tokenEndpoint is not known"))?;
+        let url = url.ok_or_else(|| ProviderError::of("its tokenEndpoint is not known"))?;
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.append_pair("grant_type", "authorization_code").append_pair("code", code);
         form.append_pair("redirect_uri", &request.redirect_uri);
@@ -88,7 +88,7 @@ impl Provider {
             true => Some(form_urlencoded::parse(&body).map(|(k, v)| (k.into_owned(), v.into_owned().into())).collect()),
             false => json::object(&body, MAX_VALUES),
         };
-        tokens.ok_or_else(|| NoProfile::of("its token endpoint answered with something else than tokens"))
+        tokens.ok_or_else(|| ProviderError::of("its token endpoint answered with something else than tokens"))
     }
 
     /// Adds to `form` what authenticates this server. Returns a header if that is the way.
@@ -99,9 +99,9 @@ impl Provider {
         secret: Option<&str>,
         url: &Url,
         form: &mut form_urlencoded::Serializer<'_, String>,
-    ) -> Result<Option<String>, NoProfile> {
+    ) -> Result<Option<String>, ProviderError> {
         let id = self.settings.client_id.as_str();
-        let secret = || secret.ok_or_else(|| NoProfile::of("its clientSecret is not set"));
+        let secret = || secret.ok_or_else(|| ProviderError::of("its clientSecret is not set"));
         match self.settings.authentication {
             Method::Basic => {
                 let pair = format!("{}:{}", encoded(id), encoded(secret()?));
@@ -112,7 +112,7 @@ impl Provider {
             Method::PrivateKeyJwt => {
                 let assertion = self.assertion(app, realm, url);
                 let assertion =
-                    assertion.map_err(|error| NoProfile::of(format!("nothing was signed for it: {error}")))?;
+                    assertion.map_err(|error| ProviderError::of(format!("nothing was signed for it: {error}")))?;
                 form.append_pair("client_id", id)
                     .append_pair("client_assertion_type", JWT_BEARER)
                     .append_pair("client_assertion", &assertion)
@@ -139,34 +139,34 @@ impl Provider {
         app: &AppState,
         url: Url,
         token: &str,
-    ) -> Result<Map<String, Value>, NoProfile> {
+    ) -> Result<Map<String, Value>, ProviderError> {
         let get = HttpRequest::get(url.as_str())
             .header("authorization", format!("Bearer {token}"))
             .header("accept", "application/json, application/jwt")
             // Some providers refuse requests without it.
             .header("user-agent", "Quorate");
         let (media_type, body) = send(app, "userInfoEndpoint", &url, get.body(Full::default())).await?;
-        let unreadable = || NoProfile::of("its userInfoEndpoint answered with something else than a profile");
+        let unreadable = || ProviderError::of("its userInfoEndpoint answered with something else than a profile");
         if !media_type.starts_with("application/jwt") {
             return json::object(&body, MAX_VALUES).ok_or_else(unreadable);
         }
         let signed = std::str::from_utf8(&body).ok().and_then(UnverifiedJwt::parse).ok_or_else(unreadable)?;
         let keys = self.keys_for(app, &signed).await;
         let claims = keys.and_then(|keys| signed.verify(&keys, &Algorithm::ASYMMETRIC).cloned());
-        claims.ok_or_else(|| NoProfile::of("its profile has a wrong signature"))
+        claims.ok_or_else(|| ProviderError::of("its profile has a wrong signature"))
     }
 
     /// Whether an access token was issued to this client. Others could bring tokens that people gave to them.
-    pub(super) async fn is_ours(
+    pub(super) async fn is_issued_to_client(
         &self,
         app: &AppState,
         realm: &RealmPath,
         secret: Option<&str>,
         token: &str,
-    ) -> Result<bool, NoProfile> {
+    ) -> Result<bool, ProviderError> {
         let configured = &self.settings.introspection_endpoint;
         let url = self.endpoint(app, configured, |metadata| &metadata.introspection_endpoint).await;
-        let url = url.ok_or_else(|| NoProfile::of("its introspectEndpoint is not known"))?;
+        let url = url.ok_or_else(|| ProviderError::of("its introspectEndpoint is not known"))?;
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.append_pair("token", token);
         let header = self.authenticate(app, realm, secret, &url, &mut form)?;

@@ -8,7 +8,7 @@
 //! | §3.1.3.7, 9–10      | it has not expired, and is not from the future               |
 //! | §3.1.3.7, 11        | it belongs to the request                                    |
 
-use super::{NoProfile, Provider};
+use super::{Provider, ProviderError};
 use quorate_app::app::AppState;
 use quorate_crypto::{
     jose::{RegisteredClaims, UnverifiedJwt, validity::SKEW},
@@ -27,8 +27,8 @@ pub async fn claims(
     issuer: &str,
     nonce: Option<&str>,
     token: &str,
-) -> Result<Map<String, Value>, NoProfile> {
-    let wrong = |what: &str| NoProfile::of(format!("its ID token {what}"));
+) -> Result<Map<String, Value>, ProviderError> {
+    let wrong = |what: &str| ProviderError::of(format!("its ID token {what}"));
     if token.split('.').count() == 5 {
         return Err(wrong("is encrypted, which is not supported here"));
     }

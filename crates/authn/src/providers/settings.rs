@@ -1,6 +1,6 @@
 //! Settings of a provider, as in AM's service `SocialIdentityProviders` and in the older journey nodes.
 
-use super::{NoProfile, Request};
+use super::{ProviderError, Request};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, scripts::contexts::EMPTY, state::layers::Layers};
 use quorate_crypto::{encrypted_attribute::decrypt_attribute, secrets};
@@ -15,18 +15,18 @@ pub const SERVICE: &str = "SocialIdentityProviders";
 
 /// Settings of a realm for all of its providers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OfRealm {
+pub struct CommonSettings {
     /// Whether people can choose any.
     pub enabled: bool,
     /// Whether a mail address that a provider has verified proves whose account has it here.
     pub accepts_mail: bool,
 }
 
-impl OfRealm {
+impl CommonSettings {
     /// Returns the settings of `realm`.
     pub fn of(app: &AppState, realm: &RealmPath) -> Self {
-        let said = Layers::of(app.views(), realm, SERVICE);
-        let flag = |name: &str| said.value("", name).and_then(Value::as_bool);
+        let given = Layers::of(app.views(), realm, SERVICE);
+        let flag = |name: &str| given.value("", name).and_then(Value::as_bool);
         Self { enabled: flag("enabled").unwrap_or(true), accepts_mail: flag("acceptVerifiedMail").unwrap_or(false) }
     }
 }
@@ -220,7 +220,7 @@ impl ProviderSettings {
     ///
     /// # Errors
     /// If there is none, or if it could belong to somebody else tomorrow.
-    pub(super) fn subject(&self, claims: &Map<String, Value>) -> Result<String, NoProfile> {
+    pub(super) fn subject(&self, claims: &Map<String, Value>) -> Result<String, ProviderError> {
         let text = |name: &str| match claims.get(name) {
             Some(Value::String(text)) if !text.is_empty() && text.len() <= 255 => Some(text.clone()),
             // Others are rounded, and could be those of several people.
@@ -228,15 +228,15 @@ impl ProviderSettings {
             _ => None,
         };
         let key = self.id_claim.as_str();
-        let is_verified = claims.get("email_verified").is_some_and(|said| *said == true || *said == "true");
+        let is_verified = claims.get("email_verified").is_some_and(|given| *given == true || *given == "true");
         if key == "email" && !is_verified {
-            return Err(NoProfile::of("it has not verified the address that is its authenticationIdKey"));
+            return Err(ProviderError::of("it has not verified the address that is its authenticationIdKey"));
         }
         let found = match key {
             // Exports name one also for providers that only have the other.
             "id" | "sub" => text(key).or_else(|| text("sub")).or_else(|| text("id")),
             key => text(key),
         };
-        found.ok_or_else(|| NoProfile::of(format!("its profile has no {key}, which is its authenticationIdKey")))
+        found.ok_or_else(|| ProviderError::of(format!("its profile has no {key}, which is its authenticationIdKey")))
     }
 }

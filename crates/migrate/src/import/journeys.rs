@@ -2,7 +2,7 @@
 
 use crate::transfer::{Item, Realm};
 use quorate_authn::journey::{
-    nodes::runs,
+    nodes::is_supported,
     unsupported::{self, fails_at, listed},
 };
 use serde_json::Value;
@@ -76,7 +76,7 @@ impl Journeys {
         let known = || nodes.iter().filter_map(|(id, _)| self.nodes.get(&of_realm(id)));
         let all: Vec<&(String, String)> = nodes.iter().chain(known().flat_map(|node| &node.inner)).collect();
         let is = |id: &str, test: fn(&Node) -> bool| self.nodes.get(&of_realm(id)).is_some_and(test);
-        let failing = all.iter().filter(|(id, of_type)| !runs(of_type) || is(id, |node| node.fails));
+        let failing = all.iter().filter(|(id, of_type)| !is_supported(of_type) || is(id, |node| node.fails));
         let types: BTreeSet<&str> = failing.map(|(_, of_type)| of_type.as_str()).collect();
         let missing = all.iter().filter(|(id, _)| is(id, |node| node.is_missing));
         let missing: BTreeSet<&str> = missing.map(|(id, _)| id.as_str()).collect();

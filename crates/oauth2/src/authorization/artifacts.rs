@@ -10,7 +10,7 @@
 //! | AM                 | `client_id` if there is no ID token that names the client     | [`Artifacts::parameters`] |
 
 use crate::{
-    authorization::{authorize_request::AuthorizeRequest, failure::Failure, validation::Checked},
+    authorization::{authorize_request::AuthorizeRequest, failure::Failure, validation::ValidatedRequest},
     client_auth::authenticated::AuthenticatedClient,
     error::{Error, unexpected},
     exchange::exchanged::Exchanged,
@@ -23,7 +23,7 @@ use crate::{
     tokens::{
         admission::TokenRequest,
         details::{self, Details},
-        draft::Draft,
+        draft::AccessTokenDraft,
         issue::{Grant, TokenResponse, commit},
         owner::Owner,
         token_subject::TokenSubject,
@@ -72,7 +72,11 @@ type Result<T> = std::result::Result<T, Failure>;
 ///
 /// # Errors
 /// See RFC 6749 §4.1.2.1 and §4.2.2.1. Artifacts issued before the error never leave the server.
-pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted: Granted<'_>) -> Result<Artifacts> {
+pub async fn issue(
+    asked: &AuthorizeRequest<'_>,
+    checked: &ValidatedRequest<'_>,
+    granted: Granted<'_>,
+) -> Result<Artifacts> {
     let app = asked.request.app;
     let authorization = Arc::new(authorization(asked, checked, &granted)?);
     let client =
@@ -81,7 +85,7 @@ pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted:
     let claims = match signer {
         Some(_) => {
             let user = app.views().entry(&granted.owner.session.data.subject).ok_or_else(unexpected)?;
-            let draft = id_token::Draft {
+            let draft = id_token::IdTokenDraft {
                 request: asked.request,
                 provider: &asked.provider,
                 client: (asked.client_id, &asked.client),
@@ -129,7 +133,11 @@ pub async fn issue(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted:
     Ok(artifacts)
 }
 
-fn authorization(asked: &AuthorizeRequest<'_>, checked: &Checked<'_>, granted: &Granted<'_>) -> Result<Authorization> {
+fn authorization(
+    asked: &AuthorizeRequest<'_>,
+    checked: &ValidatedRequest<'_>,
+    granted: &Granted<'_>,
+) -> Result<Authorization> {
     let owner = granted.owner;
     let key = asked.request.params.get("dpop_jkt").map(|key| Thumbprint::try_from(key.to_owned()));
     let login = Login::of(owner, origin::address(asked.request.app, asked.request.http));
@@ -198,7 +206,7 @@ async fn access_token(
     let (app, realm, settings) = (asked.request.app, &asked.request.realm, &asked.settings);
     let admitted = TokenRequest::admit(asked.request, client.clone(), GrantType::Implicit).await?;
     let details = Details::of(authorization);
-    let draft = Draft {
+    let draft = AccessTokenDraft {
         request: asked.request,
         client: (asked.client_id, &asked.client),
         settings,

@@ -27,8 +27,8 @@ const MAX_BYTES: usize = 4 << 10;
 /// Largest number of objects.
 const MAX_DETAILS: usize = 16;
 
-fn invalid(says: &'static str) -> Error {
-    Error::new(Code::InvalidAuthorizationDetails, says)
+fn invalid(description: &'static str) -> Error {
+    Error::new(Code::InvalidAuthorizationDetails, description)
 }
 
 /// Reads the parameter. In a realm that serves no types, it has no meaning, as in all servers without this extension.

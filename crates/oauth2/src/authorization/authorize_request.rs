@@ -99,9 +99,9 @@ impl<'r> AuthorizeRequest<'r> {
     }
 
     /// Records that the request gets its response, if it may get only one.
-    pub(crate) async fn use_up(&self) -> Result<()> {
+    pub(crate) async fn consume(&self) -> Result<()> {
         match self.request.reference {
-            Some(reference) => reference.use_up(self.request.app, self.request.http).await,
+            Some(reference) => reference.consume(self.request.app, self.request.http).await,
             None => Ok(()),
         }
     }
@@ -128,9 +128,9 @@ impl<'r> AuthorizeRequest<'r> {
     }
 
     /// Sends an error to the client (RFC 6749 §4.1.2.1).
-    pub(crate) fn refuse(&self, error: &Error) -> Result<HttpResponse> {
+    pub(crate) fn reject(&self, error: &Error) -> Result<HttpResponse> {
         let parameters = [
-            ("error_description", Some(error.says()).filter(|says| !says.is_empty())),
+            ("error_description", Some(error.description()).filter(|description| !description.is_empty())),
             ("iss", Some(&*self.issuer)),
             ("state", self.state()),
             ("error", Some(error.code().name())),
@@ -150,6 +150,6 @@ impl<'r> AuthorizeRequest<'r> {
             let fields: Vec<_> = parameters.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
             return Ok(form_post(&consent::frame(self.request), &self.target.uri, &fields));
         }
-        Ok(consent::leave(self.request, &self.target.location(self.mode, parameters)))
+        Ok(consent::redirect_to_client(self.request, &self.target.location(self.mode, parameters)))
     }
 }

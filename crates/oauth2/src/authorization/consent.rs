@@ -7,9 +7,9 @@
 //! | AM              | the SSO token is also accepted as CSRF token               | [`is_authentic`]         |
 //! | RFC 6749 §10.13 | no frames of other origins                                 | [`pages`](quorate_pages) |
 //! | AM              | the error page and its `pageData`                          | [`error_page`]           |
-//! | RFC 9700 §4.12  | the browser does not send its form to the client           | [`leave`]                |
+//! | RFC 9700 §4.12  | the browser does not send its form to the client           | [`redirect_to_client`]   |
 
-use super::{authorization_details, own_parameters::is_asked, redirect::Target, request_uri, saved_consent};
+use super::{authorization_details, own_parameters::is_from_client, redirect::Target, request_uri, saved_consent};
 use crate::{
     error::{Error, Result},
     oidc::standard_claims,
@@ -52,7 +52,7 @@ pub fn is_authentic(request: &Request<'_>, token: Option<&str>) -> Option<Origin
         return Some(Origin::Headless);
     }
     let session = request.reads.consistent()?.lookup_session(token)?.hash;
-    decision(&session, &asked(request)).is_proved(request.app, csrf).then_some(Origin::Page)
+    decision(&session, &canonical_params(request)).is_proved(request.app, csrf).then_some(Origin::Page)
 }
 
 fn decision<'d>(session: &'d TokenHash, about: &'d str) -> csrf::Decision<'d> {
@@ -60,7 +60,7 @@ fn decision<'d>(session: &'d TokenHash, about: &'d str) -> csrf::Decision<'d> {
 }
 
 /// Returns the request's parameters as text, independent of their order.
-pub fn asked(request: &Request<'_>) -> String {
+pub fn canonical_params(request: &Request<'_>) -> String {
     let mut asked: Vec<(&str, &str)> = fields(request).collect();
     asked.sort_unstable();
     let mut text = String::new();
@@ -72,7 +72,7 @@ pub fn asked(request: &Request<'_>) -> String {
 
 /// Returns the parameters of the authorization request itself.
 pub fn fields<'r>(request: &'r Request<'_>) -> impl Iterator<Item = (&'r str, &'r str)> {
-    request.params.iter().filter(|(name, _)| is_asked(name))
+    request.params.iter().filter(|(name, _)| is_from_client(name))
 }
 
 /// Returns the languages that a request names.
@@ -92,7 +92,7 @@ pub fn page(
     target: &Target,
     (scope, details): (&[Arc<str>], &[Value]),
 ) -> Result<HttpResponse> {
-    let csrf = decision(&caller.hash, &asked(request)).sign(request.app)?;
+    let csrf = decision(&caller.hash, &canonical_params(request)).sign(request.app)?;
     let locales = Locales::of(request.http.headers(), locale(request));
     let mut shown = descriptions(client, provider, &locales, scope);
     shown.extend(details.iter().map(authorization_details::described));
@@ -115,7 +115,7 @@ pub fn page(
         other_owner: other_owner(request),
         scopes: &shown,
         back_to: origin.split_once("://").map(|(_, host)| host),
-        can_save: saved_consent::place(provider.openid.consent_attribute.as_deref(), client_id).is_some(),
+        can_save: saved_consent::usable_attribute(provider.openid.consent_attribute.as_deref(), client_id).is_some(),
     };
     Ok(consent.page(&frame))
 }
@@ -137,13 +137,17 @@ pub fn owner_name(app: &AppState, provider: &Provider, caller: &Caller) -> Strin
 /// description are left out.
 pub fn descriptions(client: &Client, provider: &Provider, locales: &Locales, scope: &[Arc<str>]) -> Vec<String> {
     let described = |scope: &Arc<str>| {
-        let said = description(client, provider, locales, scope).unwrap_or(scope);
+        let meaning = description(client, provider, locales, scope).unwrap_or(scope);
         let claims =
             standard_claims::claim_names(provider).filter(|claim| standard_claims::scope_of(claim) == Some(scope));
         let texts = [&client.openid.claim_texts, &provider.openid.claim_texts];
         let claims = claims.filter_map(|claim| texts.into_iter().find_map(|texts| texts.find(claim, locales)));
         let claims: Vec<&str> = claims.filter(|text| !text.is_empty()).collect();
-        if said.is_empty() || claims.is_empty() { said.to_owned() } else { format!("{said} ({})", claims.join(", ")) }
+        if meaning.is_empty() || claims.is_empty() {
+            meaning.to_owned()
+        } else {
+            format!("{meaning} ({})", claims.join(", "))
+        }
     };
     scope.iter().map(described).filter(|text| !text.is_empty()).collect()
 }
@@ -171,7 +175,7 @@ fn other_owner(request: &Request<'_>) -> Option<String> {
 
 /// Sends the caller to the client. A browser that has sent the form of [`page`] gets a page that leads on; everybody
 /// else gets a redirect.
-pub fn leave(request: &Request<'_>, location: &str) -> HttpResponse {
+pub fn redirect_to_client(request: &Request<'_>, location: &str) -> HttpResponse {
     let token = || request.reads.consistent()?.presented_token(request.http);
     if request.http.method() == Method::POST && is_authentic(request, token().as_deref()) == Some(Origin::Page) {
         return onward(&frame(request), location);
@@ -186,7 +190,7 @@ pub fn error_page(app: &AppState, http: &HttpRequest, realm: Option<&RealmPath>,
     let report = Report {
         status: error.status(),
         code: error.code().name(),
-        says: error.says(),
+        says: error.description(),
         realm,
         base_url: &format!("{}/XUI/", BaseUrl::of(app).deployment()),
     };

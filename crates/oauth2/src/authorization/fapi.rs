@@ -3,7 +3,7 @@
 use super::{authorize_request::AuthorizeRequest, redirect, reference::Reference};
 use crate::{
     error::{Code, Result},
-    settings::security_profile::{Profile, refused},
+    settings::security_profile::{Profile, violation},
 };
 
 /// Checks an authorization request.
@@ -26,5 +26,5 @@ pub fn check_request(profile: Profile, asked: &AuthorizeRequest<'_>) -> Result<(
         () if !asked.has_signed_response() => "responses are signed: response_mode is jwt (Message Signing 5.4.1)",
         () => return Ok(()),
     };
-    Err(refused(Code::InvalidRequest, rule))
+    Err(violation(Code::InvalidRequest, rule))
 }

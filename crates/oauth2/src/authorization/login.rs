@@ -96,7 +96,7 @@ impl Freshness {
 
 /// Requirements for a login.
 #[derive(Clone, Copy, Debug)]
-pub struct Demand<'d> {
+pub struct LoginRequirements<'d> {
     /// How recent the session has to be.
     pub freshness: Freshness,
     /// Journey that the login must use; `None` leaves it to the request and the realm.
@@ -107,10 +107,10 @@ pub struct Demand<'d> {
 ///
 /// # Errors
 /// `server_error` if the marker cannot be signed, or if the provider's template for the URL is wrong.
-pub fn redirect(request: &Request<'_>, provider: &Provider, demand: Demand<'_>) -> Result<HttpResponse> {
+pub fn redirect(request: &Request<'_>, provider: &Provider, demand: LoginRequirements<'_>) -> Result<HttpResponse> {
     let without_login = |prompt: &str| prompt.split(' ').filter(|word| *word != "login").collect::<Vec<_>>().join(" ");
     // Consent decisions and markers are valid for one round trip only. The realm is in the path.
-    let asked = request.params.iter().filter(|(name, _)| own_parameters::is_asked(name));
+    let asked = request.params.iter().filter(|(name, _)| own_parameters::is_from_client(name));
     let asked = asked.map(|(name, value)| match name {
         "prompt" => (Cow::Borrowed(name), Cow::Owned(without_login(value))),
         _ => (name.into(), value.into()),

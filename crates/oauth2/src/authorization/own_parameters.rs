@@ -13,6 +13,6 @@ pub const REPOSTED: &str = "consent_reposted";
 pub const DECISION: [&str; 5] = ["decision", "csrf", "save_consent", CONSENT_RESPONSE, REPOSTED];
 
 /// Whether a parameter belongs to the authorization request, and not to the consent decision or the login.
-pub fn is_asked(name: &str) -> bool {
+pub fn is_from_client(name: &str) -> bool {
     !DECISION.contains(&name) && !["realm", MARKER].contains(&name)
 }

@@ -86,7 +86,7 @@ mod tests {
         let kind = if public { "Public" } else { "Confidential" };
         let client = Client::compile(&json!({ "coreOAuth2ClientConfig": { "clientType": kind } }));
         let params = Params::parse(&[query.as_bytes()]).expect("parses");
-        challenge(&params, rule, &client, Compat::default()).map_err(|error| error.says().to_owned())
+        challenge(&params, rule, &client, Compat::default()).map_err(|error| error.description().to_owned())
     }
 
     #[test]
@@ -107,10 +107,10 @@ mod tests {
         for (method, names_switch) in
             [("", true), ("&code_challenge_method=plain", true), ("&code_challenge_method=s256", false)]
         {
-            let says =
+            let description =
                 ask(&format!("code_challenge={CHALLENGE}{method}"), PkceRule::Nobody, false).expect_err("refused");
-            assert!(says.starts_with("Invalid value for code_challenge_method"), "{says}");
-            assert_eq!(says.contains("compat.pkce_plain"), names_switch, "{says}");
+            assert!(description.starts_with("Invalid value for code_challenge_method"), "{description}");
+            assert_eq!(description.contains("compat.pkce_plain"), names_switch, "{description}");
         }
         for challenge in
             [&CHALLENGE[1..], &format!("{CHALLENGE}A"), &CHALLENGE.replace('E', "%2B"), &CHALLENGE.replace("cM", "cN")]
@@ -126,7 +126,7 @@ mod tests {
         let ask = |query: &str| {
             let params = Params::parse(&[query.as_bytes()]).expect("parses");
             challenge(&params, PkceRule::All, &Client::compile(&json!({})), compat)
-                .map_err(|error| error.says().to_owned())
+                .map_err(|error| error.description().to_owned())
         };
         for method in ["", "&code_challenge_method=plain"] {
             assert_eq!(ask(&format!("code_challenge={VERIFIER}{method}")), Ok(Some(verifier(VERIFIER))));

@@ -54,9 +54,9 @@ mod tests {
         assert_eq!(Prompt::parse(Some("none")), some(true, false, false));
         for wrong in ["none login", "select_account", "login x"] {
             let error = Prompt::parse(Some(wrong)).expect_err(wrong);
-            assert_eq!(error.says(), format!("Prompt parameter {wrong} is invalid or unsupported"));
+            assert_eq!(error.description(), format!("Prompt parameter {wrong} is invalid or unsupported"));
             assert_eq!(error.code(), Code::BadRequest);
         }
-        assert!(!Prompt::parse(Some(&"x".repeat(4000))).expect_err("long").says().contains("xx"));
+        assert!(!Prompt::parse(Some(&"x".repeat(4000))).expect_err("long").description().contains("xx"));
     }
 }

@@ -3,11 +3,11 @@
 //! It contains the authorization request, encrypted with a key that only this cluster has. So every node can read it,
 //! and none has to store it.
 //!
-//! | source        | requirement                                              | implemented in        |
-//! |---------------|----------------------------------------------------------|-----------------------|
-//! | RFC 9126 §2.2 | the reference expires, and cannot be guessed             | [`Reference::seal`]   |
-//! | RFC 9126 §2.2 | it is valid for the client that pushed the request       | [`open`]              |
-//! | RFC 9126 §4   | it gets one response, whichever nodes it is sent to (G4) | [`Reference::use_up`] |
+//! | source        | requirement                                              | implemented in         |
+//! |---------------|----------------------------------------------------------|------------------------|
+//! | RFC 9126 §2.2 | the reference expires, and cannot be guessed             | [`Reference::seal`]    |
+//! | RFC 9126 §2.2 | it is valid for the client that pushed the request       | [`open`]               |
+//! | RFC 9126 §4   | it gets one response, whichever nodes it is sent to (G4) | [`Reference::consume`] |
 
 use crate::{
     error::{Code, Error, Result},
@@ -104,10 +104,10 @@ impl Reference {
     ///
     /// # Errors
     /// `invalid_request_uri` if it has got one before, on whatever node; 503 without a decision.
-    pub async fn use_up(&self, app: &AppState, http: &HttpRequest) -> Result<()> {
+    pub async fn consume(&self, app: &AppState, http: &HttpRequest) -> Result<()> {
         let Some(once) = self.once.as_deref() else { return Ok(()) };
         let hash = secrets::hash(HandleKind::PushedRequest, once);
-        match single_use::use_up(app, http, hash, self.end).await? {
+        match single_use::consume(app, http, hash, self.end).await? {
             true => Ok(()),
             false => Err(Error::new(Code::InvalidRequestUri, "The request_uri was used before, or has expired.")),
         }

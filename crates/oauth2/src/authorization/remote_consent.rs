@@ -45,7 +45,7 @@ const MEMORY: Span = Span::from_secs(2 * csrf::PATIENCE);
 
 /// Returns the text to which the claim `csrf` is bound, beside the session. `id` tells consent requests apart.
 fn about(asked: &AuthorizeRequest<'_>, id: &str) -> String {
-    format!("{id} {}", consent::asked(asked.request))
+    format!("{id} {}", consent::canonical_params(asked.request))
 }
 
 fn proof<'p>(owner: &'p Caller, about: &'p str) -> csrf::Decision<'p> {
@@ -122,10 +122,10 @@ pub struct ConsentResponse {
 }
 
 impl ConsentResponse {
-    /// Verifies the response in a request with the session `token`, and uses it up.
+    /// Verifies the response in a request with the session `token`, and consumes it.
     ///
     /// # Errors
-    /// `invalid_request` with the fault.
+    /// `invalid_request` with the error.
     pub async fn read(asked: &AuthorizeRequest<'_>, token: Option<&str>) -> Result<Self> {
         let Request { app, http, params, .. } = asked.request;
         let sent =
@@ -159,7 +159,7 @@ impl ConsentResponse {
             details: details.map_err(|_| refused("authorization_details must be a list"))?,
         };
         let is_first =
-            single_use::use_up(app, http, secrets::hash(HandleKind::Consent, id), app.views().now() + MEMORY).await?;
+            single_use::consume(app, http, secrets::hash(HandleKind::Consent, id), app.views().now() + MEMORY).await?;
         if is_first { Ok(response) } else { Err(refused("the request was answered before")) }
     }
 

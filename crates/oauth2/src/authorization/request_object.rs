@@ -182,7 +182,7 @@ impl Object<'_> {
         let mut params = claimed(client_id, claims).ok_or_else(|| refused("a parameter is null"))?;
         let counts = |name: &str| match name {
             "client_id" | "request" | "request_uri" => false,
-            _ if own_parameters::is_asked(name) => !rules.is_alone && !claims.contains_key(name),
+            _ if own_parameters::is_from_client(name) => !rules.is_alone && !claims.contains_key(name),
             _ => true,
         };
         for (name, value) in request.params.iter().filter(|(name, _)| counts(name)) {
@@ -196,8 +196,9 @@ impl Object<'_> {
 pub fn claimed(client_id: &str, claims: &Map<String, Value>) -> Option<Params<'static>> {
     let mut params = Params::default();
     params.push("client_id", client_id.to_owned());
-    let is_param =
-        |name: &str| own_parameters::is_asked(name) && !RegisteredClaims::NAMES.contains(&name) && name != "client_id";
+    let is_param = |name: &str| {
+        own_parameters::is_from_client(name) && !RegisteredClaims::NAMES.contains(&name) && name != "client_id"
+    };
     for (name, value) in claims.iter().filter(|(name, _)| is_param(name)) {
         // AM's clients may write the scope as a list.
         let words = value.as_array().filter(|_| name == "scope");

@@ -16,7 +16,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// Parameter with which a client names the addressees of a token.
+/// Parameter with which a client names the audiences of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Parameter {
     /// `audience`
@@ -41,7 +41,7 @@ impl Parameter {
     }
 }
 
-/// Returns the addressees that a request names, beside the client itself.
+/// Returns the audiences that a request names, beside the client itself.
 ///
 /// # Errors
 /// `invalid_target` for a resource, and `invalid_request` for an audience, that the client may not name.
@@ -61,7 +61,7 @@ pub fn named(
     Ok(named)
 }
 
-/// Returns the addressees of an access token for a grant that was `authorized` for some, or for any: those that the
+/// Returns the audiences of an access token for a grant that was `authorized` for some, or for any: those that the
 /// token request names, or all that the client may still name.
 ///
 /// # Errors

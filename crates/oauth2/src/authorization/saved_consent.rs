@@ -40,7 +40,7 @@ const OTHER_PURPOSE: [&str; 7] = [
 ];
 
 /// Returns the attribute if it can hold consent for the client. The format has no way to write an id with a space.
-pub fn place<'a>(attribute: Option<&'a str>, client_id: &str) -> Option<&'a str> {
+pub fn usable_attribute<'a>(attribute: Option<&'a str>, client_id: &str) -> Option<&'a str> {
     let is_free = |name: &&str| {
         !name.starts_with('_') && !OTHER_PURPOSE.iter().any(|taken| taken.to_lowercase() == name.to_lowercase())
     };
@@ -116,7 +116,8 @@ fn attribute(app: &AppState, realm: &RealmPath) -> Option<Box<str>> {
 pub fn all(app: &AppState, user: &DocumentKey) -> BTreeMap<String, Vec<String>> {
     let (attribute, profile) = (attribute(app, &user.realm), app.views().entry(user));
     let profile = profile.as_ref().and_then(|entry| entry.json().as_object());
-    let values = profile.zip(place(attribute.as_deref(), "")).map(|(profile, attribute)| values(profile, attribute));
+    let values =
+        profile.zip(usable_attribute(attribute.as_deref(), "")).map(|(profile, attribute)| values(profile, attribute));
     let mut all: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (client, scopes) in values.iter().flatten().filter_map(|value| value.split_once(' ')) {
         all.entry(client.to_owned()).or_default().extend(scopes.split(' ').map(str::to_owned));
@@ -130,7 +131,7 @@ pub fn all(app: &AppState, user: &DocumentKey) -> BTreeMap<String, Vec<String>> 
 /// If the change was not written.
 pub async fn forget(app: &AppState, user: &DocumentKey, client_id: &str) -> std::result::Result<(), WriteError> {
     let attribute = attribute(app, &user.realm);
-    let Some(attribute) = place(attribute.as_deref(), client_id) else { return Ok(()) };
+    let Some(attribute) = usable_attribute(attribute.as_deref(), client_id) else { return Ok(()) };
     let forgotten = amend(app, user, |profile| {
         let before: Vec<String> = values(profile, attribute).into_iter().map(str::to_owned).collect();
         let is_other = |value: &&String| value.split(' ').next() != Some(client_id);
@@ -162,10 +163,10 @@ mod tests {
 
     #[test]
     fn consent_never_replaces_other_data() {
-        assert_eq!(place(Some("oauth2Consent"), "shop"), Some("oauth2Consent"));
+        assert_eq!(usable_attribute(Some("oauth2Consent"), "shop"), Some("oauth2Consent"));
         for attribute in ["userPassword", "_verifier", "username"] {
-            assert_eq!(place(Some(attribute), "shop"), None, "{attribute}");
+            assert_eq!(usable_attribute(Some(attribute), "shop"), None, "{attribute}");
         }
-        assert_eq!((place(Some("a"), "my shop"), place(None, "shop")), (None, None));
+        assert_eq!((usable_attribute(Some("a"), "my shop"), usable_attribute(None, "shop")), (None, None));
     }
 }

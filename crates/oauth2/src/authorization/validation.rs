@@ -25,7 +25,7 @@ use std::sync::Arc;
 const MAX_NONCE_BYTES: usize = 2048;
 
 /// Parameters of a request after all checks that need no user.
-pub struct Checked<'r> {
+pub struct ValidatedRequest<'r> {
     /// Content of the response.
     pub types: ResponseTypes,
     /// Requested scope, as far as the client may have it.
@@ -36,7 +36,7 @@ pub struct Checked<'r> {
     pub challenge: Option<Challenge>,
     /// Requested authorization details (RFC 9396).
     pub details: Vec<Value>,
-    /// Addressees of access tokens, beside the client (RFC 8707).
+    /// Audiences of access tokens, beside the client (RFC 8707).
     pub audience: Vec<Arc<str>>,
     /// The nonce.
     pub nonce: Option<&'r str>,
@@ -45,7 +45,7 @@ pub struct Checked<'r> {
     pub(crate) prompt: Prompt,
 }
 
-impl Checked<'_> {
+impl ValidatedRequest<'_> {
     /// Drops the claims and the ID token that depend on `declined` scopes.
     pub(crate) fn without(&mut self, declined: &[Arc<str>]) -> Result<()> {
         let is_declined = |name: &str| declined.iter().any(|scope| **scope == *name);
@@ -59,7 +59,7 @@ impl Checked<'_> {
 }
 
 /// Checks everything that does not depend on the user.
-pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Result<Checked<'r>, Failure> {
+pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Result<ValidatedRequest<'r>, Failure> {
     let params = asked.request.params;
     let mode = asked.requested.filter(|mode| asked.may_use(*mode));
     let mode = mode.ok_or_else(|| Error::invalid_request("Invalid parameter: response_mode"))?;
@@ -70,8 +70,8 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
         fapi::check_request(profile, asked)?;
     }
     if asked.client.must_sign_requests && !asked.request.reference.is_some_and(Reference::is_signed) {
-        let says = "Request must have a 'request' parameter the value of which must be a signed jwt";
-        return Err(Error::invalid_request(says).into());
+        let description = "Request must have a 'request' parameter the value of which must be a signed jwt";
+        return Err(Error::invalid_request(description).into());
     }
     let prompt = Prompt::parse(params.get("prompt")).map_err(Failure::Page)?;
     let nonce = params.get("nonce").filter(|nonce| nonce.len() <= MAX_NONCE_BYTES);
@@ -105,5 +105,5 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
         // A subject that cannot be issued must not fail later, after a code exists.
         asked.client.subject(&asked.provider, "")?;
     }
-    Ok(Checked { types, scope, claims, challenge, details, audience, nonce, signer, prompt })
+    Ok(ValidatedRequest { types, scope, claims, challenge, details, audience, nonce, signer, prompt })
 }

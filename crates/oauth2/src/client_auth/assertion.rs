@@ -3,15 +3,15 @@
 //! | requirement                                                               | implemented in       |
 //! |---------------------------------------------------------------------------|----------------------|
 //! | issuer and subject are the client                                         | [`Assertion::parse`] |
-//! | addressee and times                                                       | [`Assertion::check`] |
+//! | audience and times                                                        | [`Assertion::check`] |
 //! | signed with the client's key or secret, and with the registered algorithm | `Assertion::verify`  |
 //! | one use in the whole cluster                                              | [`Assertion::spend`] |
 //!
-//! Faults of an assertion itself are reported, because that helps the developer and says nothing about clients.
+//! Errors of an assertion itself are reported, because that helps the developer and says nothing about clients.
 
 use super::rejection::RejectionReason;
 use crate::{
-    external_jwt::{Accepted, Rules},
+    external_jwt::{AcceptedAssertion, AssertionSettings},
     params::Params,
     settings::{client::Client, provider::Provider, security_profile::Profile},
 };
@@ -55,11 +55,11 @@ impl<'p> Assertion<'p> {
     ///
     /// # Errors
     /// A message for the developer of the client.
-    pub fn check(&self, app: &AppState, realm: &RealmPath) -> Result<Accepted, &'static str> {
+    pub fn check(&self, app: &AppState, realm: &RealmPath) -> Result<AcceptedAssertion, &'static str> {
         if !Provider::of(app, realm).assertion_algorithms.contains(&self.signed.algorithm) {
             return Err("JWT signing algorithm is not supported");
         }
-        Rules::of(app, realm).check(app, realm, self.signed.unverified_claims(), self.whole)
+        AssertionSettings::of(app, realm).check(app, realm, self.signed.unverified_claims(), self.whole)
     }
 
     /// Checks the signature.
@@ -78,8 +78,8 @@ impl<'p> Assertion<'p> {
         client.verify(app, &self.signed, &client.assertion_algorithms).await.map(drop).ok_or(RejectionReason::NotSigned)
     }
 
-    /// Returns the command that uses up the assertion.
-    pub fn spend(&self, accepted: &Accepted, realm: &RealmPath) -> Spend {
+    /// Returns the command that consumes the assertion.
+    pub fn spend(&self, accepted: &AcceptedAssertion, realm: &RealmPath) -> Spend {
         accepted.spend(realm, "authenticate", &self.client)
     }
 }

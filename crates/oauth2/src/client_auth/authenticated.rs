@@ -2,7 +2,7 @@
 
 use crate::{
     authorization::redirect::Target, endpoints::backchannel::stored::BackchannelRequest, settings::client::Client,
-    tokens::active_token::Active,
+    tokens::active_token::ActiveToken,
 };
 use quorate_app::{app::AppState, identity::caller::Caller};
 use quorate_raft::{ClientId, RealmPath, Seq};
@@ -47,8 +47,8 @@ impl AuthenticatedClient {
 
     /// Returns the client that calls with a valid token of its own: only the client has got to see it. `None` for the
     /// token of a user.
-    pub fn by_token(app: &AppState, token: &Active) -> Option<Self> {
-        let facts = token.facts();
+    pub fn by_token(app: &AppState, token: &ActiveToken) -> Option<Self> {
+        let facts = token.metadata();
         let (client, fence) = Client::find(app, &facts.realm.into(), facts.client)?;
         (!facts.is_user && facts.owner == facts.client)
             .then(|| Self(ClientData { id: facts.client.into(), client, fence }))

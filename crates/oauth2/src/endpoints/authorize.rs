@@ -1,32 +1,32 @@
-//! The authorization endpoint. The order of the checks decides which error a request with several faults gets.
+//! The authorization endpoint. The order of the checks decides which error a request with several errors gets.
 //!
-//! | source                  | requirement                                          | implemented in            |
-//! |-------------------------|------------------------------------------------------|---------------------------|
-//! | RFC 6749 §3.1           | GET and POST; a parameter appears once               | `routes::serve_path`      |
-//! | RFC 6749 §4.1.1         | `response_type`, `client_id` REQUIRED                | [`answer`]                |
-//! | RFC 6749 §4.1.2.1       | no redirect before client and URI are validated      | [`answer`], [`Target`]    |
-//! | Multiple Response Types | `response_type`, `response_mode`                     | [`ResponseTypes`]         |
-//! | RFC 7636 §4.3           | the challenge                                        | [`pkce::challenge`]       |
-//! | RFC 6749 §3.3           | scope                                                | [`scope::resolve`]        |
-//! | OIDC Core §3.1.2.1      | `prompt`, `max_age`, `nonce`                         | [`Prompt`], `freshness`   |
-//! | OIDC Core §3.1.2.1      | `id_token_hint` must name the user who is logged in  | `is_expected`             |
-//! | OIDC Core §5.5          | `claims`                                             | [`ClaimsRequest`]         |
-//! | OIDC Core §5.5.1.1      | `acr_values` choose the journey                      | [`acr`]                   |
-//! | RFC 9126 §4             | a request that was pushed before                     | [`request_uri::resolve`]  |
-//! | RFC 9126 §5, §6         | or has to be                                         | [`answer`]                |
-//! | RFC 9101, OIDC Core §6  | a request that the client has signed                 | [`request_object`]        |
-//! | OIDC Core §3.1.2.3      | a session of this realm, or a login                  | `session`                 |
-//! | AM                      | policies grant or deny scope, or leave it to consent | [`scope_policy::put`]     |
-//! | RFC 6749 §10.2          | consent, asked now or saved before                   | `proceed`                 |
-//! | AM                      | or asked by a remote service                         | [`remote_consent`]        |
-//! | RFC 6749 §10.12         | CSRF                                                 | [`consent::is_authentic`] |
-//! | RFC 6749 §4.1.2, §4.2.2 | the response                                         | [`artifacts`]             |
-//! | AM                      | parameters that a script adds to it                  | [`response`]              |
-//! | RFC 9396 §3             | exactly what the client wants to do                  | [`authorization_details`] |
-//! | RFC 8707 §2.1           | services that the client wants tokens for            | [`resources::named`]      |
-//! | JARM                    | signed responses                                     | [`jarm::sign`]            |
-//! | Form Post Response Mode | a page that posts the response                       | `form_post`               |
-//! | RFC 9700 §4.12          | no form of a browser goes on to the client           | [`consent::leave`]        |
+//! | source                  | requirement                                          | implemented in                  |
+//! |-------------------------|------------------------------------------------------|---------------------------------|
+//! | RFC 6749 §3.1           | GET and POST; a parameter appears once               | `routes::serve_path`            |
+//! | RFC 6749 §4.1.1         | `response_type`, `client_id` REQUIRED                | [`handle`]                      |
+//! | RFC 6749 §4.1.2.1       | no redirect before client and URI are validated      | [`handle`], [`Target`]          |
+//! | Multiple Response Types | `response_type`, `response_mode`                     | [`ResponseTypes`]               |
+//! | RFC 7636 §4.3           | the challenge                                        | [`pkce::challenge`]             |
+//! | RFC 6749 §3.3           | scope                                                | [`scope::resolve`]              |
+//! | OIDC Core §3.1.2.1      | `prompt`, `max_age`, `nonce`                         | [`Prompt`], `freshness`         |
+//! | OIDC Core §3.1.2.1      | `id_token_hint` must name the user who is logged in  | `is_expected`                   |
+//! | OIDC Core §5.5          | `claims`                                             | [`ClaimsRequest`]               |
+//! | OIDC Core §5.5.1.1      | `acr_values` choose the journey                      | [`acr`]                         |
+//! | RFC 9126 §4             | a request that was pushed before                     | [`request_uri::resolve`]        |
+//! | RFC 9126 §5, §6         | or has to be                                         | [`handle`]                      |
+//! | RFC 9101, OIDC Core §6  | a request that the client has signed                 | [`request_object`]              |
+//! | OIDC Core §3.1.2.3      | a session of this realm, or a login                  | `session`                       |
+//! | AM                      | policies grant or deny scope, or leave it to consent | [`scope_policy::decide_scope`]  |
+//! | RFC 6749 §10.2          | consent, asked now or saved before                   | `proceed`                       |
+//! | AM                      | or asked by a remote service                         | [`remote_consent`]              |
+//! | RFC 6749 §10.12         | CSRF                                                 | [`consent::is_authentic`]       |
+//! | RFC 6749 §4.1.2, §4.2.2 | the response                                         | [`artifacts`]                   |
+//! | AM                      | parameters that a script adds to it                  | [`response`]                    |
+//! | RFC 9396 §3             | exactly what the client wants to do                  | [`authorization_details`]       |
+//! | RFC 8707 §2.1           | services that the client wants tokens for            | [`resources::named`]            |
+//! | JARM                    | signed responses                                     | [`jarm::sign`]                  |
+//! | Form Post Response Mode | a page that posts the response                       | `form_post`                     |
+//! | RFC 9700 §4.12          | no form of a browser goes on to the client           | [`consent::redirect_to_client`] |
 //!
 //! [`ClaimsRequest`]: crate::oidc::claims::ClaimsRequest
 //! [`ResponseTypes`]: crate::authorization::response_type::ResponseTypes
@@ -108,24 +108,24 @@ impl Decision {
 ///
 /// # Errors
 /// Errors to show on a page. All other errors are sent to the client.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     if let Some(page) = remote_consent::fetch_cookies(request) {
         return Ok(page);
     }
     if let Some((params, reference)) = request_uri::resolve(request)? {
-        return answer_resolved(&request.with(&params, &reference)).await;
+        return handle_resolved(&request.with(&params, &reference)).await;
     }
     match request_object::resolve(request).await {
-        Ok(None) => answer_resolved(request).await,
-        Ok(Some(params)) => answer_resolved(&request.with(&params, &Reference::signed(request.app))).await,
+        Ok(None) => handle_resolved(request).await,
+        Ok(Some(params)) => handle_resolved(&request.with(&params, &Reference::signed(request.app))).await,
         Err(error) => match AuthorizeRequest::of(request).await {
-            Ok(asked) if !error.is_unavailable() => asked.refuse(&error),
+            Ok(asked) if !error.is_unavailable() => asked.reject(&error),
             _ => Err(error),
         },
     }
 }
 
-async fn answer_resolved(request: &Request<'_>) -> Result<HttpResponse> {
+async fn handle_resolved(request: &Request<'_>) -> Result<HttpResponse> {
     let asked = AuthorizeRequest::of(request).await?;
     let is_pushed = request.reference.is_some_and(Reference::is_pushed);
     if !is_pushed && (asked.client.must_push || asked.provider.pushed.is_required) {
@@ -135,8 +135,8 @@ async fn answer_resolved(request: &Request<'_>) -> Result<HttpResponse> {
         Ok(response) => Ok(response),
         Err(Failure::Page(error)) => Err(error),
         Err(Failure::Client(error)) => {
-            asked.use_up().await?;
-            asked.refuse(&error)
+            asked.consume().await?;
+            asked.reject(&error)
         }
     }
 }
@@ -144,8 +144,8 @@ async fn answer_resolved(request: &Request<'_>) -> Result<HttpResponse> {
 /// Checks everything about a request that does not depend on the user.
 ///
 /// # Errors
-/// As [`answer`], and those that it sends to the client.
-pub async fn examine(request: &Request<'_>) -> Result<()> {
+/// As [`handle`], and those that it sends to the client.
+pub async fn validate(request: &Request<'_>) -> Result<()> {
     let asked = AuthorizeRequest::of(request).await?;
     let checked = check(&asked).await.map_err(Failure::into_error)?;
     freshness(&asked, checked.prompt)?;
@@ -175,7 +175,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
         journey: journey(owner),
         is_fresh: was_checked || returned_after.is_some_and(|after| owner.session.created > after),
     });
-    let (acr, journey) = match wanted.map(|wanted| wanted.judge(&asked.provider, login)) {
+    let (acr, journey) = match wanted.map(|wanted| wanted.evaluate(&asked.provider, login)) {
         None => (None, None),
         Some(acr::Verdict::Reached(class)) => (Some(class), None),
         Some(acr::Verdict::LogIn(journey)) => (None, Some(journey)),
@@ -185,7 +185,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
         if prompt.none {
             return Err(Error::of(Code::LoginRequired).into());
         }
-        let login = login::Demand { freshness, journey: journey.as_deref() };
+        let login = login::LoginRequirements { freshness, journey: journey.as_deref() };
         return login::redirect(asked.request, &asked.provider, login).map_err(Failure::Page);
     };
     if !is_expected(asked, hint.as_ref(), checked.claims.subject.as_deref(), &owner) {
@@ -201,10 +201,11 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     let by_name = checked.claims.scopes().into_iter().filter(|name| !has(&requested, name)).map(Arc::from);
     let by_name: Vec<Arc<str>> = by_name.collect();
     requested.extend(by_name.iter().cloned());
-    let verdict = scope_policy::put(app, asked.request.http, realm, client, &asked.settings, requested, who).await?;
+    let verdict =
+        scope_policy::decide_scope(app, asked.request.http, realm, client, &asked.settings, requested, who).await?;
     let details = std::mem::take(&mut checked.details);
     let mut details =
-        scope_policy::put_details(app, asked.request.http, realm, asked.client_id, &asked.settings, details, who)
+        scope_policy::decide_details(app, asked.request.http, realm, asked.client_id, &asked.settings, details, who)
             .await?;
     let mut to_ask = verdict.to_ask();
     let mut scope = verdict.with_owner();
@@ -213,7 +214,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
     // Scope granted by policy needs no consent. Without a policy set, even an empty scope needs it.
     let is_decided = asked.settings.scope_policy_set.is_some() && to_ask.is_empty() && details.to_ask.is_empty();
     let asks_consent = asked.settings.asks_consent && !is_decided;
-    let saved_in = saved_consent::place(asked.provider.openid.consent_attribute.as_deref(), asked.client_id);
+    let saved_in = saved_consent::usable_attribute(asked.provider.openid.consent_attribute.as_deref(), asked.client_id);
     let is_saved = || {
         let profile = app.views().entry(&owner.session.data.subject);
         let covers =
@@ -254,7 +255,7 @@ async fn proceed(asked: &AuthorizeRequest<'_>) -> std::result::Result<HttpRespon
         Some(script) => response::parameters(asked.request, client, owner.name(), script).await?,
         None => Vec::new(),
     };
-    asked.use_up().await.map_err(Failure::Page)?;
+    asked.consume().await.map_err(Failure::Page)?;
     let artifacts = artifacts::issue(asked, &checked, granted).await?;
     let mut parameters = artifacts.parameters(asked);
     let own = parameters.len();

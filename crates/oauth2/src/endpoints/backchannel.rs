@@ -4,7 +4,7 @@
 //! | CIBA Core    | requirement                                        | implemented in                         |
 //! |--------------|----------------------------------------------------|----------------------------------------|
 //! | §4           | settings of provider and client                    | `settings::backchannel`                |
-//! | §7.1, §7.3   | the client authenticates; parameters; the response | [`answer`]                             |
+//! | §7.1, §7.3   | the client authenticates; parameters; the response | [`handle`]                             |
 //! | §7.1.1       | signed requests                                    | `signed`                               |
 //! | §7.2         | exactly one hint                                   | `hint`                                 |
 //! | §8           | the user decides, once                             | [`approval`], [`stored`], `journey`    |
@@ -36,7 +36,7 @@ use crate::{
     },
     params::Params,
     request::Request,
-    response as http_answer, scope,
+    response, scope,
     scripts::scope::Purpose,
     settings::{
         backchannel::DeliveryMode, client::Client, grant_type::GrantType, provider::Provider, security_profile::Profile,
@@ -45,7 +45,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::identity::caller;
-use quorate_authn::journey::unattended::Reaches;
+use quorate_authn::journey::unattended::UserChannel;
 use quorate_raft::{FormatLevel, Span};
 use serde_json::json;
 use stored::{BackchannelRequest, Contents};
@@ -59,7 +59,7 @@ const MAX_TOKEN_BYTES: usize = 1024;
 ///
 /// # Errors
 /// See CIBA Core §13.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, realm) = (request.app, &request.realm);
     let provider = Provider::of(app, realm);
     let client = admit(request, &provider).await.map_err(|error| {
@@ -76,7 +76,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     if polls {
         answer["interval"] = json!(interval.0 / 1000);
     }
-    Ok(http_answer::json(StatusCode::OK, &answer))
+    Ok(response::json(StatusCode::OK, &answer))
 }
 
 /// Returns the client, if it can get tokens in this way. Nobody should be asked for a request that must fail later.
@@ -90,7 +90,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
         profile.check_client(client)?;
     }
     crate::settings::backchannel::check(client, profile, app.front())
-        .map_err(|says| Error::new(Code::UnauthorizedClient, says))?;
+        .map_err(|description| Error::new(Code::UnauthorizedClient, description))?;
     Signer::of_id_tokens(app, &request.realm, provider, client).await?;
     client.subject(provider, "")?;
     if app.format_level() < FormatLevel::L2 {
@@ -109,17 +109,17 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
         return Err(Error::new(Code::InvalidScope, "The scope must include openid"));
     }
     let user = hint::user(request, provider, asker).await?;
-    let standing = app.views().entry(&user).map(|entry| caller::standing(app.views(), &user, &entry));
+    let account_state = app.views().entry(&user).map(|entry| caller::account_state(app.views(), &user, &entry));
     let (acr, journey) = class(params, client, provider);
     Ok(Contents {
         user: user.id.to_string(),
-        user_fence: standing.filter(|standing| standing.active).map(|standing| standing.fence),
+        user_fence: account_state.filter(|account_state| account_state.active).map(|account_state| account_state.fence),
         scope,
         details: authorization_details::requested(params, provider, client)?,
         audience: resources::named(params, client, &settings, &[Parameter::Resource])?,
         message: binding_message(params)?,
         acr,
-        journey: journey.map(|name| (Reaches::of(app, &request.realm, &name), name)),
+        journey: journey.map(|name| (UserChannel::of(app, &request.realm, &name), name)),
         issuer: request.issuer().into(),
         mode: client.backchannel.mode,
         notification_token: notification_token(params, client.backchannel.mode)?,
@@ -132,7 +132,7 @@ fn class(params: &Params<'_>, client: &Client, provider: &Provider) -> (Option<S
     let Some(wanted) = RequestedClasses::of(None, params.get("acr_values"), client, provider) else {
         return (None, None);
     };
-    match wanted.judge(provider, None) {
+    match wanted.evaluate(provider, None) {
         Verdict::Reached(class) => (Some(class), None),
         Verdict::LogIn(_) | Verdict::Impossible => {
             wanted.mapped(provider).map(|(class, journey)| (class.clone(), journey.to_owned())).unzip()

@@ -3,11 +3,11 @@
 //!
 //! | source    | requirement                                        | implemented in                               |
 //! |-----------|----------------------------------------------------|----------------------------------------------|
-//! | 8628 §3.1 | the client authenticates; `scope` OPTIONAL         | [`answer`]                                   |
-//! | 8628 §3.2 | the response; `verification_url` for older devices | `Answer`                                     |
+//! | 8628 §3.1 | the client authenticates; `scope` OPTIONAL         | [`handle`]                                   |
+//! | 8628 §3.2 | the response; `verification_url` for older devices | `DeviceAuthorizationResponse`                |
 //! | 8628 §6.1 | user codes without letters that look alike         | `settings::device`                           |
 //! | 8628 §5.1 | few attempts to guess a user code                  | [`verification`](super::device_verification) |
-//! | 7636 §4.3 | a `code_challenge` binds the device code           | [`answer`]                                   |
+//! | 7636 §4.3 | a `code_challenge` binds the device code           | [`handle`]                                   |
 
 use crate::{
     authorization::{
@@ -17,7 +17,7 @@ use crate::{
     client_auth::authenticate,
     error::{Code, Error, Result, unexpected},
     request::{Endpoint, Request},
-    response as http_answer, scope,
+    response, scope,
     scripts::scope::Purpose,
     settings::{grant_type::GrantType, provider::Provider},
     tokens::admission,
@@ -39,7 +39,7 @@ const MAX_NONCE_BYTES: usize = 2048;
 
 /// Response (RFC 8628 §3.2).
 #[derive(Serialize)]
-struct Answer<'a> {
+struct DeviceAuthorizationResponse<'a> {
     device_code: String,
     user_code: &'a str,
     verification_uri: &'a str,
@@ -53,7 +53,7 @@ struct Answer<'a> {
 ///
 /// # Errors
 /// See RFC 8628 §3.2.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, realm, params) = (request.app, &request.realm, request.params);
     let client = authenticate(app, realm, request.http, params, request.reads).await?;
     let provider = Provider::of(app, realm);
@@ -94,16 +94,16 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
             Outcome::Issued { .. } => {
                 let own = || format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path());
                 let address = rules.verification_url.as_deref().map_or_else(own, str::to_owned);
-                let answer = Answer {
+                let answer = DeviceAuthorizationResponse {
                     device_code: code.reveal(),
                     user_code: &user_code,
                     verification_uri: &address,
                     verification_url: &address,
-                    verification_uri_complete: http_answer::with_query(address.clone(), [("user_code", &*user_code)]),
+                    verification_uri_complete: response::with_query(address.clone(), [("user_code", &*user_code)]),
                     expires_in: rules.ttl.0 / 1000,
                     interval: rules.interval.0 / 1000,
                 };
-                return Ok(http_answer::json(StatusCode::OK, &answer));
+                return Ok(response::json(StatusCode::OK, &answer));
             }
             Outcome::Refused(Refusal::Replayed) => {} // another device shows this code
             Outcome::Refused(refusal) => return Err(refusal.into()),

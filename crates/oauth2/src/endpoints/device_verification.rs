@@ -2,9 +2,9 @@
 //!
 //! | source      | requirement                                                   | implemented in |
 //! |-------------|---------------------------------------------------------------|----------------|
-//! | 8628 §3.3   | the person signs in, and sees client and code before deciding | [`answer`]     |
+//! | 8628 §3.3   | the person signs in, and sees client and code before deciding | [`handle`]     |
 //! | 8628 §5.1   | wrong codes are counted, too many block further ones          | `find`         |
-//! | 8628 §5.4   | a link with the code never connects a device by itself        | [`answer`]     |
+//! | 8628 §5.4   | a link with the code never connects a device by itself        | [`handle`]     |
 //! | 6749 §10.12 | the decision comes from a page of this server                 | `is_authentic` |
 //! | AM          | callers that hold the SSO token may decide without a page     | `is_authentic` |
 
@@ -17,7 +17,7 @@ use crate::{
     grants::basis::{Approval, Basis},
     oidc::logout_token,
     request::{Endpoint, Request},
-    response as http_answer,
+    response,
     scope::scope_policy,
     settings::{
         client::Client,
@@ -39,7 +39,7 @@ use quorate_app::{
     },
     state::layers::{Layers, PROVIDER},
 };
-use quorate_authn::attempts::{self, Attempt, Stopped};
+use quorate_authn::attempts::{self, Attempt, AttemptError};
 use quorate_base::text::locales::Locales;
 use quorate_crypto::secrets::{self, HandleKind};
 use quorate_pages::{
@@ -60,7 +60,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// Errors to show on a page.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, params) = (request.app, request.params);
     let accept = Accept::SessionIf(&|caller| is_owner(request, caller));
     let authenticated = |state| Some((state, Consistent::authenticate(state, request.http, accept)?));
@@ -78,15 +78,15 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let Some(typed) = params.get("user_code") else {
         return Ok(page::enter(&frame, &action, "", None));
     };
-    let code = provider.device.normal(typed);
+    let code = provider.device.normalize(typed);
     let (hash, device) = match find(state, request, &caller, &code).await {
         Ok(Some(found)) => found,
         Ok(None) => return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown))),
-        Err(Stopped::Paused(pause)) => {
+        Err(AttemptError::Paused(pause)) => {
             let minutes = pause.0.div_ceil(60_000).max(1);
             return Ok(page::enter(&frame, &action, "", Some(Problem::Paused(minutes))));
         }
-        Err(Stopped::Unavailable(unavailable)) => return Err(unavailable.into()),
+        Err(AttemptError::Unavailable(unavailable)) => return Err(unavailable.into()),
     };
     let client_id = device.request.client.as_str();
     let client = Client::find(app, &request.realm, client_id);
@@ -98,7 +98,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let asker = scope_policy::PolicySubject::Owner(&caller, address);
     let settings = provider.settings(&client);
     let (named, scope) = ((client_id, &*client), wishes.scope.clone());
-    let verdict = scope_policy::put(app, request.http, &request.realm, named, &settings, scope, asker).await?;
+    let verdict = scope_policy::decide_scope(app, request.http, &request.realm, named, &settings, scope, asker).await?;
 
     let proof = csrf::Decision { form: "device", session: &caller.hash, about: &code };
     // A GET changes nothing, whatever it contains.
@@ -155,7 +155,7 @@ async fn find(
     request: &Request<'_>,
     caller: &Caller,
     code: &str,
-) -> std::result::Result<Option<(TokenHash, Arc<StoredDevice>)>, Stopped> {
+) -> std::result::Result<Option<(TokenHash, Arc<StoredDevice>)>, AttemptError> {
     let app = request.app;
     let found = app.views().devices.of_user_code(&secrets::hash(HandleKind::UserCode, code));
     let found = found.filter(|(_, device)| {
@@ -204,8 +204,8 @@ fn authorize(
 /// Redirects to the login page, which leads back here with the same code.
 fn login(request: &Request<'_>) -> HttpResponse {
     let code = request.params.get("user_code").map(|code| ("user_code", code));
-    let goto = http_answer::with_query(format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path()), code);
+    let goto = response::with_query(format!("{}/{}", request.issuer(), Endpoint::DeviceUser.path()), code);
     let login = format!("{}/UI/Login", request.base_url().deployment());
-    let location = http_answer::with_query(login, [("realm", request.realm.as_str()), ("goto", &goto)]);
-    http_answer::redirect(StatusCode::FOUND, &location)
+    let location = response::with_query(login, [("realm", request.realm.as_str()), ("goto", &goto)]);
+    response::redirect(StatusCode::FOUND, &location)
 }

@@ -5,16 +5,16 @@
 //! | RP-Initiated Logout §2 | the hint is verified; it may have expired                        | [`Hint`]       |
 //! | RP-Initiated Logout §2 | `client_id` must fit the hint                                    | `client_of`    |
 //! | RP-Initiated Logout §3 | only registered URIs; checked before anything ends               | `destination`  |
-//! | RP-Initiated Logout §2 | the user confirms, unless the hint is from the browser's session | [`answer`]     |
-//! | AM                     | a hint without a browser ends its session                        | [`answer`]     |
-//! | AM                     | 204 without a redirect; browsers get a page                      | [`answer`]     |
+//! | RP-Initiated Logout §2 | the user confirms, unless the hint is from the browser's session | [`handle`]     |
+//! | AM                     | a hint without a browser ends its session                        | [`handle`]     |
+//! | AM                     | 204 without a redirect; browsers get a page                      | [`handle`]     |
 
 use crate::{
     authorization::redirect::{ResponseMode, Target},
     error::{Code, Error, Result},
     oidc::id_token::Hint,
     request::{Endpoint, Request},
-    response as http_answer,
+    response,
     settings::{checks::can_redirect_to, client::Client},
 };
 use actix_web::{
@@ -33,7 +33,7 @@ use quorate_raft::events::Whose;
 /// # Errors
 /// `bad_request` for a hint that is not from this realm, `redirect_uri_mismatch` for an unregistered URI. Nothing has
 /// ended then.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, http, realm, params, .. } = request;
     let invalid = || Error::new(Code::BadRequest, "invalid id_token_hint");
     let hint = params.get("id_token_hint").map(|sent| Hint::read(app, realm, sent).ok_or_else(invalid));
@@ -58,15 +58,15 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         sessions::end(app, caller).await?;
     }
     if let Some(session) = hinted.filter(|session| !browser.as_ref().is_some_and(|caller| session.is_of(caller))) {
-        session.end(app, (realm, hint.map_or(Whose::Realm, |hint| hint.whose(app, realm)))).await?;
+        session.end(app, (realm, hint.map_or(Whose::Realm, |hint| hint.user(app, realm)))).await?;
     }
 
     let mut response = match &destination {
         // A redirect after a form is held against the policy of its page.
         Some(location) if is_confirmed => onward(&frame(request), location),
-        Some(location) => http_answer::redirect(StatusCode::FOUND, location),
+        Some(location) => response::redirect(StatusCode::FOUND, location),
         None if wants_page(http) => logout::done(&frame(request), &login(request)),
-        None => http_answer::builder(StatusCode::NO_CONTENT).finish(),
+        None => response::builder(StatusCode::NO_CONTENT).finish(),
     };
     if browser.is_some() {
         for cookie in cookies::withdraw(app, http) {
@@ -89,7 +89,7 @@ fn frame(request: &Request<'_>) -> Frame {
 
 fn login(request: &Request<'_>) -> String {
     let address = format!("{}/UI/Login", request.app.front().context_path);
-    http_answer::with_query(address, [("realm", request.realm.as_str())])
+    response::with_query(address, [("realm", request.realm.as_str())])
 }
 
 /// Returns the client that asks for the logout, if the request names it.

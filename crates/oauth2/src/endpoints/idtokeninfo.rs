@@ -2,17 +2,17 @@
 //!
 //! | source        | requirement                                                   | implemented in |
 //! |---------------|---------------------------------------------------------------|----------------|
-//! | AM            | `id_token`, and in `claims` the names of the claims to return | [`answer`]     |
-//! | AM            | the client authenticates, unless the provider turns this off  | [`answer`]     |
-//! | RFC 8725 §3.9 | a client learns nothing about the tokens of others            | [`answer`]     |
-//! | AM            | signature, issuer and time are checked, revocation is not     | [`answer`]     |
+//! | AM            | `id_token`, and in `claims` the names of the claims to return | [`handle`]     |
+//! | AM            | the client authenticates, unless the provider turns this off  | [`handle`]     |
+//! | RFC 8725 §3.9 | a client learns nothing about the tokens of others            | [`handle`]     |
+//! | AM            | signature, issuer and time are checked, revocation is not     | [`handle`]     |
 
 use crate::{
     client_auth::authenticate,
     error::{Code, Error, Result},
     oidc::id_token,
     request::Request,
-    response as http_answer,
+    response,
     settings::{client::Client, provider::Provider},
 };
 use actix_web::{HttpResponse, http::StatusCode};
@@ -22,9 +22,9 @@ use quorate_crypto::jose::RegisteredClaims;
 ///
 /// # Errors
 /// `bad_request` for a token that is not valid, `invalid_client` if the caller is not its audience.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let (app, params) = (request.app, request.params);
-    let bad = |says: &'static str| Error::new(Code::BadRequest, says);
+    let bad = |description: &'static str| Error::new(Code::BadRequest, description);
     let token = params.get("id_token").ok_or_else(|| bad("no id_token in request"))?;
     let caller = match Provider::of(app, &request.realm).openid.guards_token_info {
         true => Some(authenticate(app, &request.realm, request.http, params, request.reads).await?),
@@ -47,5 +47,5 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         let names: Vec<&str> = names.split(',').map(str::trim).collect();
         claims.retain(|name, _| names.contains(&name.as_str()));
     }
-    Ok(http_answer::json(StatusCode::OK, &claims))
+    Ok(response::json(StatusCode::OK, &claims))
 }

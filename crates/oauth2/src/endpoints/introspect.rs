@@ -2,21 +2,21 @@
 //!
 //! | source    | requirement                                                | implemented in   |
 //! |-----------|------------------------------------------------------------|------------------|
-//! | 7662 §2.1 | `token` REQUIRED; the caller authenticates                 | [`answer`]       |
-//! |           | public clients cannot introspect                           | [`answer`]       |
+//! | 7662 §2.1 | `token` REQUIRED; the caller authenticates                 | [`handle`]       |
+//! |           | public clients cannot introspect                           | [`handle`]       |
 //! | 7662 §2.2 | inactive: only `{"active":false}`                          | `Inactive`       |
 //! | 7662 §4   | allowed: the clients in `aud`, the requesting client,      | `may_introspect` |
 //! |           | clients with a special scope in their profile              |                  |
 //! | AM        | a JWT in AM's form belongs to its `aud`, which is reported | `in_form_of_am`  |
 //! |           | as `client_id`                                             |                  |
-//! | 7662 §4   | for all others, the token looks inactive                   | [`answer`]       |
+//! | 7662 §4   | for all others, the token looks inactive                   | [`handle`]       |
 //! | 9701      | the response as a signed or encrypted JWT                  | `respond`        |
 
 use crate::{
     client_auth::{authenticate, authenticated::AuthenticatedClient},
     error::{Error, Result},
     request::Request,
-    response as http_answer, scope,
+    response, scope,
     settings::{
         algorithms::JwtKind,
         client::{INTROSPECT_ALL, INTROSPECT_ANY_REALM},
@@ -25,8 +25,8 @@ use crate::{
     },
     tokens::{
         active,
-        active_token::Active,
-        audience_claim::Addressees,
+        active_token::ActiveToken,
+        audience_claim::Audience,
         caveats::Caveats,
         client_based::AccessClaims,
         confirmation::Confirmation,
@@ -52,7 +52,7 @@ struct Inactive {
 
 /// Members of a response for an active token, in AM's order.
 #[derive(Serialize)]
-pub struct Answer<'t> {
+pub struct IntrospectionResponse<'t> {
     active: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     scope: Option<String>,
@@ -75,7 +75,7 @@ pub struct Answer<'t> {
     #[serde(rename = "auditTrackingId", skip_serializing_if = "Option::is_none")]
     audit_tracking_id: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    aud: Option<Addressees>,
+    aud: Option<Audience>,
     /// Who acts for the subject (RFC 8693 §4.1).
     #[serde(skip_serializing_if = "Option::is_none")]
     act: Option<Value>,
@@ -93,7 +93,7 @@ pub struct Answer<'t> {
 ///
 /// # Errors
 /// `invalid_client`, a missing `token`, or 503. An invalid token is not an error.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     if let Some(of_rpt) = rpt::introspect(request).await? {
         return Ok(of_rpt);
     }
@@ -117,7 +117,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
 
 /// Response as a JWT (RFC 9701 §5).
 #[derive(Serialize)]
-struct Statement<'s, T> {
+struct IntrospectionJwt<'s, T> {
     iss: String,
     aud: &'s str,
     iat: u64,
@@ -136,8 +136,8 @@ async fn respond(
     let asks = accepted.is_some_and(|accepted| accepted.to_ascii_lowercase().contains(TYPE));
     let on_demand = client.client.introspection_algorithm.map_or(Protection::Unknown, Protection::Signed);
     let form = client.client.introspection.or(asks.then_some(on_demand));
-    let Some(form) = form else { return Ok(http_answer::json(StatusCode::OK, told)) };
-    let statement = Statement {
+    let Some(form) = form else { return Ok(response::json(StatusCode::OK, told)) };
+    let statement = IntrospectionJwt {
         iss: request.issuer(),
         aud: client.id.as_str(),
         iat: request.app.views().now().unix_secs(),
@@ -146,14 +146,14 @@ async fn respond(
     let jwt = form
         .apply(request.app, &request.realm, provider, &client.client, (JwtKind::Introspection, TYPE), &statement)
         .await?;
-    let mut builder = http_answer::builder(StatusCode::OK);
+    let mut builder = response::builder(StatusCode::OK);
     Ok(builder.insert_header((header::CONTENT_TYPE, format!("application/{TYPE}"))).body(jwt))
 }
 
 /// Returns what is told about an active access token.
-pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t> {
-    let (facts, modification, of_am) = (token.facts(), token.modification(), in_form_of_am(token));
-    Answer {
+pub fn of_access_token<'t>(provider: &Provider, token: &'t ActiveToken) -> IntrospectionResponse<'t> {
+    let (facts, modification, of_am) = (token.metadata(), token.modification(), in_form_of_am(token));
+    IntrospectionResponse {
         active: true,
         scope: scope::joined(facts.scope),
         realm: facts.realm,
@@ -167,7 +167,7 @@ pub fn of_access_token<'t>(provider: &Provider, token: &'t Active) -> Answer<'t>
         subname: provider.subname.then_some(facts.owner),
         // As in AM's published answers, a client-based token has it among its own claims only.
         auth_level: match token {
-            Active::Opaque(_) if facts.is_user => Some(modification.auth_level.unwrap_or_default()),
+            ActiveToken::Opaque(_) if facts.is_user => Some(modification.auth_level.unwrap_or_default()),
             _ => None,
         },
         auth_grant_id: token.auth_grant_id(),
@@ -201,10 +201,10 @@ fn refresh_token(
     Ok(valid.map(|stored| (stored, caveats)))
 }
 
-fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &Provider) -> Answer<'t> {
+fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &Provider) -> IntrospectionResponse<'t> {
     let authorization = &stored.authorization;
     let owner = authorization.owner.as_str();
-    Answer {
+    IntrospectionResponse {
         active: true,
         scope: scope::joined(&caveats.scope(&authorization.scope)),
         realm: authorization.realm.as_str(),
@@ -228,17 +228,22 @@ fn of_refresh_token<'t>(stored: &'t StoredRefresh, caveats: Caveats, provider: &
 }
 
 /// Returns the claims of a JWT in AM's form; `None` for an opaque token and for a JWT in the form of RFC 9068.
-fn in_form_of_am(token: &Active) -> Option<&AccessClaims<'static>> {
+fn in_form_of_am(token: &ActiveToken) -> Option<&AccessClaims<'static>> {
     match token {
-        Active::ClientBased(claims) if !claims.is_standard => Some(claims),
-        Active::ClientBased(_) | Active::Opaque(_) => None,
+        ActiveToken::ClientBased(claims) if !claims.is_standard => Some(claims),
+        ActiveToken::ClientBased(_) | ActiveToken::Opaque(_) => None,
     }
 }
 
 /// Whether `client` may see an access token: it requested the token, is in its `aud`, or has a special scope. As in AM,
 /// requesting a JWT in AM's form counts only with `includeClientIdClaimInStatelessTokens`.
-fn may_introspect(request: &Request<'_>, provider: &Provider, client: &AuthenticatedClient, token: &Active) -> bool {
-    let (id, facts) = (client.id.as_str(), token.facts());
+fn may_introspect(
+    request: &Request<'_>,
+    provider: &Provider,
+    client: &AuthenticatedClient,
+    token: &ActiveToken,
+) -> bool {
+    let (id, facts) = (client.id.as_str(), token.metadata());
     let is_requester = facts.client == id && (provider.client_id_owns || in_form_of_am(token).is_none());
     may_see(client, &request.realm, &RealmPath::from(facts.realm), is_requester || token.is_addressed_to(id))
 }

@@ -4,10 +4,10 @@
 //! | RFC       | requirement                                         | implemented in                                     |
 //! |-----------|-----------------------------------------------------|----------------------------------------------------|
 //! | 9126 §2   | the client authenticates as at the token endpoint   | [`authenticate`]                                   |
-//! | 9126 §2.1 | `request_uri` is refused                            | [`answer`]                                         |
-//! | 9126 §2.1 | the checks of the authorization endpoint            | [`authorize::examine`]                             |
-//! | 9126 §3   | a signed request; in mode `JAR`, nothing beside it  | [`request_object`], [`answer`]                     |
-//! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`answer`]                                         |
+//! | 9126 §2.1 | `request_uri` is refused                            | [`handle`]                                         |
+//! | 9126 §2.1 | the checks of the authorization endpoint            | [`authorize::validate`]                            |
+//! | 9126 §3   | a signed request; in mode `JAR`, nothing beside it  | [`request_object`], [`handle`]                     |
+//! | 9126 §2.2 | 201 with `request_uri` and `expires_in`             | [`handle`]                                         |
 //! | 9126 §2.3 | errors are JSON, and never a redirect               | `routes::serve_path`                               |
 //! | 9126 §4   | the reference at the authorization endpoint         | [`request_uri`](crate::authorization::request_uri) |
 //! | 9126 §5   | provider or client require that requests are pushed | `AuthorizeRequest::of`                             |
@@ -19,7 +19,7 @@ use crate::{
     error::{Code, Error, Result},
     params::Params,
     request::Request,
-    response as http_answer,
+    response,
     settings::provider::Provider,
     tokens::dpop::Proof,
 };
@@ -35,7 +35,7 @@ const CREDENTIALS: [&str; 3] = ["client_secret", "client_assertion", "client_ass
 ///
 /// # Errors
 /// Those of client authentication, and those with which the authorization endpoint would answer the request.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let Request { app, realm, http, params, reads, .. } = request;
     let client = authenticate(app, realm, http, params, *reads).await?;
     if app.format_level() < FormatLevel::L2 {
@@ -45,7 +45,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     if params.get("request_uri").is_some() {
         return Err(Error::invalid_request("Invalid parameter: request_uri"));
     }
-    let is_asked = |name: &str| name != "client_id" && own_parameters::is_asked(name) && !CREDENTIALS.contains(&name);
+    let is_asked =
+        |name: &str| name != "client_id" && own_parameters::is_from_client(name) && !CREDENTIALS.contains(&name);
     let sent = params.iter().filter(|(name, value)| is_asked(name) && !value.is_empty());
     // A client that authenticates in the header need not repeat its id.
     let pushed = [("client_id", client.id.as_str())].into_iter().chain(sent);
@@ -68,8 +69,8 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
             Some(_) => return Err(Error::new(Code::InvalidDpopProof, "The proof is for another key than dpop_jkt.")),
         }
     }
-    authorize::examine(&request.with(&asked, &reference)).await?;
+    authorize::validate(&request.with(&asked, &reference)).await?;
     let until = app.views().now() + Span::from_secs(lifetime);
     let request_uri = reference.seal(request.app, &request.realm, client.id.as_str(), until, asked.iter())?;
-    Ok(http_answer::json(StatusCode::CREATED, &json!({ "request_uri": request_uri, "expires_in": lifetime })))
+    Ok(response::json(StatusCode::CREATED, &json!({ "request_uri": request_uri, "expires_in": lifetime })))
 }

@@ -2,8 +2,8 @@
 //!
 //! | source    | requirement                                            | implemented in                           |
 //! |-----------|--------------------------------------------------------|------------------------------------------|
-//! | 7009 §2.1 | `token` REQUIRED                                       | [`answer`]                               |
-//! | 7009 §2.1 | the client authenticates; a public client sends its id | [`answer`]                               |
+//! | 7009 §2.1 | `token` REQUIRED                                       | [`handle`]                               |
+//! | 7009 §2.1 | the client authenticates; a public client sends its id | [`handle`]                               |
 //! | 7009 §2.1 | only the client to which the token was issued          | `revoke_access` (raft), [`client_based`] |
 //! | 7009 §2.2 | unknown or expired: 200                                | `opaque`, `jws`                          |
 //! | AM        | bodies and texts; codes and ID tokens are rejected     | `opaque`, `jws`                          |
@@ -17,7 +17,7 @@ use crate::{
     error::{Code, Error, Result, unexpected},
     params::Params,
     request::Request,
-    response as http_answer,
+    response,
     tokens::{
         client_based::{self, Read},
         macaroon,
@@ -49,7 +49,7 @@ struct Empty {}
 ///
 /// # Errors
 /// `invalid_client`, a missing `token`, a token of another client, another kind of token, or 503.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let token = &*macaroon::to_revoke(request.app, token)?;
@@ -60,7 +60,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     } else {
         opaque(request, &client, token).await?;
     }
-    Ok(http_answer::json(StatusCode::OK, &Empty {}))
+    Ok(response::json(StatusCode::OK, &Empty {}))
 }
 
 /// Whether a request names an opaque access token that this node knows. Only such requests may come without the barrier.

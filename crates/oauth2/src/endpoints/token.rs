@@ -3,7 +3,7 @@
 //! | RFC                  | requirement                                     | implemented in                       |
 //! |----------------------|-------------------------------------------------|--------------------------------------|
 //! | 6749 §3.2            | POST only                                       | `routes::serve_path`                 |
-//! | 6749 §4.1.3, §4.4.2  | `grant_type` REQUIRED                           | [`answer`]                           |
+//! | 6749 §4.1.3, §4.4.2  | `grant_type` REQUIRED                           | [`handle`]                           |
 //! | 6749 §3.2.1          | the client authenticates                        | [`authenticate`](crate::client_auth) |
 //! | 6749 §5.2            | `unsupported_grant_type`, `unauthorized_client` | [`TokenRequest::admit`]              |
 //! | 6749 §5.1            | the response                                    | `issue::TokenResponse`               |
@@ -21,7 +21,7 @@ use crate::{
         saml2_bearer, token_exchange,
     },
     request::{Request, Unconfirmed},
-    response as http_answer,
+    response,
     settings::grant_type::GrantType,
     tokens::admission::TokenRequest,
     uma,
@@ -32,7 +32,7 @@ use actix_web::{HttpResponse, http::StatusCode};
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let grant_type = requested_grant_type(request)?;
     let client = authenticate(request.app, &request.realm, request.http, request.params, request.reads).await?;
     let mut asked = TokenRequest::admit(request, client, grant_type).await?;
@@ -43,14 +43,14 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
         GrantType::RefreshToken => refresh_token::grant(&mut asked).await?,
         GrantType::Password => Box::pin(password::grant(&asked)).await?,
         GrantType::Backchannel => Box::pin(backchannel::grant(&asked)).await?,
-        GrantType::UmaTicket => return Box::pin(uma::grant::answer(&asked)).await,
+        GrantType::UmaTicket => return Box::pin(uma::grant::handle(&asked)).await,
         GrantType::Device => Box::pin(device_code::grant(&asked)).await?,
         GrantType::TokenExchange => Box::pin(token_exchange::grant(asked)).await?,
         GrantType::JwtBearer => Box::pin(jwt_bearer::grant(&asked)).await?,
         GrantType::Saml2Bearer => Box::pin(saml2_bearer::grant(&asked)).await?,
         GrantType::Implicit => return Err(Error::of(Code::UnsupportedGrantType)),
     };
-    Ok(http_answer::json(StatusCode::OK, &response))
+    Ok(response::json(StatusCode::OK, &response))
 }
 
 /// Handles a request for client credentials or a token exchange without the read barrier (ADR 8).
@@ -73,7 +73,7 @@ pub(crate) async fn issue_optimistically(request: &Request<'_>) -> std::result::
         GrantType::TokenExchange => Box::pin(token_exchange::grant_optimistically(asked)).await?,
         _ => return Err(Unconfirmed::NeedsBarrier),
     };
-    Ok(http_answer::json(StatusCode::OK, &response))
+    Ok(response::json(StatusCode::OK, &response))
 }
 
 fn requested_grant_type(request: &Request<'_>) -> Result<GrantType> {

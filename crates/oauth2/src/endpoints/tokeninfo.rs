@@ -2,22 +2,22 @@
 //!
 //! | rule                                                             | implemented in                  |
 //! |------------------------------------------------------------------|---------------------------------|
-//! | the token is sent in the header; in header and query is an error | [`answer`]                      |
-//! | a token in the query needs `compat.tokeninfo_query_token`        | [`answer`]                      |
+//! | the token is sent in the header; in header and query is an error | [`handle`]                      |
+//! | a token in the query needs `compat.tokeninfo_query_token`        | [`handle`]                      |
 //! | the request's realm need not be the token's realm                | [`proof_of_possession::find`]   |
 //! | opaque token: a fixed set of members; client-based: every claim  | `members`                       |
 //! | one member per scope, with the owner's attribute of that name    | `attribute`                     |
 //! | AM: a script may tell other members instead                      | [`evaluate`]                    |
-//! | such members neither reveal secrets nor replace other members    | `PUBLIC_ATTRIBUTES`, [`answer`] |
+//! | such members neither reveal secrets nor replace other members    | `PUBLIC_ATTRIBUTES`, [`handle`] |
 
 use crate::{
     bearer,
     error::{Code, Error, Result},
     request::Request,
-    response as http_answer,
+    response,
     scripts::evaluate::evaluate,
     settings::{client::Client, provider::Provider},
-    tokens::{active_token::Active, proof_of_possession},
+    tokens::{active_token::ActiveToken, proof_of_possession},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::{principal::user_key, user_profile};
@@ -42,7 +42,7 @@ const PUBLIC_ATTRIBUTES: [&str; 10] = [
 /// Handles a token information request.
 ///
 /// # Errors `invalid_token`, or `invalid_request` for a token in two places.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let app = request.app;
     let in_query = request.params.get("access_token");
     let presented = bearer::from_header(request.http);
@@ -55,7 +55,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     }
     let presented = presented.or(in_query).ok_or_else(|| Error::no_bearer(&request.realm))?;
     let token = proof_of_possession::find_in(request, presented).await?.ok_or_else(invalid)?;
-    let facts = token.facts();
+    let facts = token.metadata();
     let realm = RealmPath::from(facts.realm);
     let mut body = members(&token);
     body.insert("expires_in".into(), token.expires_in(app).into());
@@ -76,13 +76,13 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     for (name, value) in told {
         body.entry(name).or_insert(value);
     }
-    Ok(http_answer::json(StatusCode::OK, &body))
+    Ok(response::json(StatusCode::OK, &body))
 }
 
-fn members(token: &Active) -> Map<String, Value> {
-    let facts = token.facts();
+fn members(token: &ActiveToken) -> Map<String, Value> {
+    let facts = token.metadata();
     let members = match token {
-        Active::Opaque(_) => json!({
+        ActiveToken::Opaque(_) => json!({
             "token_type": "Bearer",
             "scope": facts.scope,
             "client_id": facts.client,
@@ -91,10 +91,10 @@ fn members(token: &Active) -> Map<String, Value> {
             "authGrantId": token.auth_grant_id(),
             "auditTrackingId": token.audit_tracking_id(),
         }),
-        Active::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
+        ActiveToken::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
     };
     let mut members = if let Value::Object(members) = members { members } else { Map::new() };
-    if let (Active::Opaque(_), Ok(Value::Object(extra))) = (token, serde_json::to_value(token.modification())) {
+    if let (ActiveToken::Opaque(_), Ok(Value::Object(extra))) = (token, serde_json::to_value(token.modification())) {
         members.extend(extra);
     }
     members.entry("auth_level").or_insert_with(|| json!(0));

@@ -2,21 +2,21 @@
 //!
 //! | source           | requirement                                            | implemented in |
 //! |------------------|--------------------------------------------------------|----------------|
-//! | OIDC Core §5.3.1 | bearer token in header or form                         | [`answer`]     |
-//! | 6750 §2          | not in both at once                                    | [`answer`]     |
-//! | 6750 §3.1        | 401 `invalid_token`, 403 `insufficient_scope`          | [`answer`]     |
+//! | OIDC Core §5.3.1 | bearer token in header or form                         | [`handle`]     |
+//! | 6750 §2          | not in both at once                                    | [`handle`]     |
+//! | 6750 §3.1        | 401 `invalid_token`, 403 `insufficient_scope`          | [`handle`]     |
 //! | OIDC Core §5.4   | claims by scope                                        | [`UserClaims`] |
 //! | OIDC Core §5.5   | claims that the authorization request names            | [`UserClaims`] |
 //! | AM               | a script may compute the claims                        | [`UserClaims`] |
-//! | OIDC Core §8     | the subject is the client's                            | [`answer`]     |
-//! | OIDC Core §5.3.2 | `sub` always; signed responses contain `iss` and `aud` | [`answer`]     |
+//! | OIDC Core §8     | the subject is the client's                            | [`handle`]     |
+//! | OIDC Core §5.3.2 | `sub` always; signed responses contain `iss` and `aud` | [`handle`]     |
 
 use crate::{
     bearer,
     error::{Code, Error, Result},
     oidc::user_claims::UserClaims,
     request::Request,
-    response as http_answer,
+    response,
     settings::{algorithms::JwtKind, client::Client, openid::SubjectType, provider::Provider},
     tokens::proof_of_possession,
 };
@@ -31,7 +31,7 @@ use quorate_raft::RealmPath;
 ///
 /// # Errors
 /// See RFC 6750 §3.1.
-pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let app = request.app;
     let presented = match (bearer::from_header(request.http), request.params.get("access_token")) {
         (Some(_), Some(_)) => {
@@ -42,7 +42,7 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let presented = presented.ok_or_else(|| Error::no_bearer(&request.realm))?;
     let token = proof_of_possession::find_in(request, presented).await?.ok_or_else(invalid)?;
-    let facts = token.facts();
+    let facts = token.metadata();
     if facts.realm != request.realm.as_str() {
         return Err(invalid());
     }
@@ -69,10 +69,10 @@ pub async fn answer(request: &Request<'_>) -> Result<HttpResponse> {
     if provider.subname && client.openid.subject_type == SubjectType::Public {
         body.insert("subname".into(), facts.owner.into());
     }
-    let Some(form) = client.userinfo else { return Ok(http_answer::json(StatusCode::OK, &body)) };
+    let Some(form) = client.userinfo else { return Ok(response::json(StatusCode::OK, &body)) };
     body.insert("iss".into(), facts.issuer.into());
     body.insert("aud".into(), facts.client.into());
     let jwt = form.apply(app, &realm, &provider, &client, (JwtKind::UserInfo, "JWT"), &body).await?;
-    let mut builder = http_answer::builder(StatusCode::OK);
+    let mut builder = response::builder(StatusCode::OK);
     Ok(builder.insert_header((header::CONTENT_TYPE, "application/jwt")).body(jwt))
 }

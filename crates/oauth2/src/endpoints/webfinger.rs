@@ -34,7 +34,7 @@ pub async fn serve(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse 
 }
 
 async fn link(app: &AppState, http: &HttpRequest) -> Result<HttpResponse> {
-    let bad = |says: &'static str| Error::new(Code::BadRequest, says);
+    let bad = |description: &'static str| Error::new(Code::BadRequest, description);
     let params = Params::parse(&[http.query_string().as_bytes()])?;
     let (realm, _) = realm_of(app, Endpoint::OpenIdConfiguration, InPath::Nothing, http).await?;
     check_provider(app, Endpoint::OpenIdConfiguration, &realm).await?;

@@ -22,7 +22,7 @@ impl<'a> Actor<'a> {
 
     /// Whether `name` means this actor. AM's forms `(usr!bob)` and `(age!orders)` tell users from clients. A plain name
     /// means the client if the realm has one, because the name of a user may differ from it in letter case alone.
-    pub fn is_called(&self, name: &str) -> bool {
+    pub fn has_name(&self, name: &str) -> bool {
         let unwrapped = |start: &str| name.strip_prefix(start).and_then(|name| name.strip_suffix(')'));
         let is_own = |name: &str| user_id(name) == user_id(self.name);
         match (unwrapped("(usr!"), unwrapped("(age!")) {

@@ -24,7 +24,7 @@ use crate::{
     request::Request,
     scope::{
         self as scopes,
-        scope_policy::{self, Acting},
+        scope_policy::{self, Delegation},
     },
     scripts::scope::Purpose,
     settings::{
@@ -77,15 +77,15 @@ impl ExchangeRequest<'_> {
             return Err(Error::new(Code::UnauthorizedClient, "Public clients can't exchange tokens."));
         }
         let wanted = request.params.get("requested_token_type").map_or(Some(TokenType::Access), TokenType::parse);
-        let wanted = wanted.ok_or_else(|| record.refuse("it asked for a kind of token that is unknown"))?;
+        let wanted = wanted.ok_or_else(|| record.reject("it asked for a kind of token that is unknown"))?;
         let subject = self.presented(["subject_token", "subject_token_type"])?;
         let (kind, subject) = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
         if !provider.conversions.allow(kind, wanted) {
-            return Err(record.refuse("the provider does not exchange this kind of token for the one requested"));
+            return Err(record.reject("the provider does not exchange this kind of token for the one requested"));
         }
         let actor = self.presented(["actor_token", "actor_token_type"])?.map(|(_, actor)| actor);
         record.parties(&subject, actor.as_ref());
-        let by = Acting {
+        let by = Delegation {
             subject: subject.subject().with_level(client.exchange.level_for(subject.auth_level)),
             actor: presented::actor(request.app, &request.realm, actor.as_ref(), id),
             needs_permission: self.permitted(&subject, actor.as_ref())?,
@@ -97,20 +97,20 @@ impl ExchangeRequest<'_> {
         // Without any scope, no policy has given its permission.
         let needs_scope = !scope.is_empty() || by.needs_permission;
         let Request { app, http, realm, .. } = request;
-        let scope = scope_policy::for_another(app, http, realm, self.client, settings, scope, by).await?;
+        let scope = scope_policy::for_delegation(app, http, realm, self.client, settings, scope, by).await?;
         if needs_scope && scope.is_empty() {
-            return Err(record.refuse("no policy lets it have any of the scope"));
+            return Err(record.reject("no policy lets it have any of the scope"));
         }
         let exchanged = chain::extend(&subject, actor.as_ref());
         let mut exchanged =
-            exchanged.ok_or_else(|| record.refuse("too many exchanges stand behind the subject's token"))?;
+            exchanged.ok_or_else(|| record.reject("too many exchanges stand behind the subject's token"))?;
         let by = [Parameter::Audience, Parameter::Resource];
         exchanged.audience = resources::named(request.params, client, settings, &by)?;
         if client.exchange.outlives_subject {
             (exchanged.origins, exchanged.until) = (Vec::new(), None);
         }
         if wanted == TokenType::Id && !matches!(subject.owner, Owner::User(..)) {
-            return Err(record.refuse("it asked for an ID token about a client"));
+            return Err(record.reject("it asked for an ID token about a client"));
         }
         Ok(AllowedExchange { wanted, subject, actor, scope, approval, exchanged })
     }
@@ -125,13 +125,13 @@ impl ExchangeRequest<'_> {
             (Some(_), None) => return Err(missing(kind)),
             (Some(token), Some(kind)) => (token, kind),
         };
-        let kind = TokenType::parse(kind).ok_or_else(|| record.refuse("it sent a kind of token that is unknown"))?;
-        let token = Presented::read(request, kind, token)?.map_err(|cause| record.refuse(cause))?;
+        let kind = TokenType::parse(kind).ok_or_else(|| record.reject("it sent a kind of token that is unknown"))?;
+        let token = Presented::read(request, kind, token)?.map_err(|cause| record.reject(cause))?;
         // An administrator who asks for an explanation does not have the client's key.
         let key = token.key_of(id).filter(|_| !record.trail.is_dry_run());
         if key.is_some_and(|key| !proof_of_possession::proves(request.app, &request.realm, request.http, key)) {
             return Err(
-                record.refuse("it sent a token of its own without proof of the key to which the token is bound")
+                record.reject("it sent a token of its own without proof of the key to which the token is bound")
             );
         }
         Ok(Some((kind, token)))
@@ -142,16 +142,16 @@ impl ExchangeRequest<'_> {
         let Self { request, client: (id, client), settings, record, .. } = *self;
         if let Some(actor) = actor {
             if actor.act.is_some() {
-                return Err(record.refuse("the actor's token is itself used by somebody else"));
+                return Err(record.reject("the actor's token is itself used by somebody else"));
             }
             // Otherwise whoever gets to see a token could act in its owner's name.
             let names_client = |may_act| may_act::allows(may_act, id, None, true).is_ok();
             if !actor.aud.has(id) && !actor.may_act.as_ref().is_some_and(names_client) {
-                return Err(record.refuse("the actor's token is for another client"));
+                return Err(record.reject("the actor's token is for another client"));
             }
         }
         let rules = &client.exchange;
-        let said = match &subject.may_act {
+        let permission = match &subject.may_act {
             Some(claim) => {
                 record.trail.note(may_act::CLAIM);
                 let actor = actor.map(|token| presented::actor(request.app, &request.realm, Some(token), id));
@@ -159,11 +159,11 @@ impl ExchangeRequest<'_> {
             }
             None => Ok(Permission::ByPolicy),
         };
-        match said.map_err(|cause| record.refuse(cause))? {
+        match permission.map_err(|cause| record.reject(cause))? {
             Permission::Given => Ok(false),
             Permission::ByPolicy if settings.scope_policy_set.is_some() => Ok(true),
             Permission::ByPolicy => {
-                Err(record.refuse("neither the subject's token (`may_act`) nor a policy for scopes lets it act"))
+                Err(record.reject("neither the subject's token (`may_act`) nor a policy for scopes lets it act"))
             }
         }
     }
@@ -178,7 +178,7 @@ impl ExchangeRequest<'_> {
                 true => profile.scopes.clone(),
                 false => scopes::requested(request, (id, profile), settings, Purpose::AccessToken).await.map_err(
                     |error| match error.code() {
-                        Code::InvalidScope => record.refuse("it asked for scope that it may not have"),
+                        Code::InvalidScope => record.reject("it asked for scope that it may not have"),
                         _ => error,
                     },
                 )?,
@@ -188,7 +188,7 @@ impl ExchangeRequest<'_> {
             let asked_for = scope.len();
             scope.retain(|scope| subject.scope.contains(scope));
             if scope.is_empty() || (has_requested && scope.len() < asked_for) {
-                return Err(record.refuse("the subject's token does not have the scope"));
+                return Err(record.reject("the subject's token does not have the scope"));
             }
         }
         Ok(scope)

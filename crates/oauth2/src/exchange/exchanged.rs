@@ -1,13 +1,13 @@
 //! The properties that a token inherits in an exchange.
 
 use super::origin::Origin;
-use crate::tokens::{audience_claim::Addressees, modification::Content};
+use crate::tokens::{audience_claim::Audience, modification::Content};
 use quorate_raft::{Span, Stamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::Arc;
 
-/// Properties of tokens for which others were exchanged, or for which the client has named addressees.
+/// Properties of tokens for which others were exchanged, or for which the client has named audiences.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Exchanged {
@@ -20,7 +20,7 @@ pub struct Exchanged {
     /// Time at which the first of them expires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<Stamp>,
-    /// Addressees beside the client.
+    /// Audiences beside the client.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub audience: Vec<Arc<str>>,
 }
@@ -32,13 +32,13 @@ impl Exchanged {
     }
 
     /// Returns the content of an access token for `client` that is issued `now`.
-    pub fn shape(self, content: Content, client: &str, now: Stamp) -> Content {
+    pub fn apply_to(self, content: Content, client: &str, now: Stamp) -> Content {
         let Content { mut modification, mut ttl, .. } = content;
         if let Some(until) = self.until {
             ttl = ttl.min(Span(until.0.saturating_sub(now.0)));
         }
         if !self.audience.is_empty() {
-            let named = modification.aud.unwrap_or_else(|| Addressees::one(client));
+            let named = modification.aud.unwrap_or_else(|| Audience::one(client));
             modification.aud = Some(named.and(&self.audience));
         }
         (modification.act, modification.origins) = (self.act, self.origins);

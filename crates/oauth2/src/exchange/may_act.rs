@@ -50,7 +50,7 @@ pub fn allows(
             Err("`may_act` of the subject's token names actors in `sub`, and the request has no actor_token")
         }
         (Some(_), None) => Ok(Permission::ByPolicy),
-        (Some(actor), Some(_)) if names(may_act, "sub").into_iter().any(|name| actor.is_called(name)) => {
+        (Some(actor), Some(_)) if names(may_act, "sub").into_iter().any(|name| actor.has_name(name)) => {
             Ok(Permission::Given)
         }
         (Some(_), Some(_)) => Err("`may_act` of the subject's token does not name the actor in `sub`"),

@@ -53,8 +53,8 @@ impl Origin {
     pub fn is_live(&self, app: &AppState, realm: &RealmPath) -> bool {
         let owner = self.owner.as_ref().map(|(name, fence)| (name.as_str(), *fence));
         let stand = match &self.client {
-            Some((id, fence)) => principals::principals_stand(app, realm, (id.as_str(), *fence), owner),
-            None => owner.is_some_and(|owner| principals::user_stands(app, realm, owner)),
+            Some((id, fence)) => principals::are_current(app, realm, (id.as_str(), *fence), owner),
+            None => owner.is_some_and(|owner| principals::is_user_current(app, realm, owner)),
         };
         stand && !self.is_revoked(app)
     }

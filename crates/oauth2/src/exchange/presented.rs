@@ -2,7 +2,7 @@
 
 use super::{
     actor::Actor,
-    behind::{self, IdTokenGrant},
+    id_token_grant::{self, IdTokenGrant},
     origin::{self, Origin, Revocable},
 };
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
     request::Request,
     settings::exchange::TokenType,
     tokens::{
-        active, active_token::Active, audience_claim::Addressees, confirmation::Confirmation, owner::Owner,
+        active, active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation, owner::Owner,
         token_subject::TokenSubject,
     },
 };
@@ -30,8 +30,8 @@ pub struct Presented {
     pub sub: String,
     /// Scope that belongs to it.
     pub scope: Vec<Arc<str>>,
-    /// Addressees.
-    pub aud: Addressees,
+    /// Audiences.
+    pub aud: Audience,
     /// Time at which it expires.
     pub expires: Stamp,
     /// Time of the owner's login, seconds since the epoch.
@@ -82,13 +82,13 @@ impl Presented {
     ///
     /// # Errors
     /// The reason why it cannot be exchanged here.
-    pub fn of_access_token(request: &Request<'_>, token: &Active) -> std::result::Result<Self, Cause> {
-        let facts = token.facts();
+    pub fn of_access_token(request: &Request<'_>, token: &ActiveToken) -> std::result::Result<Self, Cause> {
+        let facts = token.metadata();
         if facts.realm != request.realm.as_str() {
             return Err(OF_OTHER_REALM);
         }
         let mut modification = token.modification();
-        if let Active::ClientBased(claims) = token {
+        if let ActiveToken::ClientBased(claims) = token {
             let hidden = request.app.ring().ok().and_then(|ring| claims.hidden(&ring));
             (modification.session, modification.origins) = hidden.ok_or(ENDED)?;
         }
@@ -96,8 +96,8 @@ impl Presented {
         let mut origins = modification.origins;
         origins.push(own.clone());
         let auth_time = match token {
-            Active::Opaque(token) => token.auth_time,
-            Active::ClientBased(claims) => claims.auth_time,
+            ActiveToken::Opaque(token) => token.auth_time,
+            ActiveToken::ClientBased(claims) => claims.auth_time,
         };
         Ok(Self {
             owner: match own.owner {
@@ -106,7 +106,7 @@ impl Presented {
             },
             sub: facts.owner.to_owned(),
             scope: facts.scope.to_vec(),
-            aud: modification.aud.unwrap_or_else(|| Addressees::one(facts.client)),
+            aud: modification.aud.unwrap_or_else(|| Audience::one(facts.client)),
             expires: facts.expires,
             auth_time,
             auth_level: modification.auth_level.unwrap_or_default(),
@@ -122,7 +122,7 @@ impl Presented {
     /// Reads the session of a user, which has no scope, and lets nobody act.
     pub fn of_session(caller: &Caller) -> Self {
         let data = &caller.session.data;
-        let client = Addressees::one(data.realm.as_str());
+        let client = Audience::one(data.realm.as_str());
         let (owner, session) = (Some((caller.name().into(), data.fence)), Some(SessionReference::of(caller)));
         Self {
             owner: Owner::User(caller.name().into(), data.fence),
@@ -153,38 +153,38 @@ impl Presented {
         let RegisteredClaims { aud, iat, exp, .. } = RegisteredClaims::of(&claims);
         let client = ClientId::from(aud.as_str().ok_or(NOT_OURS)?);
         let life = iat.integer().zip(exp.integer()).ok_or(NOT_OURS)?;
-        let expires = behind::counts_until(app, &request.realm, client.as_str(), life);
+        let expires = id_token_grant::valid_until(app, &request.realm, client.as_str(), life);
         if expires <= now.unix_secs() {
             return Err(NOT_OURS);
         }
-        let behind = text(behind::CLAIM).ok_or(TOO_OLD)?;
-        let behind = IdTokenGrant::open(&*app.ring().map_err(|_| NOT_OURS)?, behind).ok_or(TOO_OLD)?;
-        let grant = behind.grant().ok_or(TOO_OLD)?;
+        let id_token_grant = text(id_token_grant::CLAIM).ok_or(TOO_OLD)?;
+        let id_token_grant = IdTokenGrant::open(&*app.ring().map_err(|_| NOT_OURS)?, id_token_grant).ok_or(TOO_OLD)?;
+        let grant = id_token_grant.grant().ok_or(TOO_OLD)?;
         let own = Origin {
             token: Revocable::Id(grant),
             client: Some((client.clone(), grant_generation(&grant))),
-            owner: Some((behind.owner.clone(), behind.owner_fence)),
-            session: behind.session,
+            owner: Some((id_token_grant.owner.clone(), id_token_grant.owner_fence)),
+            session: id_token_grant.session,
             is_of_actor: false,
         };
-        let mut origins = behind.origins;
+        let mut origins = id_token_grant.origins;
         origins.push(own);
         if !origin::are_live(&origins, app, &request.realm) {
             return Err(ENDED);
         }
         Ok(Self {
-            sub: behind.owner.as_str().to_owned(),
+            sub: id_token_grant.owner.as_str().to_owned(),
             auth_time: number("auth_time").unwrap_or_else(|| now.unix_secs()),
             acr: text("acr").map(Into::into),
-            owner: Owner::User(behind.owner, behind.owner_fence),
-            scope: behind.scope,
-            aud: Addressees::one(client.as_str()),
+            owner: Owner::User(id_token_grant.owner, id_token_grant.owner_fence),
+            scope: id_token_grant.scope,
+            aud: Audience::one(client.as_str()),
             expires: Stamp::from_unix_secs(expires, now.era()),
-            auth_level: behind.auth_level,
+            auth_level: id_token_grant.auth_level,
             may_act: claims.remove(super::may_act::CLAIM),
             act: claims.remove("act"),
             cnf: None,
-            session: behind.session,
+            session: id_token_grant.session,
             origins,
         })
     }
@@ -227,7 +227,7 @@ impl Presented {
             owner: Owner::User(name.into(), quorate_raft::Seq(1)),
             sub: name.to_owned(),
             scope: Vec::new(),
-            aud: Addressees::one("app"),
+            aud: Audience::one("app"),
             expires: Stamp(1),
             auth_time: 0,
             auth_level: 0,

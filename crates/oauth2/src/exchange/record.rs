@@ -34,7 +34,7 @@ impl ExchangeRecord {
     }
 
     /// Notes the reason for a refusal, and returns the error for the client.
-    pub fn refuse(&self, cause: &'static str) -> Error {
+    pub fn reject(&self, cause: &'static str) -> Error {
         self.cause.get_or_init(|| cause);
         Error::invalid_request("Invalid token exchange.")
     }
@@ -46,7 +46,7 @@ impl ExchangeRecord {
 
     fn reason(&self, error: &Error) -> String {
         let noted = self.detail.get().map(String::as_str).or(self.cause.get().copied());
-        noted.unwrap_or(error.says()).to_owned()
+        noted.unwrap_or(error.description()).to_owned()
     }
 
     /// Writes the record of an exchange by `client`, which got a token or an `error`.

@@ -22,8 +22,8 @@ use crate::{
     settings::grant_type::GrantType,
     tokens::{
         admission::TokenRequest,
-        audience_claim::Addressees,
-        draft::Draft,
+        audience_claim::Audience,
+        draft::AccessTokenDraft,
         issue::{Grant, TokenResponse},
         owner::Owner,
         token_subject::TokenSubject,
@@ -33,7 +33,7 @@ use quorate_crypto::secrets;
 use quorate_raft::blacklist::Spend;
 use std::sync::Arc;
 
-/// Issues a token to the client itself (RFC 6749 §4.4). `assertion` uses up the client's assertion, if that is still to be done.
+/// Issues a token to the client itself (RFC 6749 §4.4). `assertion` consumes the client's assertion, if that is still to be done.
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
@@ -55,7 +55,7 @@ pub async fn grant(asked: &TokenRequest<'_>, assertion: Option<Spend>) -> Result
 pub async fn prepare<'g>(
     asked: &'g TokenRequest<'_>,
     scope: Vec<Arc<str>>,
-    default_audience: Option<Addressees>,
+    default_audience: Option<Audience>,
 ) -> Result<Grant<'g>> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
     let (app, profile) = (request.app, (client.id.as_str(), &*client.client));
@@ -63,13 +63,13 @@ pub async fn prepare<'g>(
     let scope = scope_policy::without_consent(app, http, &request.realm, profile, settings, scope, asker).await?;
     let details = authorization_details::requested(request.params, provider, &client.client)?;
     let details =
-        scope_policy::put_details(app, http, &request.realm, client.id.as_str(), settings, details, asker).await?;
+        scope_policy::decide_details(app, http, &request.realm, client.id.as_str(), settings, details, asker).await?;
     // Without a user, nobody can consent to what the policies leave open.
     let is_open = settings.scope_policy_set.is_none() || !settings.asks_consent;
     let granted = details.allowed.into_iter().filter(|detail| is_open || !details.to_ask.contains(detail)).collect();
     let audience = resources::named(request.params, &client.client, settings, &[Parameter::Resource])?;
     let id = secrets::new_grant_id(client.fence);
-    let draft = Draft {
+    let draft = AccessTokenDraft {
         request,
         client: profile,
         settings,
@@ -84,7 +84,7 @@ pub async fn prepare<'g>(
     content.modification.aud = content.modification.aud.or(default_audience);
     authorization_details::add(&mut content, granted);
     if let Some(addressed) = Exchanged::addressed(audience) {
-        content = addressed.shape(content, client.id.as_str(), app.views().now());
+        content = addressed.apply_to(content, client.id.as_str(), app.views().now());
     }
     Ok(Grant {
         app,

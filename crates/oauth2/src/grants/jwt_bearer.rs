@@ -3,13 +3,13 @@
 //! | source        | requirement                                               | implemented in   |
 //! |---------------|-----------------------------------------------------------|------------------|
 //! | 7523 §3       | the realm trusts the issuer, for this user and this scope | `TrustedIssuer`  |
-//! | 7523 §3       | signature, addressee, times; each assertion is used once  | [`external_jwt`] |
+//! | 7523 §3       | signature, audience, times; each assertion is used once   | [`external_jwt`] |
 //! | RFC 7521 §4.1 | no refresh token: the client gets a new assertion         | [`grant`]        |
 
 use crate::{
     error::{Code, Error, Result},
     external_jwt,
-    grants::trusted_issuer::{TrustedIssuer, Vouched},
+    grants::trusted_issuer::{AssertedUser, TrustedIssuer},
     tokens::{
         admission::TokenRequest, issue::TokenResponse, new_authorization::without_redirect, user_tokens::UserTokens,
     },
@@ -28,15 +28,15 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let (app, realm) = (request.app, &request.realm);
     let whole =
         request.params.get("assertion").ok_or_else(|| Error::invalid_request("Missing parameter, 'assertion'"))?;
-    let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
+    let invalid = |description: &'static str| Error::new(Code::InvalidGrant, description);
     let signed = UnverifiedJwt::parse(whole).ok_or_else(|| invalid("JWT is not valid"))?;
     let name = signed.registered_claims().iss.value().unwrap_or_default();
     let issuer = TrustedIssuer::of_jwt(request, name).await?.ok_or_else(|| invalid("Unknown JWT issuer"))?;
     let keys = issuer.keys.keys_for(app, &signed).await;
     let claims = signed.verify(&keys, &Algorithm::ASYMMETRIC).ok_or_else(|| invalid("JWT signature is invalid"))?;
-    let accepted = external_jwt::Rules::of(app, realm).check(app, realm, claims, whole).map_err(invalid)?;
-    let Vouched { key, entry, scope } = issuer.vouches(asked, claims).await?;
-    if !accepted.use_up((app, request.http), realm, "grant", name).await? {
+    let accepted = external_jwt::AssertionSettings::of(app, realm).check(app, realm, claims, whole).map_err(invalid)?;
+    let AssertedUser { key, entry, scope } = issuer.asserted_user(asked, claims).await?;
+    if !accepted.consume((app, request.http), realm, "grant", name).await? {
         return Err(invalid("JWT was used before"));
     }
     issue(asked, (&key, entry), scope).await
@@ -63,7 +63,7 @@ pub async fn issue(
         &request.realm,
         request.issuer().into(),
         (client.id.clone(), client.fence),
-        (OwnerId::from(name), caller::standing(app.views(), key, &entry).fence),
+        (OwnerId::from(name), caller::account_state(app.views(), key, &entry).fence),
         scope.clone(),
         (login.level, login.time),
     ));

@@ -1,13 +1,13 @@
 //! Resource owner password credentials grant (RFC 6749 §4.3). RFC 9700 §2.4 forbids it, so provider and client have to
 //! list it.
 //!
-//! | source      | requirement                                             | implemented in       |
-//! |-------------|---------------------------------------------------------|----------------------|
-//! | 6749 §4.3.2 | `username` and `password` REQUIRED, `scope` OPTIONAL    | [`grant`]            |
-//! | 6749 §4.3.2 | protected against brute force                           | the journey          |
-//! | AM          | `passwordGrantAuthService`, else the realm's default    | [`direct::identify`] |
-//! | AM          | another `auth_chain` needs `compat.auth_chain_any`      | `service`            |
-//! | AM          | a journey that asks for more than a password is a fault | [`grant`]            |
+//! | source      | requirement                                              | implemented in       |
+//! |-------------|----------------------------------------------------------|----------------------|
+//! | 6749 §4.3.2 | `username` and `password` REQUIRED, `scope` OPTIONAL     | [`grant`]            |
+//! | 6749 §4.3.2 | protected against brute force                            | the journey          |
+//! | AM          | `passwordGrantAuthService`, else the realm's default     | [`direct::identify`] |
+//! | AM          | another `auth_chain` needs `compat.auth_chain_any`       | `service`            |
+//! | AM          | a journey that asks for more than a password is an error | [`grant`]            |
 
 use crate::{
     error::{Code, Error, Result},
@@ -62,7 +62,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
             realm,
             request.issuer().into(),
             (client.id.clone(), client.fence),
-            (owner, caller::standing(app.views(), &key, &entry).fence),
+            (owner, caller::account_state(app.views(), &key, &entry).fence),
             scope.clone(),
             (level, login.time),
         )

@@ -19,7 +19,7 @@ use crate::{
     oidc::claims::ClaimsRequest,
     scope::{
         self,
-        scope_policy::{self, Acting, PolicySubject},
+        scope_policy::{self, Delegation, PolicySubject},
     },
     tokens::{admission::TokenRequest, details::Details, token_subject::TokenSubject},
 };
@@ -31,7 +31,7 @@ use std::{mem, sync::Arc};
 ///
 /// # Errors
 /// If nothing is left of the request: `invalid_scope` if it names the scope, otherwise `invalid_grant`. See also
-/// [`scope_policy::put`].
+/// [`scope_policy::decide_scope`].
 pub async fn reassess(
     asked: &TokenRequest<'_>,
     authorization: &Authorization,
@@ -57,14 +57,15 @@ pub async fn reassess(
     actions.retain(|action| authorization_details::is_allowed(provider, &client.client, action));
     let (app, http, id) = (request.app, request.http, client.id.as_str());
     let subject = subject(authorization, &details.basis);
-    let actions = scope_policy::put_details(app, http, &request.realm, id, settings, actions, subject).await?;
+    let actions = scope_policy::decide_details(app, http, &request.realm, id, settings, actions, subject).await?;
     details.authorized = actions.allowed;
 
     requested.retain(|scope| allowed.contains(scope));
     if had_rights && requested.is_empty() && details.authorized.is_empty() {
         let code = if request.params.get("scope").is_some() { Code::InvalidScope } else { Code::InvalidGrant };
-        let says = "The client's profile or a policy no longer allows any of the scope. Request a new authorization.";
-        return Err(Error::new(code, says));
+        let description =
+            "The client's profile or a policy no longer allows any of the scope. Request a new authorization.";
+        return Err(Error::new(code, description));
     }
     let scope = authorization.scope.iter().filter(|scope| allowed.contains(scope)).cloned().collect();
     Ok((Arc::new(Authorization { scope, details: details.to_text()?, ..authorization.clone() }), requested))
@@ -90,17 +91,17 @@ async fn by_policy(
     let (client, user) = ((client.id.as_str(), &*client.client), subject(authorization, basis));
     match &basis.approval {
         Approval::Consent | Approval::Journey => {
-            Ok(scope_policy::put(app, http, realm, client, settings, scope, user).await?.with_owner())
+            Ok(scope_policy::decide_scope(app, http, realm, client, settings, scope, user).await?.with_owner())
         }
         Approval::Direct => scope_policy::without_consent(app, http, realm, client, settings, scope, user).await,
         Approval::Exchange { actor, is_user, needs_permission } => {
-            let acting = Acting {
+            let acting = Delegation {
                 subject: TokenSubject::of(authorization, basis),
                 actor: Actor::named(app, realm, actor, *is_user),
                 needs_permission: *needs_permission,
                 trail: &PolicyTrail::default(),
             };
-            scope_policy::for_another(app, http, realm, client, settings, scope, acting).await
+            scope_policy::for_delegation(app, http, realm, client, settings, scope, acting).await
         }
     }
 }

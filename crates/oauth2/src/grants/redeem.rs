@@ -2,7 +2,7 @@
 //!
 //! A replay revokes the grant. The revocation must outlast the grant's ID tokens, because those can be exchanged (G3).
 
-use crate::{error::Result, exchange::behind, request::Request, tokens::revocation};
+use crate::{error::Result, exchange::id_token_grant, request::Request, tokens::revocation};
 use quorate_crypto::secrets::grant_set_hint;
 use quorate_raft::{
     Command, FormatLevel, Outcome, Refusal,
@@ -22,7 +22,7 @@ pub async fn propose(request: &Request<'_>, authorization: &Authorization, redem
         return Ok(app.propose(redemption.into()).await?);
     }
     if app.format_level() >= FormatLevel::L3 {
-        let revoke_for = behind::retention(app, realm, client.as_str());
+        let revoke_for = id_token_grant::retention(app, realm, client.as_str());
         return Ok(app.propose(Command::Redeem(Box::new(Redeem { redemption, revoke_for }))).await?);
     }
     // Until an upgrade is finalized, a second entry has to extend the revocation.

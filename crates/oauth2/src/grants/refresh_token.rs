@@ -117,7 +117,7 @@ fn narrowed(requested: Option<&str>, authorized: &[Arc<str>]) -> Result<Vec<Arc<
             None => unknown.push(value),
         }
     }
-    if unknown.is_empty() { Ok(granted) } else { Err(scope::refused(&unknown)) }
+    if unknown.is_empty() { Ok(granted) } else { Err(scope::invalid_scope(&unknown)) }
 }
 
 const UNKNOWN: &str = "it sent a refresh token that does not exist, has expired or is revoked";

@@ -13,8 +13,8 @@ mod assertion;
 use super::jwt_bearer::issue;
 use crate::{
     error::{Code, Error, Result},
-    external_jwt::{Accepted, Rules},
-    grants::trusted_issuer::{TrustedIssuer, Vouched},
+    external_jwt::{AcceptedAssertion, AssertionSettings},
+    grants::trusted_issuer::{AssertedUser, TrustedIssuer},
     tokens::{admission::TokenRequest, issue::TokenResponse},
 };
 use assertion::SamlAssertion;
@@ -38,17 +38,17 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let (app, realm) = (request.app, &request.realm);
     let sent =
         request.params.get("assertion").ok_or_else(|| Error::invalid_request("Missing parameter, 'assertion'"))?;
-    let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
+    let invalid = |description: &'static str| Error::new(Code::InvalidGrant, description);
     let text = decode(sent);
     let xml = text.as_deref().and_then(Xml::parse).ok_or_else(|| invalid(UNREADABLE))?;
     let name = assertion::issuer(xml.root()).map_err(invalid)?;
     let issuer = TrustedIssuer::find(app, realm, &name).ok_or_else(|| invalid("Unknown assertion issuer"))?;
     verify(&xml, &issuer).map_err(invalid)?;
-    let (now, rules) = (app.views().now(), Rules::of(app, realm));
-    let read = SamlAssertion::read(xml.root(), now.unix_secs(), &|url| rules.is_ours(app, realm, url));
+    let (now, rules) = (app.views().now(), AssertionSettings::of(app, realm));
+    let read = SamlAssertion::read(xml.root(), now.unix_secs(), &|url| rules.is_own_audience(app, realm, url));
     let SamlAssertion { id, expires, claims } = read.map_err(invalid)?;
-    let Vouched { key, entry, scope } = issuer.vouches(asked, &claims).await?;
-    if !Accepted::new(id, expires, now).use_up((app, request.http), realm, "saml", &name).await? {
+    let AssertedUser { key, entry, scope } = issuer.asserted_user(asked, &claims).await?;
+    if !AcceptedAssertion::new(id, expires, now).consume((app, request.http), realm, "saml", &name).await? {
         return Err(invalid("Assertion was used before"));
     }
     issue(asked, (&key, entry), scope).await

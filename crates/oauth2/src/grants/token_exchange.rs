@@ -27,7 +27,7 @@ use crate::{
     tokens::{
         admission::TokenRequest,
         details::Details,
-        draft::Draft,
+        draft::AccessTokenDraft,
         issue::{Grant, TokenResponse},
         new_authorization::without_redirect,
         owner::Owner,
@@ -151,7 +151,7 @@ impl Exchange<'_> {
                 (self.auth_level(), subject.auth_time),
             )
         });
-        let user = user_tokens::owner(asked, &authorization).map_err(|cause| self.record.refuse(cause))?;
+        let user = user_tokens::owner(asked, &authorization).map_err(|cause| self.record.reject(cause))?;
         if wanted == TokenType::Id {
             return id_token_alone(asked, &authorization, user.json()).await;
         }
@@ -172,7 +172,7 @@ impl Exchange<'_> {
         let Self { asked, subject, .. } = *self;
         let TokenRequest { http: request, client, provider, settings, .. } = asked;
         authorization_details::narrow(request.params, provider, &client.client, &[])?;
-        let draft = Draft {
+        let draft = AccessTokenDraft {
             request,
             client: (client.id.as_str(), &*client.client),
             settings,
@@ -185,7 +185,7 @@ impl Exchange<'_> {
         };
         let mut content = draft.modify().await?;
         content.modification.session = subject.session;
-        let content = exchanged.shape(content, client.id.as_str(), request.app.views().now());
+        let content = exchanged.apply_to(content, client.id.as_str(), request.app.views().now());
         let grant = Grant {
             app: request.app,
             realm: &request.realm,
@@ -217,7 +217,7 @@ async fn id_token_alone(
 ) -> Result<TokenResponse> {
     let TokenRequest { http: request, client, provider, settings, .. } = asked;
     let signer = Signer::of_id_tokens(request.app, &request.realm, provider, &client.client).await?;
-    let draft = id_token::Draft {
+    let draft = id_token::IdTokenDraft {
         request,
         provider,
         client: (client.id.as_str(), &*client.client),

@@ -29,7 +29,7 @@ use serde_json::{Map, Value};
 use std::sync::Arc;
 
 /// Active user for whom an issuer vouches.
-pub struct Vouched {
+pub struct AssertedUser {
     /// Key of the user's document.
     pub key: DocumentKey,
     /// The document.
@@ -70,21 +70,21 @@ impl TrustedIssuer {
 
     /// Returns the certificates whose keys sign its SAML assertions.
     pub fn saml_certificates(&self) -> Vec<&str> {
-        self.said().list("samlCertificates").unwrap_or_default()
+        self.attributes().list("samlCertificates").unwrap_or_default()
     }
 
     /// Returns user and scope for the claims of a verified assertion.
     ///
     /// # Errors
     /// `invalid_grant` if the issuer may not speak for the user, or there is none; `invalid_scope`.
-    pub async fn vouches(&self, asked: &TokenRequest<'_>, claims: &Map<String, Value>) -> Result<Vouched> {
+    pub async fn asserted_user(&self, asked: &TokenRequest<'_>, claims: &Map<String, Value>) -> Result<AssertedUser> {
         let TokenRequest { http: request, client, settings, .. } = asked;
         let (app, realm) = (request.app, &request.realm);
-        let invalid = |says: &'static str| Error::new(Code::InvalidGrant, says);
+        let invalid = |description: &'static str| Error::new(Code::InvalidGrant, description);
         let owner = self.owner(claims).map_err(invalid)?;
         let key = resolve_user(app.views(), realm, owner);
         let user = key.and_then(|key| Some((app.views().entry(&key)?, key)));
-        let user = user.filter(|(entry, key)| caller::standing(app.views(), key, entry).active);
+        let user = user.filter(|(entry, key)| caller::account_state(app.views(), key, entry).active);
         let (entry, key) = user.ok_or_else(|| invalid("Not able to read user information."))?;
         let name = entry.user_name(&key.id);
 
@@ -93,10 +93,10 @@ impl TrustedIssuer {
         let scope = self.limit(claims, scope);
         let asker = scope_policy::PolicySubject::User(name, jwt_bearer::login(app));
         let scope = scope_policy::without_consent(app, request.http, realm, profile, settings, scope, asker).await?;
-        Ok(Vouched { key, entry, scope })
+        Ok(AssertedUser { key, entry, scope })
     }
 
-    fn said(&self) -> Attributes<'_> {
+    fn attributes(&self) -> Attributes<'_> {
         Attributes::of(&self.settings)
     }
 
@@ -104,9 +104,9 @@ impl TrustedIssuer {
     fn owner<'c>(&self, claims: &'c Map<String, Value>) -> std::result::Result<&'c str, &'static str> {
         let text = |name: &str| claims.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
         RegisteredClaims::of(claims).sub.value().filter(|sub| !sub.is_empty()).ok_or("JWT is not valid")?;
-        let owner = text(self.said().text("resourceOwnerIdentityClaim").unwrap_or("sub"));
+        let owner = text(self.attributes().text("resourceOwnerIdentityClaim").unwrap_or("sub"));
         let owner = owner.ok_or("The assertion does not name the resource owner")?;
-        let allowed = self.said().list("allowedSubjects").filter(|names| !names.is_empty());
+        let allowed = self.attributes().list("allowedSubjects").filter(|names| !names.is_empty());
         match allowed.is_none_or(|names| names.contains(&owner)) {
             true => Ok(owner),
             false => Err("Issuer is not authorized to grant consent for this subject"),

@@ -7,13 +7,13 @@ use crate::{
     error::{Code, Error, Result},
     grants::client_credentials,
     request::Request,
-    response as http_answer, scope,
+    response, scope,
     scripts::{self, scope::Purpose},
     settings::{
         grant_type::GrantType,
         provider::{self, Format, Provider},
     },
-    tokens::{admission::TokenRequest, audience_claim::Addressees},
+    tokens::{admission::TokenRequest, audience_claim::Audience},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_crypto::keys::Algorithm;
@@ -26,7 +26,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// See RFC 6749 §5.2.
-pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     let (app, realm) = (request.app, &request.realm);
     match request.params.get("grant_type") {
         Some(name) if name == GrantType::ClientCredentials.name() => {}
@@ -46,7 +46,7 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
         }
     };
     let aud =
-        settings.audience.split_first().map(|(first, more)| Addressees::one(first.clone()).and(more).and(&[id.into()]));
+        settings.audience.split_first().map(|(first, more)| Audience::one(first.clone()).and(more).and(&[id.into()]));
     let mut grant = client_credentials::prepare(&asked, scope, aud).await?;
 
     let mut fields = scripts::properties(request, id);
@@ -58,7 +58,7 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
     if let Some(issuer) = &settings.issuer {
         grant.issuer = issuer.clone();
     }
-    Ok(http_answer::json(StatusCode::OK, &grant.issue(request.reads).await?.0))
+    Ok(response::json(StatusCode::OK, &grant.issue(request.reads).await?.0))
 }
 
 /// Returns the settings for tokens that resource servers verify themselves.

@@ -2,7 +2,7 @@
 //!
 //! | rule                                                                       | implemented in    |
 //! |----------------------------------------------------------------------------|-------------------|
-//! | grant type and binding as at the token endpoint                            | [`answer`]        |
+//! | grant type and binding as at the token endpoint                            | [`handle`]        |
 //! | the declared type of a token is a hint; each shows what it is              | `presented`       |
 //! | without an actor, the client itself stands for the subject                 | `permitted`       |
 //! | an actor must be named by `may_act` of the subject's token                 | `permitted`       |
@@ -29,10 +29,10 @@ use crate::{
     },
     oidc::id_token,
     request::Request,
-    response as http_answer,
+    response,
     scope::{
         self as scopes,
-        scope_policy::{self, Acting, PolicySubject},
+        scope_policy::{self, Delegation, PolicySubject},
     },
     scripts::scope::Purpose,
     settings::{
@@ -43,9 +43,9 @@ use crate::{
     },
     tokens::{
         active,
-        active_token::Active,
+        active_token::ActiveToken,
         admission::TokenRequest,
-        audience_claim::Addressees,
+        audience_claim::Audience,
         issue::{self, Grant},
         modification::{Content, Modification},
         proof_of_possession::{Binding, authorized},
@@ -66,7 +66,7 @@ const ENDED: &str = "the token does not exist, has expired or is revoked";
 const JWT: [&str; 2] = ["urn:ietf:params:oauth:token-type:jwt", "jwt"];
 
 /// Token that a client presents, with what policies see of it.
-struct Shown {
+struct PresentedToken {
     token: Presented,
     who: DecisionSubject,
     claims: Map<String, Value>,
@@ -78,7 +78,7 @@ struct Shown {
 ///
 /// # Errors
 /// One text for all refusals; the log has the reason.
-pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     let app = request.app;
     let own = authorized(request, &settings.exchange_scope).await?;
     if app.format_level() < FormatLevel::L2 {
@@ -94,7 +94,7 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
     asked.settings = signed(&asked.provider, asked.settings);
     let record = ExchangeRecord::default();
     let client = (asked.client.id.as_str(), &*asked.client.client);
-    let answered = match decide(request, settings, client, own.facts().scope, &record).await {
+    let answered = match decide(request, settings, client, own.metadata().scope, &record).await {
         Ok(allowed) => {
             let proved = asked.binding.take();
             asked.binding = if is_reissue(request) {
@@ -108,7 +108,7 @@ pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> R
         Err(error) => Err(error),
     };
     record.write(request, asked.client.id.as_str(), answered.as_ref().err());
-    Ok(http_answer::json(StatusCode::OK, &answered?))
+    Ok(response::json(StatusCode::OK, &answered?))
 }
 
 fn is_reissue(request: &Request<'_>) -> bool {
@@ -125,7 +125,7 @@ pub struct AllowedToken {
 /// steps.
 ///
 /// # Errors
-/// As [`answer`].
+/// As [`handle`].
 pub async fn decide(
     request: &Request<'_>,
     settings: &MicroserviceSettings,
@@ -133,7 +133,7 @@ pub async fn decide(
     scope: &[Arc<str>],
     record: &ExchangeRecord,
 ) -> Result<AllowedToken> {
-    let refused = |cause| record.refuse(cause);
+    let refused = |cause| record.reject(cause);
     let subject = presented(request, "subject_token")?;
     let subject = subject.ok_or_else(|| Error::invalid_request("Missing parameter, 'subject_token'"))?;
     let subject = subject.map_err(refused)?;
@@ -145,11 +145,11 @@ pub async fn decide(
     let content = if is_reissue(request) { by.reissued(scope).await? } else { by.by_policy().await? };
     let exchanged = chain::extend(&subject.token, of_actor);
     let exchanged = exchanged.ok_or_else(|| refused("too many exchanges stand behind the token"))?;
-    Ok(AllowedToken { subject: subject.token, content: exchanged.shape(content, client, request.app.views().now()) })
+    Ok(AllowedToken { subject: subject.token, content: exchanged.apply_to(content, client, request.app.views().now()) })
 }
 
 /// Reads a token, whatever the client says it is: the old service did not look at the type, and clients send wrong ones.
-fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Result<Shown, &'static str>>> {
+fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Result<PresentedToken, &'static str>>> {
     let Some(token) = request.params.get(name) else { return Ok(None) };
     let (app, realm) = (request.app, &request.realm);
     let session = request.reads.consistent().and_then(|state| state.lookup_session(token));
@@ -159,7 +159,7 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
         }
         let claims =
             Map::from_iter([("sub".to_owned(), json!(caller.name())), ("realm".to_owned(), json!(realm.as_str()))]);
-        return Ok(Some(Ok(Shown {
+        return Ok(Some(Ok(PresentedToken {
             token: Presented::of_session(&caller),
             who: DecisionSubject::session(app, &caller, None),
             claims,
@@ -170,9 +170,9 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
         Presented::of_access_token(request, &found).map(|token| {
             let fields = found.modification().fields;
             let usual = match &found {
-                Active::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
-                Active::Opaque(_) => json!({"iss": request.issuer(), "aud": token.aud, "scope": token.scope,
-                    "client_id": found.facts().client, "act": token.act}),
+                ActiveToken::ClientBased(claims) => serde_json::to_value(claims).unwrap_or_default(),
+                ActiveToken::Opaque(_) => json!({"iss": request.issuer(), "aud": token.aud, "scope": token.scope,
+                    "client_id": found.metadata().client, "act": token.act}),
             };
             let mut claims = fields.clone();
             claims.extend(usual.as_object().cloned().into_iter().flatten().filter(|(_, value)| !value.is_null()));
@@ -185,7 +185,7 @@ fn presented(request: &Request<'_>, name: &str) -> Result<Option<std::result::Re
     Ok(Some(read.map(|(token, mut claims, fields)| {
         // A pairwise subject would get past the policies about its user.
         claims.insert("sub".to_owned(), json!(token.sub));
-        Shown { who: token.subject().for_policies(app, realm, claims.clone()), token, claims, fields }
+        PresentedToken { who: token.subject().for_policies(app, realm, claims.clone()), token, claims, fields }
     })))
 }
 
@@ -196,8 +196,8 @@ struct Exchanger<'e> {
     client: &'e str,
     profile: &'e Client,
     record: &'e ExchangeRecord,
-    subject: &'e Shown,
-    actor: Option<&'e Shown>,
+    subject: &'e PresentedToken,
+    actor: Option<&'e PresentedToken>,
 }
 
 impl Exchanger<'_> {
@@ -232,7 +232,7 @@ impl Exchanger<'_> {
                 policy::Error::NoMatch => Error::of(Code::InvalidTarget),
                 policy::Error::Refused(cause) => {
                     tracing::info!(realm = %request.realm, "token exchange denied by policy: {cause}");
-                    record.refuse("a policy refuses its token exchange")
+                    record.reject("a policy refuses its token exchange")
                 }
                 policy::Error::Undecided(cause) => {
                     tracing::error!(realm = %request.realm, cause, "a policy for token exchange cannot decide");
@@ -240,14 +240,14 @@ impl Exchanger<'_> {
                 }
             }
         })?;
-        if !terms.allows_actor(|name| self.acting().is_called(name)) {
-            return Err(self.record.refuse("a policy does not name the one who acts among the allowed actors"));
+        if !terms.allows_actor(|name| self.acting().has_name(name)) {
+            return Err(self.record.reject("a policy does not name the one who acts among the allowed actors"));
         }
         let mut scope: Vec<Arc<str>> = terms.scopes().iter().map(|scope| (&**scope).into()).collect();
         scope.retain(|scope| !RESERVED.contains(&&**scope) || profile.scope(scope).is_some());
         let scope = self.restricted(scope).await?;
         let mut audiences = terms.audiences().iter().map(|name| Arc::from(&**name));
-        let aud = audiences.next().map(|first| Addressees::one(first).and(&audiences.collect::<Vec<_>>()));
+        let aud = audiences.next().map(|first| Audience::one(first).and(&audiences.collect::<Vec<_>>()));
         let lifetime = terms.lifetime().map_or(settings.lifetime, |seconds| Span::from_secs(seconds.into()));
         Ok(self.content(scope, aud, lifetime, terms.claims().clone()))
     }
@@ -259,7 +259,7 @@ impl Exchanger<'_> {
         if self.actor.is_some() || !may_look || !token.is_access_token() {
             return Err(self
                 .record
-                .refuse("only access tokens are issued again, without an actor, to who may introspect them"));
+                .reject("only access tokens are issued again, without an actor, to who may introspect them"));
         }
         let scope = self.restricted(token.scope.clone()).await?;
         Ok(self.content(scope, Some(token.aud.clone()), self.settings.lifetime, self.subject.fields.clone()))
@@ -277,9 +277,10 @@ impl Exchanger<'_> {
         let (client, settings) = ((client, profile), Provider::of(app, realm).settings(profile));
         let scope = scopes::validated(request, client, &settings, Purpose::AccessToken, scope, &offered).await?;
         let (subject, actor) = (subject.token.subject(), self.acting());
-        let acting = PolicySubject::Acting(Acting { subject, actor, needs_permission: false, trail: &record.trail });
-        let scope = scope_policy::put(app, http, realm, client, &settings, scope, acting).await?.with_owner();
-        if scope.is_empty() { Err(record.refuse("the scope policies deny all of the scope")) } else { Ok(scope) }
+        let acting =
+            PolicySubject::Acting(Delegation { subject, actor, needs_permission: false, trail: &record.trail });
+        let scope = scope_policy::decide_scope(app, http, realm, client, &settings, scope, acting).await?.with_owner();
+        if scope.is_empty() { Err(record.reject("the scope policies deny all of the scope")) } else { Ok(scope) }
     }
 
     /// Returns the part of `scope` that the client asks for; all of it if the client names none.
@@ -300,25 +301,25 @@ impl Exchanger<'_> {
         let names = |member| claim.map(|claim| may_act::names(claim, member)).unwrap_or_default();
         let (clients, subjects) = (names("client_id"), names("sub"));
         if !clients.is_empty() && !clients.contains(&self.client) {
-            return Err(self.record.refuse("`may_act` of the subject's token names other clients"));
+            return Err(self.record.reject("`may_act` of the subject's token names other clients"));
         }
         match self.actor {
             None if subjects.is_empty() => Ok(()),
             None => Err(self
                 .record
-                .refuse("`may_act` of the subject's token names actors, and the request has no actor_token")),
+                .reject("`may_act` of the subject's token names actors, and the request has no actor_token")),
             Some(actor) if actor.token.act.is_some() => {
-                Err(self.record.refuse("the actor's token is itself used by somebody else"))
+                Err(self.record.reject("the actor's token is itself used by somebody else"))
             }
-            Some(_) if subjects.into_iter().any(|name| self.acting().is_called(name)) => Ok(()),
-            Some(_) => Err(self.record.refuse("`may_act` of the subject's token does not name the actor in `sub`")),
+            Some(_) if subjects.into_iter().any(|name| self.acting().has_name(name)) => Ok(()),
+            Some(_) => Err(self.record.reject("`may_act` of the subject's token does not name the actor in `sub`")),
         }
     }
 
     fn content(
         &self,
         scope: Vec<Arc<str>>,
-        aud: Option<Addressees>,
+        aud: Option<Audience>,
         ttl: Span,
         mut fields: Map<String, Value>,
     ) -> Content {

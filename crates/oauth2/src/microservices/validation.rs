@@ -7,9 +7,9 @@ use crate::{
     exchange::presented::Presented,
     oidc::id_token,
     request::Request,
-    response as http_answer,
+    response,
     settings::provider::Provider,
-    tokens::{active, active_token::Active, client_based, proof_of_possession::authorized},
+    tokens::{active, active_token::ActiveToken, client_based, proof_of_possession::authorized},
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use serde_json::{Value, json};
@@ -18,11 +18,11 @@ use serde_json::{Value, json};
 ///
 /// # Errors
 /// See RFC 6750 §3.1, and a missing `token`.
-pub async fn answer(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>, settings: &MicroserviceSettings) -> Result<HttpResponse> {
     authorized(request, &settings.introspect_scope).await?;
     let token = request.params.get("token").ok_or_else(|| Error::invalid_request("Missing parameter: token"))?;
     let told = told(request, token)?.unwrap_or_else(|| json!({"active": false}));
-    Ok(http_answer::json(StatusCode::OK, &told))
+    Ok(response::json(StatusCode::OK, &told))
 }
 
 fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
@@ -34,13 +34,13 @@ fn told(request: &Request<'_>, token: &str) -> Result<Option<Value>> {
         })
     };
     if let Some(found) = active::find(app, request.http, token)? {
-        if found.facts().realm != realm.as_str() {
+        if found.metadata().realm != realm.as_str() {
             return Ok(None);
         }
         return Ok(match &found {
             // As they stand in the token: lists stay lists.
-            Active::ClientBased(claims) => with_active(serde_json::to_value(claims).ok()),
-            Active::Opaque(_) => {
+            ActiveToken::ClientBased(claims) => with_active(serde_json::to_value(claims).ok()),
+            ActiveToken::Opaque(_) => {
                 let body = introspect::of_access_token(&Provider::of(app, realm), &found);
                 serde_json::to_value(body).ok()
             }

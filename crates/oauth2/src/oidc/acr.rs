@@ -1,12 +1,12 @@
 //! Authentication context classes: which journey a request asks for, and which class it reached.
 //!
-//! | source             | requirement                                                   | implemented in              |
-//! |--------------------|---------------------------------------------------------------|-----------------------------|
-//! | OIDC Core §5.5.1.1 | `claims`, then `acr_values`, then the defaults                | [`RequestedClasses::of`]    |
-//! | AM                 | `loaMapping` maps classes to journeys; the first match counts | [`RequestedClasses::judge`] |
-//! | AM                 | another journey was used: log in with the requested one       | [`RequestedClasses::judge`] |
-//! | OIDC Core §5.5.1.1 | an essential class that cannot be reached is an error         | [`RequestedClasses::judge`] |
-//! | AM                 | `acr` is the class that was reached, or `0`                   | [`RequestedClasses::judge`] |
+//! | source             | requirement                                                   | implemented in                 |
+//! |--------------------|---------------------------------------------------------------|--------------------------------|
+//! | OIDC Core §5.5.1.1 | `claims`, then `acr_values`, then the defaults                | [`RequestedClasses::of`]       |
+//! | AM                 | `loaMapping` maps classes to journeys; the first match counts | [`RequestedClasses::evaluate`] |
+//! | AM                 | another journey was used: log in with the requested one       | [`RequestedClasses::evaluate`] |
+//! | OIDC Core §5.5.1.1 | an essential class that cannot be reached is an error         | [`RequestedClasses::evaluate`] |
+//! | AM                 | `acr` is the class that was reached, or `0`                   | [`RequestedClasses::evaluate`] |
 
 use super::claims::Classes;
 use crate::settings::{client::Client, provider::Provider};
@@ -67,7 +67,7 @@ impl RequestedClasses {
     }
 
     /// Compares the user's login with the requested classes; `None` if the user has not logged in.
-    pub fn judge(&self, provider: &Provider, login: Option<Login<'_>>) -> Verdict {
+    pub fn evaluate(&self, provider: &Provider, login: Option<Login<'_>>) -> Verdict {
         let essential = &self.0.essential;
         let Some((class, journey)) = self.mapped(provider) else {
             return if *essential { Verdict::Impossible } else { Verdict::Reached(NOT_REACHED.to_owned()) };
@@ -97,7 +97,7 @@ mod tests {
             |defaults: &[&str]| Client::compile(&json!({ "coreOpenIDClientConfig": { "defaultAcrValues": defaults } }));
         let judge = |wanted: &RequestedClasses, journey: &str, is_fresh: bool| {
             let login = (!journey.is_empty()).then_some(Login { journey, is_fresh });
-            wanted.judge(&provider, login)
+            wanted.evaluate(&provider, login)
         };
         let reached = |class: &str| Verdict::Reached(class.to_owned());
         let log_in = |journey: &str| Verdict::LogIn(journey.to_owned());

@@ -1,17 +1,17 @@
 //! ID tokens (OpenID Connect Core §2).
 //!
-//! | source                        | requirement                                                 | implemented in    |
-//! |-------------------------------|-------------------------------------------------------------|-------------------|
-//! | OIDC Core §2                  | `iss`, `sub`, `aud`, `exp`, `iat`, `auth_time`, `nonce`     | `Claims`          |
-//! | OIDC Core §2                  | `acr` and `amr` tell how the user logged in                 | `Claims`          |
-//! | OIDC Core §3.1.3.6, §3.3.2.11 | `at_hash` and `c_hash` for what is issued together          | [`IdToken::sign`] |
-//! | FAPI 1.0 Advanced §5.2.2.1    | `s_hash` for the parameter `state`                          | [`IdToken::sign`] |
-//! | OIDC Core §8                  | the subject is the client's                                 | [`IdToken::sign`] |
-//! | AM                            | AM's additional claims; `c_hash` also at the token endpoint | `Claims`          |
-//! | OIDC Core §5.4                | user claims if there is no access token to get them with    | [`Draft::claims`] |
-//! | AM                            | user claims where configured or requested                   | [`Draft::claims`] |
-//! | RFC 8693 §4.4                 | `may_act`: who may act for the subject                      | [`Draft::claims`] |
-//! | OIDC Core §3.1.2.1            | a token that comes back as hint may have expired            | [`Hint`]          |
+//! | source                        | requirement                                                 | implemented in           |
+//! |-------------------------------|-------------------------------------------------------------|--------------------------|
+//! | OIDC Core §2                  | `iss`, `sub`, `aud`, `exp`, `iat`, `auth_time`, `nonce`     | `Claims`                 |
+//! | OIDC Core §2                  | `acr` and `amr` tell how the user logged in                 | `Claims`                 |
+//! | OIDC Core §3.1.3.6, §3.3.2.11 | `at_hash` and `c_hash` for what is issued together          | [`IdToken::sign`]        |
+//! | FAPI 1.0 Advanced §5.2.2.1    | `s_hash` for the parameter `state`                          | [`IdToken::sign`]        |
+//! | OIDC Core §8                  | the subject is the client's                                 | [`IdToken::sign`]        |
+//! | AM                            | AM's additional claims; `c_hash` also at the token endpoint | `Claims`                 |
+//! | OIDC Core §5.4                | user claims if there is no access token to get them with    | [`IdTokenDraft::claims`] |
+//! | AM                            | user claims where configured or requested                   | [`IdTokenDraft::claims`] |
+//! | RFC 8693 §4.4                 | `may_act`: who may act for the subject                      | [`IdTokenDraft::claims`] |
+//! | OIDC Core §3.1.2.1            | a token that comes back as hint may have expired            | [`Hint`]                 |
 
 use super::{
     session_reference::SessionReference,
@@ -21,7 +21,7 @@ use super::{
 use crate::{
     client_auth::authenticated::AuthenticatedClient,
     error::Result,
-    exchange::{behind, may_act},
+    exchange::{id_token_grant, may_act},
     request::Request,
     scripts,
     settings::{
@@ -45,7 +45,7 @@ const ID_TOKEN: &str = "id_token";
 const OPS: &str = "org.forgerock.openidconnect.ops";
 
 /// ID token before anything is issued. Scripts may fail, so they run now.
-pub struct Draft<'d> {
+pub struct IdTokenDraft<'d> {
     /// Token request, or authorization request.
     pub request: &'d Request<'d>,
     /// The realm's provider.
@@ -62,7 +62,7 @@ pub struct Draft<'d> {
     pub is_all_it_gets: bool,
 }
 
-impl Draft<'_> {
+impl IdTokenDraft<'_> {
     /// Returns the claims about the user, and who may act for the subject.
     ///
     /// # Errors
@@ -117,7 +117,7 @@ pub struct IdToken<'t> {
     pub settings: &'t TokenSettings,
     /// Authorization by the resource owner.
     pub authorization: &'t Authorization,
-    /// Result of [`Draft::claims`].
+    /// Result of [`IdTokenDraft::claims`].
     pub claims: Map<String, Value>,
     /// Code that is issued with the ID token, or that was redeemed for it.
     pub code: Option<&'t str>,
@@ -200,7 +200,7 @@ impl Hint {
     }
 
     /// Returns the user that the token is about. A pairwise subject does not tell who it is.
-    pub fn whose(&self, app: &AppState, realm: &RealmPath) -> Whose {
+    pub fn user(&self, app: &AppState, realm: &RealmPath) -> Whose {
         match Client::find(app, realm, &self.client) {
             Some((client, _)) if client.openid.subject_type != SubjectType::Pairwise => {
                 Whose::User(self.subject.as_str().into())
@@ -272,7 +272,7 @@ impl IdToken<'_> {
             realm: self.realm.as_str(),
             nonce: authorization.nonce.as_deref(),
             act: exchanged.and_then(|exchanged| exchanged.act.as_ref()),
-            auth_grant: can_return.then(|| behind::seal(&signer.ring, authorization, &details)).transpose()?,
+            auth_grant: can_return.then(|| id_token_grant::seal(&signer.ring, authorization, &details)).transpose()?,
             exp: self.expires_by(&details),
             iat,
             token_type: "JWTToken",

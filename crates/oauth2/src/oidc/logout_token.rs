@@ -1,10 +1,10 @@
 //! Telling clients that a session has ended (OpenID Connect Back-Channel Logout 1.0).
 //!
-//! | source                   | requirement                                            | implemented in |
-//! |--------------------------|--------------------------------------------------------|----------------|
-//! | Back-Channel Logout §2.2 | a client registers an address; `sid` where it wants it | [`remember`]   |
-//! | Back-Channel Logout §2.4 | the claims of a logout token; never a `nonce`          | `Claims`       |
-//! | Back-Channel Logout §2.6 | the same token has the same `jti`, however often sent  | [`Notice`]     |
+//! | source                   | requirement                                            | implemented in         |
+//! |--------------------------|--------------------------------------------------------|------------------------|
+//! | Back-Channel Logout §2.2 | a client registers an address; `sid` where it wants it | [`remember`]           |
+//! | Back-Channel Logout §2.4 | the claims of a logout token; never a `nonce`          | `Claims`               |
+//! | Back-Channel Logout §2.6 | the same token has the same `jti`, however often sent  | [`LogoutNotification`] |
 //!
 //! A session keeps the clients that got an ID token in it, as properties. So whichever node sees the session end knows
 //! whom to tell, however long ago that was. A client-based session gets a stored copy for this.
@@ -75,7 +75,7 @@ pub async fn remember(
 }
 
 /// Client that has to learn that a session has ended.
-pub struct Notice {
+pub struct LogoutNotification {
     ended: EndedSession,
     client: String,
     /// `sid` and issuer, as in the property.
@@ -98,7 +98,7 @@ struct Claims<'c> {
     cause: &'static str,
 }
 
-impl Notice {
+impl LogoutNotification {
     /// Returns the notices for a session that has ended.
     pub fn of(ended: &EndedSession) -> impl Iterator<Item = Self> + '_ {
         let properties = &ended.session.data.properties;
@@ -113,7 +113,7 @@ impl Notice {
     ///
     /// # Errors
     /// If the sessions of the user cannot be listed.
-    pub async fn goes_on(&self, app: &AppState) -> std::result::Result<bool, Unavailable> {
+    pub async fn is_replaced(&self, app: &AppState) -> std::result::Result<bool, Unavailable> {
         let name = format!("{PROPERTY}{}", self.client);
         let others =
             app.sessions_of(SessionSelection::Subject(self.ended.session.data.subject.clone()), MAX_SESSIONS).await?;

@@ -87,8 +87,9 @@ impl Signer {
             }
             SignatureAlgorithm::Secret(mac) => {
                 let secret = client.secrets.current(app).filter(|secret| !client.public && mac.accepts(secret));
-                let says = "The client needs a longer secret, or has to get it anew, to have responses signed with it";
-                secret.ok_or_else(|| Error::new(Code::ServerError, says))?
+                let description =
+                    "The client needs a longer secret, or has to get it anew, to have responses signed with it";
+                secret.ok_or_else(|| Error::new(Code::ServerError, description))?
             }
         };
         Ok(Self { ring, app: app.clone(), realm: realm.clone(), algorithm, secret, recipient: None })

@@ -15,7 +15,7 @@
 use crate::{
     error::Result,
     settings::client::{Client, RESERVED},
-    tokens::{audience_claim::Addressees, modification::Modification, token_subject::TokenSubject},
+    tokens::{audience_claim::Audience, modification::Modification, token_subject::TokenSubject},
 };
 use actix_web::HttpRequest;
 use quorate_app::{
@@ -57,7 +57,7 @@ pub async fn modify(
     };
     let mut permissions = granted(app, http, realm, &first, asker).await?.unwrap_or_default();
     permissions.retain(|permission| !RESERVED.contains(&&**permission) || client.scope(permission).is_some());
-    let aud = (!permissions.is_empty()).then(|| Addressees::one(first.provider));
+    let aud = (!permissions.is_empty()).then(|| Audience::one(first.provider));
     let policy_result = Some(aud.is_some());
     Ok((permissions, Modification { aud, policy_result, ..Modification::default() }))
 }
@@ -131,7 +131,7 @@ mod tests {
             assert_eq!(scope.join(" "), granted);
             assert_eq!(
                 modification,
-                Modification { aud: aud.map(Addressees::one), policy_result: Some(result), ..Modification::default() }
+                Modification { aud: aud.map(Audience::one), policy_result: Some(result), ..Modification::default() }
             );
             assert_eq!(Modification::from_text(&modification.to_text()), modification);
         }

@@ -4,11 +4,11 @@
 //! | topic                                                                       | implemented in                        |
 //! |-----------------------------------------------------------------------------|---------------------------------------|
 //! | switch and policy set: from the provider, or the client's override          | `TokenSettings::scope_policy_set`     |
-//! | the scopes are the resources; `environment.clientId` is set                 | [`put`]                               |
-//! | so are the types of authorization details; the environment has their values | [`put_details`]                       |
+//! | the scopes are the resources; `environment.clientId` is set                 | [`decide_scope`]                      |
+//! | so are the types of authorization details; the environment has their values | [`decide_details`]                    |
 //! | subject: a user with or without a session, or a client                      | [`PolicySubject`], [`TokenSubject`]   |
-//! | subject of an exchanged token, with the claim `actor`                       | [`Acting`]                            |
-//! | `allowedActors` among the response attributes: who may act for the subject  | [`for_another`]                       |
+//! | subject of an exchanged token, with the claim `actor`                       | [`Delegation`]                        |
+//! | `allowedActors` among the response attributes: who may act for the subject  | [`for_delegation`]                    |
 //! | `GRANT: true`: granted; `false`: dropped; otherwise undecided               | `outcome`, [`Verdict`]                |
 //! | undecided: needs consent; without a user, dropped unless consent is implied | `authorize`, `Verdict::without_owner` |
 //!
@@ -54,7 +54,7 @@ pub enum PolicySubject<'a> {
     /// A user without a session, by name.
     User(&'a str, Login<'a>),
     /// Somebody who acts for another.
-    Acting(Acting<'a>),
+    Acting(Delegation<'a>),
 }
 
 impl PolicySubject<'_> {
@@ -73,7 +73,7 @@ impl PolicySubject<'_> {
             }
             Self::Client => plain(TokenSubject::Client(client)),
             Self::User(name, login) => plain(TokenSubject::User(name, login)),
-            Self::Acting(Acting { subject, actor, .. }) => {
+            Self::Acting(Delegation { subject, actor, .. }) => {
                 let mut claims = subject.claims(client);
                 claims.insert("actor".to_owned(), actor.name.into());
                 subject.for_policies(app, realm, claims)
@@ -84,7 +84,7 @@ impl PolicySubject<'_> {
 
 /// Request on behalf of somebody else (RFC 8693).
 #[derive(Clone, Copy)]
-pub struct Acting<'a> {
+pub struct Delegation<'a> {
     /// The one on whose behalf it is.
     pub subject: TokenSubject<'a>,
     /// The one who acts: a user, or the client itself.
@@ -98,12 +98,12 @@ pub struct Acting<'a> {
 /// Response attribute of policies: who may act for the subject.
 const ACTORS: &str = "allowedActors";
 
-impl Acting<'_> {
+impl Delegation<'_> {
     /// Whether the response attributes of a decision let the actor act.
     fn is_permitted(&self, attributes: &ValueSets) -> bool {
         attributes
             .get(ACTORS)
-            .map_or(!self.needs_permission, |actors| actors.iter().any(|name| self.actor.is_called(name)))
+            .map_or(!self.needs_permission, |actors| actors.iter().any(|name| self.actor.has_name(name)))
     }
 }
 
@@ -140,7 +140,7 @@ impl Verdict {
 ///
 /// # Errors
 /// `server_error` if the policy set does not exist: without its decision, nothing may be granted.
-pub async fn put(
+pub async fn decide_scope(
     app: &AppState,
     http: &HttpRequest,
     realm: &RealmPath,
@@ -156,12 +156,12 @@ pub async fn put(
     let is_own = |scope: &str| client.scope(scope).is_some() || audience::parse(scope).is_none();
     let own = scope.iter().filter(|scope| is_own(scope));
     let own = own.map(|scope| (scope.to_string(), Environment::new())).collect();
-    let mut said = decide(app, http, realm, client_id, settings, own, asker).await?.into_iter().flatten();
+    let mut ruling = decide(app, http, realm, client_id, settings, own, asker).await?.into_iter().flatten();
     let mut verdict = Verdict { scope: Vec::with_capacity(scope.len()) };
     for scope in scope {
-        match is_own(&scope).then(|| said.next()?).flatten() {
+        match is_own(&scope).then(|| ruling.next()?).flatten() {
             Some(false) => {}
-            said => verdict.scope.push((scope, said == Some(true))),
+            ruling => verdict.scope.push((scope, ruling == Some(true))),
         }
     }
     Ok(verdict)
@@ -179,8 +179,8 @@ pub struct DetailsVerdict {
 /// Lets the policy set decide on authorization details, if one is configured. Their type is the resource.
 ///
 /// # Errors
-/// As [`put`].
-pub async fn put_details(
+/// As [`decide_scope`].
+pub async fn decide_details(
     app: &AppState,
     http: &HttpRequest,
     realm: &RealmPath,
@@ -194,11 +194,11 @@ pub async fn put_details(
     }
     let about = details.iter().map(|detail| Ok((kind(detail).to_owned(), circumstances(detail)?)));
     let about = about.collect::<Result<_>>()?;
-    let said = decide(app, http, realm, client_id, settings, about, asker).await?;
-    let said = said.unwrap_or_else(|| vec![None; details.len()]);
+    let ruling = decide(app, http, realm, client_id, settings, about, asker).await?;
+    let ruling = ruling.unwrap_or_else(|| vec![None; details.len()]);
     let mut verdict = DetailsVerdict::default();
-    for (detail, said) in details.into_iter().zip(said).filter(|(_, said)| *said != Some(false)) {
-        verdict.to_ask.extend(said.is_none().then(|| detail.clone()));
+    for (detail, ruling) in details.into_iter().zip(ruling).filter(|(_, ruling)| *ruling != Some(false)) {
+        verdict.to_ask.extend(ruling.is_none().then(|| detail.clone()));
         verdict.allowed.push(detail);
     }
     Ok(verdict)
@@ -232,7 +232,7 @@ async fn decide(
         let (environment, purpose) = (&environment, Purpose::Token);
         let question = Question { app, http, realm, name, set: &set, who: &who, environment, purpose };
         // One request per resource: one that is not valid must not affect the others.
-        let said = match trail.decide(question, &resource).await.map(|decided| decided.into_iter().next()) {
+        let ruling = match trail.decide(question, &resource).await.map(|decided| decided.into_iter().next()) {
             Ok(None) => None,
             Ok(Some((decision, applied))) => match acting {
                 Some(_) if decision.faults.values().any(has_failed) => return Err(not_evaluated()),
@@ -247,7 +247,7 @@ async fn decide(
         };
         // What only a policy can allow is not allowed by silence.
         let needs_permission = acting.is_some_and(|acting| acting.needs_permission);
-        verdicts.push(if needs_permission { Some(said == Some(true)) } else { said });
+        verdicts.push(if needs_permission { Some(ruling == Some(true)) } else { ruling });
     }
     Ok(Some(verdicts))
 }
@@ -261,7 +261,7 @@ fn outcome(
     has_seen_session: impl Fn(&str) -> bool,
 ) -> Option<bool> {
     let may_apply = |policy: &str, fault: &Fault| match fault {
-        // Every decision of the set has this fault, whatever its resource.
+        // Every decision of the set has this error, whatever its resource.
         Fault::Resource(_) => false,
         // An unchanged policy has evaluated these conditions when the user consented.
         Fault::NoSession(_) => !has_seen_session(policy),
@@ -288,7 +288,7 @@ fn not_evaluated() -> Error {
 /// password through it.
 ///
 /// # Errors
-/// As [`put`].
+/// As [`decide_scope`].
 pub async fn without_consent(
     app: &AppState,
     http: &HttpRequest,
@@ -301,7 +301,7 @@ pub async fn without_consent(
     if settings.scope_policy_set.is_none() {
         return Ok(scope);
     }
-    let verdict = put(app, http, realm, (client_id, client), settings, scope, asker).await?;
+    let verdict = decide_scope(app, http, realm, (client_id, client), settings, scope, asker).await?;
     // Other scopes were granted by a script, or are decided later by the policies of their audience.
     let (own, named): (Vec<_>, Vec<_>) =
         verdict.scope.into_iter().partition(|(scope, _)| client.scope(scope).is_some());
@@ -313,15 +313,15 @@ pub async fn without_consent(
 /// Returns the scope to grant to somebody who acts for another.
 ///
 /// # Errors
-/// As [`put`].
-pub async fn for_another(
+/// As [`decide_scope`].
+pub async fn for_delegation(
     app: &AppState,
     http: &HttpRequest,
     realm: &RealmPath,
     client: (&str, &Client),
     settings: &TokenSettings,
     mut scope: Vec<Arc<str>>,
-    acting: Acting<'_>,
+    acting: Delegation<'_>,
 ) -> Result<Vec<Arc<str>>> {
     if acting.needs_permission {
         // The policies of an audience do not say who may act.
@@ -341,7 +341,7 @@ mod tests {
 
     const SCOPE_TYPE: &str = "d60b7a71-1dc6-44a5-8e48-e4b9d92dee8b";
 
-    async fn says(app: &AppState, scope: &str, grant: bool, subject: Value) {
+    async fn description(app: &AppState, scope: &str, grant: bool, subject: Value) {
         let name = format!("about {scope}").replace([':', '/'], " ");
         let policy = json!({"name": name, "applicationName": "oauth2Scopes", "resourceTypeUuid": SCOPE_TYPE,
             "resources": [scope], "actionValues": {"GRANT": grant}, "subject": subject});
@@ -371,8 +371,8 @@ mod tests {
     async fn a_client_gets_what_policy_grants() {
         let (app, _) = app().await;
         let root = RealmPath::root();
-        says(&app, "a", true, json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "app"})).await;
-        says(&app, "b", false, json!({"type": "NOT", "subject": {"type": "NONE"}})).await;
+        description(&app, "a", true, json!({"type": "JwtClaim", "claimName": "sub", "claimValue": "app"})).await;
+        description(&app, "b", false, json!({"type": "NOT", "subject": {"type": "NONE"}})).await;
         let http = TestRequest::default().to_http_request();
         let granted = async |(client, settings): (Client, TokenSettings), asked: &str| {
             let granted =

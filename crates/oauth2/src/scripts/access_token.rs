@@ -9,13 +9,13 @@
 //!
 //! Forbidden changes have no effect, and the log says so.
 
-use super::{input, refused, run, scopes};
+use super::{input, run, scopes, script_error};
 use crate::{
     error::Result,
     exchange::may_act,
     tokens::{
-        audience_claim::Addressees,
-        draft::{Draft, failed},
+        audience_claim::Audience,
+        draft::{AccessTokenDraft, failed},
         modification::{Content, Modification},
     },
 };
@@ -43,8 +43,8 @@ const RESPONSE: [&str; 10] = [
 ///
 /// # Errors
 /// `server_error` if the script fails. Without its decision, no token may be issued.
-pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
-    let Draft { request, client, settings, subject, grant_type, scope, auth_time, auth_level, .. } = draft;
+pub async fn modify(draft: &AccessTokenDraft<'_>, id: &str) -> Result<Content> {
+    let AccessTokenDraft { request, client, settings, subject, grant_type, scope, auth_time, auth_level, .. } = draft;
     let now = request.app.views().now();
     let expires = (now + settings.access_ttl).unix_secs() * 1000;
     let mut input = input(request, client.0, subject.user());
@@ -64,14 +64,14 @@ pub async fn modify(draft: &Draft<'_>, id: &str) -> Result<Content> {
         "claimsParameter": request.params.get("claims"),
     });
     input.insert("token".into(), token);
-    let result = run(request, *client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+    let result = run(request, *client, &CONTEXTS, id, input).await.map_err(|error| script_error(&error, failed()))?;
 
     let mut fields = result.get("fields").and_then(Value::as_object).cloned().unwrap_or_default();
     let mut ignored: Vec<String> = strings(&result["ignored"]);
     // A field with this name is the scope.
     let own = fields.remove("scope").unwrap_or_else(|| result["scope"].clone());
     let aud = match fields.remove("aud") {
-        Some(Value::String(aud)) if !aud.is_empty() => Some(Addressees::one(aud)),
+        Some(Value::String(aud)) if !aud.is_empty() => Some(Audience::one(aud)),
         None | Some(Value::Null) => None,
         Some(_) => {
             ignored.push("aud, which must be a text".to_owned());

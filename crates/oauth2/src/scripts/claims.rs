@@ -6,7 +6,7 @@
 //! | it cannot replace claims that say who, for whom, from whom and how long | [`is_fixed`]   |
 //! | AM: `InvalidRequestException` refuses the request                       | [`compute`]    |
 
-use super::{REFUSAL, input, refused, run};
+use super::{REFUSAL, input, run, script_error};
 use crate::{
     error::{Code, Error, Result},
     oidc::{
@@ -53,7 +53,7 @@ pub async fn compute(wanted: &UserClaims<'_>, id: &str) -> Result<Map<String, Va
         NoResult::Failed(Failure::Threw { error }) if error.class == REFUSAL => {
             Error::invalid_request(error.message.clone())
         }
-        error => refused(error, failed()),
+        error => script_error(error, failed()),
     })?;
 
     let Value::Object(mut claims) = result else { return Err(failed()) };

@@ -1,11 +1,11 @@
 //! Information about an access token that a script adds to `tokeninfo` responses.
 
-use super::{input, refused, run};
+use super::{input, run, script_error};
 use crate::{
     error::{Code, Error, Result},
     request::Request,
     settings::client::Client,
-    tokens::active_token::Active,
+    tokens::active_token::ActiveToken,
 };
 use serde_json::{Map, Value, json};
 
@@ -20,10 +20,10 @@ pub async fn evaluate(
     request: &Request<'_>,
     client: (&str, &Client),
     id: &str,
-    token: &Active,
+    token: &ActiveToken,
     known: &Map<String, Value>,
 ) -> Result<Map<String, Value>> {
-    let facts = token.facts();
+    let facts = token.metadata();
     let mut input = input(request, client.0, facts.is_user.then_some(facts.owner));
     let token = json!({
         "clientId": facts.client,
@@ -42,7 +42,7 @@ pub async fn evaluate(
     });
     input.insert("token".into(), token);
     let failed = || Error::new(Code::ServerError, "Error running evaluate scope plugin");
-    match run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))? {
+    match run(request, client, &CONTEXTS, id, input).await.map_err(|error| script_error(&error, failed()))? {
         Value::Object(members) => Ok(members.into_iter().filter(|(_, value)| !value.is_null()).collect()),
         Value::Null => Ok(Map::new()),
         _ => Err(failed()),

@@ -1,7 +1,7 @@
 //! Issuers of JWT bearer grants (RFC 7523) that a script trusts, where there are too many for an agent each. The name
 //! that it gets is from a JWT that is not verified yet.
 
-use super::{refused, runner};
+use super::{runner, script_error};
 use crate::{
     error::{Code, Error, Result},
     request::Request,
@@ -97,7 +97,7 @@ pub async fn find(request: &Request<'_>, name: &str) -> Result<Option<(Arc<Party
     for (_, instance) in instances(request.app.views(), &request.realm, Kind::Service, &prefix) {
         let Some(id) = Attributes::of(instance.json()).text("script") else { continue };
         let input = Map::from_iter([("issuer".to_owned(), name.into())]);
-        let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+        let result = runner(request).run(&CONTEXTS, id, input).await.map_err(|error| script_error(&error, failed()))?;
         let trusted: Option<Trusted> = serde_json::from_value(result).map_err(|error| {
             tracing::warn!(target: "scripts", script = id, realm = %request.realm, %error, "the result is no trusted issuer");
             failed()

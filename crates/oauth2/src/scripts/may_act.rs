@@ -1,6 +1,6 @@
 //! The claim `may_act` (RFC 8693 §4.4): a script says who may act for the subject of a token when it is issued.
 
-use super::{input, refused, run};
+use super::{input, run, script_error};
 use crate::{
     error::{Code, Error, Result},
     exchange::{may_act::is_valid, may_act_policy},
@@ -35,7 +35,7 @@ pub async fn decide(
     let mut input = input(request, client.0, subject.user());
     input.insert("token".into(), token());
     let failed = || Error::new(Code::ServerError, "Error running may_act script");
-    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| script_error(&error, failed()))?;
     if let Some(ignored) = result["ignored"].as_array().filter(|names| !names.is_empty()) {
         tracing::warn!(
             target: "scripts", script = id, realm = %request.realm, ?ignored,

@@ -1,6 +1,6 @@
 //! Parameters that a script adds to authorization responses.
 
-use super::{input, refused, run};
+use super::{input, run, script_error};
 use crate::{
     error::{Code, Error, Result},
     request::Request,
@@ -33,7 +33,7 @@ pub async fn parameters(
 ) -> Result<Vec<(String, String)>> {
     let failed = || Error::new(Code::ServerError, "Error running authorize endpoint data provider plugin");
     let input = input(request, client.0, Some(owner));
-    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| refused(&error, failed()))?;
+    let result = run(request, client, &CONTEXTS, id, input).await.map_err(|error| script_error(&error, failed()))?;
     let members = match result {
         Value::Object(members) => members,
         Value::Null => return Ok(Vec::new()),

@@ -1,6 +1,6 @@
 //! Validation of requested scope by a script.
 
-use super::{input, refused, run, scopes};
+use super::{input, run, scopes, script_error};
 use crate::{
     error::{Code, Error, Result},
     request::Request,
@@ -63,7 +63,7 @@ pub async fn validate(
         NoResult::Failed(Failure::Threw { error }) if error.class == REFUSAL => {
             Error::new(Code::InvalidScope, error.message.clone())
         }
-        error => refused(error, failed()),
+        error => script_error(error, failed()),
     })?;
     let mut granted = scopes(&result, client.1);
     if !requested.is_empty() {

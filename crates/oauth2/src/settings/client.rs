@@ -287,7 +287,7 @@ impl Client {
     /// own, its group's, its realm's and its provider's.
     pub fn of(views: &Views, realm: &RealmPath, entry: &Entry) -> (Arc<Self>, Seq) {
         let (client, fence) = Self::compiled(views, entry);
-        let outer = realms::standing(views, realm).with(provider::standing(views, realm));
+        let outer = realms::state(views, realm).with(provider::state(views, realm));
         (client, fence.max(outer.fence))
     }
 
@@ -301,7 +301,7 @@ impl Client {
             Self { active: client.active && has_group, ..client }
         });
         let fence = match &group {
-            Some(group) => inheritance::standing(entry, Some(group)).fence,
+            Some(group) => inheritance::account_state(entry, Some(group)).fence,
             None => entry.document.fence,
         };
         (client, fence)

@@ -6,7 +6,7 @@
 //! | OIDC Core §9      | `client_secret_jwt`: the client signs with its secret                               | [`Secrets::keys`]    |
 //! | OIDC Core §10     | `HS256` and its like, `dir` and its like: the secret is the key                     | [`Secrets::current`] |
 //! | G5                | the secret is encrypted with the master key, and stored only if the client needs it | [`is_key`], [`seal`] |
-//! | change of secrets | the former secret counts for `formerSecretLifetime`                                 | [`Secrets::fit`]     |
+//! | change of secrets | the former secret counts for `formerSecretLifetime`                                 | [`Secrets::matches`] |
 
 use super::{
     config::{
@@ -123,7 +123,13 @@ impl Secrets {
     ///
     /// # Errors
     /// If too many secrets wait to be checked.
-    pub async fn fit(&self, app: &AppState, key: &DocumentKey, revision: Seq, sent: &str) -> Result<bool, Unavailable> {
+    pub async fn matches(
+        &self,
+        app: &AppState,
+        key: &DocumentKey,
+        revision: Seq,
+        sent: &str,
+    ) -> Result<bool, Unavailable> {
         let verifier = self.current.as_ref().map(|current| &*current.verifier);
         if app.passwords().verify_client(key, revision, verifier, sent).await? {
             return Ok(true);

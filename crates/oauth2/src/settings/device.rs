@@ -58,7 +58,7 @@ impl DeviceSettings {
 
     /// Returns what a person has typed in the form in which codes are shown: without spaces and dashes, and in the case
     /// of the characters if they have only one.
-    pub fn normal(&self, typed: &str) -> String {
+    pub fn normalize(&self, typed: &str) -> String {
         let typed: String = typed.chars().filter(|c| !c.is_whitespace() && !matches!(c, '-' | '_' | '.')).collect();
         let has = |is: fn(&char) -> bool| self.characters.iter().any(is);
         match (has(char::is_ascii_lowercase), has(char::is_ascii_uppercase)) {
@@ -82,10 +82,10 @@ mod tests {
         let code = standard.user_code();
         let characters = DeviceConfig::default().device_user_code_character_set;
         assert!(code.len() == 8 && code.chars().all(|c| characters.contains(c)), "{code}");
-        assert_eq!(standard.normal(" abC-2 3"), "abC23");
+        assert_eq!(standard.normalize(" abC-2 3"), "abC23");
         let capitals =
             rules(json!({ "deviceUserCodeCharacterSet": "BCDFGHJKLMNPQRSTVWXZ", "deviceUserCodeLength": 9 }));
-        assert_eq!(capitals.normal("wdjb-mjht"), "WDJBMJHT");
+        assert_eq!(capitals.normalize("wdjb-mjht"), "WDJBMJHT");
         assert_eq!(capitals.user_code().len(), 9);
         let careless = rules(json!({ "deviceUserCodeCharacterSet": "aab", "deviceUserCodeLength": 1 }));
         assert_eq!(careless.user_code().len(), 6);

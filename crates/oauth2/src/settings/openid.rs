@@ -154,9 +154,9 @@ impl OpenIdClient {
             return Ok(Cow::Borrowed(owner));
         }
         let openid = &provider.openid;
-        let misconfigured = |says: &'static str| {
-            tracing::warn!("no pairwise subject can be issued: {says}");
-            Error::new(Code::ServerError, says)
+        let misconfigured = |description: &'static str| {
+            tracing::warn!("no pairwise subject can be issued: {description}");
+            Error::new(Code::ServerError, description)
         };
         if !openid.subject_types.contains(&SubjectType::Pairwise) {
             return Err(misconfigured("The provider does not support the client's subject type"));
@@ -198,7 +198,7 @@ mod tests {
         let uris: Vec<Box<str>> = uris.iter().map(|uri| Box::from(*uri)).collect();
         let client = OpenIdClient::compile(&AdvancedClientConfig::of_section(&client), &OidcClientConfig::default());
         let subject = client.subject(&provider, &uris, "demo").map(Cow::into_owned);
-        subject.map_err(|error| error.says().to_owned())
+        subject.map_err(|error| error.description().to_owned())
     }
 
     #[test]

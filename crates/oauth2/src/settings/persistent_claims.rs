@@ -38,8 +38,9 @@ impl PersistentClaims {
         }
         let text = Value::Object(claims).to_string();
         if text.len() > MAX_BYTES {
-            let says = format!("The provider's persistentClaims have more than {MAX_BYTES} bytes: list fewer of them");
-            return Err(Error::new(Code::ServerError, says));
+            let description =
+                format!("The provider's persistentClaims have more than {MAX_BYTES} bytes: list fewer of them");
+            return Err(Error::new(Code::ServerError, description));
         }
         Ok(token.with_claims(text.as_bytes()))
     }

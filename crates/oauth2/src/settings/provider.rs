@@ -36,7 +36,7 @@ use crate::error::{Code, Error, Result};
 use quorate_app::{
     app::{AppState, put},
     identity::{origin::certificate::Forwarding, realms},
-    state::{inheritance::Standing, views::Views},
+    state::{inheritance::AccountState, views::Views},
 };
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Write, limits::MAX_CODE_SECS};
@@ -55,8 +55,8 @@ pub use quorate_app::state::layers::PROVIDER;
 const DELETED: &str = quorate_raft::documents::PROVIDER_DELETED;
 
 /// Returns whether the realm has a provider, and its fence. The state of the realm itself is not included.
-pub fn standing(views: &Views, realm: &RealmPath) -> Standing {
-    views.document(realm, Kind::Settings, DELETED).map_or(Standing::ALWAYS, |deleted| Standing {
+pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
+    views.document(realm, Kind::Settings, DELETED).map_or(AccountState::ALWAYS, |deleted| AccountState {
         active: views.document(realm, Kind::Service, PROVIDER).is_some(),
         fence: deleted.document.fence,
     })
@@ -73,10 +73,10 @@ pub fn deletion(realm: &RealmPath) -> Write {
 /// # Errors
 /// `invalid_request` for an inactive realm, `not_found` for one without a provider.
 pub fn check(views: &Views, realm: &RealmPath) -> Result<()> {
-    if !realms::standing(views, realm).active {
+    if !realms::state(views, realm).active {
         return Err(Error::realm(realm.as_str()));
     }
-    match standing(views, realm).active {
+    match state(views, realm).active {
         true => Ok(()),
         false => Err(Error::new(Code::NotFound, format!("No OpenID Connect provider for realm {realm}"))),
     }
@@ -119,7 +119,7 @@ pub struct Provider {
     pub backchannel: BackchannelSettings,
     /// Algorithms with which clients may sign to authenticate.
     pub assertion_algorithms: Vec<SignatureAlgorithm>,
-    /// Addressees in the JWTs of others that stand for this realm, beside its own URLs.
+    /// Audiences in the JWTs of others that stand for this realm, beside its own URLs.
     pub audiences: Vec<Box<str>>,
     /// Algorithms of responses, and of encrypted requests.
     pub algorithms: AllowedAlgorithms,

@@ -37,8 +37,8 @@ const CODE: Span = Span::from_secs(60);
 const ALGORITHMS: [Algorithm; 3] = [Algorithm::PS256, Algorithm::ES256, Algorithm::EdDSA];
 
 /// Returns the error for a violated rule.
-pub(crate) fn refused(code: Code, says: &str) -> Error {
-    Error::new(code, format!("FAPI 2.0 Security Profile: {says}"))
+pub(crate) fn violation(code: Code, description: &str) -> Error {
+    Error::new(code, format!("FAPI 2.0 Security Profile: {description}"))
 }
 
 impl Profile {
@@ -59,7 +59,7 @@ impl Profile {
     pub fn check_signature(self, algorithm: SignatureAlgorithm) -> Result<()> {
         match self.allows(algorithm) {
             true => Ok(()),
-            false => Err(refused(
+            false => Err(violation(
                 Code::InvalidClient,
                 "clients register PS256, ES256 or EdDSA for what they get signed (5.4.1)",
             )),
@@ -78,11 +78,11 @@ impl Profile {
             }
         };
         if client.public || !is_strong {
-            return Err(refused(Code::InvalidClient, "clients authenticate with a key or a certificate (5.3.2.1)"));
+            return Err(violation(Code::InvalidClient, "clients authenticate with a key or a certificate (5.3.2.1)"));
         }
         let signs = client.auth_method == AuthMethod::PrivateKey;
         if signs && !client.assertion_algorithms.iter().any(|algorithm| self.allows(*algorithm)) {
-            return Err(refused(Code::InvalidClient, "clients sign with PS256, ES256 or EdDSA (5.4.1)"));
+            return Err(violation(Code::InvalidClient, "clients sign with PS256, ES256 or EdDSA (5.4.1)"));
         }
         Ok(())
     }
@@ -103,11 +103,11 @@ impl Profile {
     /// With the rule that it breaks.
     pub fn check_token(self, grant_type: GrantType, is_bound: bool) -> Result<()> {
         if grant_type == GrantType::Password {
-            return Err(refused(Code::UnauthorizedClient, "there is no password grant (5.3.2.1)"));
+            return Err(violation(Code::UnauthorizedClient, "there is no password grant (5.3.2.1)"));
         }
         if !is_bound {
             let rule = "tokens are bound to a key or a certificate that the client proves (5.3.2.1)";
-            return Err(refused(Code::InvalidRequest, rule));
+            return Err(violation(Code::InvalidRequest, rule));
         }
         Ok(())
     }

@@ -64,8 +64,8 @@ impl Texts {
 }
 
 impl Text {
-    fn new(name: &str, said: &str) -> Self {
-        let (locale, text) = said.split_once('|').unwrap_or(("", said));
+    fn new(name: &str, configured: &str) -> Self {
+        let (locale, text) = configured.split_once('|').unwrap_or(("", configured));
         Self { name: name.into(), locale: locale.into(), text: text.trim().into() }
     }
 }

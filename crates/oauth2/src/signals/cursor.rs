@@ -2,14 +2,14 @@
 //! service can follow one stream, each at its own pace.
 
 use super::{
-    event::{LOST, Told},
+    event::{LOST, RenderedEvent},
     reader::{Item, LONGEST_WAIT, Reader},
     receiver::Receiver,
 };
 use crate::{
     error::{Error, Result},
     request::Request,
-    response as http_answer,
+    response,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_base::telemetry::Cause;
@@ -24,7 +24,7 @@ fn number(request: &Request<'_>, name: &str) -> Result<Option<u64>> {
     parsed.map_err(|_| Error::invalid_request(format!("Invalid parameter: {name}")))
 }
 
-pub async fn answer(request: &Request<'_>, receiver: &Receiver) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>, receiver: &Receiver) -> Result<HttpResponse> {
     let (id, _) = receiver.stream(request.app, request.params.get("stream_id"))?;
     let reader = Reader::of(request.app, &request.realm, id)?;
     let (oldest, last) = (reader.stream.position.max(reader.feed.dropped()), reader.feed.last());
@@ -47,19 +47,19 @@ pub async fn answer(request: &Request<'_>, receiver: &Receiver) -> Result<HttpRe
         if matches!(item, Item::Loss(_)) {
             return Ok(gone(reader.feed.last()));
         }
-        let Told { event_type, subject, members } = reader.told(item)?;
+        let RenderedEvent { event_type, subject, members } = reader.render(item)?;
         let cursor = item.number().to_string();
         events.push(json!({ "cursor": cursor, "type": event_type.uri(), "sub_id": subject, "event": members }));
     }
     let body = json!({ "events": events, "cursor": page.through.to_string(), "more": page.has_more });
-    Ok(http_answer::json(StatusCode::OK, &body))
+    Ok(response::json(StatusCode::OK, &body))
 }
 
 /// Returns the answer for a cursor after which events are missing, with the cursor from which the caller can go on.
 fn gone(last: u64) -> HttpResponse {
     const CODE: &str = "events_lost";
     let body = json!({ "error": CODE, "error_description": LOST, "cursor": last.to_string() });
-    let mut response = http_answer::json(StatusCode::GONE, &body);
+    let mut response = response::json(StatusCode::GONE, &body);
     response.extensions_mut().insert(Cause(CODE));
     response
 }

@@ -1,11 +1,11 @@
 //! Events as receivers see them: types, subjects and members.
 //!
-//! | source       | requirement                                             | implemented in    |
-//! |--------------|---------------------------------------------------------|-------------------|
-//! | SSF §3       | the subject is in `sub_id`                              | [`Told`]          |
-//! | CAEP §2, §3  | `session-revoked`, `credential-change`; time and reason | [`Wording::told`] |
-//! | OIDC Core §8 | a client with pairwise subjects gets its own            | `Wording::user`   |
-//! | G5           | nothing in an event can be used as a token or session   | [`Wording::told`] |
+//! | source       | requirement                                             | implemented in            |
+//! |--------------|---------------------------------------------------------|---------------------------|
+//! | SSF §3       | the subject is in `sub_id`                              | [`RenderedEvent`]         |
+//! | CAEP §2, §3  | `session-revoked`, `credential-change`; time and reason | [`EventRenderer::render`] |
+//! | OIDC Core §8 | a client with pairwise subjects gets its own            | `EventRenderer::user`     |
+//! | G5           | nothing in an event can be used as a token or session   | [`EventRenderer::render`] |
 
 use super::receiver::Receiver;
 use crate::{error::Result, oidc::session_reference, settings::provider::Provider};
@@ -64,8 +64,8 @@ impl EventType {
 pub const LOST: &str = "Events are missing, because they were not taken in time or the server was restored from a \
     backup. Forget all that you have cached of tokens, sessions and decisions.";
 
-/// An event in the words of a receiver.
-pub struct Told {
+/// An event in the format for a receiver.
+pub struct RenderedEvent {
     pub event_type: EventType,
     /// Value of `sub_id`.
     pub subject: Value,
@@ -73,7 +73,7 @@ pub struct Told {
     pub members: Value,
 }
 
-impl Told {
+impl RenderedEvent {
     /// Returns the notice that a stream has lost events. It was interrupted, and goes on (SSF §8.1.5).
     pub fn loss(stream: StreamId) -> Self {
         let members = json!({ "status": "enabled", "reason": LOST, "events_lost": true });
@@ -85,19 +85,19 @@ fn opaque(id: &str) -> Value {
     json!({ "format": "opaque", "id": id })
 }
 
-/// Puts events into words for one receiver.
-pub struct Wording<'w> {
+/// Renders events for one receiver.
+pub struct EventRenderer<'w> {
     pub app: &'w AppState,
     pub receiver: &'w Receiver,
     pub issuer: &'w str,
 }
 
-impl Wording<'_> {
-    /// Returns an event in words.
+impl EventRenderer<'_> {
+    /// Renders an event.
     ///
     /// # Errors
     /// `server_error` if the receiver wants pairwise subjects, and the realm cannot make them.
-    pub fn told(&self, record: &Record) -> Result<Told> {
+    pub fn render(&self, record: &Record) -> Result<RenderedEvent> {
         let event_type = EventType::of(&record.fact);
         let (subject, reason, mut members) = match &record.fact {
             Fact::TokenRevoked { client, user, grant, token } => {
@@ -142,12 +142,12 @@ impl Wording<'_> {
             }
             Fact::Verification { stream, state } => {
                 let members = state.as_ref().map_or_else(|| json!({}), |state| json!({ "state": state }));
-                return Ok(Told { event_type, subject: opaque(&stream.to_string()), members });
+                return Ok(RenderedEvent { event_type, subject: opaque(&stream.to_string()), members });
             }
         };
         members["event_timestamp"] = json!(record.at.unix_secs());
         members["reason_admin"] = json!({ "en": reason });
-        Ok(Told { event_type, subject, members })
+        Ok(RenderedEvent { event_type, subject, members })
     }
 
     fn user(&self, name: &OwnerId) -> Result<Value> {

@@ -75,7 +75,7 @@ pub async fn create(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
     }
     let id = StreamId(host::random_id());
     let open = StreamStep::Open { receiver: receiver.key.clone(), settings: settings.stored() };
-    let too_many = |says: String| Err(Error::new(Code::InsufficientScope, says));
+    let too_many = |description: String| Err(Error::new(Code::InsufficientScope, description));
     match propose(app, realm, id, open).await? {
         Outcome::Refused(Refusal::Quota) => {
             return too_many(format!("A receiver has at most {MAX_STREAMS_OF} streams: delete one."));
@@ -91,11 +91,11 @@ pub async fn create(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
         return Err(Error::bearer(Code::InvalidToken, realm));
     }
     tracing::info!(%realm, receiver = receiver.id(), stream = %id, "a stream of events was created");
-    Ok(response::json(StatusCode::CREATED, &settings.shown(request, receiver, id)))
+    Ok(response::json(StatusCode::CREATED, &settings.to_response(request, receiver, id)))
 }
 
 pub fn read(request: &Request<'_>, receiver: &Receiver) -> Result<HttpResponse> {
-    let shown = |id, stream: &Stream| StreamSettings::of(stream).shown(request, receiver, id);
+    let shown = |id, stream: &Stream| StreamSettings::of(stream).to_response(request, receiver, id);
     let body: Value = match request.params.get("stream_id") {
         None => receiver.streams(request.app).iter().map(|(id, stream)| shown(*id, stream)).collect(),
         id => receiver.stream(request.app, id).map(|(id, stream)| shown(id, &stream))?,
@@ -126,14 +126,14 @@ async fn change(
 
 pub async fn update(request: &Request<'_>, receiver: &Receiver, sent: Object, replaces: bool) -> Result<HttpResponse> {
     change(request, receiver, id_in(&sent), |id, settings, _| {
-        let before = settings.shown(request, receiver, id);
+        let before = settings.to_response(request, receiver, id);
         if let Some(name) = SUPPLIED.iter().find(|name| sent.get(**name).is_some_and(|sent| *sent != before[**name])) {
             return Err(Error::invalid_request(format!(
                 "{name} cannot be changed: send it as it is, or leave it out."
             )));
         }
         settings.take(request.app, &sent, replaces)?;
-        Ok(settings.shown(request, receiver, id))
+        Ok(settings.to_response(request, receiver, id))
     })
     .await
 }

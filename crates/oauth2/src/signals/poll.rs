@@ -2,19 +2,19 @@
 //!
 //! | RFC 8936 | requirement                                                    | implemented in |
 //! |----------|----------------------------------------------------------------|----------------|
-//! | §2.2     | `maxEvents`, `returnImmediately`; without it the request waits | [`answer`]     |
-//! | §2.3     | `sets` by `jti`, and `moreAvailable`                           | `Answer`       |
-//! | §2.4     | an event comes again until it is in `ack` or `setErrs`         | [`answer`]     |
+//! | §2.2     | `maxEvents`, `returnImmediately`; without it the request waits | [`handle`]     |
+//! | §2.3     | `sets` by `jti`, and `moreAvailable`                           | `PollResponse` |
+//! | §2.4     | an event comes again until it is in `ack` or `setErrs`         | [`handle`]     |
 
 use super::{
     push::{self, Delivery},
-    reader::{Item, LONGEST_WAIT, Reader, Taken},
+    reader::{Acknowledged, Item, LONGEST_WAIT, Reader},
     receiver::Receiver,
 };
 use crate::{
     error::{Error, Result},
     request::Request,
-    response as http_answer,
+    response,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use serde::{Deserialize, Serialize, Serializer, de::IgnoredAny};
@@ -35,7 +35,7 @@ pub struct Poll {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Answer {
+struct PollResponse {
     #[serde(serialize_with = "in_order")]
     sets: Vec<(String, String)>,
     more_available: bool,
@@ -46,14 +46,14 @@ fn in_order<S: Serializer>(sets: &[(String, String)], serializer: S) -> std::res
     serializer.collect_map(sets.iter().map(|(jti, token)| (jti, token)))
 }
 
-pub async fn answer(request: &Request<'_>, receiver: &Receiver, poll: Poll) -> Result<HttpResponse> {
+pub async fn handle(request: &Request<'_>, receiver: &Receiver, poll: Poll) -> Result<HttpResponse> {
     let (id, _) = receiver.stream(request.app, request.params.get("stream_id"))?;
     let reader = Reader::of(request.app, &request.realm, id)?;
     if reader.settings.push.is_some() {
         return Err(Error::invalid_request("The events of this stream are pushed: change its delivery to poll it."));
     }
     if !poll.ack.is_empty() || !poll.set_errs.is_empty() {
-        let mut taken = Taken::default();
+        let mut taken = Acknowledged::default();
         poll.ack.iter().chain(poll.set_errs.keys()).for_each(|jti| taken.add(id, jti));
         reader.acknowledge(taken).await?;
         push::count(Delivery::Taken, poll.ack.len());
@@ -64,10 +64,10 @@ pub async fn answer(request: &Request<'_>, receiver: &Receiver, poll: Poll) -> R
     let (reader, page) = reader.next(reader.stream.position, most, patience).await?;
     if page.items.is_empty() {
         // Otherwise events of others would be kept for this stream, and count as lost one day.
-        reader.acknowledge(Taken { through: page.through, ..Taken::default() }).await?;
+        reader.acknowledge(Acknowledged { through: page.through, ..Acknowledged::default() }).await?;
     } else if matches!(page.items.first(), Some(Item::Loss(_))) {
         push::note_loss(&reader);
     }
     let sets = page.items.iter().map(|item| item.jti(id)).zip(reader.sign(&page.items).await?).collect();
-    Ok(http_answer::json(StatusCode::OK, &Answer { sets, more_available: page.has_more }))
+    Ok(response::json(StatusCode::OK, &PollResponse { sets, more_available: page.has_more }))
 }

@@ -9,7 +9,7 @@
 //! | no address of this machine or of the local link, no redirects              | `WebClient`    |
 
 use super::{
-    reader::{Item, Page, Reader, Taken},
+    reader::{Acknowledged, Item, Page, Reader},
     settings::{Destination, StreamSettings},
 };
 use crate::error::Result;
@@ -111,7 +111,7 @@ async fn deliver(app: &AppState, realm: &RealmPath, id: StreamId) {
     let mut pause = FIRST_PAUSE;
     loop {
         let (has_moved, has_failed) = step(app, realm, id).await.unwrap_or_else(|error| {
-            tracing::debug!(stream = %id, cause = error.says(), "event delivery for a stream is delayed");
+            tracing::debug!(stream = %id, cause = error.description(), "event delivery for a stream is delayed");
             (false, true)
         });
         if has_moved {
@@ -151,7 +151,7 @@ async fn step(app: &AppState, realm: &RealmPath, id: StreamId) -> Result<(bool, 
     let has_moved = !taken.is_empty();
     let open = events.iter().map(Item::number).find(|number| !taken.contains(number));
     let through = open.map_or(through, |open| open - 1);
-    reader.acknowledge(Taken { through, events: taken }).await?;
+    reader.acknowledge(Acknowledged { through, events: taken }).await?;
     Ok((has_moved || open.is_none(), open.is_some()))
 }
 
@@ -245,7 +245,7 @@ impl Sender<'_> {
     async fn send(&self, item: &Item) -> (Delivery, String) {
         let token = match self.reader.sign(std::slice::from_ref(item)).await {
             Ok(tokens) => tokens.concat(),
-            Err(error) => return (Delivery::Failed, format!("it cannot be signed: {}", error.says())),
+            Err(error) => return (Delivery::Failed, format!("it cannot be signed: {}", error.description())),
         };
         if !self.app.front().may_call(&self.destination.url) {
             return (Delivery::Failed, "its address does not begin with https".into());
@@ -255,12 +255,12 @@ impl Sender<'_> {
             Ok(response) => response,
             Err(error) => return (Delivery::Failed, error.to_string()),
         };
-        let said = || serde_json::from_slice::<Value>(response.body()).unwrap_or_default();
+        let parsed = || serde_json::from_slice::<Value>(response.body()).unwrap_or_default();
         match response.status().as_u16() {
             200..300 => (Delivery::Taken, String::new()),
             // Keys, credentials and settings of the receiver can be put right, so other errors are no reason to give up.
-            400 if said()["err"] == "invalid_request" => (Delivery::Refused, "invalid_request".into()),
-            400 if said()["err"] == "invalid_state" => (Delivery::Refused, "invalid_state".into()),
+            400 if parsed()["err"] == "invalid_request" => (Delivery::Refused, "invalid_request".into()),
+            400 if parsed()["err"] == "invalid_state" => (Delivery::Refused, "invalid_state".into()),
             status => (Delivery::Failed, format!("it answered {status}")),
         }
     }

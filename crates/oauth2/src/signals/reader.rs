@@ -9,7 +9,7 @@
 //! | G8            | a receiver that has lost events learns so before any other  | [`Reader::page`] |
 
 use super::{
-    event::{EventType, Told, Wording},
+    event::{EventRenderer, EventType, RenderedEvent},
     management,
     receiver::{Receiver, no_stream},
     settings::StreamSettings,
@@ -63,13 +63,13 @@ impl Item {
 
 /// Items that a receiver has acknowledged.
 #[derive(Default)]
-pub struct Taken {
+pub struct Acknowledged {
     /// Number of the event up to which it needs none.
     pub through: u64,
     pub events: BTreeSet<u64>,
 }
 
-impl Taken {
+impl Acknowledged {
     /// Adds the item with this `jti`, if it is one of the stream.
     pub fn add(&mut self, stream: StreamId, jti: &str) {
         let Some((number, rest)) = jti.strip_prefix(&format!("{stream}.")).and_then(|rest| rest.split_once('.')) else {
@@ -176,7 +176,7 @@ impl Reader {
     ///
     /// # Errors
     /// Without a decision; 404 if the stream is gone.
-    pub async fn acknowledge(&self, Taken { through, events }: Taken) -> Result<()> {
+    pub async fn acknowledge(&self, Acknowledged { through, events }: Acknowledged) -> Result<()> {
         let mut through = through.max(self.stream.position);
         if through >= self.feed.dropped() {
             let is_settled = |record: &&Arc<Record>| events.contains(&record.number) || !self.needs(record);
@@ -190,21 +190,21 @@ impl Reader {
         management::done(management::propose(&self.app, &self.stream.receiver.realm, self.id, step).await?)
     }
 
-    /// Returns an item in the words of the receiver.
+    /// Returns an item in the format for the receiver.
     ///
     /// # Errors
-    /// As [`Wording::told`].
-    pub fn told(&self, item: &Item) -> Result<Told> {
+    /// As [`EventRenderer::render`].
+    pub fn render(&self, item: &Item) -> Result<RenderedEvent> {
         match item {
-            Item::Loss(_) => Ok(Told::loss(self.id)),
+            Item::Loss(_) => Ok(RenderedEvent::loss(self.id)),
             Item::Event(record) => {
-                Wording { app: &self.app, receiver: &self.receiver, issuer: &self.settings.issuer }.told(record)
+                EventRenderer { app: &self.app, receiver: &self.receiver, issuer: &self.settings.issuer }.render(record)
             }
         }
     }
 
     fn claims(&self, item: &Item) -> Result<Value> {
-        let Told { event_type, subject, members } = self.told(item)?;
+        let RenderedEvent { event_type, subject, members } = self.render(item)?;
         let at = match item {
             Item::Loss(_) => self.app.views().now(),
             Item::Event(record) => record.at,

@@ -51,7 +51,7 @@ impl Receiver {
         let (views, key) = (app.views(), key.clone());
         let entry = views.entry(&key)?;
         let group = inheritance::group(views, &entry);
-        if !inheritance::standing(&entry, group.as_deref()).active {
+        if !inheritance::account_state(&entry, group.as_deref()).active {
             return None;
         }
         if key.kind != Kind::OAuth2Client {
@@ -91,13 +91,13 @@ impl Receiver {
                 let scopes = [READ_STREAMS, MANAGE_STREAMS];
                 let enough = if access == Access::Read { &scopes[..] } else { &scopes[1..] };
                 let token = proof_of_possession::authorized_for_any(request, enough).await?;
-                let facts = token.facts();
+                let facts = token.metadata();
                 (!facts.is_user).then(|| DocumentKey::new(realm, Kind::OAuth2Client, facts.client))
             }
         };
         key.filter(|key| key.realm == *realm).and_then(|key| Self::find(app, &key)).ok_or_else(|| {
-            let says = "Streams are for agents of this realm, and for its clients with a token of their own.";
-            Error::new(Code::InsufficientScope, says)
+            let description = "Streams are for agents of this realm, and for its clients with a token of their own.";
+            Error::new(Code::InsufficientScope, description)
         })
     }
 

@@ -74,8 +74,8 @@ impl Destination {
                 Some(app.keys().encrypt(LABEL, value.as_bytes())?)
             }
             Some(_) => {
-                let says = format!("authorization_header must be one line of at most {MAX_HEADER} bytes.");
-                return Err(Error::invalid_request(says));
+                let description = format!("authorization_header must be one line of at most {MAX_HEADER} bytes.");
+                return Err(Error::invalid_request(description));
             }
         };
         Ok(Some(Self { url, authorization }))
@@ -147,7 +147,7 @@ impl StreamSettings {
     }
 
     /// Returns the stream's configuration, as its receiver reads it.
-    pub fn shown(&self, request: &Request<'_>, receiver: &Receiver, id: StreamId) -> Value {
+    pub fn to_response(&self, request: &Request<'_>, receiver: &Receiver, id: StreamId) -> Value {
         let supported = || EventType::OFFERED.into_iter().filter(|event_type| receiver.may_get(*event_type));
         let (method, url) = match &self.push {
             Some(destination) => (PUSH, destination.url.clone()),

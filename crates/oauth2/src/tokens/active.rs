@@ -6,17 +6,17 @@
 //! | AM            | an opaque token is looked up by its hash; log time decides     | `Views::access`                  |
 //! | AM            | a JWT: signature, `cts`, `tokenName`, `iss`, time, blacklist   | [`client_based::read`], [`find`] |
 //! | AM            | a macaroon: signature, discharges, caveats                     | [`macaroon::unwrap`], [`find`]   |
-//! | G3            | client and owner still exist, are active and were not replaced | `principals_stand`               |
+//! | G3            | client and owner still exist, are active and were not replaced | `are_current`                    |
 //! | G2            | the read barrier, or the request's log entry, confirms this    | `request::Reads`                 |
 
 use super::{
-    active_token::Active,
+    active_token::ActiveToken,
     caveats::Caveats,
     client_based::{self, AccessClaims, Read},
     details::Details,
     macaroon::{self, Unwrapped},
     modification::Modification,
-    principals::principals_stand,
+    principals::are_current,
 };
 use crate::{
     error::Result,
@@ -32,7 +32,7 @@ use quorate_raft::{AccessToken, GrantId, RealmPath, grant_sets::Authorization};
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures.
-pub fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
+pub fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
     Ok(narrowed(app, http, token)?.map(|(token, _)| token).filter(|token| !token.is_of_uma()))
 }
 
@@ -40,22 +40,22 @@ pub fn find(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<Ac
 ///
 /// # Errors
 /// As [`find`].
-pub fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(Active, Caveats)>> {
+pub fn find_of_uma(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
     Ok(narrowed(app, http, token)?.filter(|(token, _)| token.is_of_uma()))
 }
 
-fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(Active, Caveats)>> {
+fn narrowed(app: &AppState, http: &HttpRequest, token: &str) -> Result<Option<(ActiveToken, Caveats)>> {
     let Some(Unwrapped { token, caveats, .. }) = macaroon::unwrap(app, http, token)? else { return Ok(None) };
     Ok(as_issued(app, &token)?.and_then(|token| caveats.narrow(token)).map(|token| (token, caveats)))
 }
 
 /// Returns an opaque or client-based token if it is active.
-fn as_issued(app: &AppState, token: &str) -> Result<Option<Active>> {
+fn as_issued(app: &AppState, token: &str) -> Result<Option<ActiveToken>> {
     if let Some(Presented { hash, .. }) = Presented::parse(HandleKind::Access, token) {
         let Some(token) = app.views().access(&hash) else {
             return Ok(None);
         };
-        return Ok(stands(app, &token).then_some(Active::Opaque(token)));
+        return Ok(is_valid(app, &token).then_some(ActiveToken::Opaque(token)));
     }
     if !client_based::looks_like_jwt(token) {
         return Ok(None);
@@ -65,13 +65,13 @@ fn as_issued(app: &AppState, token: &str) -> Result<Option<Active>> {
     };
     let Some((session, origins)) = claims.hidden(&*app.ring()?) else { return Ok(None) };
     let stands = is_active(app, &claims) && is_upheld(app, &RealmPath::from(&*claims.realm), session, &origins);
-    Ok(stands.then_some(Active::ClientBased(claims)))
+    Ok(stands.then_some(ActiveToken::ClientBased(claims)))
 }
 
 /// Whether an opaque token that is stored and has not expired is active.
-pub fn stands(app: &AppState, token: &AccessToken) -> bool {
+pub fn is_valid(app: &AppState, token: &AccessToken) -> bool {
     let template = &token.template;
-    let stand = principals_stand(
+    let stand = are_current(
         app,
         &template.realm,
         (template.client.as_str(), template.client_fence),
@@ -97,7 +97,7 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
     };
     claims.expires() > app.views().now()
         && !app.views().is_revoked(&claims.jti_hash(), &grant)
-        && principals_stand(
+        && are_current(
             app,
             &RealmPath::from(&*claims.realm),
             (&claims.client_id, secrets::grant_generation(&grant)),
@@ -109,6 +109,6 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
 pub fn is_authorized(app: &AppState, authorization: &Authorization) -> bool {
     let client = (authorization.client.as_str(), authorization.client_fence);
     let owner = (authorization.owner.as_str(), authorization.owner_fence);
-    principals_stand(app, &authorization.realm, client, Some(owner))
+    are_current(app, &authorization.realm, client, Some(owner))
         && !Details::of(authorization).has_ended(app, &authorization.realm)
 }

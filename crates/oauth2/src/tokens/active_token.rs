@@ -14,19 +14,19 @@ use quorate_crypto::secrets;
 use quorate_raft::{AccessToken, Stamp};
 use std::sync::Arc;
 
-/// Token that is active now.
-pub enum Active {
+/// Access token that is active now.
+pub enum ActiveToken {
     /// Opaque token, stored in replicated state.
     Opaque(Arc<AccessToken>),
     /// Client-based token, which contains its own data.
     ClientBased(Box<AccessClaims<'static>>),
 }
 
-impl Active {
+impl ActiveToken {
     /// Returns the data that both kinds of token have.
-    pub fn facts(&self) -> Facts<'_> {
+    pub fn metadata(&self) -> TokenMetadata<'_> {
         match self {
-            Self::Opaque(token) => Facts {
+            Self::Opaque(token) => TokenMetadata {
                 realm: token.template.realm.as_str(),
                 client: token.template.client.as_str(),
                 owner: token.template.owner.as_str(),
@@ -36,7 +36,7 @@ impl Active {
                 issuer: &token.template.issuer,
                 expires: token.expires,
             },
-            Self::ClientBased(claims) => Facts {
+            Self::ClientBased(claims) => TokenMetadata {
                 realm: &claims.realm,
                 client: &claims.client_id,
                 owner: &claims.sub,
@@ -50,7 +50,7 @@ impl Active {
     }
 
     pub(super) fn is_of_uma(&self) -> bool {
-        self.facts().grant_type == GrantType::UmaTicket.name()
+        self.metadata().grant_type == GrantType::UmaTicket.name()
     }
 
     /// Returns the origin of tokens that are exchanged for this one; `None` if its grant cannot be read.
@@ -133,12 +133,12 @@ impl Active {
 
     /// Returns the remaining lifetime, seconds.
     pub fn expires_in(&self, app: &AppState) -> u64 {
-        self.facts().expires.secs().saturating_sub(app.views().now().secs())
+        self.metadata().expires.secs().saturating_sub(app.views().now().secs())
     }
 }
 
 /// Data that both kinds of token have.
-pub struct Facts<'t> {
+pub struct TokenMetadata<'t> {
     /// Realm in which the token was issued.
     pub realm: &'t str,
     /// Client to which the token was issued.

@@ -59,8 +59,9 @@ impl<'r> TokenRequest<'r> {
         let binding = match grant_type {
             // The browser gets the token, and has no key of the client.
             GrantType::Implicit if Binding::is_required(&provider, &client.client) => {
-                let says = "The client's tokens must be bound to a key. Request a code instead of an access token.";
-                return Err(Error::new(Code::UnauthorizedClient, says));
+                let description =
+                    "The client's tokens must be bound to a key. Request a code instead of an access token.";
+                return Err(Error::new(Code::UnauthorizedClient, description));
             }
             GrantType::Implicit => None,
             _ => Binding::of(request, &provider, &client.client).await?,

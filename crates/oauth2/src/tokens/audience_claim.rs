@@ -1,16 +1,16 @@
-//! Addressees of a token: the claim `aud` (RFC 7519 §4.1.3). One is written as text, several as a list.
+//! Audiences of a token: the claim `aud` (RFC 7519 §4.1.3). One is written as text, several as a list.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::sync::Arc;
 
-/// Addressees, at least one. The first is the one that tokens with a single addressee would name.
+/// Audiences, at least one. The first is the one that tokens with a single audience would name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Addressees {
+pub struct Audience {
     first: Arc<str>,
     others: Vec<Arc<str>>,
 }
 
-impl Addressees {
+impl Audience {
     /// Creates a list of one.
     pub fn one(name: impl Into<Arc<str>>) -> Self {
         Self { first: name.into(), others: Vec::new() }
@@ -49,7 +49,7 @@ impl Addressees {
     }
 }
 
-impl Serialize for Addressees {
+impl Serialize for Audience {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if self.others.is_empty() {
             serializer.serialize_str(&self.first)
@@ -59,7 +59,7 @@ impl Serialize for Addressees {
     }
 }
 
-impl<'de> Deserialize<'de> for Addressees {
+impl<'de> Deserialize<'de> for Audience {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
         #[serde(untagged)]
@@ -86,12 +86,12 @@ mod tests {
 
     #[test]
     fn one_addressee_is_a_text_and_several_are_a_list() {
-        let one = Addressees::one("shop");
+        let one = Audience::one("shop");
         let both = one.clone().and(&["stock".into(), "shop".into()]);
         for (addressees, written) in [(one, json!("shop")), (both, json!(["shop", "stock"]))] {
             assert_eq!(serde_json::to_value(&addressees).expect("serializes"), written);
-            assert_eq!(serde_json::from_value::<Addressees>(written).expect("parses"), addressees);
+            assert_eq!(serde_json::from_value::<Audience>(written).expect("parses"), addressees);
         }
-        assert!(serde_json::from_value::<Addressees>(json!([])).is_err());
+        assert!(serde_json::from_value::<Audience>(json!([])).is_err());
     }
 }

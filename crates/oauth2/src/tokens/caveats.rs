@@ -8,7 +8,9 @@
 //! | `cnf`   | binds the token to a certificate; two different keys make the token invalid |
 //! | others  | make the token invalid, because a restriction is never ignored              |
 
-use super::{active_token::Active, audience_claim::Addressees, confirmation::Confirmation, modification::Modification};
+use super::{
+    active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation, modification::Modification,
+};
 use quorate_raft::Stamp;
 use serde::Deserialize;
 use std::sync::Arc;
@@ -18,7 +20,7 @@ use std::sync::Arc;
 struct Written {
     scope: Option<String>,
     exp: Option<u64>,
-    aud: Option<Addressees>,
+    aud: Option<Audience>,
     cnf: Option<Confirmation>,
 }
 
@@ -26,7 +28,7 @@ struct Written {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Caveats {
     scopes: Vec<String>,
-    audiences: Vec<Addressees>,
+    audiences: Vec<Audience>,
     /// End of validity, seconds since the epoch.
     pub exp: Option<u64>,
     /// Certificate to which the token is bound.
@@ -71,30 +73,30 @@ impl Caveats {
         sooner.map_or(issued, |exp| Stamp::from_unix_secs(exp, issued.era()))
     }
 
-    fn audience(&self, issued: &Addressees) -> Option<Addressees> {
+    fn audience(&self, issued: &Audience) -> Option<Audience> {
         issued.filtered(|name| self.audiences.iter().all(|kept| kept.has(name)))
     }
 
     /// Returns the token as if it had been issued with these restrictions; `None` if nobody can use it.
-    pub fn narrow(&self, mut token: Active) -> Option<Active> {
+    pub fn narrow(&self, mut token: ActiveToken) -> Option<ActiveToken> {
         if *self == Self::default() {
             return Some(token);
         }
         match &mut token {
-            Active::Opaque(stored) => {
+            ActiveToken::Opaque(stored) => {
                 let copy = Arc::make_mut(stored);
                 copy.expires = self.expires(copy.expires);
                 let template = Arc::make_mut(&mut copy.template);
                 template.scope = self.scope(&template.scope);
                 let mut extra = Modification::from_text(&template.extra);
                 if !self.audiences.is_empty() {
-                    let issued = extra.aud.unwrap_or_else(|| Addressees::one(template.client.as_str()));
+                    let issued = extra.aud.unwrap_or_else(|| Audience::one(template.client.as_str()));
                     extra.aud = Some(self.audience(&issued)?);
                 }
                 bind(&mut extra.cnf, self.cnf.as_ref())?;
                 template.extra = extra.to_text().into();
             }
-            Active::ClientBased(claims) => {
+            ActiveToken::ClientBased(claims) => {
                 claims.exp = self.expires(claims.expires()).unix_secs();
                 claims.expires_in = claims.exp.saturating_sub(claims.iat);
                 claims.scope = self.scope(&claims.scope).into();

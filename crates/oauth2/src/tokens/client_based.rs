@@ -12,7 +12,7 @@
 //! releases also have, holds the client to which the token was issued. The token becomes invalid when that client is
 //! disabled.
 
-use super::{audience_claim::Addressees, confirmation::Confirmation};
+use super::{audience_claim::Audience, confirmation::Confirmation};
 use crate::{
     exchange::origin::{self, Origin},
     oidc::{claims::Requested, session_reference::SessionReference},
@@ -67,11 +67,11 @@ pub struct AccessClaims<'a> {
     /// Id of the grant that the token belongs to.
     #[serde(rename = "authGrantId")]
     pub auth_grant_id: String,
-    /// Addressees: the client, unless a policy has set another one, or the client has asked for more.
-    pub aud: Addressees,
-    /// Addressees at the time of issue, if caveats have narrowed them.
+    /// Audiences: the client, unless a policy has set another one, or the client has asked for more.
+    pub aud: Audience,
+    /// Audiences at the time of issue, if caveats have narrowed them.
     #[serde(skip)]
-    pub issued_aud: Option<Addressees>,
+    pub issued_aud: Option<Audience>,
     /// Whether the token was issued in the form of RFC 9068.
     #[serde(skip)]
     pub is_standard: bool,

@@ -39,7 +39,7 @@ pub struct Details {
     /// Hash of the parameter `state`: the claim `s_hash`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub s_hash: Option<String>,
-    /// Properties that the tokens have from those that were exchanged for them, and further addressees.
+    /// Properties that the tokens have from those that were exchanged for them, and further audiences.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exchanged: Option<Box<Exchanged>>,
     /// Exact actions that the client may take (RFC 9396).
@@ -103,7 +103,7 @@ impl Details {
     }
 }
 
-/// Adds what access tokens need of an authorization to their content. `audience` replaces the addressees that were
+/// Adds what access tokens need of an authorization to their content. `audience` replaces the audiences that were
 /// authorized beside the client.
 pub fn for_access_token(
     authorization: &Authorization,
@@ -120,7 +120,7 @@ pub fn for_access_token(
     let modification = Modification { userinfo, session: ends_with, ..content.modification };
     let content = Content { modification, ..content };
     match exchanged {
-        Some(exchanged) => exchanged.shape(content, authorization.client.as_str(), now),
+        Some(exchanged) => exchanged.apply_to(content, authorization.client.as_str(), now),
         None => content,
     }
 }

@@ -59,7 +59,7 @@ impl Proof {
     ) -> Result<Option<Self>> {
         let mut headers = http.headers().get_all(HEADER);
         let Some(first) = headers.next() else { return Ok(None) };
-        let invalid = |says: &'static str| Error::new(Code::InvalidDpopProof, says);
+        let invalid = |description: &'static str| Error::new(Code::InvalidDpopProof, description);
         if headers.next().is_some() {
             return Err(invalid("There are several proofs."));
         }
@@ -76,7 +76,7 @@ impl Proof {
         let id = signed.registered_claims().jti.value().unwrap_or_default();
         let hash = hash(HandleKind::ForeignJwt, &format!("dpop {} {id}", String::from(key.thumbprint)));
         let until = app.views().now() + Span::from_secs(LIFETIME + 2 * SKEW);
-        if !single_use::use_up(app, http, hash, until).await? {
+        if !single_use::consume(app, http, hash, until).await? {
             return Err(invalid("The proof was used before."));
         }
         http.extensions_mut().insert(Self(key.thumbprint));
@@ -103,8 +103,8 @@ fn check(
     if signed.unverified_claim("htm") != Some(http.method().as_str()) {
         return Err("The proof is for another method (`htm`).");
     }
-    let said = signed.unverified_claim("htu").and_then(|url| url.split(['?', '#']).next()?.parse().ok());
-    let path = said.and_then(|url| BaseUrl::path_here(app, realm, &url));
+    let htu = signed.unverified_claim("htu").and_then(|url| url.split(['?', '#']).next()?.parse().ok());
+    let path = htu.and_then(|url| BaseUrl::path_here(app, realm, &url));
     if path.as_deref() != Some(http.uri().path()) {
         return Err("The proof is for another address (`htu`).");
     }

@@ -1,12 +1,12 @@
 //! An access token before it is issued. Policies or a script may change its content.
 //!
-//! | source   | requirement                                                          | implemented in    |
-//! |----------|----------------------------------------------------------------------|-------------------|
-//! | AM       | `accessTokenModificationPluginType` of provider or client decides    | [`Draft::modify`] |
-//! | AM       | `POLICY`: the audience's policies decide on scope                    | [`audience`]      |
-//! | AM       | `SCRIPTED`: a script sets scope, fields, expiry and response members | [`scripts`]       |
-//! | RFC 8693 | `may_act`: a script says who may act for the token's subject         | [`may_act`]       |
-//! | RFC 6749 | a plugin that fails, or is not supported, fails the request          | [`Draft::modify`] |
+//! | source   | requirement                                                          | implemented in               |
+//! |----------|----------------------------------------------------------------------|------------------------------|
+//! | AM       | `accessTokenModificationPluginType` of provider or client decides    | [`AccessTokenDraft::modify`] |
+//! | AM       | `POLICY`: the audience's policies decide on scope                    | [`audience`]                 |
+//! | AM       | `SCRIPTED`: a script sets scope, fields, expiry and response members | [`scripts`]                  |
+//! | RFC 8693 | `may_act`: a script says who may act for the token's subject         | [`may_act`]                  |
+//! | RFC 6749 | a plugin that fails, or is not supported, fails the request          | [`AccessTokenDraft::modify`] |
 
 use super::{
     modification::{Content, Modification},
@@ -25,7 +25,7 @@ use serde_json::json;
 use std::sync::Arc;
 
 /// Access token that is about to be issued.
-pub struct Draft<'d> {
+pub struct AccessTokenDraft<'d> {
     /// Token request, or authorization request.
     pub request: &'d Request<'d>,
     /// Id and profile of the client.
@@ -46,7 +46,7 @@ pub struct Draft<'d> {
     pub auth_level: i32,
 }
 
-impl Draft<'_> {
+impl AccessTokenDraft<'_> {
     /// Returns the content of the token.
     ///
     /// # Errors

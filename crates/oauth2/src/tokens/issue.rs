@@ -9,7 +9,7 @@
 
 use super::{
     admission::Admission,
-    audience_claim::Addressees,
+    audience_claim::Audience,
     client_based::{self, AccessClaims},
     confirmation::Confirmation,
     macaroon,
@@ -121,7 +121,7 @@ impl Grant<'_> {
                 single_use::note(request.http, hash);
                 stored
             }
-            _ if single_use::use_up(self.app, request.http, hash, until).await? => {
+            _ if single_use::consume(self.app, request.http, hash, until).await? => {
                 self.store(&prepared, request.reads).await?
             }
             _ => return Err(Error::unauthenticated(self.realm, false)),
@@ -264,7 +264,7 @@ impl Grant<'_> {
             token_name: client_based::ACCESS_TOKEN.into(),
             token_type: "Bearer".into(),
             auth_grant_id: secrets::grant_text(&self.id),
-            aud: self.content.modification.aud.clone().unwrap_or_else(|| Addressees::one(self.client.id.0.clone())),
+            aud: self.content.modification.aud.clone().unwrap_or_else(|| Audience::one(self.client.id.0.clone())),
             issued_aud: None,
             is_standard: self.settings.has_standard_tokens,
             nbf: iat,

@@ -1,6 +1,6 @@
 //! The content of an access token, and its fields that differ from the usual ones.
 
-use super::{audience_claim::Addressees, confirmation::Confirmation};
+use super::{audience_claim::Audience, confirmation::Confirmation};
 use crate::{
     exchange::origin::Origin,
     oidc::{claims::Requested, session_reference::SessionReference},
@@ -15,7 +15,7 @@ use std::sync::Arc;
 pub struct Modification {
     /// APIs for which the token is issued.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub aud: Option<Addressees>,
+    pub aud: Option<Audience>,
     /// Whether the policies granted anything.
     #[serde(rename = "policyResult", skip_serializing_if = "Option::is_none")]
     pub policy_result: Option<bool>,

@@ -4,23 +4,23 @@ use crate::settings::provider;
 use quorate_app::{
     app::AppState,
     identity::caller,
-    state::{inheritance::Standing, principal::user_key},
+    state::{inheritance::AccountState, principal::user_key},
 };
 use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
 
 /// Whether client and owner are active, and still the ones for which the token was issued (G3).
-pub fn principals_stand(app: &AppState, realm: &RealmPath, client: (&str, Seq), owner: Option<(&str, Seq)>) -> bool {
+pub fn are_current(app: &AppState, realm: &RealmPath, client: (&str, Seq), owner: Option<(&str, Seq)>) -> bool {
     let (id, fence) = client;
-    has_fence(app, &DocumentKey::new(realm, Kind::OAuth2Client, id), fence, provider::standing(app.views(), realm))
-        && owner.is_none_or(|owner| user_stands(app, realm, owner))
+    has_fence(app, &DocumentKey::new(realm, Kind::OAuth2Client, id), fence, provider::state(app.views(), realm))
+        && owner.is_none_or(|owner| is_user_current(app, realm, owner))
 }
 
 /// Whether a user is active, and still the one with this fence (G3).
-pub fn user_stands(app: &AppState, realm: &RealmPath, (name, fence): (&str, Seq)) -> bool {
-    has_fence(app, &user_key(app.views(), realm, name), fence, Standing::ALWAYS)
+pub fn is_user_current(app: &AppState, realm: &RealmPath, (name, fence): (&str, Seq)) -> bool {
+    has_fence(app, &user_key(app.views(), realm, name), fence, AccountState::ALWAYS)
 }
 
-fn has_fence(app: &AppState, key: &DocumentKey, fence: Seq, outer: Standing) -> bool {
-    let standing = app.views().entry(key).map(|entry| caller::standing(app.views(), key, &entry).with(outer));
-    standing == Some(Standing { active: true, fence })
+fn has_fence(app: &AppState, key: &DocumentKey, fence: Seq, outer: AccountState) -> bool {
+    let account_state = app.views().entry(key).map(|entry| caller::account_state(app.views(), key, &entry).with(outer));
+    account_state == Some(AccountState { active: true, fence })
 }

@@ -8,7 +8,7 @@
 //! | RFC 8705 §4 | refresh tokens of public clients are bound as well                      | [`Binding::refreshed`] |
 //! | RFC 8705 §4 | those of other clients are not: a client can change its key             | [`Binding::refreshed`] |
 
-use super::{active, active_token::Active, confirmation::Confirmation, dpop::Proof};
+use super::{active, active_token::ActiveToken, confirmation::Confirmation, dpop::Proof};
 use crate::{
     bearer,
     client_auth::certificate,
@@ -30,7 +30,7 @@ use serde::{Deserialize, Serialize};
 ///
 /// # Errors
 /// `server_error` if this node cannot verify signatures; `invalid_dpop_proof`.
-pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<Active>> {
+pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Result<Option<ActiveToken>> {
     let app = state.app();
     let Some(found) = active::find(app, http, token)? else { return Ok(None) };
     let key = found.confirmation();
@@ -39,7 +39,7 @@ pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Res
     if needs_proof != bearer::is_with_proof(http) {
         return Ok(None);
     }
-    let realm = RealmPath::from(found.facts().realm);
+    let realm = RealmPath::from(found.metadata().realm);
     if needs_proof {
         Proof::present(app, &realm, http, Some(token), false).await.map_err(Error::at_resource)?;
     }
@@ -50,7 +50,7 @@ pub async fn find(state: Consistent<'_>, http: &HttpRequest, token: &str) -> Res
 ///
 /// # Errors
 /// As [`find`].
-pub async fn find_in(request: &Request<'_>, token: &str) -> Result<Option<Active>> {
+pub async fn find_in(request: &Request<'_>, token: &str) -> Result<Option<ActiveToken>> {
     let Some(state) = request.reads.consistent() else { return Ok(None) };
     find(state, request.http, token).await
 }
@@ -59,7 +59,7 @@ pub async fn find_in(request: &Request<'_>, token: &str) -> Result<Option<Active
 ///
 /// # Errors
 /// See RFC 6750 §3.1.
-pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
+pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<ActiveToken> {
     authorized_for_any(request, &[scope]).await
 }
 
@@ -67,11 +67,11 @@ pub async fn authorized(request: &Request<'_>, scope: &str) -> Result<Active> {
 ///
 /// # Errors
 /// See RFC 6750 §3.1.
-pub async fn authorized_for_any(request: &Request<'_>, scopes: &[&str]) -> Result<Active> {
+pub async fn authorized_for_any(request: &Request<'_>, scopes: &[&str]) -> Result<ActiveToken> {
     let presented = bearer::from_header(request.http).ok_or_else(|| Error::no_bearer(&request.realm))?;
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
     let token = find_in(request, presented).await?.ok_or_else(invalid)?;
-    let facts = token.facts();
+    let facts = token.metadata();
     if facts.realm != request.realm.as_str() {
         return Err(invalid());
     }

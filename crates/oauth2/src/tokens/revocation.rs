@@ -2,7 +2,7 @@
 
 use crate::{
     error::{Result, unexpected},
-    exchange::behind,
+    exchange::id_token_grant,
     request::Request,
 };
 use quorate_raft::{
@@ -19,7 +19,7 @@ pub(crate) async fn grant(
     (hint, grant): (u8, GrantId),
     until: Stamp,
 ) -> Result<()> {
-    let until = behind::remembered(request.app, &request.realm, client.as_str(), until);
+    let until = id_token_grant::retained_until(request.app, &request.realm, client.as_str(), until);
     let fact = Fact::TokenRevoked { client: client.clone(), user: Some(user.clone()), grant, token: None };
     decide(request, Revocation::Grant(RevokeGrant { hint, grant, until }), fact).await
 }

@@ -12,7 +12,7 @@
 use super::{
     admission::TokenRequest,
     details::{self, Details},
-    draft::Draft,
+    draft::AccessTokenDraft,
     issue::{self, Grant, Prepared, TokenResponse},
     owner::Owner,
     refresh,
@@ -30,7 +30,7 @@ use crate::{
 };
 use quorate_app::{
     identity::caller,
-    state::{inheritance::Standing, principal::user_key, views::Entry},
+    state::{inheritance::AccountState, principal::user_key, views::Entry},
 };
 use quorate_crypto::{refresh::RefreshToken, secrets::grant_set_hint};
 use quorate_raft::{
@@ -54,8 +54,8 @@ pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::re
         return Err("the user has signed out, and the tokens of the realm end with the session");
     }
     let key = user_key(views, &authorization.realm, authorization.owner.as_str());
-    let expected = Standing { active: true, fence: authorization.owner_fence };
-    let user = views.entry(&key).filter(|user| caller::standing(views, &key, user) == expected);
+    let expected = AccountState { active: true, fence: authorization.owner_fence };
+    let user = views.entry(&key).filter(|user| caller::account_state(views, &key, user) == expected);
     user.ok_or("the user who authorized the client is gone, inactive or has a new password")
 }
 
@@ -101,7 +101,7 @@ impl<'t> UserTokens<'t> {
             true => {
                 let signer =
                     Box::pin(Signer::of_id_tokens(request.app, &request.realm, provider, &client.client)).await?;
-                let draft = id_token::Draft {
+                let draft = id_token::IdTokenDraft {
                     request,
                     provider,
                     client: profile,
@@ -115,7 +115,7 @@ impl<'t> UserTokens<'t> {
             false => None,
         };
         let mut details = Details::of(&authorization);
-        let draft = Draft {
+        let draft = AccessTokenDraft {
             request,
             client: profile,
             settings,

@@ -1,5 +1,5 @@
 //! Interactive claims gathering (Grant §3.3.2, §3.3.3): the requesting party signs in and agrees, and the client gets a
-//! ticket that knows the party. Only the decision uses the ticket up; a GET changes nothing.
+//! ticket that knows the party. Only the decision consumes the ticket; a GET changes nothing.
 
 use super::{
     party::RequestingParty,
@@ -58,7 +58,7 @@ fn login(request: &Request<'_>, settings: &UmaSettings, fields: Vec<(&str, &str)
     redirect(StatusCode::FOUND, &with_query(format!("{}/UI/Login", request.base_url().deployment()), query))
 }
 
-pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings) -> Result<HttpResponse> {
+pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Result<HttpResponse> {
     let (app, realm, params) = (request.app, &request.realm, request.params);
     if !settings.gathers_claims {
         return Err(Error::new(Code::NotFound, "This realm gathers no claims: send an ID token as claim_token."));
@@ -105,7 +105,7 @@ pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings) -> Res
     if !proof.is_proved(app, params.get("csrf").unwrap_or_default()) {
         return Err(Error::of(Code::BadRequest));
     }
-    if !ticket.use_up(request).await? {
+    if !ticket.consume(request).await? {
         return Ok(back("error", "invalid_request"));
     }
     if params.get("decision") != Some("allow") {

@@ -2,15 +2,15 @@
 //!
 //! | source | requirement                                                         | implemented in |
 //! |--------|---------------------------------------------------------------------|----------------|
-//! | §5.5   | a ticket counts once; a second use revokes what the first one got   | [`answer`]     |
+//! | §5.5   | a ticket counts once; a second use revokes what the first one got   | [`handle`]     |
 //! | §3.3.4 | wanted: the ticket's scopes, and requested ones that the client has | `assess`       |
 //! | AM     | `grantRptConditions`: when a part of them is enough                 | `suffices`     |
-//! | §3.3.6 | `need_info` and `request_submitted` come with a new ticket          | [`answer`]     |
+//! | §3.3.6 | `need_info` and `request_submitted` come with a new ticket          | [`handle`]     |
 //! |        | a party does not learn whether the owner sees or denied a request   | `submit`       |
 
 use super::{
     error::error_response,
-    notice::{self, Notice},
+    notice::{self, Notification},
     party::{ID_TOKEN, PCT, RequestingParty},
     paths::{GATHERING, url},
     policies::ShareRules,
@@ -23,7 +23,7 @@ use super::{
 use crate::{
     error::{Code, Error, Result},
     request::Request,
-    response as http_answer, scope,
+    response, scope,
     tokens::admission::TokenRequest,
 };
 use actix_web::{HttpResponse, http::StatusCode};
@@ -58,7 +58,7 @@ impl Assessment {
 ///
 /// # Errors
 /// See RFC 6749 §5.2. The errors that only UMA has are responses.
-pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
+pub async fn handle(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
     let (request, app) = (asked.http, asked.http.app);
     let settings = &*UmaSettings::of(app, &request.realm).ok_or(Error::of(Code::UnsupportedGrantType))?;
     if app.format_level() < FormatLevel::L2 {
@@ -66,7 +66,7 @@ pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
         return Err(Error::upgrading());
     }
     let ticket = Ticket::presented(request, settings, asked.client.id.as_str())?;
-    let is_first = ticket.use_up(request).await?;
+    let is_first = ticket.consume(request).await?;
     let party = RequestingParty::of(asked, settings, &ticket)?;
     if !is_first {
         // Anonymous callers must not be able to fill the blacklist.
@@ -97,21 +97,21 @@ pub async fn answer(asked: &TokenRequest<'_>) -> Result<HttpResponse> {
         let submitted =
             store.change(&it.resource.id, |resource| Ok::<_, Error>(submit(store, resource, &user, it.missing())));
         if submitted.await? == Some(true) {
-            notice::send(store, settings, Notice::Requested, &it.resource, &user).await;
+            notice::send(store, settings, Notification::Requested, &it.resource, &user).await;
         }
     }
-    let says = format!(
+    let description = format!(
         "{NOT_AUTHORISED}. A request has been submitted to the resource owner requesting access to the resource"
     );
-    let members = json!({"error_description": says, "ticket": ticket.successor(request, settings)?});
+    let members = json!({"error_description": description, "ticket": ticket.successor(request, settings)?});
     Ok(error_response(StatusCode::FORBIDDEN, "request_submitted", members))
 }
 
 fn need_info(request: &Request<'_>, settings: &UmaSettings, mut ticket: Ticket) -> Result<HttpResponse> {
     ticket.gathered = None;
-    let says = "Additional information is required to determine whether the client is authorized to access the \
+    let description = "Additional information is required to determine whether the client is authorized to access the \
                 requested resource.";
-    let mut members = json!({"error_description": says, "ticket": ticket.successor(request, settings)?});
+    let mut members = json!({"error_description": description, "ticket": ticket.successor(request, settings)?});
     if settings.gathers_claims {
         members["redirect_user"] = url(request, GATHERING).into();
     } else {
@@ -135,7 +135,7 @@ async fn assess(
     let is_unknown = |scope: &&str| !resources.iter().any(|resource| resource.scopes.contains_key(*scope));
     let unknown: Vec<&str> = named.iter().copied().filter(is_unknown).collect();
     if !unknown.is_empty() {
-        return Err(scope::refused(&unknown));
+        return Err(scope::invalid_scope(&unknown));
     }
     let rules = ShareRules::current(store, settings, Some(client.id.as_str()));
     let mut assessed = Vec::new();
@@ -189,7 +189,7 @@ async fn issue(
         let pct = party.issue(asked, settings.pct_ttl, (PCT, true.into())).await?;
         response.more.insert("pct".to_owned(), pct.access_token.into());
     }
-    Ok(http_answer::json(StatusCode::OK, &response))
+    Ok(response::json(StatusCode::OK, &response))
 }
 
 /// Adds a request for the owner. Returns false if an open one covers it, the party was denied lately, or a limit is

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 /// Reason for a mail.
 #[derive(Clone, Copy)]
-pub enum Notice {
+pub enum Notification {
     /// The owner learns of a request.
     Requested,
     /// The party learns of an approval.
@@ -26,14 +26,14 @@ fn first<'p>(profile: &'p Value, attribute: &str) -> Option<&'p str> {
 pub async fn send(
     store: UmaStore<'_>,
     settings: &UmaSettings,
-    notice: Notice,
+    notice: Notification,
     resource: &ProtectedResource,
     party: &str,
 ) {
     let UmaStore { app, realm } = store;
     let (is_wanted, to, other, text) = match notice {
-        Notice::Requested => (settings.mails_owner, &*resource.owner, party, Text::SharingRequest),
-        Notice::Approved => (settings.mails_party, party, &*resource.owner, Text::SharingApproved),
+        Notification::Requested => (settings.mails_owner, &*resource.owner, party, Text::SharingRequest),
+        Notification::Approved => (settings.mails_party, party, &*resource.owner, Text::SharingApproved),
     };
     let Some(user) = app.document(realm, Kind::User, to).filter(|_| is_wanted) else { return };
     let Ok(post) = MailSettings::of(app, realm) else { return };
@@ -50,7 +50,7 @@ pub async fn send(
     let link = with_query(format!("{}/account", BaseUrl::of(app).deployment()), [("realm", realm.as_str())]);
     let text = format!("{subject}\n\n{}\n{link}\n", speech.say(Text::SharingMailLink));
     let text = templates::Text { from: None, subject, text, is_html: false };
-    if let Err(cause) = mail::outbox::post(app, realm, address.to_owned(), text).await {
+    if let Err(cause) = mail::outbox::enqueue(app, realm, address.to_owned(), text).await {
         tracing::warn!(%realm, %cause, "a mail about a request for access was not sent");
     }
 }

@@ -59,7 +59,7 @@ impl RequestingParty {
             }
             let Self { name, fence, session, .. } = &gathered.party;
             let stands = gathered.until > request.app.views().now()
-                && principals::principals_stand(request.app, &request.realm, client, Some((name.as_str(), *fence)))
+                && principals::are_current(request.app, &request.realm, client, Some((name.as_str(), *fence)))
                 && session.is_none_or(|session| session.is_live(request.app));
             return Ok(stands.then(|| gathered.party.clone()));
         }
@@ -89,7 +89,7 @@ impl RequestingParty {
         let modification = Modification { fields, session: self.session, ..Modification::default() };
         let content = Content { modification, ttl, ..Content::default() };
         let content =
-            self.exchanged.clone().unwrap_or_default().shape(content, client.id.as_str(), request.app.views().now());
+            self.exchanged.clone().unwrap_or_default().apply_to(content, client.id.as_str(), request.app.views().now());
         let macaroons = asked.settings.macaroons.clone().filter(|_| field != PCT);
         let grant = Grant {
             app: request.app,

@@ -28,7 +28,7 @@ impl Pat {
     pub async fn of(request: &Request<'_>) -> Result<Self> {
         let (app, realm) = (request.app, &request.realm);
         let token = proof_of_possession::authorized(request, SCOPE).await?;
-        let facts = token.facts();
+        let facts = token.metadata();
         let serves = Client::find(app, realm, facts.client).is_some_and(|(client, _)| client.scope(SCOPE).is_some());
         if !facts.is_user || !serves {
             return Err(Error::bearer(Code::InvalidToken, realm));

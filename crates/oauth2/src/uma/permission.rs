@@ -12,7 +12,7 @@ use super::{
 use crate::{
     error::{Code, Error, Result},
     request::Request,
-    response as http_answer,
+    response,
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::audit::redact;
@@ -26,11 +26,11 @@ fn missing(attribute: &str) -> String {
     format!("Invalid Permission Request. Missing required attribute, '{attribute}'.")
 }
 
-fn invalid_id(says: &str) -> HttpResponse {
-    error_response(StatusCode::BAD_REQUEST, "invalid_resource_id", json!({"error_description": says}))
+fn invalid_id(description: &str) -> HttpResponse {
+    error_response(StatusCode::BAD_REQUEST, "invalid_resource_id", json!({"error_description": description}))
 }
 
-pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings, body: &[u8]) -> Result<HttpResponse> {
+pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings, body: &[u8]) -> Result<HttpResponse> {
     let pat = Pat::of(request).await?;
     let invalid = || {
         Error::invalid_request(format!(
@@ -60,5 +60,5 @@ pub(super) async fn answer(request: &Request<'_>, settings: &UmaSettings, body: 
         return Err(invalid());
     }
     let ticket = Ticket::first(request, settings, permissions)?;
-    Ok(http_answer::json(StatusCode::CREATED, &json!({"ticket": ticket})))
+    Ok(response::json(StatusCode::CREATED, &json!({"ticket": ticket})))
 }

@@ -1,7 +1,7 @@
 //! Changes that users make: share, restrict, withdraw, approve, deny. The REST API and the account page both use them.
 
 use super::{
-    notice::{self, Notice},
+    notice::{self, Notification},
     policies::ShareRules,
     resource::{ProtectedResource, Scopes, Share, SharingEventType},
     settings::{UNSUPPORTED, UmaSettings},
@@ -148,8 +148,9 @@ impl<'s> Sharer<'s> {
     pub fn set(&self, resource: &mut ProtectedResource, with: &str, scopes: &Scopes) -> Result<(), Error> {
         if !scopes.iter().all(|scope| resource.scopes.contains_key(scope)) {
             let (defined, wanted) = (listed(&resource.description.resource_scopes), listed(scopes));
-            let says = format!("Defined Resource Set scopes, [{defined}], do not contain requested scopes, [{wanted}]");
-            return Err(Error::bad_request(says));
+            let description =
+                format!("Defined Resource Set scopes, [{defined}], do not contain requested scopes, [{wanted}]");
+            return Err(Error::bad_request(description));
         }
         let is_it = |share: &Share| share.by == self.user && share.with == with;
         let dated =
@@ -242,7 +243,7 @@ impl<'s> Sharer<'s> {
             Ok(Some((asked.party, resource.clone())))
         });
         if let Some((party, resource)) = approved.await? {
-            notice::send(self.store, &self.settings, Notice::Approved, &resource, &party).await;
+            notice::send(self.store, &self.settings, Notification::Approved, &resource, &party).await;
         }
         Ok(())
     }

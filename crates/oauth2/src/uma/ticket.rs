@@ -85,7 +85,7 @@ impl Ticket {
             .seal(request)
     }
 
-    /// Returns a copy that outlasts a login. It is used up together with the original.
+    /// Returns a copy that outlasts a login. It is consumed together with the original.
     pub(super) fn for_browser(&self, request: &Request<'_>) -> Result<String> {
         Self { expires: self.last_use, ..self.clone() }.seal(request)
     }
@@ -103,8 +103,8 @@ impl Ticket {
         Ok(Self { client: Some(client.to_owned()), ..ticket.ok_or(Error::of(Code::InvalidGrant))? })
     }
 
-    /// Uses the ticket up. Returns false if it was used before, on whatever node.
-    pub(super) async fn use_up(&self, request: &Request<'_>) -> Result<bool> {
+    /// Consumes the ticket. Returns false if it was used before, on whatever node.
+    pub(super) async fn consume(&self, request: &Request<'_>) -> Result<bool> {
         Ok(request.app.use_up(secrets::hash(HandleKind::Ticket, &self.id.to_string()), self.last_use).await?)
     }
 }

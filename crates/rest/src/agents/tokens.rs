@@ -9,7 +9,7 @@ use quorate_app::{
     state::{consensus::Unavailable, privileges::Endpoint},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape};
-use quorate_oauth2::tokens::{active::is_authorized, principals::principals_stand};
+use quorate_oauth2::tokens::{active::is_authorized, principals::are_current};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
 use serde_json::Value;
 
@@ -24,7 +24,7 @@ fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
         let of = &token.template;
         if of.client.as_str() == client && of.realm == *realm && token.expires > now {
             let owner = of.owner_fence.map(|fence| (of.owner.as_str(), fence));
-            access += u64::from(principals_stand(app, realm, (client, of.client_fence), owner));
+            access += u64::from(are_current(app, realm, (client, of.client_fence), owner));
         }
     }
     for (_, token) in views.refresh.pin().iter() {

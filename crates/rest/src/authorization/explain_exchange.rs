@@ -27,7 +27,8 @@ pub async fn explain(call: &Call<'_>, content: &Object) -> Result<Returned, Erro
     count_dry_run(call)?;
     let form =
         form(content).ok_or_else(|| Error::bad_request("Send each parameter as a string or a list of strings"))?;
-    let params = &Params::parse(&[form.as_bytes()]).map_err(|error| Error::bad_request(error.says().to_owned()))?;
+    let params =
+        &Params::parse(&[form.as_bytes()]).map_err(|error| Error::bad_request(error.description().to_owned()))?;
     let client = params.get("client_id").ok_or_else(|| invalid("client_id"))?;
     let is_grant = match params.get("endpoint") {
         None | Some("access_token") => true,

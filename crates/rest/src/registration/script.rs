@@ -14,7 +14,7 @@ use quorate_js::Failure;
 use quorate_oauth2::{
     error::{Code, Error, Result},
     request::Request,
-    scripts::{REFUSAL, SECRET_PARAMETERS, refused, request_properties, runner},
+    scripts::{REFUSAL, SECRET_PARAMETERS, request_properties, runner, script_error},
 };
 use quorate_raft::{DocumentKey, Kind};
 use serde_json::{Value, json};
@@ -97,7 +97,7 @@ async fn run(
         NoResult::Failed(Failure::Threw { error }) if error.class == REFUSAL => {
             Error::new(Code::InvalidClientMetadata, error.message.clone())
         }
-        error => refused(error, failed()),
+        error => script_error(error, failed()),
     })
 }
 

@@ -88,7 +88,7 @@ const CORS: &[A] = &[
 
 /// Refuses a configuration that allows credentials for all origins.
 fn considerate(stored: &Object) -> Result<(), Error> {
-    if cors::is_reckless(stored) { Err(Error::invalid_value("Allow Credentials")) } else { Ok(()) }
+    if cors::is_unsafe(stored) { Err(Error::invalid_value("Allow Credentials")) } else { Ok(()) }
 }
 
 /// Types with attributes of their own.

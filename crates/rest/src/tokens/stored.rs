@@ -16,7 +16,7 @@ use quorate_crypto::{
     secrets::{HandleKind, Presented, grant_set_hint, grant_text},
 };
 use quorate_oauth2::{
-    exchange::behind,
+    exchange::id_token_grant,
     settings::client::Client,
     tokens::{active, client_based::audit_tracking_id, refresh::REFRESH_TOKEN},
 };
@@ -67,7 +67,7 @@ impl StoredToken {
     fn is_active(&self, app: &AppState) -> bool {
         self.expires().is_none_or(|expires| expires > app.views().log_time())
             && match self {
-                Self::Access(token) => active::stands(app, token),
+                Self::Access(token) => active::is_valid(app, token),
                 Self::Refresh(_, token) => active::is_authorized(app, &token.authorization),
             }
     }
@@ -197,7 +197,7 @@ impl StoredToken {
             Self::Access(token) => token.expires,
             Self::Refresh(_, token) => token.access_until,
         };
-        let until = behind::remembered(app, self.realm(), self.client().as_str(), last);
+        let until = id_token_grant::retained_until(app, self.realm(), self.client().as_str(), last);
         let (grant, user) = (self.grant(), self.user(app).map(|_| self.owner().clone()));
         let fact = Fact::TokenRevoked { client: self.client().clone(), user, grant, token: None };
         let revocation = Revocation::Grant(RevokeGrant { hint: self.hint(), grant, until });

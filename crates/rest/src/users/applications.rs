@@ -17,14 +17,14 @@ use super::{find, not_found, outranked, owner_or_administrator};
 use jiff::Timestamp;
 use quorate_app::{
     app::AppState,
-    identity::caller::standing,
+    identity::caller::account_state,
     state::{consensus::Unavailable, principal::user_id},
 };
 use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Shape, Totals, Verb, Version,
 };
 use quorate_crypto::secrets::grant_set_hint;
-use quorate_oauth2::{authorization::saved_consent, exchange::behind, settings::client::Client};
+use quorate_oauth2::{authorization::saved_consent, exchange::id_token_grant, settings::client::Client};
 use quorate_raft::{
     ClientId, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Seq, Stamp,
     events::{Event, Fact, Revocation},
@@ -87,7 +87,7 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     let views = app.views();
     let now = views.log_time();
     let mut found: BTreeMap<ClientId, Application> = BTreeMap::new();
-    let Some(fence) = views.entry(key).map(|entry| standing(views, key, &entry).fence) else {
+    let Some(fence) = views.entry(key).map(|entry| account_state(views, key, &entry).fence) else {
         return found;
     };
     let revoked = views.revoked.pin();
@@ -157,7 +157,7 @@ async fn held_by(app: &AppState, key: &DocumentKey) -> Result<BTreeMap<ClientId,
 
 /// Revokes the token families of a user and client. The revocation is final when this returns.
 async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &Application) -> Result<(), Error> {
-    let until = behind::remembered(app, realm, client.as_str(), held.expires);
+    let until = id_token_grant::retained_until(app, realm, client.as_str(), held.expires);
     for (grant, owner) in &held.grants {
         let hint = grant_set_hint(realm, client, owner);
         let revocation = Revocation::Grant(RevokeGrant { hint, grant: *grant, until });

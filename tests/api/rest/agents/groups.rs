@@ -30,9 +30,9 @@ fn effective(server: &TestServer, id: &str) -> (Vec<String>, bool, Seq) {
     let key = DocumentKey::new(&RealmPath::from("/alpha"), Kind::OAuth2Client, id);
     let entry = server.app.views().entry(&key).expect("stored");
     let (client, fence) = Client::of(server.app.views(), &key.realm, &entry);
-    let standing = caller::standing(server.app.views(), &key, &entry);
-    assert_eq!((client.active, fence), (standing.active, standing.fence), "two readers, one answer");
-    (client.scopes.iter().map(ToString::to_string).collect(), standing.active, fence)
+    let account_state = caller::account_state(server.app.views(), &key, &entry);
+    assert_eq!((client.active, fence), (account_state.active, account_state.fence), "two readers, one answer");
+    (client.scopes.iter().map(ToString::to_string).collect(), account_state.active, fence)
 }
 
 #[actix_web::test]

@@ -15,7 +15,7 @@ use super::{
     snapshot::Snapshot,
 };
 use crate::journey::{
-    node::Visit,
+    node::NodeContext,
     nodes::{mail, one_time},
     objects::PASSWORD,
     state::Journey,
@@ -27,7 +27,7 @@ fn addresses(collected: &Map<String, Value>) -> impl Iterator<Item = (&String, &
     collected.iter().filter(|(name, value)| *name != PASSWORD && value.as_str().is_some_and(|text| text.contains('@')))
 }
 
-/// Whether this journey has verified a password or another factor. Unlike [`Visit::is_proved`], a second factor alone
+/// Whether this journey has verified a password or another factor. Unlike [`NodeContext::is_verified`], a second factor alone
 /// counts, and the session that the journey renews does not.
 fn is_verified(journey: &Journey) -> bool {
     journey.subject.is_some() || !journey.attribution.factors.is_empty()
@@ -45,7 +45,7 @@ fn void_code(journey: &mut Journey) {
 }
 
 /// Handles the addresses that were typed before the journey had a user.
-pub(super) fn first_user_named(visit: &mut Visit<'_, '_>, before: &Snapshot) {
+pub(super) fn first_user_named(visit: &mut NodeContext<'_, '_>, before: &Snapshot) {
     let typed: Vec<_> = addresses(&before.collected).collect();
     visit.journey.attribution.doubtful_addresses.extend(typed.iter().map(|(name, _)| (*name).clone()));
     if let Some(recipient) = earlier_recipient(visit.journey, before)
@@ -72,7 +72,7 @@ pub(super) fn follow_changes(journey: &mut Journey, before: &Snapshot, collected
 }
 
 /// Removes the doubtful addresses from the collected attributes, before a node sends to one or stores it.
-pub(super) fn remove_doubtful(visit: &mut Visit<'_, '_>) {
+pub(super) fn remove_doubtful(visit: &mut NodeContext<'_, '_>) {
     if visit.journey.attribution.doubtful_addresses.is_empty() || is_verified(visit.journey) {
         return;
     }

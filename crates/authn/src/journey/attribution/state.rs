@@ -1,7 +1,7 @@
 //! The part of a journey's state that records to which user its results belong.
 
 use super::factors::{Factor, Verifier};
-use crate::journey::{node_error::Fault, state::Frame};
+use crate::journey::{node_error::NodeError, state::Frame};
 use quorate_crypto::secrets::sha256;
 use quorate_raft::Kind;
 use serde::{Deserialize, Serialize};
@@ -38,9 +38,9 @@ impl Attribution {
     ///
     /// # Errors
     /// If it has reached its position with the factor of one user, and is about another one now.
-    pub fn check(&self) -> Result<(), Fault> {
+    pub fn check(&self) -> Result<(), NodeError> {
         match self.is_mixed {
-            true => Err(Fault::of(
+            true => Err(NodeError::of(
                 "the journey changed its user after it had verified a factor of the previous one; to let users start \
                  over, connect the outcome to a node before the first factor",
             )),

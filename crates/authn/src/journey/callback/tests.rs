@@ -146,7 +146,7 @@ fn every_type_is_rendered_as_in_the_catalogue() {
         assert_eq!(shown.get("input").is_some(), !inputs.is_empty(), "{kind}");
         assert_eq!(shown.get("_id"), None);
         // A callback that is returned unchanged is a valid answer.
-        assert!(answers(&[callback.asked()], Some(&json!([shown]))).is_ok(), "{kind}");
+        assert!(parse_responses(&[callback.asked()], Some(&json!([shown]))).is_ok(), "{kind}");
     }
 }
 
@@ -171,10 +171,10 @@ fn a_step_comes_back_whole_or_not_at_all() {
     let asked = [Callback::name("User Name", "").asked(), Callback::password("Password").asked()];
     let name = json!({"type": "NameCallback", "input": [{"name": "IDToken1", "value": "demo"}]});
     let password = json!({"type": "PasswordCallback", "output": "ignored", "input": [{"value": "secret"}], "x": 1});
-    let given = answers(&asked, Some(&json!([name, password]))).expect("a whole step");
-    assert_eq!(given.iter().map(Answer::text).collect::<Vec<_>>(), ["demo", "secret"]);
+    let given = parse_responses(&asked, Some(&json!([name, password]))).expect("a whole step");
+    assert_eq!(given.iter().map(CallbackResponse::text).collect::<Vec<_>>(), ["demo", "secret"]);
     let told = |callbacks: Option<Value>| {
-        let failure = answers(&asked, callbacks.as_ref()).expect_err("no whole step");
+        let failure = parse_responses(&asked, callbacks.as_ref()).expect_err("no whole step");
         (failure.status, failure.message)
     };
     let number = (400, "Incorrect number of callbacks found in JSON response".to_owned());
@@ -191,14 +191,14 @@ fn a_step_comes_back_whole_or_not_at_all() {
     assert_eq!(told(Some(value(json!(7)))), wrong);
     assert_eq!(told(Some(value(json!({"$ne": ""})))), wrong);
     assert_eq!(told(Some(value(json!("x".repeat(MAX_ANSWER_BYTES + 1))))), wrong);
-    assert_eq!(answers(&asked, Some(&value(Value::Null))).expect("unanswered")[0].text(), "");
+    assert_eq!(parse_responses(&asked, Some(&value(Value::Null))).expect("unanswered")[0].text(), "");
 }
 
 #[test]
 fn choices_and_flags_come_in_two_spellings_and_within_bounds() {
     let ask = |callback: Callback, value: Value| {
         let shown = json!([{"type": callback.kind.name(), "input": [{"value": value}]}]);
-        answers(&[callback.asked()], Some(&shown)).ok().map(|given| given[0].clone())
+        parse_responses(&[callback.asked()], Some(&shown)).ok().map(|given| given[0].clone())
     };
     let choose = |value: Value| ask(Callback::choice("", &texts(&["a", "b"]), 1), value).map(|given| given.choice());
     assert_eq!(choose(json!(0)), Some(0));
@@ -227,7 +227,7 @@ proptest! {
             _ => json!(true),
         };
         let shown = json!([{"type": callback.kind.name(), "input": [{"value": value}, {"value": value}]}]);
-        match answers(&[callback.asked()], Some(&shown)) {
+        match parse_responses(&[callback.asked()], Some(&shown)) {
             Ok(given) => prop_assert_eq!(given[0].values().len(), callback.input.len()),
             Err(failure) => prop_assert_eq!(failure.status, 400),
         }

@@ -2,10 +2,10 @@
 
 use crate::{
     journey::{
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
-    profile::{Amended, INVALID_ATTEMPTS, RETRIES, amend, is_never_locked, pretend},
+    profile::{Amended, INVALID_ATTEMPTS, RETRIES, amend, is_never_locked, simulate_write},
 };
 use quorate_app::{
     identity::caller,
@@ -19,10 +19,10 @@ use serde_json::{Map, Value, json};
 pub struct AccountActiveDecision {}
 
 impl Node for AccountActiveDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let key = visit.subject()?;
-        let views = visit.scene.app.views();
-        Step::decided(visit.profile()?.is_some_and(|entry| caller::standing(views, &key, &entry).active))
+        let views = visit.context.app.views();
+        Step::decided(visit.profile()?.is_some_and(|entry| caller::account_state(views, &key, &entry).active))
     }
 }
 
@@ -45,14 +45,14 @@ pub enum LockAction {
 }
 
 impl Node for AccountLockout {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let key = visit.subject()?;
         if is_never_locked(&key) {
-            pretend(visit.scene.app).await?;
+            simulate_write(visit.context.app).await?;
             return Step::done();
         }
         let wanted = if self.lock_action == LockAction::Lock { Status::Inactive } else { Status::Active };
-        let amended = amend(visit.scene.app, &key, |body| {
+        let amended = amend(visit.context.app, &key, |body| {
             // Unlocking also ends a lockout that has a time limit.
             let is_freed = self.lock_action == LockAction::Unlock && body.remove(INVALID_ATTEMPTS).is_some();
             if user_profile::STATUS.get(body) == wanted {
@@ -62,7 +62,7 @@ impl Node for AccountLockout {
             Amended::Changed { value: (), ends: true }
         });
         if amended.await?.is_none() {
-            pretend(visit.scene.app).await?;
+            simulate_write(visit.context.app).await?;
         }
         Step::done()
     }
@@ -94,11 +94,11 @@ fn retry(counts: &mut Map<String, Value>, node: &str, limit: u64) -> bool {
 }
 
 impl Node for RetryLimitDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if self.increment_user_attribute_on_failure
             && let Ok(key) = visit.subject()
         {
-            let counted = amend(visit.scene.app, &key, |body| {
+            let counted = amend(visit.context.app, &key, |body| {
                 let counts = body.entry(RETRIES).or_insert_with(|| json!({}));
                 let value = counts.as_object_mut().is_some_and(|counts| retry(counts, visit.id, self.retry_limit));
                 if counts.as_object().is_some_and(Map::is_empty) {
@@ -110,7 +110,7 @@ impl Node for RetryLimitDecision {
                 visit.journey.counted.insert(visit.id.to_owned());
                 return Step::to(if again { "Retry" } else { "Reject" });
             }
-            pretend(visit.scene.app).await?;
+            simulate_write(visit.context.app).await?;
         }
         // Without an account, the retries are counted in the journey's state.
         let name = format!("{}.retryCount", visit.id);
@@ -133,7 +133,7 @@ pub struct AuthLevelDecision {
 }
 
 impl Node for AuthLevelDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         Step::decided(visit.journey.level >= self.auth_level_requirement)
     }
 }
@@ -146,7 +146,7 @@ pub struct ModifyAuthLevel {
 }
 
 impl Node for ModifyAuthLevel {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.journey.level = visit.journey.level.saturating_add(self.auth_level_increment);
         visit.journey.state.put_shared("authLevel", visit.journey.level);
         Step::done()

@@ -7,8 +7,8 @@ use crate::{
     Identities,
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
 };
 use quorate_base::host;
@@ -33,10 +33,10 @@ pub fn has_keys(text: &str) -> bool {
 
 impl AmsterJwtDecision {
     /// Returns the user that a signed answer to `challenge` names.
-    fn signer(&self, visit: &Visit<'_, '_>, challenge: &str, whole: &str) -> Option<String> {
+    fn signer(&self, visit: &NodeContext<'_, '_>, challenge: &str, whole: &str) -> Option<String> {
         let signed = UnverifiedJwt::parse(whole)?;
         let claims = signed.registered_claims();
-        let is_current = claims.validity()?.contains(visit.scene.now.unix_secs());
+        let is_current = claims.validity()?.contains(visit.context.now.unix_secs());
         let is_answer = is_current && signed.unverified_claim("nonce") == Some(challenge);
         let is_signed = is_answer && ssh::keys(&self.authorized_keys).iter().any(|key| signed.is_signed_by(key));
         claims.sub.value().filter(|name| is_signed && !name.is_empty()).map(str::to_owned)
@@ -44,9 +44,9 @@ impl AmsterJwtDecision {
 }
 
 impl Node for AmsterJwtDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if !has_keys(&self.authorized_keys) {
-            return Err(Fault::of("authorizedKeys has no key: paste the lines of the file, not its path"));
+            return Err(NodeError::of("authorizedKeys has no key: paste the lines of the file, not its path"));
         }
         let Some(answer) = visit.answers.first() else {
             let challenge = Uuid::from_u128(host::random_id()).to_string();
@@ -60,7 +60,7 @@ impl Node for AmsterJwtDecision {
         let before = visit.journey.subject.take();
         visit.identify(Identities::Users, &name);
         if before.is_some() && before != visit.journey.subject {
-            return Err(Fault::of("the key is that of somebody else"));
+            return Err(NodeError::of("the key is that of somebody else"));
         }
         Step::decided(true)
     }

@@ -2,8 +2,8 @@
 
 use crate::journey::{
     callback::{AttributeType, Callback, Validation},
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     objects::{
         ManagedUser, PASSWORD, USER_NAME, collect, collected,
         schema::{failed, policies, title, type_of},
@@ -51,15 +51,15 @@ fn of_type(of: AttributeType, value: &Value) -> Value {
 
 impl AttributeCollector {
     /// Returns the user whose values are filled in: nobody sees a profile who has not proved whose it is.
-    async fn owner(&self, visit: &Visit<'_, '_>) -> Result<Option<ManagedUser>, Fault> {
+    async fn owner(&self, visit: &NodeContext<'_, '_>) -> Result<Option<ManagedUser>, NodeError> {
         match visit.object(&self.identity_attribute).await {
-            Ok(user) => Ok(user.filter(|user| visit.is_proved(&user.key))),
-            Err(Fault::Node(_)) => Ok(None),
+            Ok(user) => Ok(user.filter(|user| visit.is_verified(&user.key))),
+            Err(NodeError::Node(_)) => Ok(None),
             Err(stopped) => Err(stopped),
         }
     }
 
-    async fn ask(&self, visit: &Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn ask(&self, visit: &NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let owner = self.owner(visit).await?;
         let callback = |(n, name): (usize, &String)| {
             let answer = visit.answers.get(n).and_then(|answer| answer.values().first());
@@ -80,9 +80,9 @@ impl AttributeCollector {
 }
 
 impl Node for AttributeCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if self.attributes_to_collect.is_empty() {
-            return Err(Fault::of("there is no attribute to collect"));
+            return Err(NodeError::of("there is no attribute to collect"));
         }
         if visit.answers.len() != self.attributes_to_collect.len() {
             return self.ask(visit).await;

@@ -1,13 +1,13 @@
 //! Nodes for apps that are bound to a user: the app makes a key on the phone, and signs challenges with it.
 //!
-//! | rule                                                             | implemented in           |
-//! |------------------------------------------------------------------|--------------------------|
-//! | `DeviceBindingNode`                                              | [`registration`]         |
-//! | `DeviceSigningVerifierNode`                                      | [`verification`]         |
-//! | `DeviceBindingStorageNode`                                       | [`storage`]              |
-//! | the JWS has the challenge, and comes from one of the node's apps | `Prompted::check`        |
-//! | what a client says instead of an answer                          | `Prompted::client_error` |
-//! | bound apps in the user's document                                | `BoundDevice`            |
+//! | rule                                                             | implemented in                 |
+//! |------------------------------------------------------------------|--------------------------------|
+//! | `DeviceBindingNode`                                              | [`registration`]               |
+//! | `DeviceSigningVerifierNode`                                      | [`verification`]               |
+//! | `DeviceBindingStorageNode`                                       | [`storage`]                    |
+//! | the JWS has the challenge, and comes from one of the node's apps | `PromptSettings::check`        |
+//! | what a client says instead of an answer                          | `PromptSettings::client_error` |
+//! | bound apps in the user's document                                | `BoundDevice`                  |
 
 pub mod registration;
 pub mod storage;
@@ -16,8 +16,8 @@ pub mod verification;
 use crate::{
     journey::{
         callback::PhonePrompt,
-        node::{Step, Visit},
-        node_error::Fault,
+        node::{NodeContext, Step},
+        node_error::NodeError,
     },
     profile::{Amended, BOUND_DEVICES, amend, device_id},
 };
@@ -38,9 +38,9 @@ const MAX_NAME: usize = 255;
 /// Name of a device that the app has not named.
 const UNNAMED: &str = "New Device";
 
-/// Reason why an answer of an app does not count.
+/// Reason why the response of an app is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-enum Refused {
+enum RejectionReason {
     #[error("it is no signed JWT")]
     Unreadable,
     #[error("it has no usable key, or no id for it")]
@@ -64,7 +64,7 @@ enum Refused {
 /// Settings that both nodes have.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Prompted {
+pub struct PromptSettings {
     application_ids: Vec<String>,
     title: Map<String, Value>,
     subtitle: Map<String, Value>,
@@ -73,7 +73,7 @@ pub struct Prompted {
     timeout: u64,
 }
 
-impl Default for Prompted {
+impl Default for PromptSettings {
     fn default() -> Self {
         Self {
             application_ids: Vec::new(),
@@ -85,10 +85,10 @@ impl Default for Prompted {
     }
 }
 
-impl Prompted {
+impl PromptSettings {
     /// Returns what the phone shows when it asks for a fingerprint or a PIN.
-    fn texts(&self, visit: &Visit<'_, '_>) -> PhonePrompt {
-        let say = |texts, default| visit.scene.request.localized(texts, default).to_owned();
+    fn texts(&self, visit: &NodeContext<'_, '_>) -> PhonePrompt {
+        let say = |texts, default| visit.context.request.localized(texts, default).to_owned();
         PhonePrompt {
             title: say(&self.title, "Authentication required"),
             subtitle: say(&self.subtitle, "Cryptography device binding"),
@@ -98,40 +98,40 @@ impl Prompted {
     }
 
     /// Checks challenge, app and time.
-    fn check(&self, signed: &UnverifiedJwt<'_>, challenge: Option<&str>, now: Stamp) -> Result<(), Refused> {
+    fn check(&self, signed: &UnverifiedJwt<'_>, challenge: Option<&str>, now: Stamp) -> Result<(), RejectionReason> {
         let now = now.unix_secs();
         let claims = signed.registered_claims();
-        let validity = claims.validity().ok_or(Refused::Claim)?;
+        let validity = claims.validity().ok_or(RejectionReason::Claim)?;
         let is_current = validity.end.is_some() && validity.contains(now);
         let is_app = claims.iss.value().is_some_and(|app| self.application_ids.iter().any(|known| known == app));
         let is_answer = challenge.is_some() && signed.unverified_claim("challenge") == challenge;
-        (is_current && is_app && is_answer).then_some(()).ok_or(Refused::Claim)
+        (is_current && is_app && is_answer).then_some(()).ok_or(RejectionReason::Claim)
     }
 
     /// Completes a node whose client reports an error. Only those that the node lists have outcomes.
-    fn client_error(error: &str, known: &[String]) -> Result<Step, Fault> {
+    fn client_error(error: &str, known: &[String]) -> Result<Step, NodeError> {
         let known = known.iter().find(|known| *known == error);
         known.map_or_else(|| Step::to("failure"), |error| Ok(Step::Outcome(error.clone().into())))
     }
 }
 
 /// Starts an attempt. Returns its challenge.
-fn new_challenge(visit: &mut Visit<'_, '_>, place: &str) -> String {
+fn new_challenge(visit: &mut NodeContext<'_, '_>, place: &str) -> String {
     let challenge = BASE64.encode(host::random::<32>());
     visit.journey.state.put_shared(place, challenge.as_str());
     challenge
 }
 
 /// Ends the attempt. Returns its challenge.
-fn take_challenge(visit: &mut Visit<'_, '_>, place: &str) -> Option<String> {
+fn take_challenge(visit: &mut NodeContext<'_, '_>, place: &str) -> Option<String> {
     let challenge = visit.journey.state.text(place).map(str::to_owned);
     visit.journey.state.remove(place);
     challenge
 }
 
 /// Tells operators why an answer did not count. The caller learns only that it did not.
-fn report(visit: &Visit<'_, '_>, refused: Refused) {
-    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "device binding JWT rejected");
+fn report(visit: &NodeContext<'_, '_>, refused: RejectionReason) {
+    tracing::warn!(realm = %visit.context.realm, node = visit.id, cause = %refused, "device binding JWT rejected");
 }
 
 /// Stored app. The members are AM's.
@@ -164,16 +164,16 @@ enum Added {
 
 impl BoundDevice {
     /// Reads the key in the header of a JWS that it has signed.
-    fn of(signed: &UnverifiedJwt<'_>, (id, name): (&str, &str), now: Stamp) -> Result<Self, Refused> {
-        let jwk = signed.header.get("jwk").ok_or(Refused::Key)?;
-        let key = PublicKey::parse(jwk).ok_or(Refused::Key)?;
+    fn of(signed: &UnverifiedJwt<'_>, (id, name): (&str, &str), now: Stamp) -> Result<Self, RejectionReason> {
+        let jwk = signed.header.get("jwk").ok_or(RejectionReason::Key)?;
+        let key = PublicKey::parse(jwk).ok_or(RejectionReason::Key)?;
         let kid = key.kid.as_deref().filter(|kid| signed.kid().is_none_or(|named| named == *kid));
-        let kid = kid.filter(|kid| !kid.is_empty() && is_plain(kid)).ok_or(Refused::Key)?;
+        let kid = kid.filter(|kid| !kid.is_empty() && is_plain(kid)).ok_or(RejectionReason::Key)?;
         if !is_plain(id) {
-            return Err(Refused::Device);
+            return Err(RejectionReason::Device);
         }
         if !signed.is_signed_by(&key) {
-            return Err(Refused::Signature);
+            return Err(RejectionReason::Signature);
         }
         let name: String = name.trim().chars().filter(|c| !c.is_control()).take(MAX_NAME).collect();
         Ok(Self {

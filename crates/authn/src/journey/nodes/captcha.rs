@@ -8,8 +8,8 @@
 
 use crate::journey::{
     callback::Callback,
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use bytes::Bytes;
 use http_body_util::Full;
@@ -71,33 +71,34 @@ impl Default for Captcha {
 }
 
 impl Captcha {
-    fn secret(&self, visit: &Visit<'_, '_>) -> Result<Zeroizing<String>, Fault> {
-        let key = DocumentKey::new(visit.scene.realm, Kind::Node, &format!("{TYPE}/{}", visit.id));
-        let entry = visit.scene.app.views().entry(&key);
+    fn secret(&self, visit: &NodeContext<'_, '_>) -> Result<Zeroizing<String>, NodeError> {
+        let key = DocumentKey::new(visit.context.realm, Kind::Node, &format!("{TYPE}/{}", visit.id));
+        let entry = visit.context.app.views().entry(&key);
         let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
-        let stored = stored.map(|stored| decrypt_attribute(visit.scene.app.keys(), &key, stored, "secretKey"));
+        let stored = stored.map(|stored| decrypt_attribute(visit.context.app.keys(), &key, stored, "secretKey"));
         let secret = self.secret_key.clone().map(Zeroizing::new).or(stored.transpose()?.flatten());
-        secret.ok_or_else(|| Fault::of("it has no secretKey"))
+        secret.ok_or_else(|| NodeError::of("it has no secretKey"))
     }
 
     /// Whether the other service confirms `response`.
-    async fn verify(&self, visit: &Visit<'_, '_>, response: &str) -> Result<bool, Fault> {
-        let app = visit.scene.app;
+    async fn verify(&self, visit: &NodeContext<'_, '_>, response: &str) -> Result<bool, NodeError> {
+        let app = visit.context.app;
         if !self.captcha_uri.starts_with("https://") && !app.front().compat.backchannel_to_loopback {
-            return Err(Fault::of("captchaUri has to begin with https://"));
+            return Err(NodeError::of("captchaUri has to begin with https://"));
         }
-        let least: f64 = self.score_threshold.trim().parse().map_err(|_| Fault::of("scoreThreshold is no number"))?;
+        let least: f64 =
+            self.score_threshold.trim().parse().map_err(|_| NodeError::of("scoreThreshold is no number"))?;
         let secret = self.secret(visit)?;
         let mut form = form_urlencoded::Serializer::new(String::new());
         let form = form.append_pair("secret", &secret).append_pair("response", response).finish();
         let request = Request::post(&self.captcha_uri).header("content-type", "application/x-www-form-urlencoded");
         let request = request.header("accept", "application/json").body(Full::new(Bytes::from(form)));
-        let request = request.map_err(|_| Fault::of("captchaUri is no address"))?;
+        let request = request.map_err(|_| NodeError::of("captchaUri is no address"))?;
         let sent = timeout(PATIENCE, app.web_client().send(request, MAX_BYTES)).await;
-        let sent = sent.map_err(|_| Fault::of("the service for captchas did not answer in time"))?;
-        let sent = sent.map_err(|error| Fault::of(format!("the service for captchas is away: {error}")))?;
+        let sent = sent.map_err(|_| NodeError::of("the service for captchas did not answer in time"))?;
+        let sent = sent.map_err(|error| NodeError::of(format!("the service for captchas is away: {error}")))?;
         let told = json::object(sent.body(), MAX_VALUES).filter(|_| sent.status().is_success());
-        let told = told.ok_or_else(|| Fault::of("the service for captchas gave no answer that can be read"))?;
+        let told = told.ok_or_else(|| NodeError::of("the service for captchas gave no answer that can be read"))?;
         let is_enough = match told.get("score") {
             None | Some(Value::Null) => true,
             Some(score) => score.as_f64().is_some_and(|score| score >= least),
@@ -107,7 +108,7 @@ impl Captcha {
 }
 
 impl Node for Captcha {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let Some(answer) = visit.answers.first() else {
             return Step::ask(vec![Callback::captcha(
                 &self.site_key,
@@ -117,7 +118,7 @@ impl Node for Captcha {
             )]);
         };
         match answer.text() {
-            "" => Err(Fault::of("the captcha was not answered")),
+            "" => Err(NodeError::of("the captcha was not answered")),
             response => Step::decided(self.verify(visit, response).await?),
         }
     }

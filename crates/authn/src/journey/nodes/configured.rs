@@ -8,8 +8,8 @@ use super::{
 use crate::{
     events::{AuthenticationEvent, record},
     journey::{
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         state::Inputs,
     },
 };
@@ -45,18 +45,18 @@ struct Provided {
 
 impl Configured {
     /// Runs the script, and reads the configuration that it makes.
-    async fn configuration(&self, visit: &mut Visit<'_, '_>) -> Result<NodeConfig, Fault> {
+    async fn configuration(&self, visit: &mut NodeContext<'_, '_>) -> Result<NodeConfig, NodeError> {
         if EXCLUDED.contains(&self.node_type.as_str()) {
-            return Err(Fault::of(format!("scripts cannot configure nodes of type {}", self.node_type)));
+            return Err(NodeError::of(format!("scripts cannot configure nodes of type {}", self.node_type)));
         }
         let (inputs, outputs) = (&*self.script_inputs, &*any());
         let script = Script { id: &self.script, contexts: CONTEXTS, inputs, outputs, text: None };
         let (Provided { config }, mut changes) = script.run(visit).await?;
         if !config.is_object() {
-            return Err(Fault::of(format!("script {} sets no map as `config`", self.script)));
+            return Err(NodeError::of(format!("script {} sets no map as `config`", self.script)));
         }
         let config = match NodeConfig::parse(&self.node_type, &config) {
-            NodeConfig::Unusable(cause) => return Err(Fault::of(cause)),
+            NodeConfig::Unusable(cause) => return Err(NodeError::of(cause)),
             config => config,
         };
         changes.set_state(visit, &script);
@@ -66,14 +66,14 @@ impl Configured {
 }
 
 impl Node for Configured {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match self.configuration(visit).await {
             // No configured node configures another one. The compiler cannot know that.
             Ok(config) => Box::pin(config.visit(visit)).await,
-            Err(Fault::Node(cause)) => {
+            Err(NodeError::Node(cause)) => {
                 let (service, node) = (visit.journey.service.name(), visit.id);
-                let fault = AuthenticationEvent::Fault { service, node, cause: &cause };
-                record(visit.scene.app, visit.scene.realm, fault);
+                let event = AuthenticationEvent::Fault { service, node, cause: &cause };
+                record(visit.context.app, visit.context.realm, event);
                 Step::to(CONFIGURATION_FAILED)
             }
             Err(stopped) => Err(stopped),

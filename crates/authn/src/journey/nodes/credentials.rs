@@ -1,18 +1,18 @@
 //! Nodes that collect names and passwords, and verify them.
 //!
-//! Passwords are verified in one place ([`crate::prove`]), or by the realm's directory. The verified identity
+//! Passwords are verified in one place ([`crate::verify_password`]), or by the realm's directory. The verified identity
 //! stays the journey's subject, even if another name is collected later without verification.
 
 use crate::{
     Identities, Verdict,
     journey::{
         callback::{Callback, Validation},
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::{COLLECTED, USER_NAME},
         state::Inputs,
     },
-    prove, zero_page,
+    verify_password, zero_page,
 };
 use quorate_crypto::passwords::{MIN_PASSWORD, is_long_enough};
 use quorate_raft::Kind;
@@ -42,22 +42,22 @@ impl Default for ZeroPageLogin {
 
 impl ZeroPageLogin {
     /// Whether the referring page may send credentials.
-    fn is_welcome(&self, visit: &Visit<'_, '_>) -> bool {
-        let referer = visit.scene.request.headers.get("Referer").and_then(|value| value.to_str().ok());
+    fn is_welcome(&self, visit: &NodeContext<'_, '_>) -> bool {
+        let referer = visit.context.request.headers.get("Referer").and_then(|value| value.to_str().ok());
         self.allow_without_referer || referer.is_some_and(|url| self.referrer_white_list.iter().any(|it| it == url))
     }
 }
 
 impl Node for ZeroPageLogin {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         // Credentials in headers are used only in the first request of a journey.
         if !visit.journey.asked.is_empty() || !self.is_welcome(visit) {
             return Step::decided(false);
         }
-        match visit.scene.credentials(&self.username_header, &self.password_header)? {
+        match visit.context.credentials(&self.username_header, &self.password_header)? {
             None => Step::decided(false),
             Some(credentials) => {
-                visit.journey.collect_username(visit.scene.app.views(), visit.scene.realm, &credentials.username);
+                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, &credentials.username);
                 visit.journey.state.put_transient("password", credentials.password.as_str());
                 Step::decided(true)
             }
@@ -70,10 +70,10 @@ impl Node for ZeroPageLogin {
 pub struct UsernameCollector {}
 
 impl Node for UsernameCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match visit.answers.first().map(|answer| answer.text()).filter(|name| !name.is_empty()) {
             Some(name) => {
-                visit.journey.collect_username(visit.scene.app.views(), visit.scene.realm, name);
+                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, name);
                 Step::done()
             }
             None => Step::ask(vec![Callback::name("User Name", "")]),
@@ -86,7 +86,7 @@ impl Node for UsernameCollector {
 pub struct PasswordCollector {}
 
 impl Node for PasswordCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match visit.answers.first() {
             Some(answer) => {
                 visit.journey.state.put_transient("password", answer.text());
@@ -113,10 +113,10 @@ impl Default for ValidatedUsername {
 }
 
 impl Node for ValidatedUsername {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match visit.answers.first().filter(|answer| !answer.text().is_empty() && !answer.flag(1)) {
             Some(answer) => {
-                visit.journey.collect_username(visit.scene.app.views(), visit.scene.realm, answer.text());
+                visit.journey.collect_username(visit.context.app.views(), visit.context.realm, answer.text());
                 let name = visit.journey.username().filter(|_| self.username_attribute == USER_NAME);
                 let value = name.unwrap_or(answer.text()).to_owned();
                 visit.journey.state.put_member(false, COLLECTED, &self.username_attribute, value.as_str());
@@ -148,7 +148,7 @@ impl Default for ValidatedPassword {
 }
 
 impl Node for ValidatedPassword {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let given = visit.answers.first();
         let is_short = self.validate_input && given.is_some_and(|answer| !is_long_enough(answer.text()));
         match given.filter(|answer| !answer.flag(1) && !is_short) {
@@ -185,15 +185,15 @@ pub enum Checked {
 ///
 /// # Errors
 /// If no name or password was collected, or no decision was possible.
-pub async fn check(visit: &mut Visit<'_, '_>, identities: Identities) -> Result<Checked, Fault> {
+pub async fn check(visit: &mut NodeContext<'_, '_>, identities: Identities) -> Result<Checked, NodeError> {
     let name = match (identities, visit.journey.typed_username()) {
         (Identities::Agents, Some(typed)) => typed.to_owned(),
         _ => visit.username()?,
     };
     let Some(password) = visit.journey.state.text("password").map(str::to_owned) else {
-        return Err(Fault::of("no password is known yet"));
+        return Err(NodeError::of("no password is known yet"));
     };
-    let scene = visit.scene;
+    let context = visit.context;
     if identities == Identities::Users
         && let Some(checked) = super::ldap::check_for_realm(visit, &name).await?
     {
@@ -201,10 +201,10 @@ pub async fn check(visit: &mut Visit<'_, '_>, identities: Identities) -> Result<
     }
     // From here on, the journey is about the user whose password is checked.
     visit.journey.identified = None;
-    match prove(scene.app, scene.realm, identities, &name, &password, scene.request.from).await? {
+    match verify_password(context.app, context.realm, identities, &name, &password, context.request.from).await? {
         Verdict::Right(proved) => {
             let key = proved.key;
-            let universal_id = quorate_app::state::principal::universal_id(scene.realm, &key);
+            let universal_id = quorate_app::state::principal::universal_id(context.realm, &key);
             visit.journey.state.put_shared("universalId", universal_id);
             visit.journey.subject = Some((key.kind, key.id.to_string()));
             Ok(Checked::Right)
@@ -232,7 +232,7 @@ fn name_and_password() -> Inputs {
 pub struct DataStoreDecision {}
 
 impl Node for DataStoreDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         Step::decided(matches!(check(visit, Identities::Users).await?, Checked::Right))
     }
 
@@ -246,7 +246,7 @@ impl Node for DataStoreDecision {
 pub struct AgentDataStoreDecision {}
 
 impl Node for AgentDataStoreDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         Step::decided(matches!(check(visit, Identities::Agents).await?, Checked::Right))
     }
 
@@ -260,7 +260,7 @@ impl Node for AgentDataStoreDecision {
 pub struct IdentityStoreDecision {}
 
 impl Node for IdentityStoreDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match check(visit, Identities::Users).await? {
             Checked::Right => {
                 let active =
@@ -292,7 +292,7 @@ impl Default for AnonymousUser {
 }
 
 impl Node for AnonymousUser {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.identify(Identities::Users, &self.anonymous_user_name);
         Step::done()
     }

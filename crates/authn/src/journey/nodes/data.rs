@@ -1,8 +1,8 @@
 //! Nodes that copy values between state, session properties, cookies, headers and parameters.
 
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     state::{CustomCookie, Journey},
 };
 use quorate_app::identity::sessions::properties::is_default;
@@ -18,9 +18,9 @@ const MAX_COPIED_BYTES: usize = 4096;
 ///
 /// # Errors
 /// If a name is reserved for the server.
-pub(super) fn set_properties(journey: &mut Journey, properties: &BTreeMap<String, String>) -> Result<(), Fault> {
+pub(super) fn set_properties(journey: &mut Journey, properties: &BTreeMap<String, String>) -> Result<(), NodeError> {
     if let Some(name) = properties.keys().find(|name| is_default(name)) {
-        return Err(Fault::of(format!("the session property {name} is reserved")));
+        return Err(NodeError::of(format!("the session property {name} is reserved")));
     }
     journey.properties.extend(properties.clone());
     Ok(())
@@ -36,7 +36,7 @@ pub struct SetSessionProperties {
 }
 
 impl Node for SetSessionProperties {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         set_properties(visit.journey, &self.properties)?;
         visit.journey.max_session = self.max_session_time.or(visit.journey.max_session);
         visit.journey.max_idle = self.max_idle_time.or(visit.journey.max_idle);
@@ -52,7 +52,7 @@ pub struct RemoveSessionProperties {
 }
 
 impl Node for RemoveSessionProperties {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.journey.properties.retain(|name, _| !self.property_names.contains(name));
         Step::done()
     }
@@ -73,8 +73,8 @@ impl Default for SessionData {
 }
 
 impl Node for SessionData {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let caller = visit.journey.upgrades.as_ref().and_then(|token| visit.scene.app.lookup_session(token));
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let caller = visit.journey.upgrades.as_ref().and_then(|token| visit.context.app.lookup_session(token));
         let value =
             caller.as_ref().map(|caller| &caller.session).and_then(|session| match self.session_data_key.as_str() {
                 "UserToken" | "UserId" => Some(session.data.name.to_string()),
@@ -97,7 +97,7 @@ pub struct SetState {
 }
 
 impl Node for SetState {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         for (key, value) in &self.attributes {
             visit.journey.state.put_shared(key, value.clone());
         }
@@ -113,8 +113,8 @@ pub struct CookiePresenceDecision {
 }
 
 impl Node for CookiePresenceDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        Step::decided(!visit.scene.request.unfiltered_cookies(&self.cookie_name).is_empty())
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        Step::decided(!visit.context.request.unfiltered_cookies(&self.cookie_name).is_empty())
     }
 }
 
@@ -142,14 +142,14 @@ fn is_attribute(text: &str) -> bool {
 }
 
 impl Node for SetCustomCookie {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let attributes = [&self.domain, &self.path].into_iter().flatten();
         let fits = is_token(&self.name)
             && self.value.bytes().all(is_cookie_octet)
             && attributes.clone().all(|text| is_attribute(text));
-        let ours = &visit.scene.app.front().cookie_name;
+        let ours = &visit.context.app.front().cookie_name;
         if !fits || self.name == *ours {
-            return Err(Fault::of("such a cookie cannot be set"));
+            return Err(NodeError::of("such a cookie cannot be set"));
         }
         let max_age = match &self.max_age {
             Some(Value::String(text)) => text.trim().parse().ok(),
@@ -190,9 +190,9 @@ pub struct RequestHeader {
 }
 
 impl Node for RequestHeader {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         for (header, key) in &self.allowed_headers {
-            let value = visit.scene.request.headers.get(header.as_str()).and_then(|value| value.to_str().ok());
+            let value = visit.context.request.headers.get(header.as_str()).and_then(|value| value.to_str().ok());
             let delimited = self.headers_to_be_delimited.iter().any(|name| name.eq_ignore_ascii_case(header));
             if let Some(value) = value.and_then(|text| copied(text, delimited)) {
                 visit.journey.state.put_shared(key, value);
@@ -211,10 +211,10 @@ pub struct QueryParameter {
 }
 
 impl Node for QueryParameter {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         for (parameter, key) in &self.allowed_query_parameters {
             let delimited = self.query_parameters_to_be_delimited.contains(parameter);
-            let value = visit.scene.request.params.get(parameter).and_then(|text| copied(text, delimited));
+            let value = visit.context.request.params.get(parameter).and_then(|text| copied(text, delimited));
             if let Some(value) = value {
                 visit.journey.state.put_shared(key, value);
             }

@@ -12,8 +12,8 @@ use super::scripted::{any, decide, exchange};
 use crate::{
     events::{AuthenticationEvent, record},
     journey::{
-        node::{Step, Visit},
-        node_error::Fault,
+        node::{NodeContext, Step},
+        node_error::NodeError,
     },
 };
 use quorate_app::{
@@ -148,12 +148,13 @@ impl Designed {
     /// Runs the node.
     ///
     /// # Errors
-    /// See [`Fault`].
-    pub async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let own = find(visit.scene.app, &self.node_type);
-        let own = own.ok_or_else(|| Fault::of(format!("its type {} is missing: import it, too", self.node_type)))?;
+    /// See [`NodeError`].
+    pub async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let own = find(visit.context.app, &self.node_type);
+        let own =
+            own.ok_or_else(|| NodeError::of(format!("its type {} is missing: import it, too", self.node_type)))?;
         let properties = own.values(&self.config);
-        let properties = properties.map_err(|name| Fault::of(format!("its property {name} is missing")))?;
+        let properties = properties.map_err(|name| NodeError::of(format!("its property {name} is missing")))?;
         let text = exchange::Text { script: Arc::new(own.script()), properties };
         let script = exchange::Script {
             id: &self.node_type,
@@ -163,10 +164,10 @@ impl Designed {
             text: Some(text),
         };
         match decide(visit, &script, &own.outcomes).await {
-            Err(Fault::Node(cause)) if own.error_outcome => {
+            Err(NodeError::Node(cause)) if own.error_outcome => {
                 let (service, node) = (visit.journey.service.name(), visit.id);
-                let fault = AuthenticationEvent::Fault { service, node, cause: &cause };
-                record(visit.scene.app, visit.scene.realm, fault);
+                let event = AuthenticationEvent::Fault { service, node, cause: &cause };
+                record(visit.context.app, visit.context.realm, event);
                 Step::to(SCRIPT_ERROR)
             }
             decided => decided,

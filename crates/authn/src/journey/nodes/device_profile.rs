@@ -17,8 +17,8 @@
 use crate::{
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
     profile::{Amended, DEVICE_PROFILES, amend, device_id},
 };
@@ -45,9 +45,9 @@ const DAY_MILLIS: u64 = 24 * 60 * 60 * 1000;
 const EARTH: f64 = 6371.0;
 
 /// Reads a number that the configuration has as text.
-fn decimal(text: &str) -> Result<f64, Fault> {
+fn decimal(text: &str) -> Result<f64, NodeError> {
     let number = text.trim().parse::<f64>().ok().filter(|number| number.is_finite() && *number >= 0.0);
-    number.ok_or_else(|| Fault::of(format!("{text} is no positive number")))
+    number.ok_or_else(|| NodeError::of(format!("{text} is no positive number")))
 }
 
 /// Profile that a device has sent in this journey.
@@ -56,7 +56,7 @@ struct Collected(Map<String, Value>);
 
 impl Collected {
     /// Returns the profile, if the client has one.
-    fn of(visit: &Visit<'_, '_>) -> Option<Self> {
+    fn of(visit: &NodeContext<'_, '_>) -> Option<Self> {
         let profile = visit.journey.state.get(PROFILE)?.as_object()?;
         identifier(profile).is_some().then(|| Self(profile.clone()))
     }
@@ -69,8 +69,8 @@ impl Collected {
         self.0.get(part).filter(|value| value.is_object())
     }
 
-    fn place(&self) -> Option<Place> {
-        Place::of(self.get("location")?)
+    fn place(&self) -> Option<Coordinates> {
+        Coordinates::of(self.get("location")?)
     }
 }
 
@@ -80,14 +80,14 @@ fn identifier(profile: &Map<String, Value>) -> Option<&str> {
     (!name.is_empty() && name.len() <= MAX_NAME && !name.chars().any(char::is_control)).then_some(name)
 }
 
-/// Place on the earth, degrees.
+/// Latitude and longitude, in degrees.
 #[derive(Clone, Copy, Debug, PartialEq)]
-struct Place {
+struct Coordinates {
     latitude: f64,
     longitude: f64,
 }
 
-impl Place {
+impl Coordinates {
     fn new(latitude: f64, longitude: f64) -> Option<Self> {
         let is_there = (-90.0..=90.0).contains(&latitude) && (-180.0..=180.0).contains(&longitude);
         is_there.then_some(Self { latitude, longitude })
@@ -112,9 +112,9 @@ impl Place {
     }
 }
 
-/// Whether `text` is a place, as `latitude,longitude`.
-pub fn is_place(text: &str) -> bool {
-    Place::parse(text).is_some()
+/// Whether `text` contains coordinates, as `latitude,longitude`.
+pub fn is_coordinates(text: &str) -> bool {
+    Coordinates::parse(text).is_some()
 }
 
 /// Whether `text` is a positive number.
@@ -154,21 +154,21 @@ impl Default for DeviceProfileCollector {
 }
 
 impl Node for DeviceProfileCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let sent = visit.answers.first().map(|answer| answer.text()).unwrap_or_default();
         if sent.is_empty() {
-            let message = visit.scene.request.localized(&self.message, "");
+            let message = visit.context.request.localized(&self.message, "");
             return Step::ask(vec![Callback::device_profile(self.device_metadata, self.device_location, message)]);
         }
         #[expect(clippy::cast_precision_loss, reason = "answers are small")]
         let kilobytes = sent.len() as f64 / 1024.0;
         if kilobytes > decimal(&self.maximum_size)? {
-            return Err(Fault::of("the profile of the device is too large"));
+            return Err(NodeError::of("the profile of the device is too large"));
         }
         let profile = json::object(sent.as_bytes(), MAX_VALUES);
-        let profile = profile.ok_or_else(|| Fault::of("the profile of the device cannot be read"))?;
+        let profile = profile.ok_or_else(|| NodeError::of("the profile of the device cannot be read"))?;
         if !profile.is_empty() && identifier(&profile).is_none() {
-            return Err(Fault::of("the profile of the device does not name it"));
+            return Err(NodeError::of("the profile of the device does not name it"));
         }
         visit.journey.state.put_shared(PROFILE, profile);
         Step::done()
@@ -234,12 +234,12 @@ impl DeviceSave {
 }
 
 impl Node for DeviceSave {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let key = visit.subject()?;
         let Some(collected) = Collected::of(visit) else { return Step::done() };
         let name = visit.journey.state.text(&self.variable_name).map(str::to_owned);
-        let now = visit.scene.now.unix_millis();
-        let saved = amend(visit.scene.app, &key, |body| {
+        let now = visit.context.now.unix_millis();
+        let saved = amend(visit.context.app, &key, |body| {
             let mut devices = body.get(DEVICE_PROFILES).and_then(Value::as_array).cloned().unwrap_or_default();
             let at = devices.iter().position(|device| device_id(device) == Some(collected.identifier()));
             let former = at.map(|at| devices.remove(at));
@@ -248,19 +248,22 @@ impl Node for DeviceSave {
             body.insert(DEVICE_PROFILES.to_owned(), devices.into());
             Amended::Changed { value: (), ends: false }
         });
-        saved.await?.ok_or_else(|| Fault::of("there is no user whose device could be saved"))?;
+        saved.await?.ok_or_else(|| NodeError::of("there is no user whose device could be saved"))?;
         Step::done()
     }
 }
 
 /// Compares the device of this journey with what is stored about it, and notes that it was seen. Without something to
 /// compare, the device is unknown.
-async fn compare(visit: &Visit<'_, '_>, fits: impl Fn(&Value, &Collected) -> Option<bool>) -> Result<Step, Fault> {
+async fn compare(
+    visit: &NodeContext<'_, '_>,
+    fits: impl Fn(&Value, &Collected) -> Option<bool>,
+) -> Result<Step, NodeError> {
     const UNKNOWN: &str = "unknownDevice";
     let key = visit.subject()?;
     let Some(collected) = Collected::of(visit) else { return Step::to(UNKNOWN) };
-    let now = visit.scene.now.unix_millis();
-    let compared = amend(visit.scene.app, &key, |body| {
+    let now = visit.context.now.unix_millis();
+    let compared = amend(visit.context.app, &key, |body| {
         let devices = body.get_mut(DEVICE_PROFILES).and_then(Value::as_array_mut).into_iter().flatten();
         let stored = devices.into_iter().find(|device| device_id(device) == Some(collected.identifier()));
         let Some((fits, stored)) = stored.and_then(|stored| Some((fits(stored, &collected)?, stored))) else {
@@ -292,11 +295,11 @@ impl Default for DeviceMatch {
 }
 
 impl Node for DeviceMatch {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if self.use_script {
-            return Err(Fault::of("scripts cannot compare devices here: switch useScript off"));
+            return Err(NodeError::of("scripts cannot compare devices here: switch useScript off"));
         }
-        let now = visit.scene.now.unix_millis();
+        let now = visit.context.now.unix_millis();
         let days = DAY_MILLIS.saturating_mul(self.expiration);
         let fits = |stored: &Value, collected: &Collected| {
             let (stored_metadata, metadata) = (stored.get("metadata")?, collected.get("metadata")?);
@@ -322,10 +325,10 @@ impl Default for DeviceLocationMatch {
 }
 
 impl Node for DeviceLocationMatch {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let most = decimal(&self.distance)?;
         let fits = |stored: &Value, collected: &Collected| {
-            Some(Place::of(stored.get("location")?)?.distance(collected.place()?) < most)
+            Some(Coordinates::of(stored.get("location")?)?.distance(collected.place()?) < most)
         };
         compare(visit, fits).await
     }
@@ -347,12 +350,12 @@ impl Default for DeviceGeoFencing {
 }
 
 impl Node for DeviceGeoFencing {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let most = decimal(&self.distance)?;
         let Some(here) = Collected::of(visit).and_then(|collected| collected.place()) else {
             return Step::decided(false);
         };
-        let mut known = self.locations.iter().filter_map(|place| Place::parse(place));
+        let mut known = self.locations.iter().filter_map(|place| Coordinates::parse(place));
         Step::decided(known.any(|place| place.distance(here) < most))
     }
 }
@@ -372,7 +375,7 @@ impl Default for DeviceTamperingVerification {
 }
 
 impl Node for DeviceTamperingVerification {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let most = decimal(&self.score)?;
         let collected = Collected::of(visit);
         let score = collected

@@ -2,8 +2,8 @@
 
 use super::data::set_properties;
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use quorate_base::host;
 use serde::Deserialize;
@@ -18,7 +18,7 @@ pub struct SetSuccessUrl {
 }
 
 impl Node for SetSuccessUrl {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.journey.state.put_shared("successUrl", self.success_url.as_str());
         Step::done()
     }
@@ -32,7 +32,7 @@ pub struct SetFailureUrl {
 }
 
 impl Node for SetFailureUrl {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.journey.state.put_shared("failureUrl", self.failure_url.as_str());
         Step::done()
     }
@@ -47,7 +47,7 @@ pub struct SetSuccessDetails {
 }
 
 impl Node for SetSuccessDetails {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         set_properties(visit.journey, &self.session_properties)?;
         visit.journey.success_details.extend(self.success_details.clone());
         Step::done()
@@ -63,7 +63,7 @@ pub struct SetFailureDetails {
 }
 
 impl Node for SetFailureDetails {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         tell(visit, &self.failure_message, &self.failure_details)
     }
 }
@@ -77,13 +77,17 @@ pub struct SetErrorDetails {
 }
 
 impl Node for SetErrorDetails {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         tell(visit, &self.error_message, &self.error_details)
     }
 }
 
-fn tell(visit: &mut Visit<'_, '_>, message: &Map<String, Value>, details: &Map<String, Value>) -> Result<Step, Fault> {
-    if let Some(text) = visit.scene.request.choose(message) {
+fn tell(
+    visit: &mut NodeContext<'_, '_>,
+    message: &Map<String, Value>,
+    details: &Map<String, Value>,
+) -> Result<Step, NodeError> {
+    if let Some(text) = visit.context.request.choose(message) {
         visit.journey.state.put_shared("errorMessage", text);
     }
     visit.journey.failure_details.extend(details.clone());
@@ -115,7 +119,7 @@ pub enum Operation {
 }
 
 impl Node for UpdateJourneyTimeout {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let from = match self.operation {
             Operation::Set => visit.journey.started,
             Operation::Modify => visit.journey.expires,
@@ -140,7 +144,7 @@ pub struct TimerStart {
 }
 
 impl Node for TimerStart {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.journey.state.put_shared(or_timer(&self.start_time_property), host::now().0);
         Step::done()
     }
@@ -155,11 +159,11 @@ pub struct TimerStop {
 }
 
 impl Node for TimerStop {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let start = visit.journey.state.get(or_timer(&self.start_time_property)).and_then(Value::as_u64);
-        let start = start.ok_or_else(|| Fault::of("the timer was not started"))?;
+        let start = start.ok_or_else(|| NodeError::of("the timer was not started"))?;
         let milliseconds = host::now().0.saturating_sub(start);
-        tracing::info!(realm = %visit.scene.realm, key = self.metric_key, milliseconds, "a journey's timer stopped");
+        tracing::info!(realm = %visit.context.realm, key = self.metric_key, milliseconds, "a journey's timer stopped");
         Step::done()
     }
 }
@@ -172,8 +176,8 @@ pub struct Meter {
 }
 
 impl Node for Meter {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        tracing::info!(realm = %visit.scene.realm, key = self.metric_key, "a journey passed a meter");
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        tracing::info!(realm = %visit.context.realm, key = self.metric_key, "a journey passed a meter");
         Step::done()
     }
 }
@@ -183,10 +187,10 @@ impl Node for Meter {
 pub struct Debug {}
 
 impl Node for Debug {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let (scene, journey) = (visit.scene, &*visit.journey);
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let (context, journey) = (visit.context, &*visit.journey);
         let keys = journey.state.keys().into_iter().collect::<Vec<_>>().join(" ");
-        tracing::info!(realm = %scene.realm, node = visit.id, service = journey.service.name(), keys, "state");
+        tracing::info!(realm = %context.realm, node = visit.id, service = journey.service.name(), keys, "state");
         Step::done()
     }
 }
@@ -205,7 +209,7 @@ impl Default for FlowControl {
 }
 
 impl Node for FlowControl {
-    async fn visit(&self, _: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, _: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let percent = u64::from_be_bytes(host::random()) % 100;
         Step::to(if percent < u64::from(self.percentage_a) { "A" } else { "B" })
     }

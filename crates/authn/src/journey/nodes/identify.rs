@@ -5,8 +5,8 @@
 
 use crate::journey::{
     callback::{Callback, Message},
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     objects::{USER_NAME, collect, collected, find},
 };
 use quorate_app::state::{principal::universal_id, user_profile};
@@ -28,9 +28,9 @@ impl Default for IdentifyExistingUser {
 }
 
 impl Node for IdentifyExistingUser {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let found = match visit.typed_identity(&self.identity_attribute) {
-            Some(typed) => find(visit.scene, &self.identity_attribute, &typed).await?,
+            Some(typed) => find(visit.context, &self.identity_attribute, &typed).await?,
             None => None,
         };
         visit.journey.identified = found.as_ref().map(|user| user.key.id.to_string());
@@ -45,7 +45,7 @@ impl Node for IdentifyExistingUser {
             collect(state, false, &self.identifier, name.into());
         }
         if visit.journey.subject.is_none() {
-            visit.journey.state.put_shared("universalId", universal_id(visit.scene.realm, &user.key));
+            visit.journey.state.put_shared("universalId", universal_id(visit.context.realm, &user.key));
         }
         Step::decided(true)
     }
@@ -66,7 +66,7 @@ impl Default for DisplayUserName {
 }
 
 impl Node for DisplayUserName {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if !visit.answers.is_empty() {
             return Step::done();
         }
@@ -74,7 +74,7 @@ impl Node for DisplayUserName {
             Some(Value::String(name)) if !name.is_empty() => Some(name),
             _ => visit.object(&self.identity_attribute).await?.and_then(|user| user.text(&self.user_name)),
         };
-        let name = name.ok_or_else(|| Fault::of("there is no user name to display"))?;
+        let name = name.ok_or_else(|| NodeError::of("there is no user name to display"))?;
         Step::ask(vec![Callback::text_output(Message::Information, &name)])
     }
 }

@@ -3,13 +3,13 @@
 use super::credentials::Checked;
 use crate::{
     directory::{
-        self, Answer, Source, Undecided, people,
+        self, DirectoryVerdict, LoginError, Source, people,
         source::{NODE, flag},
     },
     journey::{
-        callback::{Answer as Given, Callback, Message, Purpose},
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        callback::{Callback, CallbackResponse as Given, Message, Purpose},
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::settings::UserSettings,
         state::Inputs,
     },
@@ -26,11 +26,11 @@ use serde_json::{Map, Value};
 /// Name with which the person has signed in, while the password is changed.
 const TYPED: &str = "ldapTypedName";
 
-impl From<Undecided> for Fault {
-    fn from(undecided: Undecided) -> Self {
+impl From<LoginError> for NodeError {
+    fn from(undecided: LoginError) -> Self {
         match undecided {
-            Undecided::Stopped(stopped) => stopped.into(),
-            Undecided::Misconfigured(why) => Self::Node(why),
+            LoginError::Stopped(stopped) => stopped.into(),
+            LoginError::Misconfigured(why) => Self::Node(why),
         }
     }
 }
@@ -40,19 +40,19 @@ impl From<Undecided> for Fault {
 ///
 /// # Errors
 /// If no name or password was collected, or no decision was possible.
-pub async fn check(visit: &mut Visit<'_, '_>, source: &Source) -> Result<Answer, Fault> {
+pub async fn check(visit: &mut NodeContext<'_, '_>, source: &Source) -> Result<DirectoryVerdict, NodeError> {
     let name = visit.username()?;
     let Some(password) = visit.journey.state.text("password").map(str::to_owned) else {
-        return Err(Fault::of("no password is known yet"));
+        return Err(NodeError::of("no password is known yet"));
     };
     // From here on, the journey is about the person whose password is checked.
     visit.journey.identified = None;
     visit.journey.subject = None;
     visit.journey.state.remove("universalId");
-    let (app, realm) = (visit.scene.app, visit.scene.realm);
-    let checked = directory::prove(app, realm, source, &name, &password, visit.scene.request.from).await?;
+    let (app, realm) = (visit.context.app, visit.context.realm);
+    let checked = directory::verify_password(app, realm, source, &name, &password, visit.context.request.from).await?;
     match &checked.answer {
-        Answer::Right(person, _) => accept(visit, source, person).await?,
+        DirectoryVerdict::Right(person, _) => accept(visit, source, person).await?,
         // Failures count for the user whom the directory means, whichever of the person's names was typed.
         _ if checked.user != user_key(app.views(), realm, &name) => {
             visit.journey.identified = Some(checked.user.id.to_string());
@@ -67,24 +67,24 @@ pub async fn check(visit: &mut Visit<'_, '_>, source: &Source) -> Result<Answer,
 ///
 /// # Errors
 /// As [`check`].
-pub async fn check_for_realm(visit: &mut Visit<'_, '_>, name: &str) -> Result<Option<Checked>, Fault> {
-    let (app, realm) = (visit.scene.app, visit.scene.realm);
+pub async fn check_for_realm(visit: &mut NodeContext<'_, '_>, name: &str) -> Result<Option<Checked>, NodeError> {
+    let (app, realm) = (visit.context.app, visit.context.realm);
     let settings = UserSettings::of(app, realm);
     let module = settings.password_directory().filter(|_| !is_administrator(&user_key(app.views(), realm, name)));
     let Some(module) = module else { return Ok(None) };
     let source = Source::of_module(app, realm, module)?;
     Ok(Some(match Box::pin(check(visit, &source)).await? {
-        Answer::Right(..) => Checked::Right,
-        Answer::Wrong => Checked::Wrong,
-        Answer::Locked => Checked::Locked,
-        Answer::Expired | Answer::MustChange(_) => Checked::Expired,
+        DirectoryVerdict::Right(..) => Checked::Right,
+        DirectoryVerdict::Wrong => Checked::Wrong,
+        DirectoryVerdict::Locked => Checked::Locked,
+        DirectoryVerdict::Expired | DirectoryVerdict::MustChange(_) => Checked::Expired,
     }))
 }
 
 /// Makes the user that a person is the journey's subject.
-async fn accept(visit: &mut Visit<'_, '_>, source: &Source, person: &Person) -> Result<(), Fault> {
-    let realm = visit.scene.realm;
-    let user = people::user(visit.scene.app, realm, source, person).await?;
+async fn accept(visit: &mut NodeContext<'_, '_>, source: &Source, person: &Person) -> Result<(), NodeError> {
+    let realm = visit.context.realm;
+    let user = people::user(visit.context.app, realm, source, person).await?;
     let state = &mut visit.journey.state;
     state.put_shared("universalId", universal_id(realm, &user));
     state.put_shared("username", source.user_name(person).unwrap_or(&user.id));
@@ -105,16 +105,16 @@ impl std::fmt::Debug for LdapDecision {
 }
 
 impl LdapDecision {
-    fn source(&self, visit: &Visit<'_, '_>) -> Result<Source, Fault> {
-        let key = DocumentKey::new(visit.scene.realm, Kind::Node, &format!("LdapDecisionNode/{}", visit.id));
-        Ok(Source::read(visit.scene.app, &key, &self.0, &NODE)?)
+    fn source(&self, visit: &NodeContext<'_, '_>) -> Result<Source, NodeError> {
+        let key = DocumentKey::new(visit.context.realm, Kind::Node, &format!("LdapDecisionNode/{}", visit.id));
+        Ok(Source::read(visit.context.app, &key, &self.0, &NODE)?)
     }
 
     /// Asks for a new password. As in AM, the text is in capitals unless the node says otherwise.
-    fn ask(&self, tone: Message, text: &str) -> Result<Step, Fault> {
+    fn ask(&self, tone: Message, text: &str) -> Result<Step, NodeError> {
         let is_mixed = flag(&self.0, "mixedCaseForPasswordChangeMessages", false);
         let text = if is_mixed { text.to_owned() } else { text.to_uppercase() };
-        let new = |prompt: &str| Callback::password(prompt).meant_as(Purpose::NewPassword);
+        let new = |prompt: &str| Callback::password(prompt).with_purpose(Purpose::NewPassword);
         Step::ask(vec![
             Callback::text_output(tone, &text),
             Callback::password("Old Password"),
@@ -141,19 +141,25 @@ impl LdapDecision {
         }
     }
 
-    async fn change(&self, visit: &mut Visit<'_, '_>, [old, new, repeated]: [&str; 3]) -> Result<Step, Fault> {
+    async fn change(
+        &self,
+        visit: &mut NodeContext<'_, '_>,
+        [old, new, repeated]: [&str; 3],
+    ) -> Result<Step, NodeError> {
         if let Some(problem) = self.problem(old, new, repeated) {
             return self.ask(Message::Error, &problem);
         }
         let name = visit.journey.state.text(TYPED).map(str::to_owned);
-        let name = name.ok_or_else(|| Fault::of("nobody was to change a password"))?;
-        let (app, source) = (visit.scene.app, self.source(visit)?);
-        let checked = directory::prove(app, visit.scene.realm, &source, &name, old, visit.scene.request.from).await?;
+        let name = name.ok_or_else(|| NodeError::of("nobody was to change a password"))?;
+        let (app, source) = (visit.context.app, self.source(visit)?);
+        let checked =
+            directory::verify_password(app, visit.context.realm, &source, &name, old, visit.context.request.from)
+                .await?;
         let person = match checked.answer {
-            Answer::Right(person, _) | Answer::MustChange(person) => person,
-            Answer::Wrong => return self.ask(Message::Error, "The old password is wrong."),
-            Answer::Locked => return Step::to("LOCKED"),
-            Answer::Expired => return Step::to("EXPIRED"),
+            DirectoryVerdict::Right(person, _) | DirectoryVerdict::MustChange(person) => person,
+            DirectoryVerdict::Wrong => return self.ask(Message::Error, "The old password is wrong."),
+            DirectoryVerdict::Locked => return Step::to("LOCKED"),
+            DirectoryVerdict::Expired => return Step::to("EXPIRED"),
         };
         let refusal = directory::change(app, &source, &person, old, new).await?;
         let refusal = refusal.map(|refusal| match refusal {
@@ -173,7 +179,7 @@ impl LdapDecision {
 }
 
 impl Node for LdapDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let answers = visit.answers;
         if let [_, old, new, repeated, choice] = answers {
             if choice.choice() == 0 {
@@ -185,16 +191,16 @@ impl Node for LdapDecision {
         }
         let (name, source) = (visit.username()?, self.source(visit)?);
         let advice = match check(visit, &source).await? {
-            Answer::Right(_, None) => return Step::to("TRUE"),
-            Answer::Wrong => return Step::to("FALSE"),
-            Answer::Locked => return Step::to("LOCKED"),
-            Answer::Expired => return Step::to("EXPIRED"),
-            Answer::MustChange(_) => (Message::Information, "You must change your password.".to_owned()),
-            Answer::Right(_, Some(Notice::Expires(seconds))) => {
+            DirectoryVerdict::Right(_, None) => return Step::to("TRUE"),
+            DirectoryVerdict::Wrong => return Step::to("FALSE"),
+            DirectoryVerdict::Locked => return Step::to("LOCKED"),
+            DirectoryVerdict::Expired => return Step::to("EXPIRED"),
+            DirectoryVerdict::MustChange(_) => (Message::Information, "You must change your password.".to_owned()),
+            DirectoryVerdict::Right(_, Some(Notice::Expires(seconds))) => {
                 let days = seconds.div_ceil(24 * 3600);
                 (Message::Warning, format!("Your password expires in {days} day(s)."))
             }
-            Answer::Right(_, Some(Notice::Grace(logins))) => {
+            DirectoryVerdict::Right(_, Some(Notice::Grace(logins))) => {
                 (Message::Warning, format!("Your password has expired. You can sign in with it {logins} more time(s)."))
             }
         };

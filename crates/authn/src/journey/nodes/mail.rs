@@ -9,8 +9,8 @@
 use crate::{
     journey::{
         callback::{Callback, Message},
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::{COLLECTED, USER_NAME},
         prompt::Prompt,
         state::Inputs,
@@ -41,13 +41,13 @@ pub const ADDRESS: &str = "emailAddress";
 pub const SUSPENDED: &str =
     "An email has been sent to the address you entered. Click the link in that email to proceed.";
 
-impl From<NotConfigured> for Fault {
+impl From<NotConfigured> for NodeError {
     fn from(missing: NotConfigured) -> Self {
         Self::of(missing.to_string())
     }
 }
 
-impl From<Failure> for Fault {
+impl From<Failure> for NodeError {
     fn from(failure: Failure) -> Self {
         Self::of(failure.to_string())
     }
@@ -60,13 +60,13 @@ fn text(object: &Object, name: &str) -> Option<String> {
 }
 
 /// Returns the collected attributes, without secret ones.
-fn collected(visit: &Visit<'_, '_>) -> Object {
+fn collected(visit: &NodeContext<'_, '_>) -> Object {
     visit.journey.state.shared(COLLECTED).and_then(Value::as_object).cloned().unwrap_or_default()
 }
 
 /// Returns the attributes of a user, for templates.
-fn attributes(visit: &Visit<'_, '_>, user: &DocumentKey) -> Object {
-    let (app, realm) = (visit.scene.app, visit.scene.realm);
+fn attributes(visit: &NodeContext<'_, '_>, user: &DocumentKey) -> Object {
+    let (app, realm) = (visit.context.app, visit.context.realm);
     let mut attributes = identities::attributes(app, realm, &universal_id(realm, user));
     let name = user_profile::USERNAME.stored(&attributes).cloned();
     attributes.extend(name.map(|name| (USER_NAME.to_owned(), name)));
@@ -74,8 +74,8 @@ fn attributes(visit: &Visit<'_, '_>, user: &DocumentKey) -> Object {
 }
 
 /// Returns the text of a template for `object`.
-fn written(visit: &Visit<'_, '_>, settings: &MailSettings, template: &str, object: &Object) -> Text {
-    let (app, realm, reader) = (visit.scene.app, visit.scene.realm, visit.scene.request);
+fn written(visit: &NodeContext<'_, '_>, settings: &MailSettings, template: &str, object: &Object) -> Text {
+    let (app, realm, reader) = (visit.context.app, visit.context.realm, visit.context.request);
     match Template::find(app, realm, template) {
         Some(template) => template.fill(reader, object),
         None => templates::plain(settings, object),
@@ -121,27 +121,27 @@ impl Default for OneTimePasswordSmtpSender {
 }
 
 impl OneTimePasswordSmtpSender {
-    fn server(&self, visit: &Visit<'_, '_>) -> Result<Server, Fault> {
+    fn server(&self, visit: &NodeContext<'_, '_>) -> Result<Server, NodeError> {
         let id = format!("OneTimePasswordSmtpSenderNode/{}", visit.id);
-        let key = DocumentKey::new(visit.scene.realm, quorate_raft::Kind::Node, &id);
-        let entry = visit.scene.app.views().entry(&key);
+        let key = DocumentKey::new(visit.context.realm, quorate_raft::Kind::Node, &id);
+        let entry = visit.context.app.views().entry(&key);
         let stored = entry.as_deref().and_then(|entry| entry.json().as_object());
-        let stored = stored.map(|stored| decrypt_attribute(visit.scene.app.keys(), &key, stored, "password"));
+        let stored = stored.map(|stored| decrypt_attribute(visit.context.app.keys(), &key, stored, "password"));
         let password = self.password.clone().map(Zeroizing::new).or(stored.transpose()?.flatten());
         let login = password.filter(|_| !self.username.is_empty());
         Ok(Server {
             host: self.host_name.clone(),
             port: self.host_port,
-            security: Security::named(&self.ssl_option).ok_or_else(|| Fault::of("its sslOption is unknown"))?,
+            security: Security::named(&self.ssl_option).ok_or_else(|| NodeError::of("its sslOption is unknown"))?,
             login: login.map(|password| Login { username: self.username.clone(), password }),
         })
     }
 }
 
 impl Node for OneTimePasswordSmtpSender {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let code = visit.journey.state.text("oneTimePassword").map(str::to_owned);
-        let code = code.ok_or_else(|| Fault::of("no one-time password was made"))?;
+        let code = code.ok_or_else(|| NodeError::of("no one-time password was made"))?;
         // As in AM, an address that was collected goes first: journeys confirm new addresses in this way.
         let known = visit.journey.state.text(ADDRESS).map(str::to_owned);
         let known = known.or_else(|| text(&collected(visit), &self.email_attribute));
@@ -151,8 +151,8 @@ impl Node for OneTimePasswordSmtpSender {
             None if visit.subject().is_ok() => visit.user().and_then(|user| user.text(&self.email_attribute)),
             None => visit.pinned_object(USER_NAME).await?.and_then(|user| user.text(&self.email_attribute)),
         };
-        let to = to.ok_or_else(|| Fault::of("the user has no address"))?;
-        let reader = visit.scene.request;
+        let to = to.ok_or_else(|| NodeError::of("the user has no address"))?;
+        let reader = visit.context.request;
         let letter = Letter::write(Content {
             from: &self.from_email_address,
             to: &to,
@@ -161,10 +161,10 @@ impl Node for OneTimePasswordSmtpSender {
             is_html: false,
         })?;
         let server = self.server(visit)?;
-        if !limits::admit(visit.scene.app, visit.scene.realm, Kind::Code, &to, reader.from).await? {
-            return Err(Fault::of("the user got too many one-time passwords in an hour"));
+        if !limits::admit(visit.context.app, visit.context.realm, Kind::Code, &to, reader.from).await? {
+            return Err(NodeError::of("the user got too many one-time passwords in an hour"));
         }
-        visit.scene.app.mailer().send(&server, &letter).await?;
+        visit.context.app.mailer().send(&server, &letter).await?;
         visit.journey.state.put_shared(ADDRESS, to);
         Step::done()
     }
@@ -195,27 +195,27 @@ impl Default for EmailTemplate {
 
 impl EmailTemplate {
     /// Sends the mail, if there is somebody to get it.
-    async fn send(&self, visit: &mut Visit<'_, '_>) -> Result<bool, Fault> {
-        let (app, realm) = (visit.scene.app, visit.scene.realm);
+    async fn send(&self, visit: &mut NodeContext<'_, '_>) -> Result<bool, NodeError> {
+        let (app, realm) = (visit.context.app, visit.context.realm);
         let settings = MailSettings::of(app, realm)?;
         let Some(user) = visit.pinned_object(&self.identity_attribute).await? else { return Ok(false) };
         let attribute = self.email_attribute.as_deref().unwrap_or(&settings.address);
         let Some(to) = user.text(attribute) else { return Ok(false) };
         let written = written(visit, &settings, &self.email_template_name, &attributes(visit, &user.key));
-        mail::letter(&settings, &to, &written)?; // fails here if it can never be sent
-        let is_admitted = limits::admit(app, realm, Kind::Notice, &to, visit.scene.request.from).await?;
+        mail::compose(&settings, &to, &written)?; // fails here if it can never be sent
+        let is_admitted = limits::admit(app, realm, Kind::Notice, &to, visit.context.request.from).await?;
         if is_admitted {
-            mail::outbox::post(app, realm, to, written).await?;
+            mail::outbox::enqueue(app, realm, to, written).await?;
         }
         Ok(is_admitted)
     }
 }
 
 impl Node for EmailTemplate {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let is_sent = match self.send(visit).await {
-            Err(Fault::Node(cause)) => {
-                tracing::warn!(realm = %visit.scene.realm, node = visit.id, %cause, "a mail was not sent");
+            Err(NodeError::Node(cause)) => {
+                tracing::warn!(realm = %visit.context.realm, node = visit.id, %cause, "a mail was not sent");
                 false
             }
             other => other?,
@@ -250,9 +250,9 @@ impl Default for EmailSuspend {
 }
 
 impl Node for EmailSuspend {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         // Without a mail server, this fails for everybody: a link that never comes is worse.
-        let settings = MailSettings::of(visit.scene.app, visit.scene.realm)?;
+        let settings = MailSettings::of(visit.context.app, visit.context.realm)?;
         let claimed = visit.typed_identity(&self.identity_attribute).unwrap_or_default();
         let attribute = self.email_attribute.as_deref().unwrap_or(&settings.address);
         let (object, to) = match self.object_lookup {
@@ -271,12 +271,12 @@ impl Node for EmailSuspend {
         if let Some(to) = &to {
             visit.confirm_mailbox(to);
         }
-        let message = visit.scene.request.localized(&self.email_suspend_message, SUSPENDED);
+        let message = visit.context.request.localized(&self.email_suspend_message, SUSPENDED);
         let callback = Callback::suspended_text_output(Message::Information, message);
         Ok(Step::Suspend(Box::new(Suspension {
             prompt: Prompt { callbacks: vec![callback], ..Prompt::default() },
             minutes: self.suspend_duration.filter(|minutes| *minutes > 0),
-            uri: ResumeUri::new(visit.scene),
+            uri: ResumeUri::new(visit.context),
             link: Some(Link { settings, template: self.email_template_name.clone(), to, claimed, object }),
         })))
     }

@@ -2,8 +2,8 @@
 
 use crate::journey::{
     callback::{Callback, Message, Purpose},
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use quorate_base::text::spelling;
 use serde::Deserialize;
@@ -32,9 +32,9 @@ impl CreatePassword {
 }
 
 impl Node for CreatePassword {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let ask = |problem: Option<String>| {
-            let new = |prompt: &str| Callback::password(prompt).meant_as(Purpose::NewPassword);
+            let new = |prompt: &str| Callback::password(prompt).with_purpose(Purpose::NewPassword);
             let problem = problem.map(|problem| Callback::text_output(Message::Error, &problem));
             Step::ask([new("New Password"), new("Confirm Password")].into_iter().chain(problem).collect())
         };
@@ -50,7 +50,7 @@ impl Node for CreatePassword {
                     Step::done()
                 }
             },
-            _ => Err(Fault::of("a new password is answered twice")),
+            _ => Err(NodeError::of("a new password is answered twice")),
         }
     }
 }

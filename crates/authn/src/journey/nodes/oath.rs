@@ -14,8 +14,8 @@ use super::recovery::{self, RecoveryCodes};
 use crate::{
     journey::{
         callback::{Callback, Message, Purpose},
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
     profile::{Amended, OATH_DEVICES, amend},
 };
@@ -257,7 +257,7 @@ impl Default for OathRegistration {
 
 impl OathRegistration {
     /// Creates a device, and the URI that authenticator apps read.
-    fn device(&self, visit: &Visit<'_, '_>, key: &DocumentKey) -> Result<(Device, String), Fault> {
+    fn device(&self, visit: &NodeContext<'_, '_>, key: &DocumentKey) -> Result<(Device, String), NodeError> {
         let algorithm = Algorithm {
             basis: self.algorithm,
             digest: self.totp_hash_algorithm,
@@ -271,7 +271,7 @@ impl OathRegistration {
         let mut secret = Zeroizing::new(vec![0; length]);
         host::fill_random(&mut secret);
         let id = format!("{:032x}", host::random_id());
-        let sealed = visit.scene.app.keys().encrypt(&label(key, &id), &secret)?;
+        let sealed = visit.context.app.keys().encrypt(&label(key, &id), &secret)?;
         let kind = if self.algorithm == Basis::Totp { "totp" } else { "hotp" };
         let account = match self.account_name.as_str() {
             "USERNAME" => visit.username()?,
@@ -296,15 +296,15 @@ impl OathRegistration {
 }
 
 impl Node for OathRegistration {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        visit.check_known()?;
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        visit.check_verified()?;
         let key = visit.subject()?;
         let pending = format!("{}.device", visit.id);
         if visit.answers.is_empty() {
             let (device, uri) = self.device(visit, &key)?;
             visit.journey.state.put_shared(&pending, json!(device));
             let message = visit
-                .scene
+                .context
                 .request
                 .localized(&self.scan_qr_code_message, "Add the account to your authenticator app, then go on");
             return Step::ask(vec![
@@ -314,7 +314,7 @@ impl Node for OathRegistration {
             ]);
         }
         let device = visit.journey.state.get(&pending).and_then(|device| Device::deserialize(device).ok());
-        let mut device = device.ok_or_else(|| Fault::of("no device is waiting to be registered"))?;
+        let mut device = device.ok_or_else(|| NodeError::of("no device is waiting to be registered"))?;
         visit.journey.state.remove(&pending);
         if self.generate_recovery_codes {
             let codes = device.recovery.renew();
@@ -324,12 +324,12 @@ impl Node for OathRegistration {
             visit.journey.state.put_shared(POSTPONED, json!(device));
             return Step::to("successOutcome");
         }
-        Step::to(if store(visit.scene.app, &key, &device).await? { "successOutcome" } else { "failureOutcome" })
+        Step::to(if store(visit.context.app, &key, &device).await? { "successOutcome" } else { "failureOutcome" })
     }
 }
 
 /// Stores a device and replaces earlier ones. Returns `false` if the user does not exist.
-async fn store(app: &AppState, key: &DocumentKey, device: &Device) -> Result<bool, Fault> {
+async fn store(app: &AppState, key: &DocumentKey, device: &Device) -> Result<bool, NodeError> {
     let stored = amend(app, key, |body| {
         body.insert(OATH_DEVICES.into(), json!([device]));
         Amended::Changed { value: (), ends: false }
@@ -371,8 +371,8 @@ impl OathTokenVerifier {
     }
 
     /// Checks `code` and marks it as used.
-    async fn verify(&self, visit: &mut Visit<'_, '_>, key: &DocumentKey, code: &str) -> Result<bool, Fault> {
-        let (app, now) = (visit.scene.app, visit.scene.now.unix_secs());
+    async fn verify(&self, visit: &mut NodeContext<'_, '_>, key: &DocumentKey, code: &str) -> Result<bool, NodeError> {
+        let (app, now) = (visit.context.app, visit.context.now.unix_secs());
         if let Some(mut device) = postponed(visit).filter(|device| self.fits(device)) {
             let secret = device.secret(app, key)?;
             let accepted = device.accept(&secret, code, self.window(), now);
@@ -399,12 +399,12 @@ impl OathTokenVerifier {
     }
 }
 
-fn postponed(visit: &Visit<'_, '_>) -> Option<Device> {
+fn postponed(visit: &NodeContext<'_, '_>) -> Option<Device> {
     visit.journey.state.get(POSTPONED).and_then(|device| Device::deserialize(device).ok())
 }
 
 impl Node for OathTokenVerifier {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let key = visit.subject()?;
         let profile = visit.profile()?;
         let body = profile.as_ref().and_then(|entry| entry.json().as_object());
@@ -416,7 +416,7 @@ impl Node for OathTokenVerifier {
             let recovery = self.is_recovery_code_allowed.then(|| "Use Recovery Code".to_owned());
             let options: Vec<String> = std::iter::once("Submit".to_owned()).chain(recovery).collect();
             return Step::ask(vec![
-                Callback::name("Enter verification code", "").meant_as(Purpose::OneTimeCode),
+                Callback::name("Enter verification code", "").with_purpose(Purpose::OneTimeCode),
                 Callback::confirmation("", &options, 0),
             ]);
         };

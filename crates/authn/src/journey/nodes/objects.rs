@@ -2,11 +2,11 @@
 //! ([`write`](crate::journey::objects::write)).
 
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     objects::{
         COLLECTED, PASSWORD, USER_NAME, is_users,
-        write::{Draft, Written, create, patch},
+        write::{ObjectChanges, Written, create, patch},
     },
     state::Inputs,
 };
@@ -21,17 +21,17 @@ fn users() -> String {
 }
 
 /// Fails unless a node works on users.
-fn check_resource(resource: &str) -> Result<(), Fault> {
+fn check_resource(resource: &str) -> Result<(), NodeError> {
     match is_users(resource) {
         true => Ok(()),
-        false => Err(Fault::of(format!("there are no objects {resource} here, only users"))),
+        false => Err(NodeError::of(format!("there are no objects {resource} here, only users"))),
     }
 }
 
 /// Returns what the journey has collected.
-fn draft(visit: &Visit<'_, '_>) -> Draft {
+fn draft(visit: &NodeContext<'_, '_>) -> ObjectChanges {
     let state = &visit.journey.state;
-    Draft {
+    ObjectChanges {
         values: state.members(COLLECTED),
         terms: state.shared("termsAccepted").cloned(),
         accounts: visit.journey.elsewhere.accounts.clone(),
@@ -39,11 +39,11 @@ fn draft(visit: &Visit<'_, '_>) -> Draft {
 }
 
 /// Notes the result in the journey. Returns whether the object was written.
-fn note(visit: &mut Visit<'_, '_>, written: Written) -> bool {
+fn note(visit: &mut NodeContext<'_, '_>, written: Written) -> bool {
     match written {
         Written::Done { key, ends } => {
             // A new password has ended the session that this journey was to renew. A new one starts instead.
-            let session = |token: &String| visit.scene.app.lookup_session(token);
+            let session = |token: &String| visit.context.app.lookup_session(token);
             if ends && visit.journey.upgrades.as_ref().is_some_and(|token| session(token).is_none()) {
                 visit.journey.upgrades = None;
             }
@@ -58,7 +58,7 @@ fn note(visit: &mut Visit<'_, '_>, written: Written) -> bool {
 }
 
 /// As [`note`], for a new user. One that has an account at another provider has signed in there already.
-fn note_new(visit: &mut Visit<'_, '_>, written: Written) -> bool {
+fn note_new(visit: &mut NodeContext<'_, '_>, written: Written) -> bool {
     let is_written = note(visit, written);
     if is_written && !visit.journey.elsewhere.accounts.is_empty() {
         visit.journey.subject = visit.journey.identified.clone().map(|id| (Kind::User, id));
@@ -80,9 +80,9 @@ impl Default for CreateObject {
 }
 
 impl Node for CreateObject {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         check_resource(&self.identity_resource)?;
-        let written = create(visit.scene, &draft(visit)).await?;
+        let written = create(visit.context, &draft(visit)).await?;
         Step::to(if note_new(visit, written) { "CREATED" } else { "FAILURE" })
     }
 
@@ -107,19 +107,19 @@ impl Default for PatchObject {
 }
 
 impl Node for PatchObject {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         check_resource(&self.identity_resource)?;
         if !visit.has_identity(&self.identity_attribute) {
             return Step::to("FAILURE");
         }
         let user = visit.object(&self.identity_attribute).await?;
-        let user = user.ok_or_else(|| Fault::of("there is no such user to change"))?;
-        visit.check_known()?;
+        let user = user.ok_or_else(|| NodeError::of("there is no such user to change"))?;
+        visit.check_verified()?;
         let mut draft = draft(visit);
         for field in &self.ignored_fields {
             draft.values.remove(field.trim_matches('/'));
         }
-        let written = patch(visit.scene, &user, &draft).await?;
+        let written = patch(visit.context, &user, &draft).await?;
         Step::to(if note(visit, written) { "PATCHED" } else { "FAILURE" })
     }
 
@@ -146,21 +146,21 @@ fn of_provider(info: Option<&Value>) -> Map<String, Value> {
 }
 
 impl Node for ProvisionDynamicAccount {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let mut draft = draft(visit);
         if draft.values.is_empty() {
             draft.values = of_provider(visit.journey.state.get("userInfo"));
         }
         if draft.values.is_empty() {
-            return Err(Fault::of("there are no attributes to create a user from"));
+            return Err(NodeError::of("there are no attributes to create a user from"));
         }
         for (name, key) in [(USER_NAME, "username"), (PASSWORD, "password")] {
             if let Some(text) = visit.journey.state.text(key).filter(|_| !draft.values.contains_key(name)) {
                 draft.values.insert(name.to_owned(), text.into());
             }
         }
-        match create(visit.scene, &draft).await? {
-            Written::Refused(reason) => Err(Fault::of(format!("the user was not created: {reason}"))),
+        match create(visit.context, &draft).await? {
+            Written::Refused(reason) => Err(NodeError::of(format!("the user was not created: {reason}"))),
             written => {
                 note_new(visit, written);
                 Step::done()

@@ -3,8 +3,8 @@
 use super::mail::ADDRESS;
 use crate::journey::{
     callback::{Callback, Purpose},
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     state::Inputs,
 };
 use quorate_base::host;
@@ -42,11 +42,11 @@ fn digits(length: usize) -> String {
 }
 
 impl Node for OneTimePasswordGenerator {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let state = &mut visit.journey.state;
         state.remove(PASSWORD);
         state.put_transient(PASSWORD, digits(self.length.clamp(6, 8)));
-        state.put_shared(TIMESTAMP, visit.scene.now.secs());
+        state.put_shared(TIMESTAMP, visit.context.now.secs());
         Step::done()
     }
 }
@@ -65,17 +65,17 @@ impl Default for OneTimePasswordCollector {
 }
 
 impl Node for OneTimePasswordCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let Some(answer) = visit.answers.first() else {
-            return Step::ask(vec![Callback::password("One Time Password").meant_as(Purpose::OneTimeCode)]);
+            return Step::ask(vec![Callback::password("One Time Password").with_purpose(Purpose::OneTimeCode)]);
         };
         let state = &visit.journey.state;
         let (Some(expected), Some(made)) =
             (state.text(PASSWORD).map(str::to_owned), state.get(TIMESTAMP).and_then(Value::as_u64))
         else {
-            return Err(Fault::of("no one-time password was made, or it was used"));
+            return Err(NodeError::of("no one-time password was made, or it was used"));
         };
-        let live = visit.scene.now.secs() < made.saturating_add(self.password_expiry_time.saturating_mul(60));
+        let live = visit.context.now.secs() < made.saturating_add(self.password_expiry_time.saturating_mul(60));
         // People type the groups in which they read digits.
         let typed: String = answer.text().chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
         let right = equal(expected.as_bytes(), typed.as_bytes()) && live;

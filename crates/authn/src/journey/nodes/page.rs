@@ -3,8 +3,8 @@
 use super::providers::ELSEWHERE;
 use crate::journey::{
     callback,
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     nodes,
     prompt::Prompt,
     state::{self, Inputs},
@@ -29,14 +29,21 @@ pub struct Page {
 }
 
 impl Page {
-    async fn child(&self, visit: &mut Visit<'_, '_>, n: usize, answers: &[callback::Answer]) -> Result<Step, Fault> {
-        let Some(Child { id, node_type }) = self.nodes.get(n) else { return Err(Fault::of("the page has changed")) };
+    async fn child(
+        &self,
+        visit: &mut NodeContext<'_, '_>,
+        n: usize,
+        answers: &[callback::CallbackResponse],
+    ) -> Result<Step, NodeError> {
+        let Some(Child { id, node_type }) = self.nodes.get(n) else {
+            return Err(NodeError::of("the page has changed"));
+        };
         if ["PageNode", "InnerTreeEvaluatorNode"].contains(&node_type.as_str()) {
-            return Err(Fault::of(format!("a page cannot have a node of type {node_type}")));
+            return Err(NodeError::of(format!("a page cannot have a node of type {node_type}")));
         }
-        let config = nodes::find(visit.scene.app, visit.scene.realm, node_type, id);
-        let config = config.ok_or_else(|| Fault::of(format!("there is no node {node_type} {id}")))?;
-        let mut inner = Visit { scene: visit.scene, journey: visit.journey, id, answers };
+        let config = nodes::find(visit.context.app, visit.context.realm, node_type, id);
+        let config = config.ok_or_else(|| NodeError::of(format!("there is no node {node_type} {id}")))?;
+        let mut inner = NodeContext { context: visit.context, journey: visit.journey, id, answers };
         // Pages cannot contain pages, so the recursion is one level deep. The compiler cannot know that.
         let step = Box::pin(config.visit(&mut inner)).await?;
         if let Step::Outcome(outcome) = &step {
@@ -46,7 +53,7 @@ impl Page {
     }
 
     /// Returns the outcome if the caller has chosen another provider: then the rest of the page is left empty.
-    async fn provider(&self, visit: &mut Visit<'_, '_>, page: &state::Page) -> Result<Option<Step>, Fault> {
+    async fn provider(&self, visit: &mut NodeContext<'_, '_>, page: &state::Page) -> Result<Option<Step>, NodeError> {
         let (Some(last), Some(count)) = (self.nodes.last(), page.asked.last()) else { return Ok(None) };
         if last.node_type != "SelectIdPNode" || *count == 0 {
             return Ok(None);
@@ -58,7 +65,11 @@ impl Page {
 
     /// Collects the callbacks of all nodes. If a node fails because it needs the answers to earlier callbacks, it runs
     /// after they are there. `again` has what nodes ask after a wrong answer, by their place.
-    async fn show(&self, visit: &mut Visit<'_, '_>, mut again: BTreeMap<usize, Prompt>) -> Result<Step, Fault> {
+    async fn show(
+        &self,
+        visit: &mut NodeContext<'_, '_>,
+        mut again: BTreeMap<usize, Prompt>,
+    ) -> Result<Step, NodeError> {
         let mut page = state::Page::default();
         let mut callbacks = Vec::new();
         for n in 0..self.nodes.len() {
@@ -73,19 +84,19 @@ impl Page {
                     (asked, None)
                 }
                 Ok(Step::Outcome(outcome)) => (0, Some(outcome.into_owned())),
-                Ok(Step::Enter(_) | Step::Suspend(_)) => return Err(Fault::of(NOT_ON_PAGES)),
-                Err(Fault::Node(_)) if !callbacks.is_empty() => (0, None),
-                Err(fault) => return Err(fault),
+                Ok(Step::Enter(_) | Step::Suspend(_)) => return Err(NodeError::of(NOT_ON_PAGES)),
+                Err(NodeError::Node(_)) if !callbacks.is_empty() => (0, None),
+                Err(error) => return Err(error),
             };
             page.asked.push(asked);
             page.outcomes.push(outcome);
         }
         if callbacks.is_empty() {
             let last = page.outcomes.pop().flatten();
-            return last.map(|outcome| Step::Outcome(outcome.into())).ok_or_else(|| Fault::of("the page is empty"));
+            return last.map(|outcome| Step::Outcome(outcome.into())).ok_or_else(|| NodeError::of("the page is empty"));
         }
         visit.journey.page = page;
-        let text = |texts| visit.scene.request.choose(texts).map(str::to_owned);
+        let text = |texts| visit.context.request.choose(texts).map(str::to_owned);
         Ok(Step::Ask(Prompt {
             callbacks,
             stage: self.stage.clone().filter(|stage| !stage.is_empty()),
@@ -97,16 +108,16 @@ impl Page {
 }
 
 impl Node for Page {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if self.nodes.len() > MAX_CHILDREN {
-            return Err(Fault::of(format!("a page has {MAX_CHILDREN} nodes at most")));
+            return Err(NodeError::of(format!("a page has {MAX_CHILDREN} nodes at most")));
         }
         if visit.answers.is_empty() {
             return self.show(visit, BTreeMap::new()).await;
         }
         let page = std::mem::take(&mut visit.journey.page);
         if page.asked.len() != self.nodes.len() || page.asked.iter().sum::<usize>() != visit.answers.len() {
-            return Err(Fault::of("the page has changed since it was shown"));
+            return Err(NodeError::of("the page has changed since it was shown"));
         }
         if let Some(step) = self.provider(visit, &page).await? {
             return Ok(step);
@@ -123,7 +134,7 @@ impl Node for Page {
                         again.insert(n, prompt);
                         None
                     }
-                    Step::Enter(_) | Step::Suspend(_) => return Err(Fault::of(NOT_ON_PAGES)),
+                    Step::Enter(_) | Step::Suspend(_) => return Err(NodeError::of(NOT_ON_PAGES)),
                 },
             };
         }
@@ -131,7 +142,7 @@ impl Node for Page {
             // If an answer is missing, the whole page is shown again.
             _ if !again.is_empty() => self.show(visit, again).await,
             Some(outcome) => Ok(Step::Outcome(outcome)),
-            None => Err(Fault::of("the page is empty")),
+            None => Err(NodeError::of("the page is empty")),
         }
     }
 

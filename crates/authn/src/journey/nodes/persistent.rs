@@ -1,8 +1,8 @@
 //! Nodes that set and check persistent cookies (see [`crate::journey::persistent`]).
 
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     persistent,
     state::PendingCookie,
 };
@@ -37,14 +37,14 @@ impl Default for Cookie {
 impl Cookie {
     /// Returns the cookie's name. It must be a token (RFC 6265 §4.1.1) and not the name of one of the server's own
     /// cookies.
-    fn name(&self, visit: &Visit<'_, '_>) -> Result<&str, Fault> {
+    fn name(&self, visit: &NodeContext<'_, '_>) -> Result<&str, NodeError> {
         let name = &self.persistent_cookie_name;
-        let is_usable = is_token(name) && *name != visit.scene.app.front().cookie_name && name != "amlbcookie";
-        is_usable.then_some(name.as_str()).ok_or_else(|| Fault::of("such a cookie cannot be used"))
+        let is_usable = is_token(name) && *name != visit.context.app.front().cookie_name && name != "amlbcookie";
+        is_usable.then_some(name.as_str()).ok_or_else(|| NodeError::of("such a cookie cannot be used"))
     }
 
     /// Requests the cookie, valid until `end`. It replaces earlier requests for the same cookie.
-    fn wish(&self, visit: &mut Visit<'_, '_>, node: String, end: u64) {
+    fn wish(&self, visit: &mut NodeContext<'_, '_>, node: String, end: u64) {
         let name = &self.persistent_cookie_name;
         visit.journey.persistent.retain(|other| other.name != *name);
         visit.journey.persistent.push(PendingCookie {
@@ -74,10 +74,10 @@ impl Default for SetPersistentCookie {
 }
 
 impl Node for SetPersistentCookie {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         self.cookie.name(visit)?;
         let node = format!("SetPersistentCookieNode/{}", visit.id);
-        let end = visit.scene.now.secs().saturating_add(self.max_life.saturating_mul(HOUR));
+        let end = visit.context.now.secs().saturating_add(self.max_life.saturating_mul(HOUR));
         self.cookie.wish(visit, node, end);
         Step::done()
     }
@@ -94,22 +94,22 @@ pub struct PersistentCookieDecision {
 }
 
 impl Node for PersistentCookieDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let name = self.cookie.name(visit)?;
         let node = format!("PersistentCookieDecisionNode/{}", visit.id);
-        let cookies = visit.scene.request.unfiltered_cookies(name);
+        let cookies = visit.context.request.unfiltered_cookies(name);
         // If there are two cookies with this name, an attacker may have set one of them.
         let [cookie] = cookies.as_slice() else {
             return Step::decided(false);
         };
-        let Some(opened) = persistent::open(visit.scene, &node, name, cookie)? else {
+        let Some(opened) = persistent::open(visit.context, &node, name, cookie)? else {
             return Step::decided(false);
         };
-        let here = visit.scene.request.from;
+        let here = visit.context.request.from;
         if self.enforce_client_ip && (here.is_none() || here != opened.from) {
             return Step::decided(false);
         }
-        let stored = visit.scene.app.document(visit.scene.realm, Kind::User, &opened.user);
+        let stored = visit.context.app.document(visit.context.realm, Kind::User, &opened.user);
         let spelled = stored.as_ref().and_then(|entry| user_profile::USERNAME.get(entry.json()));
         visit.journey.state.put_shared("username", spelled.unwrap_or(&opened.user));
         visit.journey.subject = Some((Kind::User, opened.user));

@@ -2,8 +2,8 @@
 
 use crate::journey::{
     callback::{self, Callback},
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -18,13 +18,15 @@ pub struct ChoiceCollector {
 }
 
 impl Node for ChoiceCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match visit.answers.first() {
             Some(answer) => {
                 let chosen = self.choices.get(answer.choice()).cloned();
-                chosen.map(|choice| Step::Outcome(choice.into())).ok_or_else(|| Fault::of("there is no such choice"))
+                chosen
+                    .map(|choice| Step::Outcome(choice.into()))
+                    .ok_or_else(|| NodeError::of("there is no such choice"))
             }
-            None if self.choices.is_empty() => Err(Fault::of("there is nothing to choose")),
+            None if self.choices.is_empty() => Err(NodeError::of("there is nothing to choose")),
             None => {
                 let default = self.choices.iter().position(|choice| *choice == self.default_choice);
                 Step::ask(vec![Callback::choice(&self.prompt, &self.choices, default.unwrap_or_default())])
@@ -44,7 +46,7 @@ pub struct Message {
 }
 
 impl Node for Message {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if let Some(answer) = visit.answers.get(1) {
             let yes = answer.choice() == 0;
             if let Some(field) = self.state_field.as_deref().filter(|field| !field.is_empty()) {
@@ -52,7 +54,7 @@ impl Node for Message {
             }
             return Step::decided(yes);
         }
-        let text = |texts, default| visit.scene.request.localized(texts, default);
+        let text = |texts, default| visit.context.request.localized(texts, default);
         let options = [text(&self.message_yes, "Yes"), text(&self.message_no, "No")].map(str::to_owned);
         Step::ask(vec![
             Callback::text_output(callback::Message::Information, text(&self.message, "Default message")),
@@ -98,9 +100,9 @@ impl PollingWait {
 }
 
 impl Node for PollingWait {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let (until, early) = (format!("{}.until", visit.id), format!("{}.early", visit.id));
-        let now = visit.scene.now.0;
+        let now = visit.context.now.0;
         let state = &mut visit.journey.state;
         let number = |value: Option<&Value>| value.and_then(Value::as_u64);
         if visit.answers.is_empty() {
@@ -126,10 +128,10 @@ impl Node for PollingWait {
             state.put_shared(&early, come);
         }
         let left = number(state.get(&until)).unwrap_or_default().saturating_sub(now);
-        let text = |texts, default| visit.scene.request.localized(texts, default);
+        let text = |texts, default| visit.context.request.localized(texts, default);
         let mut callbacks = vec![Callback::polling_wait(left, text(&self.waiting_message, "Please wait"))];
         if self.exitable {
-            callbacks.push(Callback::way_out(text(&self.exit_message, "Exit")));
+            callbacks.push(Callback::exit_option(text(&self.exit_message, "Exit")));
         }
         Step::ask(callbacks)
     }
@@ -143,7 +145,7 @@ pub struct Metadata {
 }
 
 impl Node for Metadata {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if !visit.answers.is_empty() {
             return Step::done();
         }

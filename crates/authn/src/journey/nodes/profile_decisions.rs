@@ -2,8 +2,8 @@
 
 use crate::{
     journey::{
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::{COLLECTED, ManagedUser, USER_NAME, collected, is_users, schema::is_empty},
         state::Inputs,
     },
@@ -19,8 +19,8 @@ fn user_name() -> String {
 }
 
 /// Returns the object of the journey, which has to exist.
-async fn existing(visit: &Visit<'_, '_>, attribute: &str) -> Result<ManagedUser, Fault> {
-    visit.object(attribute).await?.ok_or_else(|| Fault::of("there is no such user"))
+async fn existing(visit: &NodeContext<'_, '_>, attribute: &str) -> Result<ManagedUser, NodeError> {
+    visit.object(attribute).await?.ok_or_else(|| NodeError::of("there is no such user"))
 }
 
 /// `AttributePresentDecisionNode`.
@@ -38,7 +38,7 @@ impl Default for AttributePresentDecision {
 }
 
 impl Node for AttributePresentDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let user = visit.object(&self.identity_attribute).await?;
         Step::decided(user.is_some_and(|user| user.has(&self.present_attribute)))
     }
@@ -81,10 +81,10 @@ fn equals(value: &Value, text: &str) -> bool {
 }
 
 impl Node for AttributeValueDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let name = &self.comparison_attribute;
         if name.is_empty() {
-            return Err(Fault::of("there is no attribute to compare"));
+            return Err(NodeError::of("there is no attribute to compare"));
         }
         let user = existing(visit, &self.identity_attribute).await?;
         Step::decided(match self.comparison_operation {
@@ -105,9 +105,9 @@ pub struct QueryFilterDecision {
 }
 
 impl Node for QueryFilterDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let filter = Filter::parse(&self.query_filter);
-        let filter = filter.map_err(|_| Fault::of(format!("{} is no filter", self.query_filter)))?;
+        let filter = filter.map_err(|_| NodeError::of(format!("{} is no filter", self.query_filter)))?;
         let user = existing(visit, &self.identity_attribute).await?;
         Step::decided(filter.selects_what(&|pointer| user.at(pointer).map(Cow::Owned)))
     }
@@ -121,9 +121,9 @@ pub struct RequiredAttributesDecision {
 }
 
 impl Node for RequiredAttributesDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if let Some(other) = self.identity_resource.as_deref().filter(|resource| !is_users(resource)) {
-            return Err(Fault::of(format!("there are no objects {other} here, only users")));
+            return Err(NodeError::of(format!("there are no objects {other} here, only users")));
         }
         Step::decided(collected(&visit.journey.state, USER_NAME).is_some_and(|name| !is_empty(&name)))
     }
@@ -139,7 +139,7 @@ impl Node for RequiredAttributesDecision {
 pub struct IncrementLoginCount {}
 
 impl Node for IncrementLoginCount {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         visit.journey.logins = visit.journey.logins.saturating_add(1);
         Step::done()
     }
@@ -172,7 +172,7 @@ impl Default for LoginCountDecision {
 }
 
 impl Node for LoginCountDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let user = existing(visit, &self.identity_attribute).await?;
         let stored = user.entry.json().get(LOGIN_COUNT).and_then(Value::as_u64).unwrap_or_default();
         let count = stored.saturating_add(visit.journey.logins);

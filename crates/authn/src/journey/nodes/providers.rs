@@ -16,10 +16,10 @@ pub use journey::{NOT_SIGNED_IN, POSTED, posted};
 use crate::{
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
-    providers::{self, Found},
+    providers::{self, RealmProvider},
 };
 use quorate_app::state::user_profile;
 use serde::Deserialize;
@@ -59,15 +59,15 @@ impl Default for SelectIdP {
 
 impl SelectIdP {
     /// Returns the choices. If only existing ones are offered, these are the ways in which the user can sign in already.
-    async fn choices(&self, visit: &Visit<'_, '_>) -> Result<Vec<(String, Map<String, Value>)>, Fault> {
-        let mut found = providers::all(visit.scene.app, visit.scene.realm);
+    async fn choices(&self, visit: &NodeContext<'_, '_>) -> Result<Vec<(String, Map<String, Value>)>, NodeError> {
+        let mut found = providers::all(visit.context.app, visit.context.realm);
         found.retain(|it| self.filtered_providers.is_empty() || self.filtered_providers.contains(&it.name));
         let mut is_local = self.include_local_authentication;
         if self.offer_only_existing
             && visit.has_identity(&self.identity_attribute)
             && let Some(user) = visit.object(&self.identity_attribute).await?
         {
-            let is_linked = |found: &Found| {
+            let is_linked = |found: &RealmProvider| {
                 let start = format!("{}-", found.name);
                 user_profile::ALIASES.all(user.entry.json()).any(|account| account.starts_with(&start))
             };
@@ -81,10 +81,10 @@ impl SelectIdP {
 }
 
 impl Node for SelectIdP {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let choices = self.choices(visit).await?;
         let chosen = match (visit.answers.first(), choices.as_slice()) {
-            (_, []) => return Err(Fault::of("there is no provider to choose, and no local login")),
+            (_, []) => return Err(NodeError::of("there is no provider to choose, and no local login")),
             (_, [(only, _)]) => only.clone(),
             // A form that is sent with its usual button has the answers for a local login.
             (Some(answer), _) if answer.text().is_empty() => LOCAL.to_owned(),
@@ -98,7 +98,7 @@ impl Node for SelectIdP {
             }
         };
         if !choices.iter().any(|(name, _)| *name == chosen) {
-            return Err(Fault::of("a provider was chosen that was not offered"));
+            return Err(NodeError::of("a provider was chosen that was not offered"));
         }
         let outcome = if chosen == LOCAL { LOCAL } else { ELSEWHERE };
         visit.journey.state.put_shared(SELECTED, chosen);
@@ -111,7 +111,7 @@ impl Node for SelectIdP {
 pub struct Consent {}
 
 impl Node for Consent {
-    async fn visit(&self, _: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, _: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         Step::done()
     }
 }

@@ -4,8 +4,8 @@
 
 use super::presentation::PollingWait;
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use quorate_raft::TokenHash;
 use serde::Deserialize;
@@ -21,9 +21,9 @@ pub const UNTIL: &str = "pushMessageExpires";
 const TIMEOUT: u64 = 120_000;
 
 /// Returns the entry of the blacklist that stands for the user's approval.
-fn approval(visit: &Visit<'_, '_>) -> Result<TokenHash, Fault> {
-    let run = visit.scene.request.unattended.as_ref();
-    run.map(|run| run.approval).ok_or_else(|| Fault::of("push nodes run only in backchannel authentication"))
+fn approval(visit: &NodeContext<'_, '_>) -> Result<TokenHash, NodeError> {
+    let run = visit.context.request.unattended.as_ref();
+    run.map(|run| run.approval).ok_or_else(|| NodeError::of("push nodes run only in backchannel authentication"))
 }
 
 /// `PushAuthenticationSenderNode`.
@@ -36,13 +36,13 @@ pub struct PushSender {
 }
 
 impl Node for PushSender {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if self.capture_failure && approval(visit).is_err() {
             visit.journey.state.put_shared("PushAuthFailureReason", "TRANSMISSION_FAILURE");
             return Step::to("FAILURE");
         }
         approval(visit)?;
-        let until = visit.scene.now.0.saturating_add(self.message_timeout.unwrap_or(TIMEOUT));
+        let until = visit.context.now.0.saturating_add(self.message_timeout.unwrap_or(TIMEOUT));
         visit.journey.state.put_shared(UNTIL, until);
         Step::to("SENT")
     }
@@ -53,12 +53,12 @@ impl Node for PushSender {
 pub struct PushResultVerifier {}
 
 impl Node for PushResultVerifier {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let is_approved = visit.scene.app.views().blacklist.pin().contains_key(&approval(visit)?);
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let is_approved = visit.context.app.views().blacklist.pin().contains_key(&approval(visit)?);
         match visit.journey.state.get(UNTIL).and_then(Value::as_u64) {
-            None => Err(Fault::of("put a Push Sender before the Push Result Verifier")),
+            None => Err(NodeError::of("put a Push Sender before the Push Result Verifier")),
             Some(_) if is_approved => Step::to("TRUE"),
-            Some(until) if until <= visit.scene.now.0 => Step::to("EXPIRED"),
+            Some(until) if until <= visit.context.now.0 => Step::to("EXPIRED"),
             Some(_) => Step::to("WAITING"),
         }
     }
@@ -74,7 +74,7 @@ pub struct PushWait {
 }
 
 impl Node for PushWait {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let Self { seconds_to_wait, waiting_message, exit_message } = self.clone();
         PollingWait::exitable(seconds_to_wait.unwrap_or(5), waiting_message, exit_message).visit(visit).await
     }

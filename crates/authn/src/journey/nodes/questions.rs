@@ -2,16 +2,16 @@
 
 use crate::{
     journey::{
-        callback::{Answer, Callback, Purpose},
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        callback::{Callback, CallbackResponse, Purpose},
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::{
             ManagedUser, USER_NAME, collect,
             settings::{Question, UserSettings},
         },
     },
     profile::{Amended, WRONG_ANSWERS, amend},
-    questions::{QUESTIONS, normal, verify},
+    questions::{QUESTIONS, normalize, verify},
 };
 use quorate_app::state::user_profile;
 use quorate_base::host;
@@ -35,7 +35,7 @@ impl Default for KbaCreate {
 impl KbaCreate {
     /// Returns a chosen question with its answer, as profiles have it; `None` if it cannot be used.
     fn entry(&self, predefined: &[Question], question: &str, answer: &str) -> Option<Value> {
-        let is_it = |text: &Value| text.as_str().is_some_and(|text| normal(text) == normal(question));
+        let is_it = |text: &Value| text.as_str().is_some_and(|text| normalize(text) == normalize(question));
         let known = predefined.iter().find(|known| known.text.values().any(is_it));
         match (known, question.trim()) {
             (_, "") => None,
@@ -47,18 +47,19 @@ impl KbaCreate {
 }
 
 impl Node for KbaCreate {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let request = visit.scene.request;
-        let settings = UserSettings::of(visit.scene.app, visit.scene.realm);
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let request = visit.context.request;
+        let settings = UserSettings::of(visit.context.app, visit.context.realm);
         let (predefined, wanted) = (settings.questions(), settings.answers_to_define());
         if !self.allow_user_defined_questions && predefined.len() < wanted {
-            return Err(Fault::of(format!("the realm has fewer than {wanted} security questions")));
+            return Err(NodeError::of(format!("the realm has fewer than {wanted} security questions")));
         }
-        let text =
-            |n: usize, answer: &Answer| answer.values().get(n).and_then(Value::as_str).unwrap_or_default().to_owned();
+        let text = |n: usize, answer: &CallbackResponse| {
+            answer.values().get(n).and_then(Value::as_str).unwrap_or_default().to_owned()
+        };
         let given: Vec<(String, String)> =
             visit.answers.iter().map(|answer| (text(0, answer), text(1, answer))).collect();
-        let mut chosen: Vec<String> = given.iter().map(|(question, _)| normal(question)).collect();
+        let mut chosen: Vec<String> = given.iter().map(|(question, _)| normalize(question)).collect();
         chosen.sort_unstable();
         chosen.dedup();
         let entries: Vec<Value> =
@@ -97,8 +98,8 @@ impl Default for KbaDecision {
 }
 
 impl Node for KbaDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let wanted = UserSettings::of(visit.scene.app, visit.scene.realm).answers_to_define();
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let wanted = UserSettings::of(visit.context.app, visit.context.realm).answers_to_define();
         let user = visit.object(&self.identity_attribute).await?;
         Step::decided(user.is_some_and(|user| questions(&user).len() >= wanted))
     }
@@ -139,25 +140,25 @@ fn drawn(questions: &[Value], count: usize) -> Vec<Value> {
 
 impl KbaVerify {
     /// Returns the text of a question, in the caller's language.
-    fn text(visit: &Visit<'_, '_>, predefined: &[Question], question: &Value) -> Option<String> {
+    fn text(visit: &NodeContext<'_, '_>, predefined: &[Question], question: &Value) -> Option<String> {
         if let Some(custom) = question.get("customQuestion").and_then(Value::as_str) {
             return Some(custom.to_owned());
         }
         let id = question.get("questionId").and_then(Value::as_str)?;
         let known = predefined.iter().find(|known| known.id == id)?;
-        Some(visit.scene.request.localized(&known.text, id).to_owned())
+        Some(visit.context.request.localized(&known.text, id).to_owned())
     }
 }
 
 impl Node for KbaVerify {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let app = visit.scene.app;
-        let settings = UserSettings::of(app, visit.scene.realm);
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let app = visit.context.app;
+        let settings = UserSettings::of(app, visit.context.realm);
         let user = visit.pinned_object(&self.identity_attribute).await?;
-        let user = user.ok_or_else(|| Fault::of("there is no such user"))?;
+        let user = user.ok_or_else(|| NodeError::of("there is no such user"))?;
         let wrong = user.entry.json().get(WRONG_ANSWERS).and_then(Value::as_u64).unwrap_or_default();
         if settings.answer_attempts().is_some_and(|most| wrong >= u64::try_from(most).unwrap_or(u64::MAX)) {
-            return Err(Fault::of("the user has given too many wrong answers"));
+            return Err(NodeError::of("the user has given too many wrong answers"));
         }
         // Exactly the questions that were asked are checked. Others cannot be tried by starting again.
         let name = format!("{}.questions", visit.id);
@@ -167,9 +168,9 @@ impl Node for KbaVerify {
             let asked = drawn(questions(&user), settings.answers_to_verify());
             let texts = asked.iter().map(|question| Self::text(visit, &predefined, question));
             let texts = texts.collect::<Option<Vec<_>>>().filter(|texts| texts.len() == settings.answers_to_verify());
-            let texts = texts.ok_or_else(|| Fault::of("the user has too few security questions"))?;
+            let texts = texts.ok_or_else(|| NodeError::of("the user has too few security questions"))?;
             visit.journey.state.put_shared(&name, asked);
-            let ask = |text: &String| Callback::password(text).meant_as(Purpose::SecurityAnswer);
+            let ask = |text: &String| Callback::password(text).with_purpose(Purpose::SecurityAnswer);
             return Step::ask(texts.iter().map(ask).collect());
         }
         let checked = async {

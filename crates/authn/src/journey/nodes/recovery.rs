@@ -3,8 +3,8 @@
 use crate::{
     journey::{
         callback::{Callback, Message, Purpose},
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         state::Inputs,
     },
     profile::{Amended, OATH_DEVICES, WEBAUTHN_DEVICES, amend, device_id},
@@ -93,7 +93,7 @@ pub async fn renew(app: &AppState, key: &DocumentKey, device: &str) -> Result<Op
 pub struct RecoveryCodeDisplay {}
 
 impl Node for RecoveryCodeDisplay {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let codes = visit.journey.state.get(NEW_CODES).and_then(Value::as_array);
         let codes: Vec<&str> = codes.into_iter().flatten().filter_map(Value::as_str).collect();
         if codes.is_empty() {
@@ -101,7 +101,7 @@ impl Node for RecoveryCodeDisplay {
         }
         let text = format!("Keep these codes in a safe place. Each of them works once:\n{}", codes.join("\n"));
         visit.journey.state.remove(NEW_CODES);
-        Step::ask(vec![Callback::text_output(Message::Information, &text).meant_as(Purpose::NewRecoveryCodes)])
+        Step::ask(vec![Callback::text_output(Message::Information, &text).with_purpose(Purpose::NewRecoveryCodes)])
     }
 
     fn inputs(&self) -> Inputs {
@@ -114,12 +114,12 @@ impl Node for RecoveryCodeDisplay {
 pub struct RecoveryCodeCollector {}
 
 impl Node for RecoveryCodeCollector {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let Some(code) = visit.answers.first().map(|answer| answer.text().to_owned()) else {
-            return Step::ask(vec![Callback::name("Enter Recovery Code", "").meant_as(Purpose::RecoveryCode)]);
+            return Step::ask(vec![Callback::name("Enter Recovery Code", "").with_purpose(Purpose::RecoveryCode)]);
         };
         let key = visit.subject()?;
-        let amended = amend(visit.scene.app, &key, |body| {
+        let amended = amend(visit.context.app, &key, |body| {
             match change_codes(body, |_, codes| codes.spend(&code).then_some(())) {
                 Some(()) => Amended::Changed { value: true, ends: false },
                 None => Amended::Kept(false),

@@ -18,8 +18,8 @@ use super::data::set_properties;
 use crate::{
     Identities,
     journey::{
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         prompt::Prompt,
         state::Inputs,
         suspended::{ResumeUri, Suspension},
@@ -91,7 +91,7 @@ struct Decision {
 
 impl Decision {
     /// Records what the script says besides its outcome.
-    fn note(&self, visit: &mut Visit<'_, '_>) -> Result<(), Fault> {
+    fn note(&self, visit: &mut NodeContext<'_, '_>) -> Result<(), NodeError> {
         let (set, removed): (Vec<_>, Vec<_>) = self.session_properties.iter().partition(|(_, value)| value.is_some());
         let set = set.into_iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
         set_properties(visit.journey, &set.collect())?;
@@ -113,15 +113,19 @@ impl Decision {
         }
         if !self.audit.is_null() {
             let (service, node) = (visit.journey.service.name(), visit.id);
-            tracing::info!(realm = %visit.scene.realm, service, node, detail = %self.audit, "script audit entry");
+            tracing::info!(realm = %visit.context.realm, service, node, detail = %self.audit, "script audit entry");
         }
         Ok(())
     }
 }
 
 /// Lets a script decide on one of `outcomes`, or ask the user something.
-pub(super) async fn decide(visit: &mut Visit<'_, '_>, script: &Script<'_>, outcomes: &[String]) -> Result<Step, Fault> {
-    let uri = ResumeUri::new(visit.scene);
+pub(super) async fn decide(
+    visit: &mut NodeContext<'_, '_>,
+    script: &Script<'_>,
+    outcomes: &[String],
+) -> Result<Step, NodeError> {
+    let uri = ResumeUri::new(visit.context);
     let is_resumed = visit.journey.suspended_by.take().is_some_and(|node| node == visit.id);
     let mut more = Map::new();
     more.insert("resumed".into(), is_resumed.into());
@@ -129,7 +133,7 @@ pub(super) async fn decide(visit: &mut Visit<'_, '_>, script: &Script<'_>, outco
     more.insert(CONFIDENTIAL.into(), vec![uri.id.as_str()].into());
     let (decision, mut changes) = script.run_with::<Decision>(visit, more).await?;
     if let Some(outcome) = decision.outcome.as_ref().filter(|outcome| !outcomes.contains(outcome)) {
-        return Err(Fault::of(format!("Invalid outcome from script, '{outcome}'")));
+        return Err(NodeError::of(format!("Invalid outcome from script, '{outcome}'")));
     }
     changes.set_state(visit, script);
     decision.note(visit)?;
@@ -148,7 +152,7 @@ pub(super) async fn decide(visit: &mut Visit<'_, '_>, script: &Script<'_>, outco
 }
 
 impl Node for ScriptedDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let (inputs, outputs) = (&*self.inputs, &*self.outputs);
         let script = Script { id: &self.script, contexts: CONTEXTS, inputs, outputs, text: None };
         decide(visit, &script, &self.outcomes).await

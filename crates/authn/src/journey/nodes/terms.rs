@@ -3,8 +3,8 @@
 use crate::{
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::{USER_NAME, settings::UserSettings},
     },
     profile::TERMS_ACCEPTED,
@@ -20,18 +20,18 @@ const SHOWN: &str = "termsVersion";
 pub struct AcceptTermsAndConditions {}
 
 impl Node for AcceptTermsAndConditions {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let scene = visit.scene;
-        let settings = UserSettings::of(scene.app, scene.realm);
-        let terms = settings.terms().ok_or_else(|| Fault::of("the realm has no terms and conditions"))?;
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let context = visit.context;
+        let settings = UserSettings::of(context.app, context.realm);
+        let terms = settings.terms().ok_or_else(|| NodeError::of("the realm has no terms and conditions"))?;
         let accepts = visit.answers.first().is_some_and(|answer| answer.flag(0));
         // Nobody accepts what was published while reading.
         if !accepts || visit.journey.state.text(SHOWN) != Some(terms.version) {
             visit.journey.state.put_shared(SHOWN, terms.version);
-            let text = scene.request.localized(terms.text, "");
+            let text = context.request.localized(terms.text, "");
             return Step::ask(vec![Callback::terms(terms.version, text, terms.date)]);
         }
-        let now = jiff::Timestamp::from_millisecond(i64::try_from(scene.now.0).unwrap_or(i64::MAX));
+        let now = jiff::Timestamp::from_millisecond(i64::try_from(context.now.0).unwrap_or(i64::MAX));
         let accepted = json!({"acceptDate": now.unwrap_or_default().to_string(), "termsVersion": terms.version});
         visit.journey.state.put_shared("termsAccepted", accepted);
         Step::done()
@@ -52,8 +52,8 @@ impl Default for TermsAndConditionsDecision {
 }
 
 impl Node for TermsAndConditionsDecision {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let settings = UserSettings::of(visit.scene.app, visit.scene.realm);
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let settings = UserSettings::of(visit.context.app, visit.context.realm);
         let user = visit.object(&self.identity_attribute).await?;
         let Some(terms) = settings.terms() else { return Step::decided(true) };
         let accepted = user.as_ref().and_then(|user| user.entry.json().get(TERMS_ACCEPTED)?.get(SHOWN)?.as_str());

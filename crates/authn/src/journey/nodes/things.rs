@@ -1,20 +1,20 @@
 //! Nodes for things: devices, services and gateways that sign JWTs with keys of their own, as AM's IoT SDK and gateway do.
 //!
-//! | rule                                                                | implemented in     |
-//! |---------------------------------------------------------------------|--------------------|
-//! | `IotAuthenticationNode`                                             | [`authentication`] |
-//! | `IotRegistrationNode`                                               | [`registration`]   |
-//! | a JWT names this realm, has just been made, and will soon expire    | `Terms::check`     |
-//! | a challenge belongs to one step, which is submitted once            | `take_challenge`   |
-//! | a key proves only the thing that has registered it                  | `Terms::accept`    |
-//! | a session that is bound to a key needs signed requests from then on | `Terms::accept`    |
+//! | rule                                                                | implemented in            |
+//! |---------------------------------------------------------------------|---------------------------|
+//! | `IotAuthenticationNode`                                             | [`authentication`]        |
+//! | `IotRegistrationNode`                                               | [`registration`]          |
+//! | a JWT names this realm, has just been made, and will soon expire    | `JwtRequirements::check`  |
+//! | a challenge belongs to one step, which is submitted once            | `take_challenge`          |
+//! | a key proves only the thing that has registered it                  | `JwtRequirements::accept` |
+//! | a session that is bound to a key needs signed requests from then on | `JwtRequirements::accept` |
 
 pub mod authentication;
 pub mod registration;
 
 use crate::{
     Identities,
-    journey::{callback::Callback, node::Visit},
+    journey::{callback::Callback, node::NodeContext},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::identity::{base_url::BaseUrl, caller::BOUND_TO, software_statement};
@@ -34,15 +34,15 @@ use serde_json::{Map, Value, json};
 /// State key of the claims of the JWT, for scripts.
 pub const CLAIMS: &str = "org.forgerock.am.iot.jwt.pop.verified_claims";
 
-/// State key of the [`Terms`] for a registration later in the journey.
+/// State key of the [`JwtRequirements`] for a registration later in the journey.
 const TERMS: &str = "IotAuthenticationNode.terms";
 
 /// Longest time until a JWT expires, seconds.
 const MAX_LIFETIME: u64 = 24 * 60 * 60;
 
-/// Reason why an answer of a thing does not count. The caller learns only that it does not.
+/// Reason why the response of a thing is rejected. The caller does not learn it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-enum Refused {
+enum RejectionReason {
     #[error("it is no signed JWT")]
     Unreadable,
     #[error("its times are missing, or it is not valid now")]
@@ -80,7 +80,7 @@ enum Refused {
 /// Conditions for the JWTs of a journey. A node that registers things goes by those of the node that has tried to
 /// authenticate them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Terms {
+struct JwtRequirements {
     /// Accepted audiences besides the realm.
     audiences: Vec<String>,
     /// Whether the URLs of the realm's OAuth 2.0 endpoints are accepted, too.
@@ -89,20 +89,20 @@ struct Terms {
     is_bearer: bool,
 }
 
-impl Terms {
+impl JwtRequirements {
     /// Returns the terms of the journey.
-    fn of(visit: &Visit<'_, '_>) -> Self {
+    fn of(visit: &NodeContext<'_, '_>) -> Self {
         visit.journey.state.get(TERMS).and_then(|terms| Self::deserialize(terms).ok()).unwrap_or_default()
     }
 
     /// Keeps the terms for later nodes.
-    fn keep(&self, visit: &mut Visit<'_, '_>) {
+    fn keep(&self, visit: &mut NodeContext<'_, '_>) {
         visit.journey.state.put_shared(TERMS, json!(self));
     }
 
     /// Whether all audiences are this realm.
-    fn is_for(&self, visit: &Visit<'_, '_>, audience: Claim<Audience<'_>>) -> bool {
-        let (app, realm) = (visit.scene.app, visit.scene.realm);
+    fn is_for(&self, visit: &NodeContext<'_, '_>, audience: Claim<Audience<'_>>) -> bool {
+        let (app, realm) = (visit.context.app, visit.context.realm);
         let is_endpoint = |url: &str| {
             let issuer = url.strip_suffix("/access_token").unwrap_or(url);
             BaseUrl::has_issued(app, realm, issuer)
@@ -116,22 +116,22 @@ impl Terms {
     }
 
     /// Checks audience and times. Returns when nobody accepts the JWT any more.
-    fn check(&self, visit: &Visit<'_, '_>, claims: &RegisteredClaims<'_>) -> Result<Stamp, Refused> {
-        let now = visit.scene.now.unix_secs();
-        let validity = claims.validity().ok_or(Refused::Times)?;
-        let issued = claims.iat.seconds().value().ok_or(Refused::Times)?;
-        let end = validity.end.ok_or(Refused::Times)?;
+    fn check(&self, visit: &NodeContext<'_, '_>, claims: &RegisteredClaims<'_>) -> Result<Stamp, RejectionReason> {
+        let now = visit.context.now.unix_secs();
+        let validity = claims.validity().ok_or(RejectionReason::Times)?;
+        let issued = claims.iat.seconds().value().ok_or(RejectionReason::Times)?;
+        let end = validity.end.ok_or(RejectionReason::Times)?;
         if !validity.contains(now) || issued > now + SKEW || end > now + MAX_LIFETIME + SKEW {
-            return Err(Refused::Times);
+            return Err(RejectionReason::Times);
         }
         if !self.is_for(visit, claims.aud) {
-            return Err(Refused::Audience);
+            return Err(RejectionReason::Audience);
         }
-        Ok(visit.scene.now + Span::from_secs((end + SKEW).saturating_sub(now)))
+        Ok(visit.context.now + Span::from_secs((end + SKEW).saturating_sub(now)))
     }
 
     /// Makes the thing the one that has authenticated, with the key that it has proved to have.
-    fn accept(&self, visit: &mut Visit<'_, '_>, name: &str, claims: Map<String, Value>, key: Option<Thumbprint>) {
+    fn accept(&self, visit: &mut NodeContext<'_, '_>, name: &str, claims: Map<String, Value>, key: Option<Thumbprint>) {
         visit.identify(Identities::Users, name);
         visit.journey.state.put_transient(CLAIMS, claims);
         if let Some(key) = key.filter(|_| !self.is_bearer) {
@@ -140,12 +140,12 @@ impl Terms {
     }
 }
 
-fn place(visit: &Visit<'_, '_>) -> String {
+fn place(visit: &NodeContext<'_, '_>) -> String {
     format!("{}.challenge", visit.id)
 }
 
 /// Returns a question with a new challenge.
-fn challenge(visit: &mut Visit<'_, '_>, id: &str) -> Callback {
+fn challenge(visit: &mut NodeContext<'_, '_>, id: &str) -> Callback {
     let challenge = URL_SAFE_NO_PAD.encode(host::random::<16>());
     let place = place(visit);
     visit.journey.state.put_shared(&place, challenge.as_str());
@@ -153,7 +153,7 @@ fn challenge(visit: &mut Visit<'_, '_>, id: &str) -> Callback {
 }
 
 /// Ends the attempt. Returns its challenge.
-fn take_challenge(visit: &mut Visit<'_, '_>) -> Option<String> {
+fn take_challenge(visit: &mut NodeContext<'_, '_>) -> Option<String> {
     let place = place(visit);
     let challenge = visit.journey.state.text(&place).map(str::to_owned);
     visit.journey.state.remove(&place);
@@ -161,11 +161,11 @@ fn take_challenge(visit: &mut Visit<'_, '_>) -> Option<String> {
 }
 
 /// Whether the journey is about somebody else already.
-fn is_other(visit: &Visit<'_, '_>, id: &str) -> bool {
+fn is_other(visit: &NodeContext<'_, '_>, id: &str) -> bool {
     visit.journey.subject.as_ref().is_some_and(|(kind, known)| *kind != Kind::User || known != id)
 }
 
 /// Tells operators why an answer did not count.
-fn report(visit: &Visit<'_, '_>, refused: Refused) {
-    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "JWT of a thing rejected");
+fn report(visit: &NodeContext<'_, '_>, refused: RejectionReason) {
+    tracing::warn!(realm = %visit.context.realm, node = visit.id, cause = %refused, "JWT of a thing rejected");
 }

@@ -22,11 +22,11 @@ pub mod storage;
 
 use crate::journey::{
     context::JourneyContext,
-    node::{Step, Visit},
-    node_error::Fault,
+    node::{NodeContext, Step},
+    node_error::NodeError,
     state::NodeState,
 };
-use answer::{Declined, Done};
+use answer::{ClientError, CredentialResponse};
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::identity::{base_url::BaseUrl, origin::outside, realms};
 use quorate_base::{host, text::web::Origin};
@@ -109,27 +109,28 @@ fn is_below(domain: &str, origin: &str) -> bool {
 impl Ceremony {
     /// Returns the id of the relying party for pages of `origin`; `None` if they may not ask. Without settings, only the
     /// realm's own addresses may: any caller can write any `Origin` into a header.
-    fn relying_party(&self, scene: &JourneyContext<'_>, origin: &str) -> Option<String> {
+    fn relying_party(&self, context: &JourneyContext<'_>, origin: &str) -> Option<String> {
         let domain = Some(self.relying_party_domain.as_str()).filter(|domain| !domain.is_empty());
         let may_ask = match self.origins.as_slice() {
             [] => {
-                BaseUrl::has_origin(scene.app, scene.realm, origin)
+                BaseUrl::has_origin(context.app, context.realm, origin)
                     || domain.is_some_and(|domain| is_below(domain, origin))
             }
             named => named.iter().any(|named| named.trim_end_matches('/') == origin),
         };
-        let host = || domain.or_else(|| host_of(origin)).map_or_else(|| own_host(scene), str::to_owned);
+        let host = || domain.or_else(|| host_of(origin)).map_or_else(|| own_host(context), str::to_owned);
         may_ask.then(host)
     }
 
     /// Returns the id of the relying party for the page that sends the request. A page that is opened has no `Origin`;
     /// its host tells.
-    fn current_relying_party(&self, scene: &JourneyContext<'_>) -> String {
-        let header = scene.request.headers.get("Origin").and_then(|origin| origin.to_str().ok());
-        let opened = format!("https://{}", outside::host(scene.app, &scene.request.http));
-        let named = [header, Some(&opened)].into_iter().flatten().find_map(|origin| self.relying_party(scene, origin));
+    fn current_relying_party(&self, context: &JourneyContext<'_>) -> String {
+        let header = context.request.headers.get("Origin").and_then(|origin| origin.to_str().ok());
+        let opened = format!("https://{}", outside::host(context.app, &context.request.http));
+        let named =
+            [header, Some(&opened)].into_iter().flatten().find_map(|origin| self.relying_party(context, origin));
         named.unwrap_or_else(|| match self.relying_party_domain.as_str() {
-            "" => own_host(scene),
+            "" => own_host(context),
             domain => domain.to_owned(),
         })
     }
@@ -140,28 +141,31 @@ impl Ceremony {
     }
 
     /// Returns the client's answer, if there is one.
-    fn answer(&self, visit: &Visit<'_, '_>) -> Option<Result<Done, Declined>> {
-        visit.answers.get(question::place(self.as_script)).map(|answer| Done::read(answer.text()))
+    fn answer(&self, visit: &NodeContext<'_, '_>) -> Option<Result<CredentialResponse, ClientError>> {
+        visit
+            .answers
+            .get(question::callback_index(self.as_script))
+            .map(|answer| CredentialResponse::read(answer.text()))
     }
 
-    /// Checks an answer with the challenge of this attempt, which is used up by that.
+    /// Checks an answer with the challenge of this attempt, which is consumed by that.
     fn check<T>(
         &self,
-        visit: &mut Visit<'_, '_>,
+        visit: &mut NodeContext<'_, '_>,
         check: impl FnOnce(&Expected<'_>) -> Result<T, VerificationError>,
     ) -> Result<T, VerificationError> {
         let challenge = take_challenge(&mut visit.journey.state).ok_or(VerificationError::Challenge)?;
-        let scene = visit.scene;
+        let context = visit.context;
         check(&Expected {
             challenge: &challenge,
-            relying_party: &|origin| self.relying_party(scene, origin),
+            relying_party: &|origin| self.relying_party(context, origin),
             needs_verification: self.user_verification_requirement == UserVerification::Required,
         })
     }
 }
 
-fn own_host(scene: &JourneyContext<'_>) -> String {
-    host_of(scene.base_url().origin()).unwrap_or_default().to_owned()
+fn own_host(context: &JourneyContext<'_>) -> String {
+    host_of(context.base_url().origin()).unwrap_or_default().to_owned()
 }
 
 /// Starts an attempt. Returns its challenge.
@@ -179,11 +183,11 @@ fn take_challenge(state: &mut NodeState) -> Option<Vec<u8>> {
 }
 
 /// Completes a node whose client has no answer.
-fn declined(visit: &mut Visit<'_, '_>, declined: Declined) -> Result<Step, Fault> {
+fn declined(visit: &mut NodeContext<'_, '_>, declined: ClientError) -> Result<Step, NodeError> {
     take_challenge(&mut visit.journey.state);
     match declined {
-        Declined::Unsupported => Step::to("unsupported"),
-        Declined::Error(error) => {
+        ClientError::Unsupported => Step::to("unsupported"),
+        ClientError::Error(error) => {
             visit.journey.state.put_shared(CLIENT_ERROR, error);
             Step::to("error")
         }
@@ -206,6 +210,6 @@ fn facts(flags: Flags, attachment: Option<&str>) -> Value {
 }
 
 /// Tells operators why an answer did not count. The caller learns only that it did not.
-fn report(visit: &Visit<'_, '_>, refused: &dyn std::fmt::Display) {
-    tracing::warn!(realm = %visit.scene.realm, node = visit.id, cause = %refused, "passkey rejected");
+fn report(visit: &NodeContext<'_, '_>, refused: &dyn std::fmt::Display) {
+    tracing::warn!(realm = %visit.context.realm, node = visit.id, cause = %refused, "passkey rejected");
 }

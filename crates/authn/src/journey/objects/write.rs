@@ -18,7 +18,7 @@
 
 use super::{ACCOUNT_STATUS, ManagedUser, PASSWORD, USER_NAME, merged, settings::UserSettings};
 use crate::{
-    journey::{context::JourneyContext, node_error::Fault},
+    journey::{context::JourneyContext, node_error::NodeError},
     profile::{Amended, MANAGED, TERMS_ACCEPTED, amend},
     providers::accounts,
     questions::{self, MAX_QUESTIONS, QUESTIONS},
@@ -69,7 +69,7 @@ const RESERVED: &[&str] = &[
 
 /// Values to write, by their names in managed objects.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Draft {
+pub struct ObjectChanges {
     /// Collected values.
     pub values: Map<String, Value>,
     /// Version of the terms that the user has accepted, and when.
@@ -99,9 +99,9 @@ type Reason = String;
 const LINKED: &str = "This account is linked with another user.";
 
 /// Whether `user` may get all accounts of a draft.
-async fn can_link(scene: &JourneyContext<'_>, accounts: &[String], user: &DocumentKey) -> Result<bool, Fault> {
+async fn can_link(context: &JourneyContext<'_>, accounts: &[String], user: &DocumentKey) -> Result<bool, NodeError> {
     for account in accounts {
-        if !accounts::can_link(scene.app, scene.realm, account, user).await? {
+        if !accounts::can_link(context.app, context.realm, account, user).await? {
             return Ok(false);
         }
     }
@@ -143,7 +143,12 @@ fn is_nothing(value: &Value) -> bool {
 }
 
 /// Writes `draft` into the document of a user, except for name and password. Returns whether the document has changed.
-fn fill(body: &mut Map<String, Value>, draft: &Draft, settings: &UserSettings, is_new: bool) -> Result<bool, Reason> {
+fn fill(
+    body: &mut Map<String, Value>,
+    draft: &ObjectChanges,
+    settings: &UserSettings,
+    is_new: bool,
+) -> Result<bool, Reason> {
     let before = body.clone();
     let mut attributes = Vec::new();
     for (name, value) in &draft.values {
@@ -222,11 +227,11 @@ struct Secrets {
 impl Secrets {
     /// Hashes the secrets of a draft. `current` is the hash of the password that the user has.
     async fn of(
-        scene: &JourneyContext<'_>,
+        context: &JourneyContext<'_>,
         values: &Map<String, Value>,
         current: Option<&str>,
-    ) -> Result<Result<Self, Reason>, Fault> {
-        let password = match verifier(scene, values, current).await? {
+    ) -> Result<Result<Self, Reason>, NodeError> {
+        let password = match verifier(context, values, current).await? {
             Ok(password) => password,
             Err(reason) => return Ok(Err(reason)),
         };
@@ -236,7 +241,7 @@ impl Secrets {
             Some(given) => {
                 let mut all = Vec::new();
                 for question in given.iter().take(MAX_QUESTIONS + 1) {
-                    all.extend(questions::stored(scene.app.passwords(), question).await?);
+                    all.extend(questions::stored(context.app.passwords(), question).await?);
                 }
                 if all.len() != given.len() || all.len() > MAX_QUESTIONS {
                     return Ok(Err("These security questions cannot be used.".to_owned()));
@@ -263,13 +268,13 @@ impl Secrets {
 
 /// Returns the hash of a new password; `None` if there is none, or it is the one that the user has.
 async fn verifier(
-    scene: &JourneyContext<'_>,
+    context: &JourneyContext<'_>,
     values: &Map<String, Value>,
     current: Option<&str>,
-) -> Result<Result<Option<String>, Reason>, Fault> {
+) -> Result<Result<Option<String>, Reason>, NodeError> {
     let Some(password) = values.get(PASSWORD).filter(|password| !password.is_null()) else { return Ok(Ok(None)) };
     let password = password.as_str().unwrap_or_default();
-    let passwords = scene.app.passwords();
+    let passwords = context.app.passwords();
     // A journey that has asked for the password writes it back with everything else.
     if current.is_some() && passwords.verify(current, password).await.map_err(Unavailable::from)? {
         return Ok(Ok(None));
@@ -288,24 +293,28 @@ async fn verifier(
 ///
 /// # Errors
 /// If no decision was possible.
-pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft) -> Result<Written, Fault> {
+pub async fn patch(
+    context: &JourneyContext<'_>,
+    user: &ManagedUser,
+    draft: &ObjectChanges,
+) -> Result<Written, NodeError> {
     let key = &user.key;
     if is_administrator(key) {
         return Ok(Written::Refused("This account cannot be changed here.".to_owned()));
     }
     let current = user_profile::PASSWORD.hash(user.entry.json());
-    let secrets = match Secrets::of(scene, &draft.values, current).await? {
+    let secrets = match Secrets::of(context, &draft.values, current).await? {
         Ok(secrets) => secrets,
         Err(reason) => return Ok(Written::Refused(reason)),
     };
-    let settings = UserSettings::of(scene.app, scene.realm);
+    let settings = UserSettings::of(context.app, context.realm);
     let known = user.entry.json().as_object().map(linked).unwrap_or_default();
     let new: Vec<String> =
         draft.accounts.iter().filter(|account| !known.iter().any(|known| known == *account)).cloned().collect();
-    if !can_link(scene, &new, key).await? {
+    if !can_link(context, &new, key).await? {
         return Ok(Written::Refused(LINKED.to_owned()));
     }
-    let written = amend(scene.app, key, |body| {
+    let written = amend(context.app, key, |body| {
         if user_profile::STATUS.get(body) != Status::Active {
             return Amended::Kept(Err("This account is not active.".to_owned()));
         }
@@ -321,7 +330,7 @@ pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft
             filled => Amended::Kept(filled.map(|_| false)),
         }
     });
-    let written = written.await?.ok_or_else(|| Fault::of("the user is deleted"))?;
+    let written = written.await?.ok_or_else(|| NodeError::of("the user is deleted"))?;
     Ok(match written {
         Ok(ends) => Written::Done { key: key.clone(), ends },
         Err(reason) => Written::Refused(reason),
@@ -332,7 +341,7 @@ pub async fn patch(scene: &JourneyContext<'_>, user: &ManagedUser, draft: &Draft
 ///
 /// # Errors
 /// If no decision was possible.
-pub async fn create(scene: &JourneyContext<'_>, draft: &Draft) -> Result<Written, Fault> {
+pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Result<Written, NodeError> {
     let refused = |reason: &str| Ok(Written::Refused(reason.to_owned()));
     let name = draft.values.get(USER_NAME).and_then(Value::as_str).unwrap_or_default();
     let new_name = match NewName::parse(name) {
@@ -340,27 +349,27 @@ pub async fn create(scene: &JourneyContext<'_>, draft: &Draft) -> Result<Written
         Err(NameError::Invalid) => return refused("A user name is needed."),
         Err(error) => return refused(&error.to_string()),
     };
-    let views = scene.app.views();
-    let key = user_key(views, scene.realm, name);
-    if views.entry(&key).is_some() || names::is_taken(views, scene.realm, name, Named::User) {
+    let views = context.app.views();
+    let key = user_key(views, context.realm, name);
+    if views.entry(&key).is_some() || names::is_taken(views, context.realm, name, Named::User) {
         return refused(NAME_TAKEN);
     }
     let mut body = attributes::of_new_user(new_name);
-    if let Err(reason) = fill(&mut body, draft, &UserSettings::of(scene.app, scene.realm), true) {
+    if let Err(reason) = fill(&mut body, draft, &UserSettings::of(context.app, context.realm), true) {
         return refused(&reason);
     }
-    match Secrets::of(scene, &draft.values, None).await? {
+    match Secrets::of(context, &draft.values, None).await? {
         Ok(secrets) => secrets.write(&mut body),
         Err(reason) => return refused(&reason),
     }
-    if !can_link(scene, &draft.accounts, &key).await? {
+    if !can_link(context, &draft.accounts, &key).await? {
         return refused(LINKED);
     }
     link(&mut body, &draft.accounts);
     stamped(&mut body);
     let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];
-    writes.extend(names::rivals(scene.realm, name, Named::User).iter().map(names::absent));
-    match scene.app.write(writes).await {
+    writes.extend(names::rivals(context.realm, name, Named::User).iter().map(names::absent));
+    match context.app.write(writes).await {
         Ok(_) => Ok(Written::Done { key, ends: false }),
         // Somebody else was faster.
         Err(WriteError::Refused(Refusal::Exists(_))) => refused(NAME_TAKEN),

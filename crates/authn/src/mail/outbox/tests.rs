@@ -20,7 +20,7 @@ async fn posted(overrides: ReplyOverrides, text: &str) -> (AppState, MockSmtpSer
     let key = DocumentKey::new(&RealmPath::root(), Kind::Service, "email");
     app.write(vec![put(key, Precondition::Any, &service, Vec::new(), false)]).await.expect("writes");
     let text = Text { from: None, subject: "Hello".into(), text: text.into(), is_html: false };
-    post(&app, &RealmPath::root(), "you@example.com".into(), text).await.expect("is stored");
+    enqueue(&app, &RealmPath::root(), "you@example.com".into(), text).await.expect("is stored");
     app.mailer().settle(Duration::from_secs(30)).await;
     (app, smtp)
 }

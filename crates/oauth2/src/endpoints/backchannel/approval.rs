@@ -25,7 +25,7 @@ use quorate_app::{
     decisions::tokens::Login,
     identity::{caller::Caller, origin},
 };
-use quorate_authn::journey::unattended::Reaches;
+use quorate_authn::journey::unattended::UserChannel;
 use quorate_raft::{Kind, OwnerId, Stamp, grant_sets::Authorization};
 use std::sync::Arc;
 
@@ -55,7 +55,7 @@ impl<'a> Approval<'a> {
     pub fn needs_login(&self) -> Option<&str> {
         let (reaches, name) = self.request.contents.journey.as_ref()?;
         let has_passed = journey(self.caller) == name && self.caller.session.created > self.request.record.opened;
-        (*reaches != Reaches::OnAccountPage && !has_passed).then_some(name)
+        (*reaches != UserChannel::OnAccountPage && !has_passed).then_some(name)
     }
 
     /// Allows the request. Returns false if it no longer waits, or if the caller has to sign in first.
@@ -67,7 +67,7 @@ impl<'a> Approval<'a> {
         if self.needs_login().is_some() {
             return Ok(false);
         }
-        if matches!(request.contents.journey, Some((Reaches::OnAccountPage, _))) {
+        if matches!(request.contents.journey, Some((UserChannel::OnAccountPage, _))) {
             return request.reach(app, Milestone::Approved).await.map(|()| true);
         }
         let address = client.openid.backchannel.as_ref();
@@ -107,13 +107,15 @@ impl Approver<'_> {
             }
         };
         let (scope, actions) = (contents.scope.clone(), contents.details.clone());
-        let scope = scope_policy::put(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
+        let scope =
+            scope_policy::decide_scope(app, http, realm, (id, &client), &settings, scope, asker).await?.with_owner();
         let mut details = match self.session {
             Some(caller) => Details::by(&provider, caller, &scope),
             None => Details { amr: provider.openid.methods_of(login.journey.as_slice()), ..Details::default() },
         };
         details.basis = Basis::new(app, (&client, &settings), approval, login, &scope);
-        details.authorized = scope_policy::put_details(app, http, realm, id, &settings, actions, asker).await?.allowed;
+        details.authorized =
+            scope_policy::decide_details(app, http, realm, id, &settings, actions, asker).await?.allowed;
         details.exchanged = Exchanged::addressed(contents.audience.clone()).map(Box::new);
         let client_fence = request.record.request.client_fence;
         let authorization = Authorization {

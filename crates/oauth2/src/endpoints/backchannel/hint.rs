@@ -9,7 +9,7 @@
 use crate::{
     client_auth::authenticated::AuthenticatedClient,
     error::{Code, Error, Result},
-    exchange::behind::{self, IdTokenGrant},
+    exchange::id_token_grant::{self, IdTokenGrant},
     oidc::id_token,
     request::Request,
     settings::provider::Provider,
@@ -42,10 +42,10 @@ fn of_id_token(request: &Request<'_>, asker: &AuthenticatedClient, token: &str) 
     let claims = id_token::verified(request.app, &request.realm, token)?;
     let registered = RegisteredClaims::of(&claims);
     registered.aud.as_str().filter(|client| *client == asker.id.as_str())?;
-    let grant = claims.get(behind::CLAIM).and_then(Value::as_str);
+    let grant = claims.get(id_token_grant::CLAIM).and_then(Value::as_str);
     // A pairwise subject does not lead back to its user.
     match grant.and_then(|sealed| IdTokenGrant::open(&*request.app.ring().ok()?, sealed)) {
-        Some(behind) => Some(behind.owner.as_str().to_owned()),
+        Some(id_token_grant) => Some(id_token_grant.owner.as_str().to_owned()),
         None => registered.sub.value().map(str::to_owned),
     }
 }

@@ -14,7 +14,7 @@ use quorate_authn::journey::{
     context::Unattended,
     finish::Identified,
     state::Journey,
-    unattended::{Progress, Reaches},
+    unattended::{Progress, UserChannel},
 };
 use quorate_crypto::{
     keys::aead,
@@ -50,7 +50,7 @@ pub async fn run<'j>(job: &'j Job, mut state: Consistent<'j>, request: &Backchan
         let (journey, wait) = match unattended.step(state, request.realm(), &job.http, waited.take()).await {
             Ok(Progress::Waits(journey, wait)) => (*journey, wait),
             Ok(Progress::Succeeded(identity)) => return conclude(job, request, &identity).await,
-            Ok(Progress::Asks) if *reaches == Reaches::ByItself => {
+            Ok(Progress::Asks) if *reaches == UserChannel::ByItself => {
                 return request.reach(app, Milestone::LeftToUser).await;
             }
             Ok(Progress::Asks) => return fail(app, request, "a journey with push nodes must ask no questions").await,
@@ -79,12 +79,12 @@ async fn conclude(job: &Job, request: &BackchannelRequest, identity: &Identified
     let name = entry.user_name(&key.id);
     let approver = Approver { name, level: *level, at: app.views().now(), session: None };
     match approver.allow(app, &job.http, request).await {
-        Err(error) if !error.is_unavailable() => fail(app, request, error.says()).await,
+        Err(error) if !error.is_unavailable() => fail(app, request, error.description()).await,
         decided => decided.map(drop),
     }
 }
 
-/// Denies the request for a fault in the realm's configuration.
+/// Denies the request for an error in the realm's configuration.
 async fn fail(app: &AppState, request: &BackchannelRequest, cause: &str) -> Result<()> {
     tracing::warn!(realm = %request.realm(), client = request.client_id(), cause, "a backchannel request has failed");
     request.decide(app, None).await.map(drop)

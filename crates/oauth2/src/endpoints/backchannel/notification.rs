@@ -88,7 +88,7 @@ async fn result(
         Err(error) => {
             let is_known = matches!(error.code(), Code::AccessDenied | Code::ExpiredToken);
             let code = if is_known { error.code().name() } else { "transaction_failed" };
-            Ok(json!({ "error": code, "error_description": error.says() }))
+            Ok(json!({ "error": code, "error_description": error.description() }))
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::{
     authorization::request_object,
     client_auth::authenticated::AuthenticatedClient,
     error::{Error, Result},
-    external_jwt::Rules,
+    external_jwt::AssertionSettings,
     params::Params,
     request::Request,
     settings::{provider::Provider, security_profile::Profile},
@@ -27,7 +27,7 @@ const MAX_LIFE: u64 = 3600;
 /// Returns the parameters in the signed request; `None` if the client has sent plain ones, and may.
 ///
 /// # Errors
-/// `invalid_request` with the fault.
+/// `invalid_request` with the error.
 pub async fn params(
     request: &Request<'_>,
     provider: &Provider,
@@ -39,8 +39,8 @@ pub async fn params(
         None if client.backchannel.may_send_unsigned && profile.is_none() => return Ok(None),
         sent => sent.unwrap_or_default(),
     };
-    let says = "Request must have a 'request' parameter the value of which must be a signed jwt";
-    let signed = UnverifiedJwt::parse(whole).ok_or_else(|| Error::invalid_request(says))?;
+    let description = "Request must have a 'request' parameter the value of which must be a signed jwt";
+    let signed = UnverifiedJwt::parse(whole).ok_or_else(|| Error::invalid_request(description))?;
     if !provider.backchannel.algorithms.contains(&signed.algorithm)
         || client.backchannel.algorithm.is_some_and(|own| own != signed.algorithm)
         || profile.is_some_and(|profile| !profile.allows(signed.algorithm))
@@ -53,17 +53,18 @@ pub async fn params(
     if registered.iss.value() != Some(asker.id.as_str()) {
         return Err(Error::invalid_request("iss must be the id of the client"));
     }
-    // The request authenticates nobody, so further addressees could do nothing with it.
+    // The request authenticates nobody, so further audiences could do nothing with it.
     if registered.aud.any(|audience| names_this_server(request, audience)) {
         claims.insert("aud".into(), request.issuer().into());
     }
-    let accepted = Rules::of(app, realm).check(app, realm, &claims, whole).map_err(Error::invalid_request)?;
+    let accepted =
+        AssertionSettings::of(app, realm).check(app, realm, &claims, whole).map_err(Error::invalid_request)?;
     if profile.is_some() && !follows_profile(&registered) {
-        let says = "FAPI-CIBA: requests have iat, nbf and jti, and are valid for an hour at most (5.2.2)";
-        return Err(Error::invalid_request(says));
+        let description = "FAPI-CIBA: requests have iat, nbf and jti, and are valid for an hour at most (5.2.2)";
+        return Err(Error::invalid_request(description));
     }
     if !registered.jti.is_absent()
-        && !accepted.use_up((app, request.http), realm, "backchannel", asker.id.as_str()).await?
+        && !accepted.consume((app, request.http), realm, "backchannel", asker.id.as_str()).await?
     {
         return Err(Error::invalid_request("JWT was used before"));
     }

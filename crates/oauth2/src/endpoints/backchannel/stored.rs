@@ -15,7 +15,7 @@ use crate::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::{app::AppState, state::views::Devices};
-use quorate_authn::journey::unattended::Reaches;
+use quorate_authn::journey::unattended::UserChannel;
 use quorate_crypto::{
     keys::aead,
     secrets::{self, HandleKind, Minted},
@@ -57,14 +57,14 @@ pub struct Contents {
     pub scope: Vec<Arc<str>>,
     /// Requested authorization details (RFC 9396).
     pub details: Vec<Value>,
-    /// Addressees of access tokens, beside the client (RFC 8707).
+    /// Audiences of access tokens, beside the client (RFC 8707).
     pub audience: Vec<Arc<str>>,
     /// Text that both devices show.
     pub message: Option<String>,
     /// Value of the claim `acr`.
     pub acr: Option<String>,
     /// Journey that has to succeed.
-    pub journey: Option<(Reaches, String)>,
+    pub journey: Option<(UserChannel, String)>,
     /// Issuer, in the form in which the client names the realm.
     pub issuer: Arc<str>,
     /// Way in which the client gets its tokens.
@@ -77,8 +77,8 @@ pub struct Contents {
 
 impl Contents {
     /// Returns the journey that the server runs by itself.
-    pub fn unattended(&self) -> Option<&(Reaches, String)> {
-        self.journey.as_ref().filter(|(reaches, _)| *reaches != Reaches::InBrowser && self.user_fence.is_some())
+    pub fn unattended(&self) -> Option<&(UserChannel, String)> {
+        self.journey.as_ref().filter(|(reaches, _)| *reaches != UserChannel::InBrowser && self.user_fence.is_some())
     }
 }
 
@@ -160,8 +160,8 @@ impl BackchannelRequest {
                 Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
             }
         }
-        let says = "The user has too many requests: wait until one is answered or has expired";
-        Err(Error::undecided(429, Some(PAUSE)).saying(says))
+        let description = "The user has too many requests: wait until one is answered or has expired";
+        Err(Error::undecided(429, Some(PAUSE)).with_description(description))
     }
 
     /// Returns the request with this hash of its `auth_req_id`.

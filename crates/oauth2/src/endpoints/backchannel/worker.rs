@@ -56,7 +56,7 @@ pub async fn run(app: AppState, scripts: Option<HttpClient>, leads: Rc<dyn Fn() 
                 let job = Job { app: app.clone(), http: answered.request().clone(), leads: leads.clone() };
                 jobs.spawn_local(async move {
                     let error = Box::pin(job.work(hash)).await.err()?;
-                    tracing::debug!(cause = error.says(), "processing of a backchannel request was interrupted");
+                    tracing::debug!(cause = error.description(), "processing of a backchannel request was interrupted");
                     sleep(RETRY).await;
                     Some(hash)
                 });

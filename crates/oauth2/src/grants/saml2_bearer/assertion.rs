@@ -22,7 +22,7 @@ const NO_END: &str = "Assertion either expired or had no expiration information"
 type Result<T> = std::result::Result<T, &'static str>;
 
 /// Test whether a URL stands for this realm.
-type IsOurs<'f> = &'f dyn Fn(&str) -> bool;
+type AudienceCheck<'f> = &'f dyn Fn(&str) -> bool;
 
 /// Assertion that is for this realm, and valid now.
 pub struct SamlAssertion {
@@ -44,7 +44,7 @@ pub fn issuer(root: XmlElement<'_>) -> Result<String> {
 
 impl SamlAssertion {
     /// Checks everything but issuer and signature.
-    pub fn read(root: XmlElement<'_>, now: u64, is_ours: IsOurs<'_>) -> Result<Self> {
+    pub fn read(root: XmlElement<'_>, now: u64, is_ours: AudienceCheck<'_>) -> Result<Self> {
         let id = root.attribute("ID").ok_or(INVALID)?.to_owned();
         let end =
             check_conditions(root.only(SAML, "Conditions").ok_or("Conditions element is missing")?, now, is_ours)?;
@@ -62,7 +62,7 @@ impl SamlAssertion {
 }
 
 /// Checks the conditions, and returns their end.
-fn check_conditions(conditions: XmlElement<'_>, now: u64, is_ours: IsOurs<'_>) -> Result<Option<u64>> {
+fn check_conditions(conditions: XmlElement<'_>, now: u64, is_ours: AudienceCheck<'_>) -> Result<Option<u64>> {
     if !conditions.children().all(|condition| CONDITIONS.iter().any(|known| condition.is(SAML, known))) {
         return Err("Assertion has an unknown condition");
     }
@@ -78,7 +78,7 @@ fn check_conditions(conditions: XmlElement<'_>, now: u64, is_ours: IsOurs<'_>) -
 
 /// Checks that a bearer may present the assertion here and now. Returns the end of the last confirmation, even if that is
 /// not valid yet: the assertion must not be forgotten before.
-fn confirmed_until(subject: XmlElement<'_>, end: Option<u64>, now: u64, is_ours: IsOurs<'_>) -> Result<u64> {
+fn confirmed_until(subject: XmlElement<'_>, end: Option<u64>, now: u64, is_ours: AudienceCheck<'_>) -> Result<u64> {
     let (mut verdict, mut last) = (Err("SubjectConfirmations element is missing"), 0);
     for confirmation in subject.all(SAML, "SubjectConfirmation").filter(|it| it.attribute("Method") == Some(BEARER)) {
         let data = confirmation.all(SAML, "SubjectConfirmationData").next();
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn each_broken_rule_is_named() {
-        for (from, to, says) in [
+        for (from, to, description) in [
             ("Conditions", "Advice", "Conditions element is missing"),
             (RESTRICTION, "", "AudienceRestriction is missing"),
             (">us<", ">them<", "Audience validation failed"),
@@ -168,7 +168,7 @@ mod tests {
             ("Recipient='us'", "", "Recipient validation failed"),
             (DATA, "<SubjectConfirmationData Recipient='us'/>", NO_END),
         ] {
-            assert_eq!(expires(&[(from, to)]), Err(says), "{from} {to}");
+            assert_eq!(expires(&[(from, to)]), Err(description), "{from} {to}");
         }
     }
 }

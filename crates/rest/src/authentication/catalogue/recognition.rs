@@ -1,7 +1,7 @@
 //! Node types that recognize devices and things, and tell people from programs.
 
 use super::{ConfigType, ORDINARY, Outcome, Outcomes, attributes, node, number, texts};
-use quorate_authn::journey::nodes::device_profile::{is_decimal, is_place};
+use quorate_authn::journey::nodes::device_profile::{is_coordinates, is_decimal};
 use quorate_crest::{Object, schema::Attribute as A};
 
 const KEPT_ERRORS: &[&str] = &["Unsupported", "Abort", "Timeout"];
@@ -66,7 +66,7 @@ pub const TYPES: &[ConfigType] = &[
         "Tells whether the device is near one of several locations.",
         Outcomes::TrueFalse,
         [
-            A::list_of("locations", "Trusted Locations: latitude,longitude", is_place, &[]),
+            A::list_of("locations", "Trusted Locations: latitude,longitude", is_coordinates, &[]),
             A::checked_or("distance", "Geofence Radius (km)", is_decimal, "10"),
         ],
         open: true

@@ -1,10 +1,13 @@
 //! `DeviceBindingNode`: binds an app to the user.
 
-use super::{Added, BoundDevice, Prompted, Refused, new_challenge, report, storage::POSTPONED, stored, take_challenge};
+use super::{
+    Added, BoundDevice, PromptSettings, RejectionReason, new_challenge, report, storage::POSTPONED, stored,
+    take_challenge,
+};
 use crate::journey::{
     callback::Callback,
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use quorate_app::{identity::caller, state::principal::universal_id};
 use quorate_crypto::jose::UnverifiedJwt;
@@ -20,7 +23,7 @@ const CHALLENGE: &str = "DeviceBindingNode.CHALLENGE";
 #[serde(default, rename_all = "camelCase")]
 pub struct DeviceBinding {
     #[serde(flatten)]
-    prompted: Prompted,
+    prompted: PromptSettings,
     authentication_type: String,
     max_saved_devices: usize,
     attestation: bool,
@@ -31,7 +34,7 @@ pub struct DeviceBinding {
 impl Default for DeviceBinding {
     fn default() -> Self {
         Self {
-            prompted: Prompted::default(),
+            prompted: PromptSettings::default(),
             authentication_type: "BIOMETRIC_ALLOW_FALLBACK".to_owned(),
             max_saved_devices: 0,
             attestation: false,
@@ -42,51 +45,51 @@ impl Default for DeviceBinding {
 }
 
 impl DeviceBinding {
-    fn ask(&self, visit: &mut Visit<'_, '_>, key: &DocumentKey) -> Result<Step, Fault> {
+    fn ask(&self, visit: &mut NodeContext<'_, '_>, key: &DocumentKey) -> Result<Step, NodeError> {
         let challenge = new_challenge(visit, CHALLENGE);
         let texts = self.prompted.texts(visit);
-        let user = (universal_id(visit.scene.realm, key), visit.username()?);
+        let user = (universal_id(visit.context.realm, key), visit.username()?);
         Step::ask(vec![Callback::device_binding((&user.0, &user.1), &self.authentication_type, &challenge, &texts)])
     }
 
     /// Returns the app that has signed `whole` with a new key.
     fn device(
         &self,
-        visit: &mut Visit<'_, '_>,
+        visit: &mut NodeContext<'_, '_>,
         key: &DocumentKey,
         whole: &str,
         named: (&str, &str),
-    ) -> Result<BoundDevice, Refused> {
+    ) -> Result<BoundDevice, RejectionReason> {
         let challenge = take_challenge(visit, CHALLENGE);
-        let signed = UnverifiedJwt::parse(whole).ok_or(Refused::Unreadable)?;
-        self.prompted.check(&signed, challenge.as_deref(), visit.scene.now)?;
-        if signed.registered_claims().sub.value() != Some(universal_id(visit.scene.realm, key).as_str()) {
-            return Err(Refused::Subject);
+        let signed = UnverifiedJwt::parse(whole).ok_or(RejectionReason::Unreadable)?;
+        self.prompted.check(&signed, challenge.as_deref(), visit.context.now)?;
+        if signed.registered_claims().sub.value() != Some(universal_id(visit.context.realm, key).as_str()) {
+            return Err(RejectionReason::Subject);
         }
-        BoundDevice::of(&signed, named, visit.scene.now)
+        BoundDevice::of(&signed, named, visit.context.now)
     }
 }
 
 impl Node for DeviceBinding {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if self.attestation {
-            return Err(Fault::of("the attestation of phones cannot be checked here: switch attestation off"));
+            return Err(NodeError::of("the attestation of phones cannot be checked here: switch attestation off"));
         }
-        visit.check_known()?;
+        visit.check_verified()?;
         let key = visit.subject()?;
-        let entry = visit.scene.app.views().entry(&key);
-        let entry = entry.filter(|entry| caller::standing(visit.scene.app.views(), &key, entry).active);
-        let entry = entry.ok_or_else(|| Fault::of("the user does not exist, or is not active"))?;
+        let entry = visit.context.app.views().entry(&key);
+        let entry = entry.filter(|entry| caller::account_state(visit.context.app.views(), &key, entry).active);
+        let entry = entry.ok_or_else(|| NodeError::of("the user does not exist, or is not active"))?;
         if (1..=stored(entry.json()).len()).contains(&self.max_saved_devices) {
             return Step::to("exceedDeviceLimit");
         }
         let answers = visit.answers;
-        let said = |n: usize| answers.first().and_then(|answer| answer.values().get(n)?.as_str()).unwrap_or_default();
-        let (jws, name, id, error) = (said(0), said(1), said(2), said(3));
+        let input = |n: usize| answers.first().and_then(|answer| answer.values().get(n)?.as_str()).unwrap_or_default();
+        let (jws, name, id, error) = (input(0), input(1), input(2), input(3));
         if jws.is_empty() || id.is_empty() {
             return match error {
                 "" => self.ask(visit, &key),
-                error => Prompted::client_error(error, &self.client_error_outcomes),
+                error => PromptSettings::client_error(error, &self.client_error_outcomes),
             };
         }
         let device = match self.device(visit, &key, jws, (id, name)) {
@@ -100,11 +103,11 @@ impl Node for DeviceBinding {
             visit.journey.state.put_transient(POSTPONED, json!(device));
             return Step::to("success");
         }
-        match device.add(visit.scene.app, &key, self.max_saved_devices).await? {
+        match device.add(visit.context.app, &key, self.max_saved_devices).await? {
             Added::Stored => Step::to("success"),
             Added::TooMany if self.max_saved_devices > 0 => Step::to("exceedDeviceLimit"),
             Added::TooMany | Added::Refused => {
-                report(visit, Refused::Device);
+                report(visit, RejectionReason::Device);
                 Step::to("failure")
             }
         }

@@ -2,8 +2,8 @@
 
 use super::{Added, BoundDevice};
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     state::Inputs,
 };
 use serde::Deserialize;
@@ -16,13 +16,13 @@ pub const POSTPONED: &str = "DeviceBinding.DEVICE";
 pub struct DeviceBindingStorage {}
 
 impl Node for DeviceBindingStorage {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        visit.check_known()?;
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        visit.check_verified()?;
         let key = visit.subject()?;
         let device = visit.journey.state.get(POSTPONED).and_then(|device| BoundDevice::deserialize(device).ok());
         visit.journey.state.remove(POSTPONED);
         let Some(device) = device else { return Step::decided(false) };
-        Step::decided(device.add(visit.scene.app, &key, 0).await? == Added::Stored)
+        Step::decided(device.add(visit.context.app, &key, 0).await? == Added::Stored)
     }
 
     fn inputs(&self) -> Inputs {

@@ -2,13 +2,13 @@
 //!
 //! Without a user, the app names one of those that it is bound to.
 
-use super::{BoundDevice, Prompted, Refused, new_challenge, report, stored, take_challenge};
+use super::{BoundDevice, PromptSettings, RejectionReason, new_challenge, report, stored, take_challenge};
 use crate::{
     Identities,
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
 };
 use quorate_app::{
@@ -43,7 +43,7 @@ const MAX_LIFETIME: u64 = 24 * 60 * 60;
 #[serde(default, rename_all = "camelCase")]
 pub struct DeviceSigningVerifier {
     #[serde(flatten)]
-    prompted: Prompted,
+    prompted: PromptSettings,
     challenge: bool,
     shared_state_attribute: String,
     capture_failure: bool,
@@ -53,7 +53,7 @@ pub struct DeviceSigningVerifier {
 impl Default for DeviceSigningVerifier {
     fn default() -> Self {
         Self {
-            prompted: Prompted::default(),
+            prompted: PromptSettings::default(),
             challenge: true,
             shared_state_attribute: String::new(),
             capture_failure: false,
@@ -62,7 +62,7 @@ impl Default for DeviceSigningVerifier {
     }
 }
 
-impl Refused {
+impl RejectionReason {
     /// Returns the reason in AM's words.
     const fn reason(self) -> &'static str {
         match self {
@@ -81,42 +81,43 @@ impl Refused {
 }
 
 /// Returns an active user.
-fn active(visit: &Visit<'_, '_>, key: &DocumentKey) -> Result<Arc<Entry>, Refused> {
-    let views = visit.scene.app.views();
-    let entry = views.entry(key).filter(|_| key.kind == Kind::User).ok_or(Refused::User)?;
-    if caller::standing(views, key, &entry).active { Ok(entry) } else { Err(Refused::Inactive) }
+fn active(visit: &NodeContext<'_, '_>, key: &DocumentKey) -> Result<Arc<Entry>, RejectionReason> {
+    let views = visit.context.app.views();
+    let entry = views.entry(key).filter(|_| key.kind == Kind::User).ok_or(RejectionReason::User)?;
+    if caller::account_state(views, key, &entry).active { Ok(entry) } else { Err(RejectionReason::Inactive) }
 }
 
 /// User and app that have signed, or the outcome if there is no such app.
 type Signer = Result<(DocumentKey, String, BoundDevice), &'static str>;
 
 impl DeviceSigningVerifier {
-    fn refuse(&self, visit: &mut Visit<'_, '_>, refused: Refused) -> Result<Step, Fault> {
+    fn refuse(&self, visit: &mut NodeContext<'_, '_>, refused: RejectionReason) -> Result<Step, NodeError> {
         report(visit, refused);
         visit.journey.state.put_shared(FAILURE, refused.reason());
         match refused.is_fault() && !self.capture_failure {
-            true => Err(Fault::of(refused.to_string())),
+            true => Err(NodeError::of(refused.to_string())),
             false => Step::to("failure"),
         }
     }
 
     /// Returns the user that the journey is about.
-    fn known(visit: &Visit<'_, '_>) -> Option<DocumentKey> {
-        visit.journey.identity(visit.scene.app.views(), visit.scene.realm)
+    fn known(visit: &NodeContext<'_, '_>) -> Option<DocumentKey> {
+        visit.journey.identity(visit.context.app.views(), visit.context.realm)
     }
 
     /// Returns the data of the journey that is to be signed instead of a challenge.
-    fn data(&self, visit: &Visit<'_, '_>) -> Result<String, Fault> {
+    fn data(&self, visit: &NodeContext<'_, '_>) -> Result<String, NodeError> {
         let data = visit.journey.state.text(&self.shared_state_attribute).filter(|data| !data.is_empty());
-        data.map(str::to_owned).ok_or_else(|| Fault::of("there is nothing to be signed: look at sharedStateAttribute"))
+        data.map(str::to_owned)
+            .ok_or_else(|| NodeError::of("there is nothing to be signed: look at sharedStateAttribute"))
     }
 
-    fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    fn ask(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let user = match Self::known(visit) {
             None => None,
             Some(key) => match active(visit, &key) {
                 Ok(entry) if stored(entry.json()).is_empty() => return Step::to("noDeviceRegistered"),
-                Ok(_) => Some(universal_id(visit.scene.realm, &key)),
+                Ok(_) => Some(universal_id(visit.context.realm, &key)),
                 Err(refused) => return self.refuse(visit, refused),
             },
         };
@@ -128,16 +129,16 @@ impl DeviceSigningVerifier {
     /// Returns the app that has signed `signed`, with its user.
     fn signer(
         &self,
-        visit: &Visit<'_, '_>,
+        visit: &NodeContext<'_, '_>,
         signed: &UnverifiedJwt<'_>,
         challenge: Option<&str>,
-    ) -> Result<Signer, Refused> {
-        let (views, realm) = (visit.scene.app.views(), visit.scene.realm);
+    ) -> Result<Signer, RejectionReason> {
+        let (views, realm) = (visit.context.app.views(), visit.context.realm);
         let subject = signed.registered_claims().sub.value();
-        let subject = subject.filter(|subject| subject.starts_with("id=")).ok_or(Refused::Subject)?;
-        let key = named_user(realm, subject).map(|id| user_key(views, realm, &id)).ok_or(Refused::Subject)?;
+        let subject = subject.filter(|subject| subject.starts_with("id=")).ok_or(RejectionReason::Subject)?;
+        let key = named_user(realm, subject).map(|id| user_key(views, realm, &id)).ok_or(RejectionReason::Subject)?;
         if Self::known(visit).is_some_and(|known| known != key) {
-            return Err(Refused::Subject);
+            return Err(RejectionReason::Subject);
         }
         let entry = active(visit, &key)?;
         let devices = stored(entry.json());
@@ -147,43 +148,43 @@ impl DeviceSigningVerifier {
         let Some(device) = devices.into_iter().find(|device| signed.kid() == Some(&device.id)) else {
             return Ok(Err("keyNotFound"));
         };
-        self.prompted.check(signed, challenge, visit.scene.now)?;
-        let public = PublicKey::parse(&device.key).ok_or(Refused::Key)?;
+        self.prompted.check(signed, challenge, visit.context.now)?;
+        let public = PublicKey::parse(&device.key).ok_or(RejectionReason::Key)?;
         if !signed.is_signed_by(&public) {
-            return Err(Refused::Signature);
+            return Err(RejectionReason::Signature);
         }
         let name = entry.user_name(&key.id).to_owned();
         Ok(Ok((key, name, device)))
     }
 
-    /// Uses up a JWS that contains no challenge of this journey. The signature may be written in several ways, what is
+    /// Consumes a JWS that contains no challenge of this journey. The signature may be written in several ways, what is
     /// signed in one only.
-    async fn use_up(visit: &Visit<'_, '_>, signed: &UnverifiedJwt<'_>, whole: &str) -> Result<bool, Fault> {
-        let now = visit.scene.now;
+    async fn use_up(visit: &NodeContext<'_, '_>, signed: &UnverifiedJwt<'_>, whole: &str) -> Result<bool, NodeError> {
+        let now = visit.context.now;
         let end = signed.registered_claims().exp.fractional_seconds().unwrap_or(f64::MAX);
         #[expect(clippy::cast_precision_loss, reason = "times are small")]
         let is_short = end <= (now.unix_secs() + MAX_LIFETIME) as f64;
         let message = whole.rsplit_once('.').map_or(whole, |(message, _)| message);
         let used = hash(HandleKind::ForeignJwt, &format!("binding {message}"));
-        Ok(is_short && visit.scene.app.use_up(used, now + Span::from_secs(2 * MAX_LIFETIME)).await?)
+        Ok(is_short && visit.context.app.use_up(used, now + Span::from_secs(2 * MAX_LIFETIME)).await?)
     }
 
-    async fn verify(&self, visit: &mut Visit<'_, '_>, whole: &str) -> Result<Step, Fault> {
+    async fn verify(&self, visit: &mut NodeContext<'_, '_>, whole: &str) -> Result<Step, NodeError> {
         let challenge = match self.challenge {
             true => take_challenge(visit, CHALLENGE),
             false => Some(self.data(visit)?),
         };
-        let Some(signed) = UnverifiedJwt::parse(whole) else { return self.refuse(visit, Refused::Unreadable) };
+        let Some(signed) = UnverifiedJwt::parse(whole) else { return self.refuse(visit, RejectionReason::Unreadable) };
         let (key, name, device) = match self.signer(visit, &signed, challenge.as_deref()) {
             Ok(Ok(signer)) => signer,
             Ok(Err(outcome)) => return Step::to(outcome),
             Err(refused) => return self.refuse(visit, refused),
         };
         if !self.challenge && !Self::use_up(visit, &signed, whole).await? {
-            return self.refuse(visit, Refused::Used);
+            return self.refuse(visit, RejectionReason::Used);
         }
-        if !device.used(visit.scene.app, &key, visit.scene.now).await? {
-            return self.refuse(visit, Refused::Device);
+        if !device.used(visit.context.app, &key, visit.context.now).await? {
+            return self.refuse(visit, RejectionReason::Device);
         }
         if visit.journey.subject.is_none() {
             visit.identify(Identities::Users, &name);
@@ -194,12 +195,12 @@ impl DeviceSigningVerifier {
 }
 
 impl Node for DeviceSigningVerifier {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let answers = visit.answers;
-        let said = |n: usize| answers.first().and_then(|answer| answer.values().get(n)?.as_str()).unwrap_or_default();
-        match (said(0), said(1)) {
+        let input = |n: usize| answers.first().and_then(|answer| answer.values().get(n)?.as_str()).unwrap_or_default();
+        match (input(0), input(1)) {
             ("", "") => self.ask(visit),
-            ("", error) => Prompted::client_error(error, &self.client_error_outcomes),
+            ("", error) => PromptSettings::client_error(error, &self.client_error_outcomes),
             (jws, _) => self.verify(visit, jws).await,
         }
     }

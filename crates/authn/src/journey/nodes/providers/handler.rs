@@ -1,27 +1,27 @@
 //! `SocialProviderHandlerNode`: a provider of the realm says who somebody is.
 //!
-//! | rule                                                                        | implemented in                 |
-//! |-----------------------------------------------------------------------------|--------------------------------|
-//! | a user who has the provider's account is signed in                          | `Handler::settle`              |
-//! | nobody else is, whatever address or name the provider tells                 | [`Journey::relies_on_hearsay`] |
-//! | the provider's script, then that of the node translate the profile          | `Handler::attributes`          |
-//! | whoever is signed in here already can link the account, with *Patch Object* | `Handler::settle`              |
+//! | rule                                                                        | implemented in                          |
+//! |-----------------------------------------------------------------------------|-----------------------------------------|
+//! | a user who has the provider's account is signed in                          | `Handler::settle`                       |
+//! | nobody else is, whatever address or name the provider tells                 | [`Journey::relies_on_unverified_claim`] |
+//! | the provider's script, then that of the node translate the profile          | `Handler::attributes`                   |
+//! | whoever is signed in here already can link the account, with *Patch Object* | `Handler::settle`                       |
 //!
-//! [`Journey::relies_on_hearsay`]: crate::journey::state::Journey::relies_on_hearsay
+//! [`Journey::relies_on_unverified_claim`]: crate::journey::state::Journey::relies_on_unverified_claim
 
 use super::{
     SELECTED,
-    journey::{Progress, ProviderLogin, chosen, refused, without_nothing},
+    journey::{Progress, ProviderLogin, chosen, rejected, without_empty},
 };
 use crate::{
     journey::{
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         nodes::scripted::{any, exchange::Script},
         objects::COLLECTED,
         state::Inputs,
     },
-    providers::{self, Found, Profile, accounts},
+    providers::{self, Profile, RealmProvider, accounts},
 };
 use quorate_app::state::{principal::universal_id, user_profile};
 use quorate_raft::Kind;
@@ -77,32 +77,32 @@ struct Translated {
 }
 
 /// Returns the provider that the journey is about.
-fn provider(visit: &Visit<'_, '_>) -> Result<Found, Fault> {
-    let mut all = providers::all(visit.scene.app, visit.scene.realm);
+fn provider(visit: &NodeContext<'_, '_>) -> Result<RealmProvider, NodeError> {
+    let mut all = providers::all(visit.context.app, visit.context.realm);
     let place = match visit.journey.state.text(SELECTED) {
         Some(name) => all.iter().position(|found| found.name == name),
         None => (all.len() == 1).then_some(0),
     };
     place.map(|place| all.swap_remove(place)).ok_or_else(|| {
-        Fault::of("no enabled provider was chosen: the realm's service SocialIdentityProviders has them")
+        NodeError::of("no enabled provider was chosen: the realm's service SocialIdentityProviders has them")
     })
 }
 
 /// Runs a script on a profile. Returns the translated one.
 async fn translated(
-    visit: &mut Visit<'_, '_>,
+    visit: &mut NodeContext<'_, '_>,
     id: &str,
     more: Map<String, Value>,
-) -> Result<Map<String, Value>, Fault> {
+) -> Result<Map<String, Value>, NodeError> {
     let (inputs, outputs) = (&*any(), &*any());
     let script = Script { id, contexts: CONTEXTS, inputs, outputs, text: None };
     let (Translated { profile }, mut changes) = script.run_with(visit, more).await?;
     let Value::Object(profile) = profile else {
-        return Err(Fault::of(format!("script {id} returns no object")));
+        return Err(NodeError::of(format!("script {id} returns no object")));
     };
     changes.set_state(visit, &script);
     changes.write(visit).await?;
-    Ok(without_nothing(profile))
+    Ok(without_empty(profile))
 }
 
 /// Names that all providers have in common, with the claim of OpenID Connect (Core §5.1).
@@ -136,10 +136,10 @@ impl Handler {
     /// Returns the attributes of the user that the provider describes.
     async fn attributes(
         &self,
-        visit: &mut Visit<'_, '_>,
-        found: &Found,
+        visit: &mut NodeContext<'_, '_>,
+        found: &RealmProvider,
         profile: &Profile,
-    ) -> Result<Map<String, Value>, Fault> {
+    ) -> Result<Map<String, Value>, NodeError> {
         let common = match found.provider.settings.transform() {
             Some(script) => {
                 let more = json!({ "rawProfile": profile.claims, "selectedIdp": found.name });
@@ -150,7 +150,7 @@ impl Handler {
                 let name = ["preferred_username", "email"].into_iter().find_map(|name| profile.claims.get(name));
                 common.extend(name.map(|name| ("username".to_owned(), name.clone())));
                 common.entry("id").or_insert_with(|| profile.subject.as_str().into());
-                without_nothing(common)
+                without_empty(common)
             }
         };
         match chosen(&self.script) {
@@ -164,10 +164,15 @@ impl Handler {
     }
 
     /// Returns whether a user here has the account of this profile.
-    async fn settle(&self, visit: &mut Visit<'_, '_>, found: &Found, profile: &Profile) -> Result<bool, Fault> {
-        let (app, realm) = (visit.scene.app, visit.scene.realm);
+    async fn settle(
+        &self,
+        visit: &mut NodeContext<'_, '_>,
+        found: &RealmProvider,
+        profile: &Profile,
+    ) -> Result<bool, NodeError> {
+        let (app, realm) = (visit.context.app, visit.context.realm);
         let account = accounts::named(app, realm, &found.name, &profile.subject);
-        let account = account.ok_or_else(|| Fault::of("this account could be one of another provider"))?;
+        let account = account.ok_or_else(|| NodeError::of("this account could be one of another provider"))?;
         let attributes = self.attributes(visit, found, profile).await?;
         let state = &mut visit.journey.state;
         for (name, value) in attributes {
@@ -184,7 +189,7 @@ impl Handler {
         signed_in(visit, account, profile).await
     }
 
-    async fn run(&self, visit: &mut Visit<'_, '_>) -> Result<LoginResult, Fault> {
+    async fn run(&self, visit: &mut NodeContext<'_, '_>) -> Result<LoginResult, NodeError> {
         let found = provider(visit)?;
         let meeting = ProviderLogin {
             name: &found.name,
@@ -192,7 +197,7 @@ impl Handler {
             secret: found.secret.as_ref().map(|secret| secret.as_str()),
             is_native: self.client_type == ClientType::Native,
         };
-        Ok(match meeting.go_on(visit).await? {
+        Ok(match meeting.resume(visit).await? {
             Progress::Leaves(step) => LoginResult::Nobody(step),
             Progress::Interrupted => LoginResult::Interrupted,
             Progress::Known(profile) => LoginResult::Somebody(self.settle(visit, &found, &profile).await?),
@@ -201,8 +206,12 @@ impl Handler {
 }
 
 /// Notes the account in which the caller has signed in. Returns whether a user here has it, who is signed in then.
-pub(super) async fn signed_in(visit: &mut Visit<'_, '_>, account: String, profile: &Profile) -> Result<bool, Fault> {
-    let (app, realm) = (visit.scene.app, visit.scene.realm);
+pub(super) async fn signed_in(
+    visit: &mut NodeContext<'_, '_>,
+    account: String,
+    profile: &Profile,
+) -> Result<bool, NodeError> {
+    let (app, realm) = (visit.context.app, visit.context.realm);
     let owner = accounts::owner(app, realm, &account).await?;
     let elsewhere = &mut visit.journey.elsewhere;
     if !elsewhere.accounts.contains(&account) {
@@ -232,10 +241,10 @@ pub(super) const fn outcome(exists: bool) -> &'static str {
 }
 
 impl Node for Handler {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match self.run(visit).await? {
             LoginResult::Nobody(step) => Ok(step),
-            LoginResult::Interrupted => Err(refused(visit)),
+            LoginResult::Interrupted => Err(rejected(visit)),
             LoginResult::Somebody(exists) => Step::to(outcome(exists)),
         }
     }
@@ -246,7 +255,7 @@ impl Node for Handler {
 }
 
 impl Node for HandlerV2 {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         match self.0.run(visit).await? {
             LoginResult::Nobody(step) => Ok(step),
             LoginResult::Interrupted => Step::to("SOCIAL_AUTH_INTERRUPTED"),

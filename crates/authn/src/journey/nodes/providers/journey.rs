@@ -9,10 +9,10 @@
 use crate::{
     journey::{
         callback::Callback,
-        node::{Step, Visit},
-        node_error::Fault,
+        node::{NodeContext, Step},
+        node_error::NodeError,
     },
-    providers::{Answer, Profile, Provider, Request},
+    providers::{Profile, Provider, ProviderResponse, Request},
 };
 use quorate_app::{app::AppState, scripts::contexts::EMPTY};
 use quorate_crypto::keys::aead;
@@ -45,25 +45,30 @@ pub enum Progress {
 #[derive(Serialize, Deserialize)]
 struct Posted {
     until: Stamp,
-    answer: Answer,
+    answer: ProviderResponse,
 }
 
 /// Returns an answer that a provider has posted, for an address: encrypted, because it has a code in it.
-pub fn posted(app: &AppState, answer: Answer) -> Option<String> {
+pub fn posted(app: &AppState, answer: ProviderResponse) -> Option<String> {
     let posted = Posted { until: app.views().now() + POSTED_LIFE, answer };
     aead::encrypt(&app.ring().ok()?, LABEL, &serde_json::to_vec(&posted).ok()?).ok()
 }
 
 /// Returns the provider's answer in the parameters of this request.
-fn answer(visit: &Visit<'_, '_>) -> Option<Answer> {
-    let (app, params) = (visit.scene.app, &visit.scene.request.params);
+fn answer(visit: &NodeContext<'_, '_>) -> Option<ProviderResponse> {
+    let (app, params) = (visit.context.app, &visit.context.request.params);
     let text = |name: &str| params.get(name).filter(|text| !text.is_empty()).map(str::to_owned);
     if let Some(posted) = params.get(POSTED) {
         let posted: Posted = serde_json::from_slice(&aead::decrypt(&app.ring().ok()?, LABEL, posted)?).ok()?;
         return (app.views().now() < posted.until).then_some(posted.answer);
     }
-    let answer =
-        Answer { state: text("state")?, code: text("code"), error: text("error"), iss: text("iss"), user: None };
+    let answer = ProviderResponse {
+        state: text("state")?,
+        code: text("code"),
+        error: text("error"),
+        iss: text("iss"),
+        user: None,
+    };
     (answer.code.is_some() || answer.error.is_some()).then_some(answer)
 }
 
@@ -84,24 +89,24 @@ impl ProviderLogin<'_> {
     ///
     /// # Errors
     /// If the provider cannot be asked, or its answer proves nothing.
-    pub async fn go_on(&self, visit: &mut Visit<'_, '_>) -> Result<Progress, Fault> {
+    pub async fn resume(&self, visit: &mut NodeContext<'_, '_>) -> Result<Progress, NodeError> {
         // A request has one answer. After a wrong one, the journey starts again.
         let asked = visit.journey.elsewhere.asked.take();
         let Some((_, request)) = asked.filter(|(node, request)| node == visit.id && request.provider == self.name)
         else {
             return self.ask(visit).await.map(Progress::Leaves);
         };
-        let app = visit.scene.app;
+        let app = visit.context.app;
         let profile = match self.is_native {
             true => self.of_sdk(visit, &request).await?,
             false => match answer(visit) {
                 None => return Ok(Progress::Interrupted),
                 Some(answer) if answer.error.is_some() && answer.state == request.state => {
                     let error = answer.error.unwrap_or_default();
-                    tracing::info!(realm = %visit.scene.realm, provider = self.name, error, "social login failed");
+                    tracing::info!(realm = %visit.context.realm, provider = self.name, error, "social login failed");
                     return Ok(Progress::Interrupted);
                 }
-                Some(answer) => self.provider.profile(app, visit.scene.realm, self.secret, &request, &answer).await,
+                Some(answer) => self.provider.profile(app, visit.context.realm, self.secret, &request, &answer).await,
             },
         };
         match profile {
@@ -111,9 +116,9 @@ impl ProviderLogin<'_> {
     }
 
     /// Sends the caller to the provider.
-    pub async fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let back = format!("{}/UI/Login", visit.scene.base_url().deployment());
-        let asked = self.provider.request(visit.scene.app, self.name, back).await;
+    pub async fn ask(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let back = format!("{}/UI/Login", visit.context.base_url().deployment());
+        let asked = self.provider.request(visit.context.app, self.name, back).await;
         let (request, url) = asked.map_err(|cause| failed(visit, format!("provider {}: {cause}", self.name)))?;
         let callback = match self.is_native {
             false => Callback::redirect(&url, None, true),
@@ -139,27 +144,27 @@ impl ProviderLogin<'_> {
     /// Reads what an app has got from the provider's own SDK.
     async fn of_sdk(
         &self,
-        visit: &Visit<'_, '_>,
+        visit: &NodeContext<'_, '_>,
         request: &Request,
-    ) -> Result<Result<Profile, crate::providers::NoProfile>, Fault> {
+    ) -> Result<Result<Profile, crate::providers::ProviderError>, NodeError> {
         let values = visit.answers.first().map(|answer| answer.values()).unwrap_or_default();
         let text = |n: usize| values.get(n).and_then(Value::as_str).unwrap_or_default();
         let (token, kind) = (text(0), text(1));
         if token.is_empty() {
-            return Err(Fault::of("the app sent no token of the provider"));
+            return Err(NodeError::of("the app sent no token of the provider"));
         }
-        Ok(self.provider.native(visit.scene.app, visit.scene.realm, self.secret, request, kind, token).await)
+        Ok(self.provider.native(visit.context.app, visit.context.realm, self.secret, request, kind, token).await)
     }
 }
 
 /// Fails with a cause for operators, and a message for the caller.
-pub fn failed(visit: &mut Visit<'_, '_>, cause: impl Into<Cow<'static, str>>) -> Fault {
+pub fn failed(visit: &mut NodeContext<'_, '_>, cause: impl Into<Cow<'static, str>>) -> NodeError {
     visit.journey.state.put_shared("errorMessage", NOT_SIGNED_IN);
-    Fault::of(cause)
+    NodeError::of(cause)
 }
 
 /// Fails because the caller did not sign in at the provider.
-pub fn refused(visit: &mut Visit<'_, '_>) -> Fault {
+pub fn rejected(visit: &mut NodeContext<'_, '_>) -> NodeError {
     failed(visit, "the user did not sign in at the provider")
 }
 
@@ -169,6 +174,6 @@ pub fn chosen(script: &str) -> Option<&str> {
 }
 
 /// Returns `claims` without those that are not there.
-pub fn without_nothing(claims: Map<String, Value>) -> Map<String, Value> {
+pub fn without_empty(claims: Map<String, Value>) -> Map<String, Value> {
     claims.into_iter().filter(|(_, value)| !value.is_null() && value != "").collect()
 }

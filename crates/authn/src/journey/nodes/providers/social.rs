@@ -14,13 +14,13 @@
 
 use super::{
     handler::{outcome, signed_in},
-    journey::{Progress, ProviderLogin, refused},
+    journey::{Progress, ProviderLogin, rejected},
 };
 use crate::{
     journey::{
         model::module_setting,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         nodes::{mail::ADDRESS, objects::ProvisionDynamicAccount},
         prompt::Prompt,
         state::Inputs,
@@ -97,8 +97,8 @@ const FACEBOOK: Defaults = Defaults {
     id: "id",
 };
 
-fn or<'t>(said: &'t str, usual: &'t str) -> &'t str {
-    if said.is_empty() { usual } else { said }
+fn or<'t>(configured: &'t str, usual: &'t str) -> &'t str {
+    if configured.is_empty() { usual } else { configured }
 }
 
 impl Social {
@@ -138,11 +138,11 @@ impl Social {
     /// Returns the user whom claims name, if the node does not only look for accounts.
     async fn user(
         &self,
-        visit: &Visit<'_, '_>,
+        visit: &NodeContext<'_, '_>,
         profile: &Profile,
         id: &str,
-    ) -> Result<Option<(DocumentKey, Arc<Entry>)>, Fault> {
-        let (app, realm) = (visit.scene.app, visit.scene.realm);
+    ) -> Result<Option<(DocumentKey, Arc<Entry>)>, NodeError> {
+        let (app, realm) = (visit.context.app, visit.context.realm);
         for (claim, attribute) in &self.cfg_account_mapper_configuration {
             let Some(attribute) = attribute.as_str().filter(|name| *name != user_profile::ALIASES.name) else {
                 continue;
@@ -153,7 +153,7 @@ impl Social {
                 claim if claim == id || claim == "sub" => Some(profile.subject.as_str()),
                 claim => {
                     let cause = format!("people choose the claim {claim} themselves, so it cannot find a user");
-                    return Err(Fault::of(cause));
+                    return Err(NodeError::of(cause));
                 }
             };
             let Some(value) = value else { continue };
@@ -162,7 +162,7 @@ impl Social {
                 return Ok(app.views().entry(&key).map(|entry| (key, entry)));
             }
             let found = scan::with_text(app.rows(realm, Kind::User), attribute, value, 2).await;
-            let found = found.map_err(|_| Fault::of("the search for a user failed"))?;
+            let found = found.map_err(|_| NodeError::of("the search for a user failed"))?;
             if let [only] = found.as_slice() {
                 return Ok(Some((DocumentKey::new(realm, Kind::User, &only.id), only.entry.clone())));
             }
@@ -171,7 +171,7 @@ impl Social {
     }
 
     /// Notes what the provider says, for the node that creates users.
-    fn tell(&self, visit: &mut Visit<'_, '_>, profile: &Profile) {
+    fn tell(&self, visit: &mut NodeContext<'_, '_>, profile: &Profile) {
         let mut attributes = Map::new();
         for (claim, attribute) in &self.cfg_attribute_mapping_configuration {
             let value = profile.claims.get(claim).filter(|value| value.is_string());
@@ -191,16 +191,21 @@ impl Social {
     }
 
     /// Runs the node or module that is stored at `key`.
-    async fn run(&self, visit: &mut Visit<'_, '_>, usual: &Defaults, key: DocumentKey) -> Result<Step, Fault> {
+    async fn run(
+        &self,
+        visit: &mut NodeContext<'_, '_>,
+        usual: &Defaults,
+        key: DocumentKey,
+    ) -> Result<Step, NodeError> {
         let provider = self.compiled.get_or_init(|| Provider::new(self.settings(usual)));
         let name = or(&self.provider, usual.provider);
-        let entry = visit.scene.app.views().entry(&key);
-        let secret = entry.and_then(|entry| secret(visit.scene.app, &key, entry.json()));
+        let entry = visit.context.app.views().entry(&key);
+        let secret = entry.and_then(|entry| secret(visit.context.app, &key, entry.json()));
         let secret = secret.as_ref().map(|secret| secret.as_str());
         let meeting = ProviderLogin { name, provider, secret, is_native: false };
-        let profile = match meeting.go_on(visit).await? {
+        let profile = match meeting.resume(visit).await? {
             Progress::Leaves(step) => return Ok(step),
-            Progress::Interrupted => return Err(refused(visit)),
+            Progress::Interrupted => return Err(rejected(visit)),
             Progress::Known(profile) => profile,
         };
         let account = self.account(name, &profile.subject);
@@ -208,7 +213,7 @@ impl Social {
         if !exists && let Some((key, entry)) = self.user(visit, &profile, &provider.settings.id_claim).await? {
             let name = entry.user_name(&key.id);
             visit.journey.state.put_shared("username", name);
-            visit.journey.state.put_shared("universalId", universal_id(visit.scene.realm, &key));
+            visit.journey.state.put_shared("universalId", universal_id(visit.context.realm, &key));
             visit.journey.subject = Some((Kind::User, key.id.to_string()));
             exists = true;
         }
@@ -227,9 +232,9 @@ macro_rules! social {
         pub struct $name(Social);
 
         impl Node for $name {
-            async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+            async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
                 let id = format!("{}/{}", $node, visit.id);
-                let key = DocumentKey::new(visit.scene.realm, Kind::Node, &id);
+                let key = DocumentKey::new(visit.context.realm, Kind::Node, &id);
                 self.0.run(visit, &$usual, key).await
             }
 
@@ -258,9 +263,9 @@ pub struct Module {
 
 impl Module {
     /// Reads the module `name` of the type `kind`.
-    pub fn read(visit: &Visit<'_, '_>, kind: &str, name: &str) -> Self {
-        let key = DocumentKey::new(visit.scene.realm, Kind::AuthenticationModule, &format!("{kind}/{name}"));
-        let entry = visit.scene.app.views().entry(&key);
+    pub fn read(visit: &NodeContext<'_, '_>, kind: &str, name: &str) -> Self {
+        let key = DocumentKey::new(visit.context.realm, Kind::AuthenticationModule, &format!("{kind}/{name}"));
+        let entry = visit.context.app.views().entry(&key);
         let stored = entry.as_deref().map_or(&Value::Null, Entry::json);
         let setting = |name: &str| module_setting(stored, name);
         let text = |name: &str| setting(name).as_str().unwrap_or_default().to_owned();
@@ -310,7 +315,7 @@ impl Module {
     ///
     /// # Errors
     /// If the provider cannot be asked, or its answer proves nothing.
-    pub async fn run(&self, visit: &mut Visit<'_, '_>) -> Result<Result<bool, Prompt>, Fault> {
+    pub async fn run(&self, visit: &mut NodeContext<'_, '_>) -> Result<Result<bool, Prompt>, NodeError> {
         match self.social.run(visit, self.usual, self.key.clone()).await? {
             Step::Ask(prompt) => Ok(Err(prompt)),
             Step::Outcome(met) if met == outcome(true) => Ok(Ok(true)),

@@ -8,7 +8,7 @@
 
 use crate::journey::{
     callback::{AttributeType, Callback, Message, Validation},
-    node_error::Fault,
+    node_error::NodeError,
 };
 use serde_json::{Map, Value, json};
 
@@ -147,13 +147,13 @@ impl Members {
 ///
 /// # Errors
 /// If there is no such callback.
-pub fn of_script(mut described: Map<String, Value>) -> Result<Callback, Fault> {
+pub fn of_script(mut described: Map<String, Value>) -> Result<Callback, NodeError> {
     let name = described.get("callback").map(as_text).unwrap_or_default();
     let prefilled = described.remove("answers");
     let members = Members(described);
     let callback = members.callback(&name);
-    let callback = callback.ok_or_else(|| Fault::of(format!("scripts cannot send a {name} here")))?;
+    let callback = callback.ok_or_else(|| NodeError::of(format!("scripts cannot send a {name} here")))?;
     let kept = members.0.into_iter().filter(|(_, value)| value.to_string().len() <= MAX_KEPT_BYTES).collect();
     let prefilled = prefilled.as_ref().and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
-    Ok(callback.prefilled(prefilled).said_by_script(kept))
+    Ok(callback.prefilled(prefilled).with_script_data(kept))
 }

@@ -1,7 +1,7 @@
 //! Runs scripts for nodes: what a script gets to know of the journey, and what it may change.
 
 use super::profiles::{self, ProfileChange};
-use crate::journey::{node::Visit, node_error::Fault};
+use crate::journey::{node::NodeContext, node_error::NodeError};
 use quorate_app::{
     identity::sessions::properties,
     scripts::{NoResult, model, run::CONFIDENTIAL},
@@ -77,7 +77,7 @@ impl Script<'_> {
     ///
     /// # Errors
     /// If there is no such script, or it fails. The log has script, line and cause.
-    pub async fn run<T: DeserializeOwned>(&self, visit: &Visit<'_, '_>) -> Result<(T, Changes), Fault> {
+    pub async fn run<T: DeserializeOwned>(&self, visit: &NodeContext<'_, '_>) -> Result<(T, Changes), NodeError> {
         self.run_with(visit, Map::new()).await
     }
 
@@ -87,10 +87,10 @@ impl Script<'_> {
     /// As [`run`](Self::run).
     pub async fn run_with<T: DeserializeOwned>(
         &self,
-        visit: &Visit<'_, '_>,
+        visit: &NodeContext<'_, '_>,
         mut more: Map<String, Value>,
-    ) -> Result<(T, Changes), Fault> {
-        let (runner, mut input) = (visit.scene.scripts(), self.input(visit));
+    ) -> Result<(T, Changes), NodeError> {
+        let (runner, mut input) = (visit.context.scripts(), self.input(visit));
         if let (Some(Value::Array(known)), Some(Value::Array(texts))) =
             (input.get_mut(CONFIDENTIAL), more.remove(CONFIDENTIAL))
         {
@@ -106,27 +106,27 @@ impl Script<'_> {
         };
         let result = result.map_err(|failure| match failure {
             NoResult::Failed(Failure::Busy) => Unavailable::Overloaded.into(),
-            failure => Fault::of(format!("script {}: {failure}", self.id)),
+            failure => NodeError::of(format!("script {}: {failure}", self.id)),
         })?;
         let ended = serde_json::from_value::<Ended<T>>(result);
         let ended =
-            ended.map_err(|error| Fault::of(format!("script {}: its result cannot be used: {error}", self.id)))?;
+            ended.map_err(|error| NodeError::of(format!("script {}: its result cannot be used: {error}", self.id)))?;
         Ok((ended.result, ended.changes))
     }
 
     /// Returns what the script gets to know: see `javascript/library/contexts/journey.js`.
-    fn input(&self, visit: &Visit<'_, '_>) -> Map<String, Value> {
-        let (scene, journey) = (visit.scene, &*visit.journey);
+    fn input(&self, visit: &NodeContext<'_, '_>) -> Map<String, Value> {
+        let (context, journey) = (visit.context, &*visit.journey);
         let mut headers = BTreeMap::<&str, Vec<&str>>::new();
-        for (name, value) in &scene.request.headers {
+        for (name, value) in &context.request.headers {
             headers.entry(name.as_str()).or_default().extend(value.to_str());
         }
         let mut parameters = BTreeMap::<&str, Vec<&str>>::new();
-        for (name, value) in scene.request.params.iter() {
+        for (name, value) in context.request.params.iter() {
             parameters.entry(name).or_default().push(value);
         }
-        let cookies: BTreeMap<_, _> = scene.request.cookies.iter().map(|(name, value)| (name, value)).collect();
-        let existing = journey.upgrades.as_ref().and_then(|token| scene.app.lookup_session(token));
+        let cookies: BTreeMap<_, _> = context.request.cookies.iter().map(|(name, value)| (name, value)).collect();
+        let existing = journey.upgrades.as_ref().and_then(|token| context.app.lookup_session(token));
         let answered = visit.answers.iter().filter(|answer| !answer.script().is_empty());
         let callbacks = answered.map(|answer| {
             let mut callback = answer.script().clone();
@@ -149,9 +149,9 @@ impl Script<'_> {
 }
 
 /// Returns the texts that a script may read, but not write into the log.
-fn confidential<'v>(visit: &'v Visit<'_, '_>) -> Vec<&'v str> {
-    let request = visit.scene.request;
-    let cookie = &visit.scene.app.front().cookie_name;
+fn confidential<'v>(visit: &'v NodeContext<'_, '_>) -> Vec<&'v str> {
+    let request = visit.context.request;
+    let cookie = &visit.context.app.front().cookie_name;
     let session = request.cookies.iter().filter(|(name, _)| name == cookie).map(|(_, value)| value.as_str());
     let authorization = request.headers.get("Authorization").and_then(|value| value.to_str().ok());
     let is_password = |name: &Value| name.as_str().is_some_and(|name| name.contains("Password"));
@@ -162,7 +162,7 @@ fn confidential<'v>(visit: &'v Visit<'_, '_>) -> Vec<&'v str> {
 
 impl Changes {
     /// Changes the state, as far as `script` is allowed to.
-    pub fn set_state(&mut self, visit: &mut Visit<'_, '_>, script: &Script<'_>) {
+    pub fn set_state(&mut self, visit: &mut NodeContext<'_, '_>, script: &Script<'_>) {
         for StateChange { key, transient, declared, value, removed } in self.state.drain(..) {
             let state = &mut visit.journey.state;
             match () {
@@ -180,9 +180,9 @@ impl Changes {
     ///
     /// # Errors
     /// If scripts may not change an attribute, or the change was not written.
-    pub async fn write(self, visit: &Visit<'_, '_>) -> Result<(), Fault> {
+    pub async fn write(self, visit: &NodeContext<'_, '_>) -> Result<(), NodeError> {
         for change in self.identities {
-            profiles::write(visit.scene, change).await?;
+            profiles::write(visit.context, change).await?;
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Attributes of users that scripts change.
 
 use crate::{
-    journey::{context::JourneyContext, node_error::Fault},
+    journey::{context::JourneyContext, node_error::NodeError},
     profile::{Amended, amend},
 };
 use quorate_app::state::{
@@ -25,11 +25,11 @@ pub struct ProfileChange {
 
 /// Returns an attribute as it is stored. Passwords and privileges are no attributes; the status of an account has a
 /// node of its own.
-fn stored(name: &str, value: &Value) -> Result<(String, Value), Fault> {
+fn stored(name: &str, value: &Value) -> Result<(String, Value), NodeError> {
     let known = canonical(name).filter(|known| known != user_profile::STATUS.name);
-    let known = known.ok_or_else(|| Fault::of(format!("scripts cannot change the attribute {name}")))?;
+    let known = known.ok_or_else(|| NodeError::of(format!("scripts cannot change the attribute {name}")))?;
     let value = attributes::stored(&known, value);
-    let value = value.ok_or_else(|| Fault::of(format!("the attribute {name} cannot have such a value")))?;
+    let value = value.ok_or_else(|| NodeError::of(format!("the attribute {name} cannot have such a value")))?;
     Ok((known.into_owned(), value))
 }
 
@@ -37,16 +37,16 @@ fn stored(name: &str, value: &Value) -> Result<(String, Value), Fault> {
 ///
 /// # Errors
 /// If there is no such user, or scripts may not make this change.
-pub async fn write(scene: &JourneyContext<'_>, change: ProfileChange) -> Result<(), Fault> {
+pub async fn write(context: &JourneyContext<'_>, change: ProfileChange) -> Result<(), NodeError> {
     let ProfileChange { universal_id, attributes } = change;
-    let unknown = || Fault::of(format!("a script changes {universal_id}, who is no user of this realm"));
-    let id = named_user(scene.realm, &universal_id).ok_or_else(unknown)?;
-    let key = user_key(scene.app.views(), scene.realm, &id);
+    let unknown = || NodeError::of(format!("a script changes {universal_id}, who is no user of this realm"));
+    let id = named_user(context.realm, &universal_id).ok_or_else(unknown)?;
+    let key = user_key(context.app.views(), context.realm, &id);
     if is_administrator(&key) {
-        return Err(Fault::of("scripts cannot change the administrator"));
+        return Err(NodeError::of("scripts cannot change the administrator"));
     }
     let attributes = attributes.iter().map(|(name, value)| stored(name, value)).collect::<Result<Vec<_>, _>>()?;
-    let written = amend(scene.app, &key, |body| match attributes::apply(body, attributes.clone()) {
+    let written = amend(context.app, &key, |body| match attributes::apply(body, attributes.clone()) {
         true => {
             stamped(body);
             Amended::Changed { value: true, ends: false }
@@ -55,6 +55,6 @@ pub async fn write(scene: &JourneyContext<'_>, change: ProfileChange) -> Result<
     });
     match written.await?.ok_or_else(unknown)? {
         true => Ok(()),
-        false => Err(Fault::of("the user's profile would become too large")),
+        false => Err(NodeError::of("the user's profile would become too large")),
     }
 }

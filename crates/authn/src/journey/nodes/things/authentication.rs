@@ -5,12 +5,12 @@
 //! | `PROOF_OF_POSSESSION` | `sub`, `aud`, `iat`, `exp`, `nonce`, `cnf.kid` (RFC 7800)                | the challenge        |
 //! | `CLIENT_ASSERTION`    | `sub`, `iss`, `aud`, `iat`, `exp`, and `kid` in the header (RFC 7523 §3) | its hash, in the log |
 
-use super::{Refused, Terms, challenge, is_other, report, take_challenge};
+use super::{JwtRequirements, RejectionReason, challenge, is_other, report, take_challenge};
 use crate::{
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
     things::{is_thing, keys},
 };
@@ -64,8 +64,8 @@ struct Signer {
 }
 
 impl IotAuthentication {
-    fn terms(&self) -> Terms {
-        Terms {
+    fn terms(&self) -> JwtRequirements {
+        JwtRequirements {
             audiences: self.additional_audience_values.clone(),
             has_endpoints: self.jwt_authentication_method == Method::ClientAssertion,
             is_bearer: !self.issue_restricted_token,
@@ -73,33 +73,33 @@ impl IotAuthentication {
     }
 
     /// Returns the thing that has signed `whole`.
-    fn signer(&self, visit: &mut Visit<'_, '_>, whole: &str) -> Result<Signer, Refused> {
+    fn signer(&self, visit: &mut NodeContext<'_, '_>, whole: &str) -> Result<Signer, RejectionReason> {
         let challenge = take_challenge(visit);
-        let signed = UnverifiedJwt::parse(whole).ok_or(Refused::Unreadable)?;
+        let signed = UnverifiedJwt::parse(whole).ok_or(RejectionReason::Unreadable)?;
         let (claims, registered) = (signed.unverified_claims(), signed.registered_claims());
         let until = self.terms().check(visit, &registered)?;
-        let name = registered.sub.value().ok_or(Refused::Subject)?;
+        let name = registered.sub.value().ok_or(RejectionReason::Subject)?;
         let kid = match self.jwt_authentication_method {
             Method::ProofOfPossession => {
                 if challenge.is_none() || signed.unverified_claim("nonce") != challenge.as_deref() {
-                    return Err(Refused::Challenge);
+                    return Err(RejectionReason::Challenge);
                 }
                 claims.get("cnf").and_then(|confirmation| confirmation.get("kid")?.as_str())
             }
-            Method::ClientAssertion if registered.iss.value() != Some(name) => return Err(Refused::Subject),
+            Method::ClientAssertion if registered.iss.value() != Some(name) => return Err(RejectionReason::Subject),
             Method::ClientAssertion => signed.kid(),
         };
-        let kid = kid.ok_or(Refused::Key)?;
-        let views = visit.scene.app.views();
-        let key = user_key(views, visit.scene.realm, name);
-        let entry = views.entry(&key).filter(|entry| is_thing(entry.json())).ok_or(Refused::Unknown)?;
+        let kid = kid.ok_or(RejectionReason::Key)?;
+        let views = visit.context.app.views();
+        let key = user_key(views, visit.context.realm, name);
+        let entry = views.entry(&key).filter(|entry| is_thing(entry.json())).ok_or(RejectionReason::Unknown)?;
         let named: Vec<_> = keys(entry.json()).into_iter().filter(|key| key.is_named(kid)).collect();
         if named.is_empty() {
-            return Err(Refused::Unknown);
+            return Err(RejectionReason::Unknown);
         }
-        let own = named.iter().find(|key| signed.is_signed_by(&key.public)).ok_or(Refused::Signature)?;
+        let own = named.iter().find(|key| signed.is_signed_by(&key.public)).ok_or(RejectionReason::Signature)?;
         if is_other(visit, &key.id) {
-            return Err(Refused::Subject);
+            return Err(RejectionReason::Subject);
         }
         let name = entry.user_name(name).to_owned();
         Ok(Signer { name, claims: claims.clone(), key: own.public.thumbprint, until })
@@ -107,7 +107,7 @@ impl IotAuthentication {
 }
 
 impl Node for IotAuthentication {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let Some(answer) = visit.answers.first() else {
             self.terms().keep(visit);
             let question = match self.jwt_authentication_method {
@@ -118,7 +118,7 @@ impl Node for IotAuthentication {
         };
         let Signer { name, claims, key, until } = match self.signer(visit, answer.text()) {
             Ok(signer) => signer,
-            Err(Refused::Unknown) => return Step::to("register"),
+            Err(RejectionReason::Unknown) => return Step::to("register"),
             Err(refused) => {
                 report(visit, refused);
                 return Step::to("failure");
@@ -129,8 +129,8 @@ impl Node for IotAuthentication {
             // may be written in several ways.
             let message = answer.text().rsplit_once('.').map_or("", |(message, _)| message);
             let used = hash(HandleKind::ForeignJwt, &format!("thing {message}"));
-            if !visit.scene.app.use_up(used, until).await? {
-                report(visit, Refused::Used);
+            if !visit.context.app.use_up(used, until).await? {
+                report(visit, RejectionReason::Used);
                 return Step::to("failure");
             }
         }

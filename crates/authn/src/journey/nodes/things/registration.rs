@@ -17,12 +17,12 @@
 //!
 //! The log decides: of two things that register the same name at once, one is the first.
 
-use super::{Refused, Terms, challenge, is_other, report, take_challenge};
+use super::{JwtRequirements, RejectionReason, challenge, is_other, report, take_challenge};
 use crate::{
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
         objects::settings::is_writable,
     },
     profile::{Amended, amend},
@@ -138,20 +138,21 @@ impl IotRegistration {
     /// Checks the certificate of a key that has signed `signed`. Returns whether it names the thing.
     fn certified(
         &self,
-        visit: &Visit<'_, '_>,
+        visit: &NodeContext<'_, '_>,
         signed: &UnverifiedJwt<'_>,
         jwk: &Value,
         name: &str,
-    ) -> Result<bool, Refused> {
-        let (app, realm) = (visit.scene.app, visit.scene.realm);
-        let chain = chain(jwk).ok_or(Refused::Certificate)?;
-        let (_, own) = chain.first().and_then(|der| parse_x509_certificate(der).ok()).ok_or(Refused::Certificate)?;
+    ) -> Result<bool, RejectionReason> {
+        let (app, realm) = (visit.context.app, visit.context.realm);
+        let chain = chain(jwk).ok_or(RejectionReason::Certificate)?;
+        let (_, own) =
+            chain.first().and_then(|der| parse_x509_certificate(der).ok()).ok_or(RejectionReason::Certificate)?;
         // The signed text contains the JWK, so nobody can find another key that fits the same signature.
-        let certified = PublicKey::from_spki(own.public_key().raw, false).ok_or(Refused::Certificate)?;
+        let certified = PublicKey::from_spki(own.public_key().raw, false).ok_or(RejectionReason::Certificate)?;
         let authorities = ThingSettings::of(app, realm).authorities();
-        let is_trusted = authorities.is_some_and(|known| known.verify_chain(&chain, visit.scene.now.unix_secs()));
+        let is_trusted = authorities.is_some_and(|known| known.verify_chain(&chain, visit.context.now.unix_secs()));
         if !is_trusted || !signed.is_signed_by(&certified) {
-            return Err(Refused::Certificate);
+            return Err(RejectionReason::Certificate);
         }
         let has_name = own.subject().iter_attributes().any(|attribute| {
             NAMES.contains(&attribute.attr_type().to_id_string().as_str())
@@ -159,18 +160,18 @@ impl IotRegistration {
         });
         match has_name || !self.verify_subject {
             true => Ok(has_name),
-            false => Err(Refused::Certificate),
+            false => Err(RejectionReason::Certificate),
         }
     }
 
     /// Checks what the thing has sent: a JWT with its key, a software statement, or both.
-    async fn evidence(&self, visit: &mut Visit<'_, '_>) -> Result<Evidence, Refused> {
+    async fn evidence(&self, visit: &mut NodeContext<'_, '_>) -> Result<Evidence, RejectionReason> {
         let method = self.jwt_registration_method;
         let mut answers = visit.answers.iter();
         let proof = if method.has_proof() { answers.next() } else { None };
         let challenge = take_challenge(visit);
         let attested = match answers.next().filter(|_| method.has_statement()) {
-            Some(whole) => software_statement::verified(visit.scene.app, visit.scene.realm, whole.text()).await?,
+            Some(whole) => software_statement::verified(visit.context.app, visit.context.realm, whole.text()).await?,
             None => Map::new(),
         };
         let attested_name = RegisteredClaims::of(&attested).sub.value().map(str::to_owned);
@@ -178,30 +179,30 @@ impl IotRegistration {
         let Some(proof) = proof else {
             let keys = attested_keys();
             if keys.is_empty() {
-                return Err(Refused::Key);
+                return Err(RejectionReason::Key);
             }
             let name = attested_name.unwrap_or_else(|| Uuid::from_u128(host::random_id()).to_string());
             return Ok(Evidence { name, claims: attested, keys, proved: None, is_vouched: false });
         };
-        let signed = UnverifiedJwt::parse(proof.text()).ok_or(Refused::Unreadable)?;
+        let signed = UnverifiedJwt::parse(proof.text()).ok_or(RejectionReason::Unreadable)?;
         let (claims, registered) = (signed.unverified_claims(), signed.registered_claims());
-        Terms::of(visit).check(visit, &registered)?;
+        JwtRequirements::of(visit).check(visit, &registered)?;
         if challenge.is_none() || signed.unverified_claim("nonce") != challenge.as_deref() {
-            return Err(Refused::Challenge);
+            return Err(RejectionReason::Challenge);
         }
-        let name = attested_name.as_deref().or(registered.sub.value()).ok_or(Refused::Subject)?;
-        let said = claims.get("cnf").ok_or(Refused::Key)?;
+        let name = attested_name.as_deref().or(registered.sub.value()).ok_or(RejectionReason::Subject)?;
+        let cnf = claims.get("cnf").ok_or(RejectionReason::Key)?;
         let (key, is_vouched) = if method.has_statement() {
-            let kid = said.get("kid").or_else(|| said.get("jwk")?.get("kid")).and_then(Value::as_str);
-            let kid = kid.ok_or(Refused::Key)?;
+            let kid = cnf.get("kid").or_else(|| cnf.get("jwk")?.get("kid")).and_then(Value::as_str);
+            let kid = kid.ok_or(RejectionReason::Key)?;
             let named = attested_keys().into_iter().filter(|key| key.is_named(kid));
             let mut own = named.filter(|key| signed.is_signed_by(&key.public));
-            (own.next().ok_or(Refused::Signature)?, attested_name.is_some())
+            (own.next().ok_or(RejectionReason::Signature)?, attested_name.is_some())
         } else {
-            let jwk = said.get("jwk").ok_or(Refused::Key)?;
-            let key = ThingKey::parse(jwk).ok_or(Refused::Key)?;
+            let jwk = cnf.get("jwk").ok_or(RejectionReason::Key)?;
+            let key = ThingKey::parse(jwk).ok_or(RejectionReason::Key)?;
             if !signed.is_signed_by(&key.public) {
-                return Err(Refused::Signature);
+                return Err(RejectionReason::Signature);
             }
             let is_vouched = match method {
                 Method::PopWithCertificate => self.certified(visit, &signed, jwk, name)?,
@@ -210,7 +211,7 @@ impl IotRegistration {
             (key, is_vouched)
         };
         if key.public.kid.is_none() {
-            return Err(Refused::Key);
+            return Err(RejectionReason::Key);
         }
         let (name, proved) = (name.to_owned(), Some(key.public.thumbprint));
         let mut all = claims.clone();
@@ -219,19 +220,19 @@ impl IotRegistration {
     }
 
     /// Whether a thing may have this name.
-    fn allows(&self, name: &str) -> Result<bool, Fault> {
+    fn allows(&self, name: &str) -> Result<bool, NodeError> {
         let pattern = Regex::new(&format!("^(?:{})$", self.name_validation_regex));
-        let pattern = pattern.map_err(|_| Fault::of("nameValidationRegex is no pattern that can be used here"))?;
+        let pattern = pattern.map_err(|_| NodeError::of("nameValidationRegex is no pattern that can be used here"))?;
         Ok(is_name(name) && (self.name_validation_regex.is_empty() || !pattern.is_match(name)))
     }
 
     /// Returns the attributes that the claims and the defaults give. Those that decide who can log in, or which client
     /// gets tokens, never come from claims.
-    fn attributes(&self, claims: &Map<String, Value>) -> Result<Vec<(String, Value)>, Refused> {
+    fn attributes(&self, claims: &Map<String, Value>) -> Result<Vec<(String, Value)>, RejectionReason> {
         let mut all = BTreeMap::new();
-        let mut add = |name: &str, value: &Value| -> Result<(), Refused> {
-            let known = canonical(name).ok_or(Refused::Attribute)?;
-            let value = attributes::stored(&known, value).ok_or(Refused::Attribute)?;
+        let mut add = |name: &str, value: &Value| -> Result<(), RejectionReason> {
+            let known = canonical(name).ok_or(RejectionReason::Attribute)?;
+            let value = attributes::stored(&known, value).ok_or(RejectionReason::Attribute)?;
             all.insert(known.into_owned(), value);
             Ok(())
         };
@@ -246,32 +247,37 @@ impl IotRegistration {
         }
         let kind = match claims.get(KIND) {
             None => self.default_attribute_values.get(KIND).map_or("device", String::as_str),
-            Some(kind) => kind.as_str().ok_or(Refused::Attribute)?,
+            Some(kind) => kind.as_str().ok_or(RejectionReason::Attribute)?,
         };
-        let kind = KINDS.iter().find(|known| known.eq_ignore_ascii_case(kind)).ok_or(Refused::Attribute)?;
+        let kind = KINDS.iter().find(|known| known.eq_ignore_ascii_case(kind)).ok_or(RejectionReason::Attribute)?;
         add(KIND, &(*kind).into())?;
         Ok(all.into_iter().collect())
     }
 
     /// Creates a thing.
-    async fn create(&self, visit: &Visit<'_, '_>, key: &DocumentKey, evidence: &Evidence) -> Result<Written, Fault> {
-        let (app, realm, name) = (visit.scene.app, visit.scene.realm, evidence.name.as_str());
+    async fn create(
+        &self,
+        visit: &NodeContext<'_, '_>,
+        key: &DocumentKey,
+        evidence: &Evidence,
+    ) -> Result<Written, NodeError> {
+        let (app, realm, name) = (visit.context.app, visit.context.realm, evidence.name.as_str());
         if !self.create_identity {
-            return Ok(Err(Refused::NotCreated));
+            return Ok(Err(RejectionReason::NotCreated));
         }
-        let Ok(new_name) = NewName::parse(name) else { return Ok(Err(Refused::Name)) };
+        let Ok(new_name) = NewName::parse(name) else { return Ok(Err(RejectionReason::Name)) };
         if names::is_taken(app.views(), realm, name, Named::User) {
-            return Ok(Err(Refused::NoThing));
+            return Ok(Err(RejectionReason::NoThing));
         }
         let mut given = match self.attributes(&evidence.claims) {
             Ok(given) => given,
             Err(refused) => return Ok(Err(refused)),
         };
-        let Some(keys) = things::stored(&evidence.keys) else { return Ok(Err(Refused::Key)) };
+        let Some(keys) = things::stored(&evidence.keys) else { return Ok(Err(RejectionReason::Key)) };
         given.push((KEYS.to_owned(), keys));
         let mut body = attributes::of_new_user(new_name);
         if !attributes::apply(&mut body, given) {
-            return Ok(Err(Refused::Attribute));
+            return Ok(Err(RejectionReason::Attribute));
         }
         stamped(&mut body);
         let mut writes = vec![put(key.clone(), Precondition::Absent, &Value::Object(body), Vec::new(), false)];
@@ -279,16 +285,21 @@ impl IotRegistration {
         match app.write(writes).await {
             Ok(_) => Ok(Ok(())),
             // Somebody else was faster.
-            Err(WriteError::Refused(Refusal::Exists(_))) => Ok(Err(Refused::NoThing)),
+            Err(WriteError::Refused(Refusal::Exists(_))) => Ok(Err(RejectionReason::NoThing)),
             Err(error) => Err(error.into()),
         }
     }
 
     /// Changes the document of a user, if it is that of a thing which the evidence is about.
-    fn change(&self, body: &mut Map<String, Value>, evidence: &Evidence, is_proved: bool) -> Result<bool, Refused> {
+    fn change(
+        &self,
+        body: &mut Map<String, Value>,
+        evidence: &Evidence,
+        is_proved: bool,
+    ) -> Result<bool, RejectionReason> {
         let whole = Value::Object(body.clone());
         if !is_thing(&whole) || evidence.proved.is_none() {
-            return Err(Refused::NoThing);
+            return Err(RejectionReason::NoThing);
         }
         let mut keys = things::keys(&whole);
         let is_known = keys.iter().any(|key| Some(key.public.thumbprint) == evidence.proved);
@@ -296,10 +307,10 @@ impl IotRegistration {
         if !is_known {
             let is_allowed = keys.is_empty() || self.allow_key_rotation;
             if !is_allowed || !(evidence.is_vouched || is_proved) {
-                return Err(Refused::NewKey);
+                return Err(RejectionReason::NewKey);
             }
             keys.extend(evidence.keys.iter().cloned());
-            given.push((KEYS.to_owned(), things::stored(&keys).ok_or(Refused::Key)?));
+            given.push((KEYS.to_owned(), things::stored(&keys).ok_or(RejectionReason::Key)?));
         }
         for (name, value) in self.attributes(&evidence.claims)? {
             let is_new = whole.get(&name).is_none();
@@ -310,20 +321,20 @@ impl IotRegistration {
         let changed = !given.is_empty();
         match attributes::apply(body, given) {
             true => Ok(changed),
-            false => Err(Refused::Attribute),
+            false => Err(RejectionReason::Attribute),
         }
     }
 
-    async fn register(&self, visit: &Visit<'_, '_>, evidence: &Evidence) -> Result<Written, Fault> {
-        let app = visit.scene.app;
+    async fn register(&self, visit: &NodeContext<'_, '_>, evidence: &Evidence) -> Result<Written, NodeError> {
+        let app = visit.context.app;
         if !self.allows(&evidence.name)? {
-            return Ok(Err(Refused::Name));
+            return Ok(Err(RejectionReason::Name));
         }
-        let key = user_key(app.views(), visit.scene.realm, &evidence.name);
+        let key = user_key(app.views(), visit.context.realm, &evidence.name);
         if is_other(visit, &key.id) {
-            return Ok(Err(Refused::Subject));
+            return Ok(Err(RejectionReason::Subject));
         }
-        let is_proved = visit.is_proved(&key);
+        let is_proved = visit.is_verified(&key);
         let changed = amend(app, &key, |body| match self.change(body, evidence, is_proved) {
             Ok(true) => {
                 stamped(body);
@@ -340,10 +351,10 @@ impl IotRegistration {
 }
 
 /// Result of writing a thing.
-type Written = Result<(), Refused>;
+type Written = Result<(), RejectionReason>;
 
 impl Node for IotRegistration {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         let method = self.jwt_registration_method;
         if visit.answers.is_empty() {
             let proof = method.has_proof().then(|| challenge(visit, "jwt-pop-registration"));
@@ -357,7 +368,7 @@ impl Node for IotRegistration {
         };
         match (evidence, written) {
             (Ok(Evidence { name, claims, proved, .. }), Ok(())) => {
-                Terms::of(visit).accept(visit, &name, claims, proved);
+                JwtRequirements::of(visit).accept(visit, &name, claims, proved);
                 Step::to("success")
             }
             (_, Err(refused)) | (Err(refused), _) => {

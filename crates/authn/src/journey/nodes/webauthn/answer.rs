@@ -27,7 +27,7 @@ const MAX_VALUES: usize = 16;
 
 /// Reason why a client has no answer.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Declined {
+pub enum ClientError {
     /// It has no WebAuthn.
     Unsupported,
     /// It could not do it, or the user did not want to: name and message of the exception.
@@ -41,7 +41,7 @@ fn bytes(numbers: &str) -> Option<Vec<u8>> {
 
 /// Answer to check.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Done {
+pub struct CredentialResponse {
     text: String,
     /// Kind of the authenticator, if the client tells.
     pub attachment: Option<String>,
@@ -75,18 +75,18 @@ pub struct Signed<'t> {
     pub user: Option<&'t str>,
 }
 
-impl Done {
+impl CredentialResponse {
     /// Reads an answer.
     ///
     /// # Errors
     /// If the client says that it has none.
-    pub fn read(answer: &str) -> Result<Self, Declined> {
+    pub fn read(answer: &str) -> Result<Self, ClientError> {
         let wrapped = json::object(answer.as_bytes(), MAX_VALUES);
         let member = |name: &str| wrapped.as_ref()?.get(name).and_then(Value::as_str);
         let text = member("legacyData").unwrap_or(answer);
         match text.strip_prefix("ERROR::") {
-            Some(error) => Err(Declined::Error(error.chars().take(MAX_ERROR).collect())),
-            None if text == "unsupported" => Err(Declined::Unsupported),
+            Some(error) => Err(ClientError::Error(error.chars().take(MAX_ERROR).collect())),
+            None if text == "unsupported" => Err(ClientError::Unsupported),
             None => {
                 let attachment = member("authenticatorAttachment").filter(|kind| ATTACHMENTS.contains(kind));
                 Ok(Self { text: text.to_owned(), attachment: attachment.map(str::to_owned) })
@@ -122,8 +122,8 @@ impl Done {
 mod tests {
     use super::*;
 
-    fn done(answer: &str) -> Done {
-        Done::read(answer).expect("an answer")
+    fn done(answer: &str) -> CredentialResponse {
+        CredentialResponse::read(answer).expect("an answer")
     }
 
     #[test]
@@ -147,11 +147,11 @@ mod tests {
 
     #[test]
     fn clients_say_why_there_is_no_answer() {
-        assert_eq!(Done::read("unsupported"), Err(Declined::Unsupported));
+        assert_eq!(CredentialResponse::read("unsupported"), Err(ClientError::Unsupported));
         let error = "NotAllowedError:The operation either timed out or was not allowed.";
-        assert_eq!(Done::read(&format!("ERROR::{error}")), Err(Declined::Error(error.into())));
-        let long = Done::read(&format!("ERROR::{}", "é".repeat(5000)));
-        assert_eq!(long, Err(Declined::Error("é".repeat(MAX_ERROR))));
+        assert_eq!(CredentialResponse::read(&format!("ERROR::{error}")), Err(ClientError::Error(error.into())));
+        let long = CredentialResponse::read(&format!("ERROR::{}", "é".repeat(5000)));
+        assert_eq!(long, Err(ClientError::Error("é".repeat(MAX_ERROR))));
     }
 
     #[test]

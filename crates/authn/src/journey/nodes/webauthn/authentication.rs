@@ -2,19 +2,19 @@
 
 use super::{
     Ceremony,
-    answer::Done,
+    answer::CredentialResponse,
     declined,
     device::{self, Counted, Device},
     facts, new_challenge,
-    question::{Common, Question, place},
+    question::{Common, CredentialRequest, callback_index},
     report, take_challenge,
 };
 use crate::{
     Identities,
     journey::{
         callback::Callback,
-        node::{Node, Step, Visit},
-        node_error::Fault,
+        node::{Node, NodeContext, Step},
+        node_error::NodeError,
     },
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -47,7 +47,7 @@ fn named(handle: &str) -> Option<String> {
 }
 
 impl WebAuthnAuthentication {
-    fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    fn ask(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         // With a resident key, the device knows the user, and the browser lets them choose.
         let devices = match self.ceremony.requires_resident_key {
             true => Vec::new(),
@@ -59,24 +59,28 @@ impl WebAuthnAuthentication {
         let challenge = new_challenge(&mut visit.journey.state);
         let common = Common {
             challenge: &challenge,
-            relying_party: &self.ceremony.current_relying_party(visit.scene),
+            relying_party: &self.ceremony.current_relying_party(visit.context),
             timeout: self.ceremony.milliseconds(),
             devices: &devices,
         };
-        let question = Question::authenticate(&common, self.ceremony.user_verification_requirement.name());
+        let question = CredentialRequest::authenticate(&common, self.ceremony.user_verification_requirement.name());
         let mut callbacks = question.callbacks(self.ceremony.as_script);
-        callbacks.extend(self.is_recovery_code_allowed.then(|| Callback::way_out("Use Recovery Code")));
+        callbacks.extend(self.is_recovery_code_allowed.then(|| Callback::exit_option("Use Recovery Code")));
         Step::ask(callbacks)
     }
 
     /// Returns the user who answers: the one that the journey knows, or with a resident key the one that the device
     /// names. `None` if these differ, or nobody is named.
-    fn user(&self, visit: &Visit<'_, '_>, handle: Option<&str>) -> Result<Option<(DocumentKey, String)>, Fault> {
+    fn user(
+        &self,
+        visit: &NodeContext<'_, '_>,
+        handle: Option<&str>,
+    ) -> Result<Option<(DocumentKey, String)>, NodeError> {
         if !self.ceremony.requires_resident_key {
             return Ok(Some((visit.subject()?, visit.username()?)));
         }
         let Some(name) = handle.and_then(named) else { return Ok(None) };
-        let key = user_key(visit.scene.app.views(), visit.scene.realm, &name);
+        let key = user_key(visit.context.app.views(), visit.context.realm, &name);
         let is_other = visit.journey.subject.is_some() && visit.subject()? != key;
         Ok((!is_other).then_some((key, name)))
     }
@@ -84,12 +88,12 @@ impl WebAuthnAuthentication {
     /// Checks the answer against the user's device that it names.
     fn assertion(
         &self,
-        visit: &mut Visit<'_, '_>,
-        done: &Done,
-    ) -> Result<Result<Recognized, VerificationError>, Fault> {
+        visit: &mut NodeContext<'_, '_>,
+        done: &CredentialResponse,
+    ) -> Result<Result<Recognized, VerificationError>, NodeError> {
         let signed = done.signed();
         let user = self.user(visit, signed.as_ref().and_then(|signed| signed.user))?;
-        let profile = user.as_ref().and_then(|(key, _)| visit.scene.app.views().entry(key));
+        let profile = user.as_ref().and_then(|(key, _)| visit.context.app.views().entry(key));
         let devices = profile.map(|entry| device::stored(entry.json())).unwrap_or_default();
         Ok(self.ceremony.check(visit, |expected| {
             let signed = signed.ok_or(VerificationError::ClientData)?;
@@ -102,7 +106,7 @@ impl WebAuthnAuthentication {
         }))
     }
 
-    async fn verify(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Step, Fault> {
+    async fn verify(&self, visit: &mut NodeContext<'_, '_>, done: &CredentialResponse) -> Result<Step, NodeError> {
         let Recognized { user, name, device, assertion } = match self.assertion(visit, done)? {
             Ok(recognized) => recognized,
             Err(refused) => {
@@ -110,7 +114,7 @@ impl WebAuthnAuthentication {
                 return Step::to("failure");
             }
         };
-        let Some(counted) = device.used(visit.scene.app, &user, assertion.counter, visit.scene.now).await? else {
+        let Some(counted) = device.used(visit.context.app, &user, assertion.counter, visit.context.now).await? else {
             report(visit, &"the device was removed at the same time");
             return Step::to("failure");
         };
@@ -124,7 +128,7 @@ impl WebAuthnAuthentication {
         match counted {
             Counted::Right => Step::to("success"),
             Counted::Mismatch => {
-                let (realm, node) = (visit.scene.realm, visit.id);
+                let (realm, node) = (visit.context.realm, visit.id);
                 tracing::warn!(
                     %realm, node,
                     "passkey signature counter did not increase; the authenticator may be cloned"
@@ -136,8 +140,8 @@ impl WebAuthnAuthentication {
 }
 
 impl Node for WebAuthnAuthentication {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        let recovery = visit.answers.get(place(self.ceremony.as_script) + 1);
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        let recovery = visit.answers.get(callback_index(self.ceremony.as_script) + 1);
         if self.is_recovery_code_allowed && recovery.is_some_and(|answer| answer.choice() == 0) {
             take_challenge(&mut visit.journey.state);
             return Step::to("recoveryCode");

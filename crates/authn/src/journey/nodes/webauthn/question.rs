@@ -25,7 +25,7 @@ const AUTHENTICATE: &str = include_str!("authenticate.js");
 const WAIT: &str = include_str!("wait.js");
 
 /// A question.
-pub struct Question {
+pub struct CredentialRequest {
     data: Map<String, Value>,
     script: String,
 }
@@ -60,8 +60,8 @@ pub struct Registration<'q> {
     pub selection: Value,
 }
 
-/// Returns the place of the callback for the answer.
-pub const fn place(as_script: bool) -> usize {
+/// Returns the index of the callback for the answer.
+pub const fn callback_index(as_script: bool) -> usize {
     if as_script { 2 } else { 1 }
 }
 
@@ -84,7 +84,7 @@ fn credentials(devices: &[Device]) -> (Value, String) {
     (ids.into_iter().map(|id| json!({"type": "public-key", "id": id})).collect(), script)
 }
 
-impl Question {
+impl CredentialRequest {
     /// Asks for a new credential.
     pub fn register(common: &Common<'_>, registration: Registration<'_>) -> Self {
         let Common { challenge, relying_party, timeout, devices } = common;
@@ -174,7 +174,7 @@ impl Question {
         Self { data: data.flatten().collect(), script }
     }
 
-    /// Returns the callbacks; the one for the answer is at [`place`].
+    /// Returns the callbacks; the one for the answer is at [`callback_index`].
     pub fn callbacks(self, as_script: bool) -> Vec<Callback> {
         let Self { data, script } = self;
         let before = match as_script {
@@ -182,6 +182,6 @@ impl Question {
             false => vec![Callback::metadata(data.clone())],
         };
         let answer = Callback::hidden_value(OUTCOME, "false").with_passkey(data);
-        before.into_iter().map(|callback| callback.meant_as(Purpose::Passkey)).chain([answer]).collect()
+        before.into_iter().map(|callback| callback.with_purpose(Purpose::Passkey)).chain([answer]).collect()
     }
 }

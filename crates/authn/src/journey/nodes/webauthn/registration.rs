@@ -2,17 +2,17 @@
 
 use super::{
     Ceremony,
-    answer::Done,
+    answer::CredentialResponse,
     declined,
     device::{self, Device},
     facts, new_challenge,
-    question::{Common, Question, Registration},
+    question::{Common, CredentialRequest, Registration},
     report,
     storage::{POSTPONED, store},
 };
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::{
@@ -98,23 +98,25 @@ impl Default for WebAuthnRegistration {
 
 impl WebAuthnRegistration {
     /// Returns the accepted algorithms that this server can verify.
-    fn algorithms(&self) -> Result<Vec<Algorithm>, Fault> {
+    fn algorithms(&self) -> Result<Vec<Algorithm>, NodeError> {
         let named = self.accepted_signing_algorithms.iter().filter_map(|name| Algorithm::parse(name));
         let known: Vec<_> = named.filter(|algorithm| Algorithm::ASYMMETRIC.contains(algorithm)).collect();
         if known.is_empty() {
-            Err(Fault::of("none of acceptedSigningAlgorithms can be verified here"))
+            Err(NodeError::of("none of acceptedSigningAlgorithms can be verified here"))
         } else {
             Ok(known)
         }
     }
 
     /// Returns the CAs of the accepted manufacturers; `None` if all are accepted.
-    fn authorities(&self) -> Result<Option<Authorities>, Fault> {
+    fn authorities(&self) -> Result<Option<Authorities>, NodeError> {
         if !has_authorities(&self.trust_store_alias) {
             return Ok(None);
         }
         let each = self.trust_store_alias.match_indices(PEM).map(|(at, _)| &self.trust_store_alias[at..]);
-        Authorities::parse(each).map(Some).ok_or_else(|| Fault::of("trustStoreAlias has a certificate that is invalid"))
+        Authorities::parse(each)
+            .map(Some)
+            .ok_or_else(|| NodeError::of("trustStoreAlias has a certificate that is invalid"))
     }
 
     /// Returns what to ask the browser for. It passes on certificates only for `Direct`.
@@ -123,12 +125,12 @@ impl WebAuthnRegistration {
     }
 
     /// Returns the user handle: the user's id, so that a resident key tells it. Long ones do not fit.
-    fn handle(&self, id: &str) -> Result<String, Fault> {
+    fn handle(&self, id: &str) -> Result<String, NodeError> {
         let handle = URL_SAFE_NO_PAD.encode(id);
         match handle.len() <= MAX_HANDLE_BYTES {
             true => Ok(handle),
             false if self.ceremony.requires_resident_key => {
-                Err(Fault::of("the user name is too long for a resident key"))
+                Err(NodeError::of("the user name is too long for a resident key"))
             }
             false => Ok(URL_SAFE_NO_PAD.encode(sha256(id.as_bytes()))),
         }
@@ -153,9 +155,11 @@ impl WebAuthnRegistration {
         selection
     }
 
-    fn ask(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
+    fn ask(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
         if !matches!(self.fido_certification_level.as_str(), "" | "OFF") {
-            return Err(Fault::of("fidoCertificationLevel needs metadata of manufacturers, which this server has not"));
+            return Err(NodeError::of(
+                "fidoCertificationLevel needs metadata of manufacturers, which this server has not",
+            ));
         }
         let name = visit.username()?;
         let user_id = self.handle(&visit.subject()?.id)?;
@@ -168,7 +172,7 @@ impl WebAuthnRegistration {
         let challenge = new_challenge(&mut visit.journey.state);
         let common = Common {
             challenge: &challenge,
-            relying_party: &self.ceremony.current_relying_party(visit.scene),
+            relying_party: &self.ceremony.current_relying_party(visit.context),
             timeout: self.ceremony.milliseconds(),
             devices: if self.exclude_credentials { &devices } else { &[] },
         };
@@ -185,18 +189,18 @@ impl WebAuthnRegistration {
             algorithms,
             selection: self.selection(),
         };
-        Step::ask(Question::register(&common, registration).callbacks(self.ceremony.as_script))
+        Step::ask(CredentialRequest::register(&common, registration).callbacks(self.ceremony.as_script))
     }
 
     /// Checks the answer. Returns the credential, and the name that the user has given to the device.
     fn credential(
         &self,
-        visit: &mut Visit<'_, '_>,
-        done: &Done,
+        visit: &mut NodeContext<'_, '_>,
+        done: &CredentialResponse,
         authorities: Option<&Authorities>,
     ) -> Result<(Credential, Option<String>), VerificationError> {
         let accepted = self.algorithms().map_err(|_| VerificationError::Key)?;
-        let (is_attested, now) = (self.attestation() != Attestation::None, visit.scene.now.unix_secs());
+        let (is_attested, now) = (self.attestation() != Attestation::None, visit.context.now.unix_secs());
         self.ceremony.check(visit, |expected| {
             let answer = done.registered().ok_or(VerificationError::ClientData)?;
             let credential = register(expected, answer.client_data, &answer.attestation, &accepted, is_attested)?;
@@ -210,7 +214,7 @@ impl WebAuthnRegistration {
         })
     }
 
-    async fn store(&self, visit: &mut Visit<'_, '_>, done: &Done) -> Result<Step, Fault> {
+    async fn store(&self, visit: &mut NodeContext<'_, '_>, done: &CredentialResponse) -> Result<Step, NodeError> {
         let authorities = self.authorities()?;
         let (credential, name) = match self.credential(visit, done, authorities.as_ref()) {
             Ok(credential) => credential,
@@ -232,7 +236,7 @@ impl WebAuthnRegistration {
             state.put_transient("webauthnAttestationType", attestation_type);
             state.put_transient("webauthnDeviceAaguid", model);
         }
-        let device = Device::new(credential, name, visit.scene.now);
+        let device = Device::new(credential, name, visit.context.now);
         if self.postpone_device_profile_storage {
             visit.journey.state.put_transient(POSTPONED, json!(device));
             return Step::to("success");
@@ -242,8 +246,8 @@ impl WebAuthnRegistration {
 }
 
 impl Node for WebAuthnRegistration {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        visit.check_known()?;
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        visit.check_verified()?;
         match self.ceremony.answer(visit) {
             None => self.ask(visit),
             Some(Ok(done)) => self.store(visit, &done).await,

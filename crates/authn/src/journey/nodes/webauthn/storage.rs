@@ -5,8 +5,8 @@ use super::{
     report,
 };
 use crate::journey::{
-    node::{Node, Step, Visit},
-    node_error::Fault,
+    node::{Node, NodeContext, Step},
+    node_error::NodeError,
     nodes::recovery,
     state::Inputs,
 };
@@ -32,14 +32,14 @@ impl Default for WebAuthnDeviceStorage {
 /// Stores a device of the journey's user, of which there may be `most`; zero means any number. New recovery codes go to
 /// the state.
 pub async fn store(
-    visit: &mut Visit<'_, '_>,
+    visit: &mut NodeContext<'_, '_>,
     mut device: Device,
     most: usize,
     has_recovery_codes: bool,
-) -> Result<Step, Fault> {
+) -> Result<Step, NodeError> {
     let key = visit.subject()?;
     let codes = has_recovery_codes.then(|| device.renew_recovery());
-    match device.add(visit.scene.app, &key, if most == 0 { usize::MAX } else { most }).await? {
+    match device.add(visit.context.app, &key, if most == 0 { usize::MAX } else { most }).await? {
         Added::Stored => {}
         Added::TooMany if most > 0 => return Step::to("exceedDeviceLimit"),
         Added::TooMany | Added::Refused => {
@@ -55,8 +55,8 @@ pub async fn store(
 }
 
 impl Node for WebAuthnDeviceStorage {
-    async fn visit(&self, visit: &mut Visit<'_, '_>) -> Result<Step, Fault> {
-        visit.check_known()?;
+    async fn visit(&self, visit: &mut NodeContext<'_, '_>) -> Result<Step, NodeError> {
+        visit.check_verified()?;
         let device = visit.journey.state.get(POSTPONED).and_then(|device| Device::deserialize(device).ok());
         visit.journey.state.remove(POSTPONED);
         match device {

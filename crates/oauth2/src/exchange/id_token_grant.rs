@@ -71,14 +71,14 @@ pub fn retention(app: &AppState, realm: &RealmPath, client: &str) -> Span {
 
 /// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of it
 /// could be exchanged.
-pub fn remembered(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
+pub fn retained_until(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
     until.max(app.views().now() + retention(app, realm, client))
 }
 
 /// Returns until when an ID token that a client presents now counts, and with it all that comes of it. The end of its
 /// grant would be remembered that long, also after the lifetime of ID tokens was lowered (G3). All times are seconds
 /// since the epoch.
-pub fn counts_until(app: &AppState, realm: &RealmPath, client: &str, (iat, exp): (u64, u64)) -> u64 {
+pub fn valid_until(app: &AppState, realm: &RealmPath, client: &str, (iat, exp): (u64, u64)) -> u64 {
     exp.min(iat.saturating_add(memory(app, realm, client))).min(app.views().now().unix_secs() + MIN_MEMORY)
 }
 
