@@ -10,8 +10,8 @@
 //! | OIDC Core §5.3.2   | the profile is that of the ID token's subject                                | [`Provider::profile`] |
 //! | OIDC Discovery §4  | what is not configured comes from the provider's metadata                    | `metadata`            |
 //!
-//! A request belongs to a journey, whose steps the log consumes (ADR 14). So `state`, `nonce` and code count once in the
-//! cluster.
+//! A request belongs to a journey, whose steps the log consumes (ADR 14). So `state`, `nonce` and code count once in
+//! the cluster.
 
 pub mod accounts;
 mod client;

@@ -1,4 +1,5 @@
-//! The parts of an authorization request and of its response. [`authorize`](crate::endpoints::authorize) calls them in order.
+//! The parts of an authorization request and of its response. [`authorize`](crate::endpoints::authorize) calls them in
+//! order.
 //!
 //! | topic                                      | files                                                             |
 //! |--------------------------------------------|-------------------------------------------------------------------|

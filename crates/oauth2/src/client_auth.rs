@@ -97,8 +97,8 @@ pub async fn authenticate(
     Ok(client)
 }
 
-/// Like [`authenticate`] before the barrier, but the client's assertion is not consumed yet. The caller must give the client
-/// nothing until the log has accepted the command that is returned, and can propose it together with the token.
+/// Like [`authenticate`] before the barrier, but the client's assertion is not consumed yet. The caller must give the
+/// client nothing until the log has accepted the command that is returned, and can propose it together with the token.
 ///
 /// # Errors
 /// As [`authenticate`].

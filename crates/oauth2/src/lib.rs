@@ -1,7 +1,7 @@
 //! The OAuth 2.0 and OpenID Connect provider, and the protocols that are built on its tokens.
 //!
 //! To follow a request, start at [`routes`]. It parses the parameters, passes the read barrier, finds the realm, and
-//! calls `handle` in one of the [`endpoints`].
+//! calls `handle` in one of the [`endpoints`]. `optimistic` has the requests that need no read barrier (ADR 8).
 //!
 //! # The provider
 //!
@@ -38,8 +38,8 @@
 //!
 //! # What this crate does not know
 //!
-//! - REST resources. Dynamic client registration writes clients through one, so it is in the crate `quorate-rest`, and the
-//!   server passes its handler to [`routes::configure`].
+//! - REST resources. Dynamic client registration writes clients through one, so it is in the crate `quorate-rest`, and
+//!   the server passes its handler to [`routes::configure`].
 //! - The login and account pages. It redirects to them, and runs journeys only through [`quorate_authn`].
 //! - Listeners, the command line and the configuration file.
 //! - Replication and storage. It reads views and proposes commands through [`quorate_app::app::AppState`].

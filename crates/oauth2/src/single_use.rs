@@ -9,7 +9,8 @@ use quorate_raft::{Stamp, TokenHash};
 #[derive(Default)]
 struct ConsumedHashes(Vec<TokenHash>);
 
-/// Consumes the credential with this hash. Returns false if another request has done that before, on whatever node (G4).
+/// Consumes the credential with this hash. Returns false if another request has done that before, on whatever node
+/// (G4).
 ///
 /// # Errors
 /// Without a decision.

@@ -1,4 +1,5 @@
-//! The interface between the engine and a node type: the trait `Node`, its input [`NodeContext`] and its result [`Step`].
+//! The interface between the engine and a node type: the trait `Node`, its input [`NodeContext`] and its result
+//! [`Step`].
 //!
 //! The node types are in [`nodes`](super::nodes).
 
@@ -125,8 +126,8 @@ impl NodeContext<'_, '_> {
         is_right
     }
 
-    /// Fails if only another provider has told who the user is. Whoever signs in there with somebody's mail address would
-    /// get that person's account. Nodes that change a user or add a device call this first.
+    /// Fails if only another provider has told who the user is. Whoever signs in there with somebody's mail address
+    /// would get that person's account. Nodes that change a user or add a device call this first.
     ///
     /// # Errors
     /// If nothing has proved that the caller is the user.

@@ -1,5 +1,5 @@
-//! The node types, one file per topic, and [`NodeConfig`], which dispatches to them. A node type reads its configuration
-//! with serde and implements the trait in [`node`](super::node).
+//! The node types, one file per topic, and [`NodeConfig`], which dispatches to them. A node type reads its
+//! configuration with serde and implements the trait in [`node`](super::node).
 //!
 //! | topic                                    | implemented in        |
 //! |------------------------------------------|-----------------------|

@@ -1,10 +1,10 @@
 //! Accounts at other providers, and the users whose they are.
 //!
-//! | rule                                                                | implemented in          |
-//! |---------------------------------------------------------------------|-------------------------|
-//! | a user has them as `{provider}-{subject}` in an attribute of AM     | [`ALIASES`]             |
-//! | only journeys write them, for whoever has signed in at the provider | [`can_link`]            |
-//! | an account belongs to one user                                      | [`owner`], [`can_link`] |
+//! | rule                                                                | implemented in            |
+//! |---------------------------------------------------------------------|---------------------------|
+//! | a user has them as `{provider}-{subject}` in an attribute of AM     | [`user_profile::ALIASES`] |
+//! | only journeys write them, for whoever has signed in at the provider | [`can_link`]              |
+//! | an account belongs to one user                                      | [`owner`], [`can_link`]   |
 //!
 //! Nobody gets an account here because of a mail address or a name that a provider tells: people choose these, and some
 //! providers do not check them.

@@ -58,8 +58,8 @@ impl Reference {
         Self { once: Some(once), end: app.views().now() + lifetime + PATIENCE, is_signed }
     }
 
-    /// Creates the reference to a request that came with the browser, signed by the client. It may get several responses,
-    /// as the signed request itself.
+    /// Creates the reference to a request that came with the browser, signed by the client. It may get several
+    /// responses, as the signed request itself.
     pub fn signed(app: &AppState) -> Self {
         Self { once: None, end: app.views().now() + PATIENCE, is_signed: true }
     }

@@ -9,7 +9,8 @@ use quorate_raft::{ClientId, RealmPath, Seq};
 use std::{ops::Deref, sync::Arc};
 
 /// Client that has authenticated in this request, or a public client that has sent its id. Only
-/// [`authenticate`](super::authenticate) and the functions below create values of this type, so holding one is the proof.
+/// [`authenticate`](super::authenticate) and the functions below create values of this type, so holding one is the
+/// proof.
 #[derive(Clone, Debug)]
 pub struct AuthenticatedClient(ClientData);
 
@@ -27,8 +28,8 @@ impl AuthenticatedClient {
         Self(data)
     }
 
-    /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches no
-    /// other client; this takes the place of a secret (RFC 6749 §4.2).
+    /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches
+    /// no other client; this takes the place of a secret (RFC 6749 §4.2).
     pub fn at_redirection(id: &str, client: Arc<Client>, fence: Seq, _registered: &Target) -> Self {
         Self(ClientData { id: id.into(), client, fence })
     }

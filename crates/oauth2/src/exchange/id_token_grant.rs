@@ -1,5 +1,6 @@
 //! Authorization behind an ID token. An ID token tells a client who signed in; when it comes back to be exchanged, the
-//! server must also know what was authorized, and whether that has ended. A claim that only this cluster can read says so.
+//! server must also know what was authorized, and whether that has ended. A claim that only this cluster can read says
+//! so.
 
 use super::origin::Origin;
 use crate::{
@@ -69,8 +70,8 @@ pub fn retention(app: &AppState, realm: &RealmPath, client: &str) -> Span {
     Span::from_secs(memory(app, realm, client))
 }
 
-/// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of it
-/// could be exchanged.
+/// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of
+/// it could be exchanged.
 pub fn retained_until(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
     until.max(app.views().now() + retention(app, realm, client))
 }

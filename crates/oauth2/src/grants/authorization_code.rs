@@ -93,8 +93,8 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
 }
 
 /// Returns the authorization behind a code, as this node's views show it. This is enough to prepare the tokens; the log
-/// decides whether the code is valid. Codes of another client or realm fail here, so that no client can consume or revoke
-/// another's code.
+/// decides whether the code is valid. Codes of another client or realm fail here, so that no client can consume or
+/// revoke another's code.
 fn peek(asked: &TokenRequest<'_>, realm: &RealmPath, hash: &TokenHash) -> Result<Arc<Authorization>> {
     let stored = asked.http.app.views().code(hash).ok_or_else(|| refused(asked, UNKNOWN))?;
     let authorization = &stored.authorization;

@@ -33,7 +33,8 @@ use quorate_crypto::secrets;
 use quorate_raft::blacklist::Spend;
 use std::sync::Arc;
 
-/// Issues a token to the client itself (RFC 6749 §4.4). `assertion` consumes the client's assertion, if that is still to be done.
+/// Issues a token to the client itself (RFC 6749 §4.4). `assertion` consumes the client's assertion, if that is still
+/// to be done.
 ///
 /// # Errors
 /// See RFC 6749 §5.2.

@@ -6,7 +6,7 @@
 //! | AM            | an opaque token is looked up by its hash; log time decides     | `Views::access`                  |
 //! | AM            | a JWT: signature, `cts`, `tokenName`, `iss`, time, blacklist   | [`client_based::read`], [`find`] |
 //! | AM            | a macaroon: signature, discharges, caveats                     | [`macaroon::unwrap`], [`find`]   |
-//! | G3            | client and owner still exist, are active and were not replaced | `are_current`                    |
+//! | G3            | client and owner still exist, are active and were not replaced | `principals::are_current`        |
 //! | G2            | the read barrier, or the request's log entry, confirms this    | `request::Reads`                 |
 
 use super::{

@@ -95,8 +95,8 @@ impl ActiveToken {
         }
     }
 
-    /// Returns the properties that differ from the usual ones. Of a client-based token, those that only this cluster can
-    /// read are left out: [`AccessClaims::hidden`] has them.
+    /// Returns the properties that differ from the usual ones. Of a client-based token, those that only this cluster
+    /// can read are left out: [`AccessClaims::hidden`] has them.
     pub fn modification(&self) -> Modification {
         match self {
             Self::Opaque(token) => Modification::from_text(&token.template.extra),

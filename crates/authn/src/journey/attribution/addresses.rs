@@ -27,8 +27,8 @@ fn addresses(collected: &Map<String, Value>) -> impl Iterator<Item = (&String, &
     collected.iter().filter(|(name, value)| *name != PASSWORD && value.as_str().is_some_and(|text| text.contains('@')))
 }
 
-/// Whether this journey has verified a password or another factor. Unlike [`NodeContext::is_verified`], a second factor alone
-/// counts, and the session that the journey renews does not.
+/// Whether this journey has verified a password or another factor. Unlike [`NodeContext::is_verified`], a second factor
+/// alone counts, and the session that the journey renews does not.
 fn is_verified(journey: &Journey) -> bool {
     journey.subject.is_some() || !journey.attribution.factors.is_empty()
 }
