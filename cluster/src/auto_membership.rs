@@ -9,42 +9,19 @@
 //! So a minority changes nothing, and the rules of `volumes` hold.
 
 use crate::{
-    Shared,
-    admin::{AdminError, Client, Operation},
-    health::Role,
-    status::{Condition, MemberStatus},
-    volumes::Step,
+    admin::Client,
+    settings::{Joining, Removal},
+    shared::Shared,
+    wire::{
+        admin::{AdminError, Operation},
+        health::Role,
+        status::{Condition, MemberStatus},
+        volumes::Step,
+    },
 };
 use quorate_raft::ActorSet;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
-
-/// Settings for members that come and go by themselves.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AutoMembership {
-    /// When this node asks for a vote; `None` for never.
-    pub joining: Option<Joining>,
-    /// When this node, as the leader, removes others; `None` for never.
-    pub removal: Option<Removal>,
-}
-
-/// Settings of a node that asks for a vote.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Joining {
-    /// Time without a vote or without a leader, after which it asks.
-    pub after: Duration,
-    /// Peer addresses of the nodes that it asks.
-    pub contacts: Vec<String>,
-}
-
-/// Settings of a leader that removes silent members.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Removal {
-    /// Time for which a member has not responded.
-    pub after: Duration,
-    /// Number of voters that always remain.
-    pub fewest_voters: usize,
-}
 
 /// Returns the interval at which a condition is checked that has to last for `time`.
 fn interval(time: Duration) -> Duration {

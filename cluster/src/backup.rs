@@ -25,8 +25,9 @@ mod download;
 pub use download::Freshness;
 
 use crate::{
-    AdminError, ClusterId, Node,
-    types::{Entry, LogId, SnapshotMeta, TypeConfig, Vote},
+    shared::Node,
+    types::{ClusterId, Entry, LogId, SnapshotMeta, TypeConfig, Vote},
+    wire::admin::AdminError,
 };
 use futures_util::stream;
 use openraft::{

@@ -15,10 +15,8 @@
 //! | a single voter                          | its clock counts, see [`SETTLING`](quorate_raft::time::SETTLING)     |
 
 use crate::{
-    Node, Shared,
-    admin::AdminError,
-    health::Role,
-    wire::{PeerResponse, Request},
+    shared::{Node, Shared},
+    wire::{PeerResponse, Request, admin::AdminError, health::Role},
     write::Written,
 };
 use futures_util::future::join_all;

@@ -5,8 +5,8 @@
 //! tells which one is right.
 
 use crate::{
-    Node, Shared,
-    peers::lock,
+    shared::{Node, Shared},
+    sync::lock,
     wire::{PeerResponse, Request},
 };
 use futures_util::future::join_all;

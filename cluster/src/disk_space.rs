@@ -7,7 +7,7 @@
 //! | less than what is needed         | transfers leadership; as leader, accepts only revocations, logouts and deletions |
 //! | less than a quarter of [`FLOOR`] | as follower, accepts no entries either; the leader sends them again later        |
 
-use crate::Shared;
+use crate::shared::Shared;
 use quorate_raft::{ActorSet, Command, documents::Change, signals::StreamStep};
 use std::{
     sync::{

@@ -13,7 +13,7 @@
 //! A follower that finds a conflict keeps its data and leaves the cluster, as a node with an outdated directory does.
 
 use crate::{
-    Shared,
+    shared::Shared,
     types::{Entry, LogId, SnapshotMeta, Vote},
 };
 use quorate_raft::{ActorSet, store::Divergence};

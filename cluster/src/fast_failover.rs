@@ -9,7 +9,7 @@
 //! firewall, or a mistake of an operator, cannot replace a working leader. If there are no such signs (a suspended
 //! process, a lost host, a cut cable), the normal election timeout applies.
 
-use crate::{Shared, health::Role};
+use crate::{shared::Shared, wire::health::Role};
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_raft::ActorSet;
 use std::{io, sync::Arc, time::Duration};

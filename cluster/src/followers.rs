@@ -1,6 +1,6 @@
 //! The other members, as their leader sees them.
 
-use crate::{Node, health::members};
+use crate::{health::members, shared::Node};
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use quorate_raft::ActorSet;
 use std::time::Duration;

@@ -2,9 +2,10 @@
 //! Questions and responses are opaque here.
 
 use crate::{
-    Member, Node, Shared, Space,
+    disk_space::Space,
     peers::Connection,
-    wire::{Blob, Hello, PeerResponse, Purpose, Request},
+    shared::{Node, Shared},
+    wire::{Blob, Hello, PeerResponse, Purpose, Request, health::Member},
 };
 use futures_util::future::join_all;
 use quorate_raft::ActorSet;

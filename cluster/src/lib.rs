@@ -40,8 +40,10 @@ pub mod read;
 mod restart;
 mod server;
 pub mod settings;
+mod shared;
 mod socket;
 pub mod status;
+mod sync;
 pub mod tls;
 pub mod types;
 mod upgrade;
@@ -50,24 +52,27 @@ pub mod wire;
 mod worker_queue;
 mod write;
 
-pub use admin::{AdminError, Operation};
 pub use digests::Agreement;
 pub use disk_space::Space;
 pub use followers::Follower;
-pub use health::{Health, Member, Reason, Role};
 pub use propose::ProposeError;
 pub use quorate_raft::store::Peer;
 pub use read::ReadError;
 pub use settings::{Invalid, Limits, Settings, Timing};
+pub use shared::{Fatal, Node};
 pub use tls::{Security, SecurityError};
 pub use types::ClusterId;
-pub use upgrade::Levels;
+pub use wire::admin::{AdminError, AdminResponse, Operation};
+pub use wire::health::{Health, Member, Reason, Role};
+pub use wire::status::Levels;
 
 use crate::{
     health::HealthState,
     network::Network,
-    peers::{Caller, Peers, lock},
+    peers::{Caller, Peers},
     propose::Admission,
+    shared::{Shared, Store},
+    sync::lock,
     tls::Transport,
     types::Raft,
     worker_queue::WorkerQueues,
@@ -75,7 +80,7 @@ use crate::{
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
     ActorSet, Command, Outcome, Proposal, Stamp,
-    store::{self, Applied, Growth, Identity, Opened, Released, Saved, Snapshots},
+    store::{self, Opened},
     time::ClockEstimate,
     vote_check::VoteCheck,
 };
@@ -83,7 +88,7 @@ use std::{
     future::Future,
     io,
     net::SocketAddr,
-    sync::{Arc, Mutex, OnceLock, PoisonError, RwLock},
+    sync::{Arc, Mutex, OnceLock, RwLock},
     time::Duration,
 };
 use tokio::{
@@ -123,84 +128,6 @@ pub enum StartError {
     Raft(String),
 }
 
-/// Fatal error: the process has to end.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fatal {
-    /// The store failed and must not be written again.
-    #[error("the store failed: {0}")]
-    Store(String),
-    /// The raft core ended.
-    #[error("Raft stopped: {0}")]
-    Raft(String),
-    /// A background task of the node ended. This is a bug.
-    #[error("a background task of the node stopped unexpectedly")]
-    Task,
-}
-
-/// State that the modules of this crate share.
-pub(crate) struct Shared<A: ActorSet> {
-    settings: Settings,
-    peer_addr: SocketAddr,
-    raft: Raft<A>,
-    actors: Arc<A>,
-    peers: Arc<Peers>,
-    applied: watch::Receiver<Applied>,
-    growth: Arc<Growth>,
-    leader: watch::Receiver<Option<u64>>,
-    health: watch::Receiver<Health>,
-    admission: Admission,
-    write_queue: write::WriteQueue,
-    clock_estimate: ClockEstimate,
-    queues: WorkerQueues,
-    vote_check: VoteCheck,
-    vote_delays: Mutex<read::vote_check::Delays>,
-    health_state: HealthState,
-    clocks: clocks::Clocks,
-    disk_space: disk_space::DiskMonitor,
-    comparisons: Mutex<digests::Comparisons>,
-    responder: OnceLock<inquiry::Responder>,
-    volumes: volumes::Volumes,
-    restart: Arc<restart::Restart>,
-    saved: Saved,
-    /// Locked during a membership change.
-    changing: tokio::sync::Mutex<()>,
-    departed: mpsc::Sender<u64>,
-    store: Mutex<Option<Store>>,
-    failed: watch::Receiver<Option<Fatal>>,
-    stop: CancellationToken,
-    released: tokio::sync::Mutex<Option<Released>>,
-}
-
-/// Parts of the store that keep it open. Dropped when the node stops.
-struct Store {
-    snapshots: Snapshots,
-    identity: Identity,
-}
-
-impl<A: ActorSet> Shared<A> {
-    fn snapshots(&self) -> Option<Snapshots> {
-        lock(&self.store).as_ref().map(|store| store.snapshots.clone())
-    }
-
-    /// Makes this node a member of `cluster`, durably.
-    async fn join(&self, cluster: ClusterId) -> io::Result<()> {
-        let identity = lock(&self.store).as_ref().map(|store| store.identity.clone());
-        identity.ok_or(io::ErrorKind::NotConnected)?.claim_cluster(cluster.0).await?;
-        *self.peers.caller.cluster.write().unwrap_or_else(PoisonError::into_inner) = Some(cluster);
-        tracing::info!(node = self.settings.node_id, %cluster, "joined the cluster");
-        Ok(())
-    }
-}
-
-/// A running node. Cheap to clone; all clones are the same node.
-pub struct Node<A: ActorSet>(Arc<Shared<A>>);
-
-impl<A: ActorSet> Clone for Node<A> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
-}
-
 /// Opens the store, joins or creates the cluster, and serves peers. Returns as soon as the node runs. Its [`Health`]
 /// tells whether it has caught up and has a leader. Needs the multi-thread tokio runtime of the caller.
 ///
@@ -229,7 +156,7 @@ pub async fn start<A: ActorSet>(settings: Settings, actors: Arc<A>) -> Result<No
         (known, _) => known.map(ClusterId),
     };
 
-    let held = volumes::Mark::of(&mut log).await.map_err(StartError::Store)?;
+    let held = wire::volumes::Mark::of(&mut log).await.map_err(StartError::Store)?;
     let volumes = volumes::Volumes::new(&settings.data_dir, (settings.random)());
     let (restart, saved) = (Arc::new(restart::Restart::new(id, held)), log.saved());
     let level = Box::new({
@@ -504,7 +431,7 @@ impl<A: ActorSet> Node<A> {
     ///
     /// # Errors
     /// See [`AdminError`].
-    pub async fn admin(&self, operation: Operation) -> Result<admin::AdminResponse, AdminError> {
+    pub async fn admin(&self, operation: Operation) -> Result<AdminResponse, AdminError> {
         self.0.admin(operation, true).await
     }
 

@@ -1,6 +1,6 @@
 //! Background tasks: advance log time, limit the size of the log, and monitor the disk.
 
-use crate::{Shared, types::LogId};
+use crate::{shared::Shared, types::LogId};
 use openraft::async_runtime::watch::WatchReceiver;
 use quorate_raft::{ActorSet, Command, store::Progress};
 use std::{sync::Arc, time::Duration};

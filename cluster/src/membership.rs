@@ -13,12 +13,17 @@
 //! Only one change is made at a time. The leader completes a change that a former leader left unfinished.
 
 use crate::{
-    Shared,
-    admin::{AdminError, AdminResponse, Operation, Status},
-    health::{Role, members},
+    health::members,
+    shared::Shared,
     types::{ClusterId, Metrics},
-    volumes::{Report, ReportResult, Volume},
-    wire,
+    volumes::ReportResult,
+    wire::{
+        self,
+        admin::{AdminError, AdminResponse, Operation},
+        health::Role,
+        status::Status,
+        volumes::{Report, Volume},
+    },
 };
 use openraft::{
     ChangeMembers, Instant as _,
@@ -331,7 +336,7 @@ mod ports;
 #[cfg(test)]
 mod tests {
     use super::ports::free_port;
-    use crate::{Node, Security, Settings, start};
+    use crate::{Security, Settings, shared::Node, start};
     use openraft::{EntryPayload, Membership, async_runtime::watch::WatchReceiver};
     use quorate_raft::{Stamp, state::PlainActors, store::Peer};
     use std::{

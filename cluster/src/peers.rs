@@ -5,11 +5,13 @@
 //! a request may have reached the peer: [`CallError::NotSent`] means that it certainly did not.
 
 use crate::{
+    sync::lock,
     tls::{Reader, Transport, Writer},
     types::{ClusterId, LogId, Vote},
-    volumes::Mark,
-    wire::{self, Frames, Hello, MAX_FRAME, MAX_HELLO, PeerRejection, PeerResponse, Purpose, Request, WireError},
-    worker_queue::QUEUES,
+    wire::{
+        self, Frames, Hello, MAX_FRAME, MAX_HELLO, PeerRejection, PeerResponse, Purpose, Request, WireError,
+        volumes::Mark,
+    },
 };
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -18,7 +20,7 @@ use std::{
     collections::HashMap,
     io,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, RwLock,
+        Arc, Mutex, PoisonError, RwLock,
         atomic::{AtomicU32, AtomicU64, Ordering},
     },
     time::Duration,
@@ -59,11 +61,6 @@ pub(crate) enum CallError {
     /// No response in time; the request may have arrived.
     #[error("the request timed out")]
     Late,
-}
-
-/// Locks a mutex and ignores poisoning: no critical section leaves a value half changed when it panics.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Requests that wait for their responses.
@@ -591,3 +588,7 @@ impl Peers {
         self.known.write().unwrap_or_else(PoisonError::into_inner).clear();
     }
 }
+
+/// Number of worker queues, the common one included. More threads share that one, because each queue has its own
+/// connections and messages, and the leader serves those of all nodes.
+pub(crate) const QUEUES: usize = 5;

@@ -17,8 +17,8 @@
 //! replaces the rejected one. Otherwise the outcome of the other copies is unknown.
 
 use crate::{
-    Shared,
     peers::CallError,
+    shared::Shared,
     wire::{PeerResponse, Request},
     worker_queue::{Proposed, WorkerQueue},
     write::Written,

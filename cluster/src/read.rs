@@ -43,8 +43,9 @@
 pub(crate) mod vote_check;
 
 use crate::{
-    Shared,
-    peers::{CallError, lock},
+    peers::CallError,
+    shared::Shared,
+    sync::lock,
     wire::{PeerResponse, Request},
     worker_queue::WorkerQueue,
     write::Written,

@@ -17,11 +17,14 @@
 //! [`Timing::restart_wait`](crate::Timing::restart_wait): a host that is gone for good must not block a quorum forever.
 
 use crate::{
-    Shared,
     peers::Peer,
+    shared::Shared,
     types::VoteRequest,
-    volumes::{Mark, REQUEST_TIMEOUT, Report, ReportResult, Volume},
-    wire::Request,
+    volumes::{REQUEST_TIMEOUT, ReportResult},
+    wire::{
+        Request,
+        volumes::{Mark, Report, Volume},
+    },
 };
 use futures_util::future::join_all;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};

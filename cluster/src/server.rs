@@ -5,9 +5,9 @@
 //! unexpected message closes the connection, and has no other effect.
 
 use crate::{
-    Shared,
     membership::ADMIN_TIMEOUT,
     peers::flush_queue,
+    shared::Shared,
     tls::{Reader, Writer},
     types::{AppendResponse, Vote},
     wire::{

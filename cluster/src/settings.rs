@@ -1,6 +1,6 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
-use crate::{auto_membership::AutoMembership, tls::Security};
+use crate::tls::Security;
 use quorate_raft::{Stamp, store::Peer};
 use std::{collections::BTreeMap, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
@@ -202,4 +202,31 @@ impl fmt::Debug for Settings {
             .field("limits", &self.limits)
             .finish_non_exhaustive()
     }
+}
+
+/// Settings for members that come and go by themselves.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AutoMembership {
+    /// When this node asks for a vote; `None` for never.
+    pub joining: Option<Joining>,
+    /// When this node, as the leader, removes others; `None` for never.
+    pub removal: Option<Removal>,
+}
+
+/// Settings of a node that asks for a vote.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Joining {
+    /// Time without a vote or without a leader, after which it asks.
+    pub after: Duration,
+    /// Peer addresses of the nodes that it asks.
+    pub contacts: Vec<String>,
+}
+
+/// Settings of a leader that removes silent members.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Removal {
+    /// Time for which a member has not responded.
+    pub after: Duration,
+    /// Number of voters that always remain.
+    pub fewest_voters: usize,
 }

@@ -2,7 +2,8 @@
 //! directory, so it is open only to those who can read and change the data anyway.
 
 use crate::{
-    Shared, server,
+    server,
+    shared::Shared,
     tls::{Reader, Writer},
 };
 use quorate_raft::ActorSet;

@@ -17,10 +17,9 @@
 pub mod members;
 pub mod pem;
 
-use crate::{Node, peers::lock};
+use crate::sync::lock;
 use members::{RejectionLog, Verifier};
 use pem::{FileName, Validity};
-use quorate_raft::ActorSet;
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
     client::{Resumption, WebPkiServerVerifier},
@@ -303,28 +302,6 @@ impl<S: AsyncRead + Unpin> AsyncRead for Watched<S> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let read = ready!(Pin::new(&mut self.stream).poll_read(cx, buffer));
         Poll::Ready(read.inspect_err(|error| self.credentials.rejections.log(&self.addr, error)))
-    }
-}
-
-impl<A: ActorSet> Node<A> {
-    /// Reads the certificate files of the peer port again. New connections use the new certificates, open connections
-    /// continue. Files that cannot be used change nothing.
-    ///
-    /// # Errors
-    /// See [`SecurityError`].
-    pub fn reload_certificates(&self) -> Result<(), SecurityError> {
-        match &self.0.peers.caller.transport {
-            Transport::Tls(credentials) => credentials.reload(),
-            Transport::Plain | Transport::Closed => Ok(()),
-        }
-    }
-
-    /// Returns the certificates that the peer port uses.
-    pub fn certificates(&self) -> Vec<Expiration> {
-        match &self.0.peers.caller.transport {
-            Transport::Tls(credentials) => credentials.configs().expirations.clone(),
-            Transport::Plain | Transport::Closed => Vec::new(),
-        }
     }
 }
 

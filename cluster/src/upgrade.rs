@@ -2,46 +2,21 @@
 //! and ends the possibility of a rollback (ADR 35).
 
 use crate::{
-    Node, Shared,
-    admin::AdminError,
     peers::{CallError, Connection},
     propose::ProposeError,
-    wire::{Hello, PeerResponse, Purpose, Request},
+    shared::{Node, Shared},
+    wire::{
+        Hello, PeerResponse, Purpose, Request,
+        admin::AdminError,
+        status::{Levels, older_build},
+    },
 };
 use futures_util::future::join_all;
 use quorate_raft::{ActorSet, Command, FormatLevel, Outcome};
-use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 /// Timeout for a node to report its level.
 const TIMEOUT: Duration = Duration::from_secs(3);
-
-/// Format levels in a cluster. They are numbers, because a member may support one that this build does not know. The
-/// fields are part of the format.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Levels {
-    /// Level of the cluster, as far as the reporting node has applied the log.
-    pub cluster: u16,
-    /// Highest level that each member supports; `None` if it does not respond.
-    pub members: BTreeMap<u64, Option<u16>>,
-}
-
-impl Levels {
-    /// Returns why the cluster cannot rise to `level` now. A member that does not respond may return with an older build.
-    pub fn blocker_for(&self, level: FormatLevel) -> Option<String> {
-        self.members.iter().find_map(|(id, supported)| match *supported {
-            None => {
-                Some(format!("node {id} does not respond: start it with this build, or remove it from the cluster"))
-            }
-            Some(supported) if supported < level.into() => Some(older_build(*id, supported, level)),
-            Some(_) => None,
-        })
-    }
-}
-
-fn older_build(id: u64, supported: u16, needed: FormatLevel) -> String {
-    format!("node {id} runs an older build, which supports format level {supported} but not {needed}: upgrade it first")
-}
 
 impl<A: ActorSet> Shared<A> {
     /// Asks every member for the highest level that it supports.

@@ -29,16 +29,17 @@
 //! | `SupportedLevel` → `SupportedLevel`              | ask for the highest format level that the other node supports |
 //! | `Digests` → `Digests`                            | nodes compare digests of their state                          |
 
+pub mod admin;
+pub mod health;
 mod levels;
+pub mod status;
+pub mod volumes;
 
-use crate::{
-    admin::{self, AdminError},
-    types::{
-        AppendRequest, AppendResponse, ClusterId, SnapshotMeta, TransferRequest, TransferResponse, Vote, VoteRequest,
-        VoteResponse,
-    },
-    volumes::{Mark, Report},
+use crate::types::{
+    AppendRequest, AppendResponse, ClusterId, SnapshotMeta, TransferRequest, TransferResponse, Vote, VoteRequest,
+    VoteResponse,
 };
+use admin::AdminError;
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use quorate_raft::{
@@ -48,6 +49,7 @@ use quorate_raft::{
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{marker::PhantomData, sync::Arc};
 use tokio_util::codec::Decoder;
+use volumes::{Mark, Report};
 
 /// Protocol version of this build.
 pub const VERSION: u8 = 2;
@@ -406,15 +408,14 @@ impl<T: DeserializeOwned> Decoder for Frames<T> {
 
 #[cfg(test)]
 mod tests {
+    use super::admin::Operation;
+    use super::health::{Health, Member, Reason, Role};
+    use super::status::Levels;
+    use super::status::Status;
+    use super::status::{ClusterStatus, Condition, MemberStatus};
+    use super::volumes::{Step, Volume};
     use super::*;
-    use crate::{
-        admin::{Operation, Status},
-        health::{Health, Member, Reason, Role},
-        status::{ClusterStatus, Condition, MemberStatus},
-        types::LogId,
-        upgrade::Levels,
-        volumes::{Step, Volume},
-    };
+    use crate::types::LogId;
     use openraft::{Membership, StoredMembership, entry::RaftEntry, vote::RaftLeaderId};
     use quorate_raft::{Batch, Command, FormatLevel, ProposalId, Stamp, formats::Leveled, store::Peer};
 

@@ -7,10 +7,10 @@
 //! Both kinds run the same code, `read` and `propose`. A busy thread delays only its own queue.
 
 use crate::{
-    Node, Shared,
-    peers::{Peer, QueueLinks},
+    peers::{Peer, QUEUES, QueueLinks},
     propose::{self, Waiting},
     read::{self, Reads},
+    shared::{Node, Shared},
 };
 use quorate_raft::ActorSet;
 use std::{
@@ -18,10 +18,6 @@ use std::{
     thread::{self, ThreadId},
 };
 use tokio::sync::mpsc;
-
-/// Number of worker queues, the common one included. More threads share that one, because each queue has its own
-/// connections and messages, and the leader serves those of all nodes.
-pub(crate) const QUEUES: usize = 5;
 
 /// Reads and proposals that wait together.
 pub(crate) struct WorkerQueue {

@@ -9,8 +9,8 @@
 //! the requests. So the writer then lets other threads go first. On an idle machine there are none, and nobody waits.
 
 use crate::{
-    Shared,
     propose::{BATCH_BYTES, BATCH_PROPOSALS},
+    shared::Shared,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::errors::{ClientWriteError, RaftError};

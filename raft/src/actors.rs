@@ -1,15 +1,11 @@
-//! Interface between the log and the live state. Each part of the state belongs to one actor. [`ActorSet`] is
-//! implemented by actix actors in production, and by a plain value in tests and the simulation.
+//! The state of one actor, and how it applies committed commands. Each part of the state belongs to one actor.
 
 use crate::{
-    command::{Batch, Command, Outcome},
     events::Report,
-    formats::FormatLevel,
     ids::{ProposalId, Seq},
-    state::{Frozen, State},
+    outcome::Outcome,
     time::Stamp,
 };
-use std::future::Future;
 
 /// Committed command, with its log position and time.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,51 +20,6 @@ pub struct Committed<C> {
     pub deadline: Stamp,
     /// Command to apply.
     pub command: C,
-}
-
-/// Holds the live state, and applies changes to it in log order, one call at a time.
-pub trait ActorSet: Send + Sync + 'static {
-    /// Applies committed commands with [`apply`](crate::apply::apply), and returns their outcomes in the same order.
-    /// Afterwards, read views show the changes.
-    fn apply(&self, batch: Vec<Committed<Command>>) -> impl Future<Output = Vec<Outcome>> + Send;
-
-    /// Returns the state between two calls of `apply`. This is cheap, because data are copied only on a later write.
-    fn freeze(&self) -> impl Future<Output = Frozen> + Send;
-
-    /// Replaces the state, at the start and after a snapshot was received.
-    fn install(&self, state: State) -> impl Future<Output = ()> + Send;
-
-    /// Returns the format level of the applied state. The cluster's may be higher, but never lower.
-    fn level(&self) -> FormatLevel;
-}
-
-/// Log time. Entries have the timestamps of their leaders, and a new leader's may be behind the old one's.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Clock(Stamp);
-
-impl Clock {
-    /// Creates a clock at `now`.
-    pub const fn at(now: Stamp) -> Self {
-        Self(now)
-    }
-
-    /// Returns the current log time.
-    pub const fn now(self) -> Stamp {
-        self.0
-    }
-
-    /// Returns the proposals of the entry at `index`, with their positions and times.
-    pub fn commit(&mut self, index: u64, batch: Batch) -> impl Iterator<Item = Committed<Command>> + use<> {
-        self.0 = self.0.max(batch.at);
-        let at = self.0;
-        (0u16..).zip(batch.proposals).map(move |(position, proposal)| Committed {
-            seq: Seq::new(index, position),
-            at,
-            id: proposal.id,
-            deadline: proposal.deadline,
-            command: proposal.command,
-        })
-    }
 }
 
 /// Part of the state that a single actor holds and changes.

@@ -22,8 +22,8 @@
 use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     limits::{MAX_ATTEMPTS, MAX_COUNTS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -4,9 +4,9 @@
 use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     ids::ProposalId,
     limits::{MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -7,11 +7,11 @@ use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
     codec,
-    command::{Outcome, Refusal},
     events::Report,
     formats::{self, FormatLevel},
     ids::{ProposalId, RealmPath, Seq},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
 };
 use serde::{Deserialize, Serialize};

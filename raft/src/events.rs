@@ -5,7 +5,6 @@
 
 use crate::{
     blacklist::BlacklistJti,
-    command::Command,
     documents::{DocumentKey, Kind},
     grant_sets::RevokeGrant,
     ids::{ClientId, GrantId, OwnerId, RealmPath, Seq},
@@ -151,15 +150,6 @@ pub enum Revocation {
     Grant(RevokeGrant),
     /// See [`BlacklistJti`].
     Jti(BlacklistJti),
-}
-
-impl From<Revocation> for Command {
-    fn from(revocation: Revocation) -> Self {
-        match revocation {
-            Revocation::Grant(revoke) => Self::RevokeGrant(revoke),
-            Revocation::Jti(revoke) => Self::BlacklistJti(revoke),
-        }
-    }
 }
 
 /// Report of an actor to [`signals`](crate::signals).

@@ -28,11 +28,11 @@ use self::{
 use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     events::{Fact, Report, TokenName},
     ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq},
     limits::{CODE_MARGIN_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
     live_tokens::{LiveTokens, TokenId},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::{Challenge, TokenHash},
 };

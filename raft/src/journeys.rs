@@ -13,10 +13,10 @@
 use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     expiring::{Expiring, ExpiringMap},
     ids::ProposalId,
     limits::{MAX_JOURNEY_BYTES, MAX_JOURNEYS, MAX_JOURNEYS_BYTES, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -18,6 +18,7 @@
 //! | R-7 | expired items are removed: the state depends only on live items    | `tests/replicated/properties.rs`                  |
 //! | R-8 | no copy of a proposal has an effect after its outcome is forgotten | `apply::split`, `tests/replicated/properties.rs`  |
 
+pub mod actor_set;
 pub mod actors;
 pub mod apply;
 pub mod attempts;
@@ -34,6 +35,7 @@ pub mod ids;
 pub mod journeys;
 pub mod limits;
 pub mod live_tokens;
+pub mod outcome;
 pub mod sessions;
 pub mod signals;
 pub mod state;
@@ -43,16 +45,18 @@ pub mod token;
 pub mod transactions;
 pub mod vote_check;
 
-pub use actors::{ActorSet, ActorState, Committed};
+pub use actor_set::ActorSet;
+pub use actors::{ActorState, Committed};
 pub use attempts::Attempts;
 pub use blacklist::Blacklist;
-pub use command::{Batch, Command, Outcome, Proposal, Refusal};
+pub use command::{Batch, Command, Proposal};
 pub use documents::{Document, DocumentKey, Documents, Kind, Precondition, Write};
 pub use formats::FormatLevel;
 pub use grant_sets::{AccessToken, GrantSets};
 pub use ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq};
 pub use journeys::Journeys;
 pub use live_tokens::{LiveTokens, TokenId};
+pub use outcome::{Outcome, Refusal};
 pub use sessions::{Session, SessionData, Sessions};
 pub use signals::Signals;
 pub use state::{Frozen, State};

@@ -10,11 +10,11 @@
 use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     documents::{DocumentKey, Kind},
     events::{Ending, Fact, Report, Whose},
     ids::{ProposalId, RealmPath, Seq},
     limits::{MAX_OUTCOMES, MAX_PROPERTY_BYTES, MAX_SESSIONS, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

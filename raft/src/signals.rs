@@ -17,7 +17,6 @@ pub use feed::{Feed, Record, Status, Stream};
 use crate::{
     actors::{Committed, Reported, Task},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     documents::{DocumentKey, Kind},
     events::{Event, Fact, Report, StreamId},
     ids::{ProposalId, RealmPath, Seq},
@@ -25,6 +24,7 @@ use crate::{
         MAX_ACKNOWLEDGED, MAX_EVENTS, MAX_OUTCOMES, MAX_STREAM_BYTES, MAX_STREAMS, MAX_STREAMS_OF, PROPOSAL_WINDOW_MS,
         VERIFICATION_PAUSE_MS,
     },
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
 };
 use serde::{Deserialize, Serialize};

@@ -1,12 +1,13 @@
 //! All replicated state: as one plain value, as a frozen copy, and as the parts of a snapshot.
 
 use crate::{
-    actors::{ActorSet, ActorState, Clock, Committed, Decided, Reported, Task, run},
+    actor_set::{ActorSet, Clock},
+    actors::{ActorState, Committed, Decided, Reported, Task, run},
     apply::{Executor, apply},
     attempts::{AttemptCommand, Attempts, Counter},
     blacklist::{Blacklist, BlacklistCommand},
     codec::{self, CodecError},
-    command::{Command, Outcome},
+    command::Command,
     documents::{Document, DocumentCommand, DocumentKey, Documents},
     formats::{FormatLevel, Leveled},
     grant_sets::{
@@ -17,6 +18,7 @@ use crate::{
     journeys::{JourneyCommand, Journeys, SuspendedJourney},
     limits::SHARDS,
     live_tokens::TokenId,
+    outcome::Outcome,
     sessions::{Session, SessionCommand, Sessions},
     signals::{SignalCommand, Signals, Stored},
     time::Stamp,

@@ -57,10 +57,7 @@ pub use machine::{Applied, Machine};
 pub use runtime::Runtime;
 pub use snapshot::{Growth, SnapshotHandle, SnapshotReceiver, Snapshots, Sum};
 
-use crate::{
-    actors::ActorSet,
-    command::{Batch, Outcome},
-};
+use crate::{actor_set::ActorSet, command::Batch, outcome::Outcome};
 use fatal::FailStop;
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
 use serde::{Deserialize, Serialize};

@@ -14,11 +14,11 @@
 use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
-    command::{Outcome, Refusal},
     documents::DocumentKey,
     expiring::{Expiring, ExpiringMap},
     ids::{ProposalId, RealmPath},
     limits::{MAX_STRATEGY_BYTES, MAX_TRANSACTIONS, MAX_TRANSACTIONS_OF, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

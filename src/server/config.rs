@@ -74,7 +74,7 @@ pub struct Config {
     /// Settings about the other nodes.
     pub peers: Peers,
     /// Members that come and go without an operator.
-    pub auto_membership: quorate_cluster::auto_membership::AutoMembership,
+    pub auto_membership: quorate_cluster::settings::AutoMembership,
     /// Time for which all nodes run this release before the format level is raised; `None` to wait for the command.
     pub upgrade_after: Option<Duration>,
     /// Interval at which replicas compare their state; `None` for never.

@@ -6,7 +6,10 @@ use quorate_app::{
     audit::{Audit, trail::TrailSearch},
     state::actors::Actors,
 };
-use quorate_cluster::{Node, Operation, Role, Space, admin::AdminResponse, status::FaultTolerance};
+use quorate_cluster::{
+    Node, Operation, Role, Space,
+    wire::{admin::AdminResponse, status::FaultTolerance},
+};
 use serde_json::{Value, json};
 
 fn facts(space: Space) -> Value {

@@ -8,10 +8,13 @@ use crate::server::{
 use quorate_base::{exit::Exit, secret::MasterKeySource};
 use quorate_cluster::{
     ClusterId, Levels, Member, Role, Security,
-    admin::{AdminError, Client},
+    admin::Client,
     backup::{self, Freshness, NewCluster, Summary},
-    status::{ClusterStatus, Condition, FaultTolerance, MemberStatus},
-    volumes::Step,
+    wire::{
+        admin::AdminError,
+        status::{ClusterStatus, Condition, FaultTolerance, MemberStatus},
+        volumes::Step,
+    },
 };
 use quorate_raft::store::Peer;
 use serde_json::json;

@@ -5,7 +5,7 @@ use base64::{
     Engine,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use quorate_app::{state::actors::policy_sets::set_id, testing::lookup_session};
+use quorate_app::{state::views::set_id, testing::lookup_session};
 use quorate_oauth2::oidc::session_reference::SessionReference;
 use quorate_raft::Kind;
 use serde_json::{Value, json};

@@ -7,10 +7,8 @@
 
 use super::{BackupError, Header, Output, Summary, failed, verify};
 use crate::{
-    AdminError, Reason,
     admin::Client,
-    status::Condition,
-    wire::{PeerResponse, Request},
+    wire::{PeerResponse, Request, admin::AdminError, health::Reason, status::Condition},
 };
 use quorate_raft::codec;
 use std::{path::Path, time::Duration};

@@ -10,8 +10,8 @@
 
 use super::REQUEST_TIMEOUT;
 use crate::{
-    Shared,
-    peers::lock,
+    shared::Shared,
+    sync::lock,
     types::Vote,
     wire::{PeerResponse, Request},
     worker_queue::WorkerQueue,

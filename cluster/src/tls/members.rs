@@ -1,6 +1,6 @@
 //! Checks whether a certificate belongs to a member, and logs rejected ones with advice on what to do.
 
-use crate::peers::lock;
+use crate::sync::lock;
 use rustls::{
     AlertDescription, CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme,
     client::{

@@ -6,8 +6,8 @@
 
 #![deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 
+use super::admin::{AdminResponse, Operation};
 use super::{PeerResponse, Request};
-use crate::admin::{self, Operation};
 use quorate_raft::{
     FormatLevel::{self, L1, L2, L3},
     formats::Leveled,
@@ -81,7 +81,7 @@ impl Leveled for PeerResponse {
     }
 }
 
-impl Leveled for admin::AdminResponse {
+impl Leveled for AdminResponse {
     fn level(&self) -> FormatLevel {
         match self {
             Self::Done | Self::Status(_) => L1,

@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, must_issue, plaintext, revoke};
 use quorate_cluster::{
     Health, Role, Settings,
-    auto_membership::{AutoMembership, Joining, Removal},
+    settings::{AutoMembership, Joining, Removal},
 };
 use quorate_raft::Outcome;
 use std::{fs, time::Duration};

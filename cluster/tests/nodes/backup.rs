@@ -3,10 +3,9 @@
 use crate::harness::{Cluster, RawPeer, TIMEOUT, active, fill, issue, must_issue, plaintext, revoke, small_log};
 use quorate_cluster::{
     ClusterId, Operation, Security,
-    admin::{AdminResponse, Client},
+    admin::Client,
     backup::{BackupError, Freshness, NewCluster, Summary, restore, verify},
-    volumes::Step,
-    wire::{self, Purpose, Request},
+    wire::{self, Purpose, Request, admin::AdminResponse, volumes::Step},
 };
 use quorate_raft::{
     Command, GrantId, Kind, Outcome, Precondition, RealmPath, Span, Stamp, Write,

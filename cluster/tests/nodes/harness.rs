@@ -4,9 +4,7 @@
 use futures_util::StreamExt;
 use quorate_cluster::{
     AdminError, Health, Limits, Node, Operation, Peer, ProposeError, Security, Settings, StartError,
-    admin::AdminResponse,
-    volumes::Step,
-    wire::{self, Frames, Hello, Purpose, Request},
+    wire::{self, Frames, Hello, Purpose, Request, admin::AdminResponse, volumes::Step},
 };
 use quorate_raft::{
     ClientId, Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp, TokenHash,

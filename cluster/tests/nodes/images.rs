@@ -7,8 +7,10 @@ use crate::harness::{
 use quorate_cluster::{
     Health, Operation, Reason, Settings,
     types::{AppendRequest, AppendResponse, LogId, Vote},
-    volumes::{Mark, Step},
-    wire::{PeerResponse, Purpose, Request},
+    wire::{
+        PeerResponse, Purpose, Request,
+        volumes::{Mark, Step},
+    },
 };
 use quorate_raft::Outcome;
 use std::{fs, time::Duration};

@@ -6,9 +6,11 @@ use crate::harness::{
 };
 use quorate_cluster::{
     AdminError, Health, Operation, Reason, Role,
-    admin::AdminResponse,
-    status::{ClusterStatus, Condition, FaultTolerance},
-    volumes::Step,
+    wire::{
+        admin::AdminResponse,
+        status::{ClusterStatus, Condition, FaultTolerance},
+        volumes::Step,
+    },
 };
 use quorate_raft::Outcome;
 use std::{fs, path::Path, time::Duration};

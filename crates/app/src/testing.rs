@@ -18,10 +18,10 @@ use crate::{
     bootstrap,
     identity::{base_url::ClusterSettings, caller::Caller},
     state::{
-        actors::{Actors, policy_sets::set_id},
+        actors::Actors,
         consensus::{Consensus, Solo, Unavailable},
         principal::universal_id,
-        views::Views,
+        views::{Views, set_id},
     },
 };
 use actix::Arbiter;
@@ -37,7 +37,7 @@ use quorate_js::{Engine, Launch};
 use quorate_policy::model::built_in;
 use quorate_raft::{
     Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Seq, Span, Stamp, Write,
-    actors::Clock,
+    actor_set::Clock,
     sessions::{CreateSession, SessionData},
 };
 use rcgen::{CertificateParams, KeyPair};

@@ -12,7 +12,7 @@
 //! | number outside the range of a double   | 400   |
 //! | invalid JSON, or data after the JSON   | 400   |
 
-use crate::Error;
+use crate::error::Error;
 use actix_web::{
     dev,
     error::PayloadError,

@@ -9,7 +9,7 @@
 //! | unknown operators are undefined; only true selects                      | `Truth`            |
 
 use crate::{
-    Error,
+    error::Error,
     pointer::{Names, Pointer},
 };
 use serde_json::Value;

@@ -4,11 +4,14 @@
 //! the change, and deleted with the resource. To go back, callers PUT its content: that is checked like any other change,
 //! and fences never move backwards (G3).
 
-use crate::{Call, Object, Served};
+use crate::{Call, served::Served};
 use actix_web::HttpMessage;
 use quorate_app::{
     app::{delete, put},
-    state::history::{self, EarlierVersion},
+    state::{
+        history::{self, EarlierVersion},
+        views::Object,
+    },
 };
 use quorate_raft::{DocumentKey, Precondition, Write, documents::Change};
 use serde_json::{Value, json};

@@ -2,10 +2,13 @@
 //! its raw form.
 
 use crate::{
-    Error, Object, Params, Protocol,
+    error::Error,
+    params::Params,
     pointer::{Names, Pointer},
+    version::Protocol,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use quorate_app::state::views::Object;
 use quorate_raft::Seq;
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use serde_json::Value;

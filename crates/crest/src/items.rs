@@ -2,7 +2,13 @@
 //! documents are kept, and each becomes an [`Item`] when it is written. This limits memory, and lets the HTTP worker
 //! handle other requests in between.
 
-use crate::{Fields, Item, Listing, Protocol, item::Shown, pretty, response::ResponseFormat};
+use crate::{
+    item::{Fields, Item, Shown},
+    pretty,
+    query::Listing,
+    response::ResponseFormat,
+    version::Protocol,
+};
 use actix_web::{
     body::{BodyStream, BoxBody, MessageBody},
     web::Bytes,

@@ -1,8 +1,8 @@
 //! `_crestapi`: CREST's own descriptor of the registered resources.
 
 use crate::{
-    Operation, Shape,
-    describe::{Description, Ids},
+    Shape,
+    describe::{Description, Ids, Operation},
     openapi::{Endpoint, EndpointKind},
 };
 use serde_json::{Map, Value, json};

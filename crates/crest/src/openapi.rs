@@ -7,9 +7,10 @@
 //! The document lists every possible status. So if a test tool finds another one, the document or the server has a bug.
 
 use crate::{
-    Operation, Shape, Version,
-    describe::{Description, Exchange, Ids},
+    Shape,
+    describe::{Description, Exchange, Ids, Operation},
     error::reason,
+    version::Version,
 };
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;

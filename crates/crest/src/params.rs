@@ -1,7 +1,7 @@
 //! Query parameters. Names that begin with `_` are case-insensitive. All parameters except `_fields` can have only one
 //! value.
 
-use crate::Error;
+use crate::error::Error;
 use std::borrow::Cow;
 
 /// Decoded parameters of a request.

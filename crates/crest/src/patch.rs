@@ -14,9 +14,13 @@
 //! ([`BUDGET`]).
 
 use crate::{
-    Call, Error, Item, Match, Object, Resource, body,
+    Call, Resource, body,
+    error::Error,
+    item::Item,
     pointer::{Names, Pointer, index},
+    request::Match,
 };
+use quorate_app::state::views::Object;
 use quorate_base::text::json;
 use serde_json::{Number, Value};
 

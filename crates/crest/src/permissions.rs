@@ -1,6 +1,6 @@
 //! Permissions of requests: which right an operation needs, and whether the caller has it.
 
-use crate::{Call, Error, Verb};
+use crate::{Call, error::Error, request::Verb};
 use quorate_app::{
     identity::caller::Role,
     state::privileges::{Endpoint, Right},

@@ -5,10 +5,12 @@
 //! contains the sort position of that element, encrypted ([`crate::cookie`]).
 
 use crate::{
-    Error, Item, Params,
     cookie::{Key, Position},
+    error::Error,
     filter::Filter,
+    item::Item,
     items::Items,
+    params::Params,
     pointer::{Names, Pointer},
 };
 use serde_json::Value;

@@ -9,15 +9,20 @@
 //! | operation for method and parameters                            | [`Head::verb`]  |
 
 use crate::{
-    Accepted, Error, Fields, Object, Params, Patch, Protocol, RestSettings,
     body::{object, optional_object},
-    item::MediaType,
+    error::Error,
+    item::{Fields, MediaType},
+    params::Params,
+    patch::Patch,
     query::Query,
+    settings::RestSettings,
+    version::{Accepted, Protocol},
 };
 use actix_web::{
     HttpRequest,
     http::header::{self, HeaderMap, HeaderName},
 };
+use quorate_app::state::views::Object;
 use quorate_base::text::web::answered_as;
 use quorate_raft::{Precondition, Seq};
 use std::fmt;

@@ -1,9 +1,13 @@
 //! HTTP responses: status, headers, body.
 
 use crate::{
-    Error, Fields, Item, Items, Listing, Protocol, REVISION_HEADER, Version,
-    item::{MediaType, Shown},
-    items, pretty,
+    REVISION_HEADER,
+    error::Error,
+    item::{Fields, Item, MediaType, Shown},
+    items::{self, Items},
+    pretty,
+    query::Listing,
+    version::{Protocol, Version},
 };
 use actix_web::{
     HttpResponse, HttpResponseBuilder,

@@ -1,6 +1,6 @@
 //! Decisions that are based on at least a given revision (ADR 11).
 
-use crate::Error;
+use crate::error::Error;
 use actix_web::{HttpRequest, http::header::HeaderName};
 use quorate_app::app::AppState;
 use quorate_raft::Seq;

@@ -16,11 +16,13 @@ mod compiled;
 mod least;
 
 use crate::{
-    Error, Item, Items, Listing, Query, Totals,
     cookie::{Key, Position},
+    error::Error,
     filter::{Assertion, Filter, Operator},
+    item::Item,
+    items::Items,
     pointer::{Names, Pointer},
-    query::{Select, wildcard},
+    query::{Listing, Query, Select, Totals, wildcard},
 };
 use compiled::{ComparedValue, Test, place};
 use least::Least;

@@ -17,7 +17,7 @@ pub mod reference;
 pub use quorate_app::state::settings::{Attribute, Default, EMPTY, Form, Place, Section, any};
 pub use read::{InheritingContent, LeftOut, Read};
 
-use crate::Object;
+use quorate_app::state::views::Object;
 use serde_json::{Value, json};
 
 /// All attributes of a type.

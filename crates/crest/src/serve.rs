@@ -1,19 +1,24 @@
 //! Calls the method of a resource for a request, and converts the result to HTTP.
 
 use crate::{
-    Call, Create, Error, Head, Item, Match, Object, Operation, RestSettings, Served, Shape, Verb, body,
+    Call, Create, Shape, body,
     cookie::Position,
+    describe::Operation,
+    error::Error,
     history,
-    item::MediaType,
+    item::{Item, MediaType},
     query::{Cookie, Query},
-    request,
+    request::{self, Head, Match, Verb},
     response::{self, Answer, ResponseFormat},
+    served::Served,
+    settings::RestSettings,
 };
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
     app::AppState,
     audit::context,
     identity::{base_url::BaseUrl, caller::Accept},
+    state::views::Object,
 };
 use quorate_base::text::percent;
 use quorate_raft::RealmPath;

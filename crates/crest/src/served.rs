@@ -1,10 +1,19 @@
 //! Resources behind a pointer. The routing table holds them so, and the code that calls them is compiled once for all.
 
 use crate::{
-    ActionDescription, Call, Create, Description, Error, Head, Item, Listing, Match, Object, Patch, Query, Resource,
-    Returned, Shape, Verb, Version, history, response::ResponseFormat,
+    Call, Create, Resource, Shape,
+    describe::{ActionDescription, Description},
+    error::Error,
+    history,
+    item::Item,
+    patch::Patch,
+    query::{Listing, Query},
+    request::{Head, Match, Verb},
+    response::{ResponseFormat, Returned},
+    version::Version,
 };
 use futures_util::future::LocalBoxFuture;
+use quorate_app::state::views::Object;
 use quorate_raft::{DocumentKey, RealmPath};
 
 /// Operation of a resource that is under way.

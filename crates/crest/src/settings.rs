@@ -11,7 +11,7 @@
 //! | `descriptionsState`      | `STATIC`, `DYNAMIC`, `DISABLED` | `rest::descriptors`           |
 
 use crate::{
-    Error,
+    error::Error,
     version::{Accepted, Protocol, Version, select},
 };
 use actix_web::{HttpRequest, web::Data};

@@ -7,7 +7,7 @@
 //! | the newest version with the same major, and at least the requested minor | [`select`]                                |
 //! | no version requested: the newest, or as configured                       | [`select`], [`Settings`](crate::RestSettings) |
 
-use crate::Error;
+use crate::error::Error;
 use std::fmt;
 
 /// Version of a resource: major and minor.

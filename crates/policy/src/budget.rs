@@ -14,9 +14,9 @@
 //! | rows merged when a tree is evaluated            | `Budget::copy`          |
 
 use crate::{
-    Error,
     circumstances::Environment,
     decide::Decision,
+    error::Error,
     index::Compiled,
     model::{AttributeSource, Policy},
     subject::{Subject, SubjectTree},

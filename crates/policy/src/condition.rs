@@ -22,19 +22,28 @@
 //! decides for a `ConditionInput`. A condition that cannot be decided is a [`Fault`], never "not satisfied".
 
 use crate::{
-    Error,
     circumstances::{Circumstances, Effect},
+    error::Error,
     fault::Fault,
     logic::Junction,
     members::Members,
     subject::{MAX_DEPTH, Session, Subject, within_limit},
     trace::{Answer, Observer},
 };
+use address::{AddressRange, Family};
+use authentication::{AuthLevel, AuthScheme, AuthenticateToRealm, AuthenticateToService};
+use identity::{IdmUser, LdapFilter, Membership};
+use outside::{Legacy, Script, Transaction};
+use resource_env_ip::ResourceEnvIp;
+use scope::OAuth2Scope;
 use serde_json::{Value, json};
+use session::{SessionAge, SessionProperty};
+use share::ShareLimit;
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
 };
+use time::SimpleTime;
 
 pub mod address;
 pub mod authentication;
@@ -45,16 +54,6 @@ pub mod scope;
 pub mod session;
 pub mod share;
 pub mod time;
-
-use address::{AddressRange, Family};
-use authentication::{AuthLevel, AuthScheme, AuthenticateToRealm, AuthenticateToService};
-use identity::{IdmUser, LdapFilter, Membership};
-use outside::{Legacy, Script, Transaction};
-use resource_env_ip::ResourceEnvIp;
-use scope::OAuth2Scope;
-use session::{SessionAge, SessionProperty};
-use share::ShareLimit;
-use time::SimpleTime;
 
 /// Names with their sets of values: the `attributes` and `advices` of a decision.
 pub type ValueSets = BTreeMap<String, BTreeSet<String>>;

@@ -12,20 +12,11 @@
 //!
 //! Checks run in this order: policy set, resource, subject, condition. Policies of other sets have no influence.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, HashSet},
-    sync::Arc,
-};
-
-use serde::{Serialize, Serializer, ser::SerializeMap};
-
-pub use crate::circumstances::{Circumstances, Environment};
-pub use crate::index::PolicySetIndex;
 use crate::{
-    Error,
     budget::Budget,
     circumstances::Effect,
     condition::{Condition, ConditionInput, Outcome, TTL_MAX, ValueSets},
+    error::Error,
     fault::Fault,
     index::Compiled,
     model::{Actions, AttributeSource, Policy, ResourceAttribute},
@@ -33,6 +24,14 @@ use crate::{
     subject::Subject,
     trace::Observer,
 };
+use serde::{Serialize, Serializer, ser::SerializeMap};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashSet},
+    sync::Arc,
+};
+
+pub use crate::circumstances::{Circumstances, Environment};
+pub use crate::index::PolicySetIndex;
 
 /// Maximum number of resources in one request (AM documents no limit).
 pub const MAX_RESOURCES: usize = 10_000;

@@ -10,7 +10,7 @@
 //! The caller has to find the policy set (404 [`Error::PolicySetUnknown`]), and to convert the presented subject to a
 //! [`Subject`](crate::subject::Subject) by looking up the session.
 
-use crate::{Error, circumstances::Environment, members::Members, model::PolicySet, subject::Claims};
+use crate::{circumstances::Environment, error::Error, members::Members, model::PolicySet, subject::Claims};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::{Map, Value};
 use std::fmt;

@@ -12,10 +12,10 @@
 //! | what would have to differ      | [`Considered::change`]    |
 
 use crate::{
-    Error,
     budget::Budget,
     condition::ConditionInput,
     decide::{Contribution, Decision, PolicySetIndex, Request, contribution, denials, distinct, withholds},
+    error::Error,
     fault::Fault,
     index::Compiled,
     model::Actions,

@@ -1,6 +1,6 @@
 //! Reads members of a JSON object with type checks.
 
-use crate::{Error, error::excerpt};
+use crate::error::{Error, excerpt};
 use serde_json::{Map, Value};
 
 /// Error for a member of the wrong JSON type. Each resource has its own wording for it.

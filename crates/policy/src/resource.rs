@@ -17,7 +17,7 @@
 //! otherwise. Regular expressions compile to automata of limited size ([`MAX_REGEX`]), so they are linear in the length
 //! of the resource, too.
 
-use crate::Error;
+use crate::error::Error;
 use regex::{Regex, RegexBuilder};
 use std::borrow::Cow;
 

@@ -13,17 +13,16 @@
 //! An evaluation has three results: satisfied, not satisfied, or a [`Fault`]. A fault must not count as "not
 //! satisfied", because that would grant access under `NOT`.
 
-use std::{collections::BTreeMap, fmt, net::IpAddr};
-
-use serde_json::{Map, Value, json};
-
-pub use crate::fault::Fault;
 use crate::{
-    Error,
+    error::Error,
     logic::Junction,
     members::{Members, WrongType},
     trace::{Answer, Comparison, Observer},
 };
+use serde_json::{Map, Value, json};
+use std::{collections::BTreeMap, fmt, net::IpAddr};
+
+pub use crate::fault::Fault;
 
 /// Maximum nesting depth of subjects (and of conditions) in one policy. AM documents no limit.
 pub const MAX_DEPTH: usize = 32;

@@ -9,10 +9,10 @@
 //! | policies in order of their names | [`evaluate_tree`]          |
 
 use crate::{
-    Error,
     budget::Budget,
     condition::ConditionInput,
     decide::{Circumstances, Decision, PolicySetIndex, contribution},
+    error::Error,
     index::Compiled,
     resource::{Fit, Pattern, Resource},
     subject::Subject,

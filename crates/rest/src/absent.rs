@@ -10,7 +10,7 @@
 //!
 //! Endpoints that return a single object in AM return an empty one. It may be sent back unchanged, which has no effect.
 
-use crate::{Routes, Scope};
+use crate::routes::{Routes, Scope};
 use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,
     Version,

@@ -33,7 +33,10 @@ pub use groups::{AllGroups, Groups};
 pub use lists::{AllAgents, Things};
 pub use members::{Agents, ServerAdditions};
 
-use crate::{Routes, Scope, warnings};
+use crate::{
+    routes::{Routes, Scope},
+    warnings,
+};
 use quorate_app::{
     identity::agents::TYPE,
     state::{

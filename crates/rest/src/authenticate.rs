@@ -9,7 +9,7 @@
 //! | response with `tokenId`, `successUrl`, `realm`, cookies | AM     | `success`   |
 //! | failures, by version                                    | AM     | `failed`    |
 
-use crate::PlainCall;
+use crate::routes::PlainCall;
 use actix_web::{
     HttpRequest, HttpResponse, HttpResponseBuilder,
     cookie::{Cookie, SameSite, time::Duration},

@@ -28,7 +28,10 @@ pub mod secrets;
 pub mod settings;
 pub mod trees;
 
-use crate::{Csrf, Routes, Scope, descriptors};
+use crate::{
+    descriptors,
+    routes::{Csrf, Routes, Scope},
+};
 use instances::Family;
 use quorate_crest::Version;
 use quorate_raft::Kind;

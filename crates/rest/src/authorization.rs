@@ -36,7 +36,10 @@ pub use policy_sets::PolicySets;
 pub use questions::SavedQuestions;
 pub use resource_types::ResourceTypes;
 
-use crate::{Csrf, Routes, Scope, descriptors};
+use crate::{
+    descriptors,
+    routes::{Csrf, Routes, Scope},
+};
 use quorate_base::host;
 use quorate_crest::{Call, Error, Match, Object};
 use quorate_policy::model::Audit;

@@ -4,7 +4,7 @@
 //! Callers need a session, because the descriptors show what the server can do. Each document is built from the table
 //! of routes when it is requested; resources only contribute their descriptions.
 
-use crate::Routes;
+use crate::routes::Routes;
 use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::{
     app::AppState,

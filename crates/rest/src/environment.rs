@@ -15,7 +15,7 @@ mod variables;
 pub use secrets::{Secrets, Versions};
 pub use variables::Variables;
 
-use crate::{Routes, Scope};
+use crate::routes::{Routes, Scope};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use jiff::Timestamp;
 use quorate_app::{

@@ -79,6 +79,7 @@ pub mod warnings;
 
 pub use routes::{Csrf, PlainCall, Routes, Scope};
 
+use crate::typed::pretty;
 use actix_web::{HttpRequest, HttpResponse, web};
 use quorate_app::{
     app::AppState,
@@ -174,11 +175,6 @@ async fn handle(
         response::warn(&mut response, agent);
     }
     response
-}
-
-fn pretty(request: &HttpRequest) -> bool {
-    let params = Params::parse(request.query_string()).unwrap_or_default();
-    params.get("_prettyPrint").is_some_and(|value| value.eq_ignore_ascii_case("true"))
 }
 
 /// Rejects a request that another site's page may have forged (CSRF), with 403. If the local settings say that the

@@ -18,7 +18,10 @@ pub mod contexts;
 pub mod query;
 pub mod syntax;
 
-use crate::{Csrf, Routes, Scope, descriptors};
+use crate::{
+    descriptors,
+    routes::{Csrf, Routes, Scope},
+};
 use quorate_app::{
     app::{WriteError, delete, put},
     scripts::{

@@ -31,7 +31,7 @@ pub use lists::{AllGlobalServices, AllServices};
 pub use realm::RealmService;
 pub use table::TABLE;
 
-use crate::{Routes, Scope};
+use crate::routes::{Routes, Scope};
 use quorate_app::{
     app::AppState,
     state::layers::{self, Layers},

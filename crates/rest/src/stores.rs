@@ -17,7 +17,10 @@ mod mappings;
 
 pub use mappings::{LabelMappings, advance};
 
-use crate::{Routes, Scope, agents::tag};
+use crate::{
+    agents::tag,
+    routes::{Routes, Scope},
+};
 use quorate_app::state::views::Entry;
 use quorate_crest::{
     Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned, Shape, Totals,

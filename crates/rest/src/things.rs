@@ -10,7 +10,7 @@
 //! (`aud`) and a number (`nonce`), which counts once: the log decides. Such requests also reach `/json/sessions`, where the
 //! thing asks whether its session is still valid, and ends it ([`session`]).
 
-use crate::PlainCall;
+use crate::routes::PlainCall;
 use actix_web::{
     HttpRequest, HttpResponse,
     http::{Method, StatusCode, header::CONTENT_TYPE},

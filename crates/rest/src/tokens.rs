@@ -13,7 +13,11 @@
 
 mod stored;
 
-use crate::{Routes, Scope, mount, users::outranked};
+use crate::{
+    mount,
+    routes::{Routes, Scope},
+    users::outranked,
+};
 use actix_web::{dev::Service, http::header::HeaderValue, web};
 use quorate_app::{
     app::AppState,

@@ -2,11 +2,11 @@
 //! of one type, and `…/{type}/{id}` a member. The types are not registered as endpoints, because imports can bring
 //! unknown ones.
 
-use crate::{PlainCall, warnings};
-use actix_web::HttpResponse;
+use crate::{routes::PlainCall, warnings};
+use actix_web::{HttpRequest, HttpResponse};
 use quorate_app::identity::sessions::cookies;
 use quorate_crest::{
-    Error, Head, Served,
+    Error, Head, Params, Served,
     response::{self, ResponseFormat},
     serve::{self, Place, Routed},
 };
@@ -42,10 +42,7 @@ pub async fn serve(
     let (head, Pointed { resource, id }) = match found {
         Ok(found) => found,
         Err(error) => {
-            return response::fail(
-                &error,
-                ResponseFormat { pretty: crate::pretty(&request), ..ResponseFormat::default() },
-            );
+            return response::fail(&error, ResponseFormat { pretty: pretty(&request), ..ResponseFormat::default() });
         }
     };
     let path = std::iter::once(endpoint).chain(rest.iter().map(String::as_str)).collect::<Vec<_>>().join("/");
@@ -60,4 +57,10 @@ pub async fn serve(
 /// Returns the 404 for a path below the endpoint that does not exist.
 pub fn nowhere(rest: &[String]) -> Error {
     Error::no_route(&rest.join("/"))
+}
+
+/// Whether the request asks for indented JSON.
+pub(crate) fn pretty(request: &HttpRequest) -> bool {
+    let params = Params::parse(request.query_string()).unwrap_or_default();
+    params.get("_prettyPrint").is_some_and(|value| value.eq_ignore_ascii_case("true"))
 }

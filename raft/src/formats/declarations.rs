@@ -9,10 +9,11 @@ use super::{
     Leveled,
 };
 use crate::{
-    command::{Command, Outcome, Refusal},
+    command::Command,
     documents::{Change, Kind, Precondition, Write},
     events::{Fact, Revocation},
     grant_sets::{NewToken, devices::DeviceStep, redemption::Redemption},
+    outcome::{Outcome, Refusal},
     sessions::Exceeded,
     signals::StreamStep,
     transactions::Step,

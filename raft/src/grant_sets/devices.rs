@@ -13,9 +13,9 @@
 use super::{Authorization, Expiring, GrantChange, GrantSets};
 use crate::{
     buckets::Buckets,
-    command::{Outcome, Refusal},
     ids::{ClientId, ProposalId, RealmPath, Seq},
     limits::{CODE_MARGIN_MS, MAX_CODE_SECS, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -4,12 +4,12 @@
 //! longer and can be exchanged. Only the proposer knows their lifetime, so the command carries it.
 
 use super::{
-    GrantChange, GrantSets, RedeemCode, RedeemWithRefresh,
+    GrantChange, GrantSets, RedeemCode,
     refresh::{NewRefresh, Refresh},
 };
 use crate::{
-    command::{Command, Outcome, Refusal},
     ids::ProposalId,
+    outcome::{Outcome, Refusal},
     time::Span,
 };
 use serde::{Deserialize, Serialize};
@@ -38,17 +38,6 @@ impl Redemption {
         match self {
             Self::Code(redeem, _) => redeem.hint,
             Self::Refresh(refresh) => refresh.hint,
-        }
-    }
-}
-
-/// The command without [`Redeem::revoke_for`], which clusters below format level 3 can read.
-impl From<Redemption> for Command {
-    fn from(redemption: Redemption) -> Self {
-        match redemption {
-            Redemption::Code(redeem, None) => Self::RedeemCode(redeem),
-            Redemption::Code(redeem, Some(refresh)) => Self::RedeemWithRefresh(RedeemWithRefresh { redeem, refresh }),
-            Redemption::Refresh(refresh) => Self::Refresh(refresh),
         }
     }
 }

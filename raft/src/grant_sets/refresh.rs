@@ -12,9 +12,9 @@
 
 use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken};
 use crate::{
-    command::{Outcome, Refusal},
     ids::{ClientId, GrantId, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
+    outcome::{Outcome, Refusal},
     time::{Span, Stamp},
     token::TokenHash,
 };

@@ -4,7 +4,7 @@
 //! The digest is the CRC-32 and the size of the snapshot that this state would give. It detects accidents, not attacks.
 
 use super::disk::{in_background, lock};
-use crate::{actors::Clock, formats::FormatLevel, state::Frozen};
+use crate::{actor_set::Clock, formats::FormatLevel, state::Frozen};
 use serde::{Deserialize, Serialize};
 use std::{
     io,

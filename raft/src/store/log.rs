@@ -6,12 +6,13 @@ mod saved;
 pub use saved::{Divergence, Saved};
 
 use super::{
-    Entry, LogId, Runtime, TypeConfig, Vote,
+    Entry, LogId, TypeConfig, Vote,
     disk::{Disk, Tree, run_blocking},
     fatal::{FailStop, Progress},
     history::History,
     layout,
     records::{self, corrupt, setting},
+    runtime::Runtime,
     snapshot::{Growth, Restored, Snapshots, WeakSnapshots},
     writer::{COMMITTED, Durable, Io, Writer, meta},
 };

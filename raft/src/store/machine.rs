@@ -10,9 +10,11 @@ use super::{
     snapshot::{Restored, SnapshotHandle, Snapshots},
 };
 use crate::{
-    actors::{ActorSet, Clock, Committed},
-    command::{Command, Outcome},
+    actor_set::{ActorSet, Clock},
+    actors::Committed,
+    command::Command,
     limits::MAX_BATCH,
+    outcome::Outcome,
     state::Frozen,
     time::Stamp,
 };

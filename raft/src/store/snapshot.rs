@@ -14,7 +14,7 @@ use super::{
     records::{self, Packer, corrupt, seal, setting},
 };
 use crate::{
-    actors::Clock,
+    actor_set::Clock,
     codec,
     state::{Frozen, Part, State, StateBuilder},
 };

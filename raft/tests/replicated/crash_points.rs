@@ -14,7 +14,7 @@ use openraft::{
 };
 use quorate_raft::{
     Command, GrantId, RealmPath, Seq, Span, Stamp, State, TokenHash,
-    actors::Clock,
+    actor_set::Clock,
     blacklist::BlacklistJti,
     grant_sets::{IssueAccess, NewAccess, Template},
     state::{Part, PlainActors},

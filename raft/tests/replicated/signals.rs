@@ -5,7 +5,8 @@ use crate::support::replica::Replica;
 use quorate_raft::{
     Batch, Command, Committed, DocumentKey, GrantId, Kind, Outcome, Precondition, Proposal, ProposalId, RealmPath,
     Refusal, Seq, SessionData, Signals, Span, Stamp, State, TokenHash, Write,
-    actors::{Clock, Reported},
+    actor_set::Clock,
+    actors::Reported,
     blacklist::BlacklistJti,
     documents::{Change, WriteDocuments},
     events::{Announce, Ending, Event, Fact, Report, Revocation, StreamId, TokenName, Whose},

@@ -1,7 +1,7 @@
 //! Settings for members that come and go without an operator.
 
 use super::{peers::Peers, reader::Reader};
-use quorate_cluster::auto_membership::{AutoMembership, Joining, Removal};
+use quorate_cluster::settings::{AutoMembership, Joining, Removal};
 
 pub(super) fn read(reader: &mut Reader<'_>, peers: Option<&Peers>) -> Option<AutoMembership> {
     let join_after = reader.seconds_or_never("members.join_after_seconds");

@@ -2,7 +2,7 @@
 
 use super::{authorize::inputs, *};
 use crate::support::TestServer;
-use quorate_app::state::actors::policy_sets::set_id;
+use quorate_app::state::views::set_id;
 
 const NAME: &str = "authorization_details";
 

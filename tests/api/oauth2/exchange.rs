@@ -1,7 +1,7 @@
 //! Token exchange (RFC 8693).
 
 use super::*;
-use quorate_app::state::actors::policy_sets::set_id;
+use quorate_app::state::views::set_id;
 use quorate_oauth2::{
     oidc::id_token,
     settings::{exchange::TokenType, grant_type::GrantType},

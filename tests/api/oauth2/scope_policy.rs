@@ -1,7 +1,7 @@
 //! Tests of `usePolicyEngineForScope` over HTTP.
 
 use super::*;
-use quorate_app::state::actors::policy_sets::set_id;
+use quorate_app::state::views::set_id;
 
 /// Sets up policies for scope in `/alpha`: `read` is granted to users with a session and to client `c`, `write` is
 /// denied to all, and no policy covers `mail`.

@@ -5,7 +5,7 @@ use super::{
     *,
 };
 use crate::support::{Response, TestServer};
-use quorate_app::state::actors::policy_sets::set_id;
+use quorate_app::state::views::set_id;
 use quorate_base::host;
 use quorate_crypto::keys::Algorithm;
 use quorate_oauth2::settings::grant_type::GrantType;

@@ -25,7 +25,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::NewSecrets;
 use quorate_raft::{
-    ActorSet, ActorState, Command, Outcome, Seq, SessionData, State, TokenHash, actors::Clock, codec,
+    ActorSet, ActorState, Command, Outcome, Seq, SessionData, State, TokenHash, actor_set::Clock, codec,
     limits::MAX_PROPOSAL_BYTES, sessions::CreateSession,
 };
 use std::{

@@ -6,7 +6,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::Overloaded;
 use quorate_raft::{
-    ActorSet, Batch, Command, FormatLevel, Outcome, Proposal, ProposalId, Seq, Span, Stamp, actors::Clock,
+    ActorSet, Batch, Command, FormatLevel, Outcome, Proposal, ProposalId, Seq, Span, Stamp, actor_set::Clock,
     limits::PROPOSAL_WINDOW_MS,
 };
 use serde_json::Value;

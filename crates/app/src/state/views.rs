@@ -17,7 +17,7 @@ pub use ordered::{Ordered, Row};
 pub use realm_names::Names;
 pub use remembered::Remembered;
 
-use crate::state::{actors::policy_sets::set_id, groups::Memberships, user_profile};
+use crate::state::{groups::Memberships, user_profile};
 use papaya::HashMap;
 use quorate_base::host;
 use quorate_policy::PolicySetIndex;
@@ -381,4 +381,9 @@ impl Views {
     pub fn policy_set(&self, realm: &RealmPath, name: &str) -> Option<Arc<PolicySetIndex>> {
         self.policy_sets.pin().get(&(realm.clone(), set_id(name))).cloned()
     }
+}
+
+/// Returns the document id of a policy set. Names are case-insensitive.
+pub fn set_id(name: &str) -> Arc<str> {
+    name.to_lowercase().into()
 }

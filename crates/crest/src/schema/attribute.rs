@@ -1,9 +1,10 @@
 //! Validation of a client's value for an attribute, and the attribute's JSON schema.
 
-use crate::{Error, Object};
+use crate::error::Error;
 use quorate_app::state::{
     principal::is_name,
     settings::{Attribute, Form},
+    views::Object,
 };
 use serde_json::{Value, json};
 

@@ -1,7 +1,8 @@
 //! Reading of client input according to a schema.
 
 use super::{Attribute, Form, Place, Schema, Section, attribute::coerce};
-use crate::{Error, Object};
+use crate::error::Error;
+use quorate_app::state::views::Object;
 use quorate_crypto::passwords::is_secret;
 use serde_json::Value;
 

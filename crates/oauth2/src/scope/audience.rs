@@ -22,7 +22,10 @@ use quorate_app::{
     app::AppState,
     audit::Purpose,
     decisions::{NoDecision, Question},
-    state::{actors::policy_sets::set_id, consensus::Unavailable, views::Entry},
+    state::{
+        consensus::Unavailable,
+        views::{Entry, set_id},
+    },
 };
 use quorate_policy::audience;
 use quorate_raft::{Kind, RealmPath};

@@ -15,7 +15,7 @@ use crate::{
 use quorate_app::{
     audit::Purpose,
     decisions::{DecisionSubject, NoDecision, Question},
-    state::{actors::policy_sets::set_id, consensus::Unavailable, principal::universal_id},
+    state::{consensus::Unavailable, principal::universal_id, views::set_id},
 };
 use quorate_policy::{
     self as policy, PolicySetIndex,

@@ -8,12 +8,13 @@
 //! | `ipRange`, flattened into pairs        | `flattened`           |
 //! | a single end is a range of one address | `AddressRange::parse` |
 
-use super::{ConditionInput, Outcome, within_limit};
+use super::{ConditionInput, Outcome};
 use crate::{
-    Error,
+    error::Error,
     fault::Fault,
     logic,
     members::Members,
+    subject::within_limit,
     trace::{Comparison, Observer},
 };
 use quorate_base::text::network;

@@ -10,8 +10,8 @@
 
 use super::{ConditionInput, Outcome, texts};
 use crate::{
-    Error,
     circumstances::Effect,
+    error::Error,
     fault::Fault,
     members::Members,
     subject::Session,

@@ -13,8 +13,8 @@
 
 use super::{ConditionInput, Outcome, texts};
 use crate::{
-    Error,
     circumstances::ManagedQuery,
+    error::Error,
     fault::Fault,
     members::Members,
     resource::{MAX_LENGTH, regex},

@@ -12,8 +12,8 @@
 
 use super::{ConditionInput, Outcome, TTL_MAX, ValueSets};
 use crate::{
-    Error,
     circumstances::{self, Effect, MAX_TX_IDS, ScriptCall, TransactionAsk},
+    error::Error,
     fault::Fault,
     members::{Members, WrongType},
     trace::{Comparison, Observer},

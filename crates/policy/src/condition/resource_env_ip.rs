@@ -16,7 +16,7 @@ use super::{
     same_letters, texts,
 };
 use crate::{
-    Error,
+    error::Error,
     fault::Fault,
     logic,
     members::Members,

@@ -5,12 +5,12 @@
 //! | all elements of `environment.scope` | [`OAuth2Scope`] |
 //! | syntax of a scope, RFC 6749 §3.3    | `is_scope`      |
 
-use super::{ConditionInput, Outcome, within_limit};
+use super::{ConditionInput, Outcome};
 use crate::{
-    Error,
-    error::excerpt,
+    error::{Error, excerpt},
     fault::Fault,
     members::Members,
+    subject::within_limit,
     trace::{Comparison, Observer},
 };
 use serde_json::{Value, json};

@@ -5,12 +5,13 @@
 //! | maximum age in minutes, advice, termination | [`SessionAge`]      |
 //! | every property has a listed value           | [`SessionProperty`] |
 
-use super::{ConditionInput, Outcome, same_letters, within_limit};
+use super::{ConditionInput, Outcome, same_letters};
 use crate::{
-    Error,
     circumstances::Effect,
+    error::Error,
     fault::Fault,
     members::{Members, WrongType},
+    subject::within_limit,
     trace::{Comparison, Observer},
 };
 use serde_json::{Value, json};

@@ -1,11 +1,12 @@
 //! Conditions with which users restrict what they share by UMA: `Expiration` and `ClientId`, under `AND` and `OR`.
 //! Policies of administrators cannot have them. There is no `NOT`, so a share that has ended never begins again.
 
-use super::{Condition, ConditionInput, Leaf, MAX_DEPTH, Outcome, texts};
+use super::{Condition, ConditionInput, Leaf, Outcome, texts};
 use crate::{
-    Error,
+    error::Error,
     fault::Fault,
     members::Members,
+    subject::MAX_DEPTH,
     trace::{Comparison, Observer},
 };
 use serde_json::{Value, json};

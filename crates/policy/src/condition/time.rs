@@ -12,8 +12,7 @@
 
 use super::{ConditionInput, Outcome, TTL_MAX};
 use crate::{
-    Error,
-    error::excerpt,
+    error::{Error, excerpt},
     fault::Fault,
     members::Members,
     trace::{Comparison, Observer},

@@ -1,6 +1,6 @@
 //! Objects that every realm starts with.
 
-use super::{Actions, Audit, PolicySet, ResourceType};
+use super::{Actions, Audit, policy_set::PolicySet, resource_type::ResourceType};
 
 /// `uuid` of the resource type `URL`.
 pub const URL: &str = "76656a38-5f8e-401b-83aa-4ccb74ce88d2";

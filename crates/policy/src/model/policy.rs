@@ -1,11 +1,11 @@
 use super::{
-    Actions, Audit, MAX_ENTRIES, MAX_NAME, Members, PolicySet, ResourceType, actions, has_forbidden_character,
+    Actions, Audit, MAX_ENTRIES, MAX_NAME, actions, has_forbidden_character, policy_set::PolicySet,
+    resource_type::ResourceType,
 };
 use crate::{
-    Error,
     condition::Condition,
-    error::excerpt,
-    members::WrongType,
+    error::{Error, excerpt},
+    members::{Members, WrongType},
     resource::{Comparator, MAX_LENGTH, Pattern},
     subject::SubjectTree,
 };

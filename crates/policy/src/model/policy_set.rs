@@ -1,5 +1,9 @@
-use super::{Audit, MAX_ENTRIES, MAX_NAME, Members, has_forbidden_character, stored_audit};
-use crate::{Error, error::excerpt, members::WrongType, resource::Comparator};
+use super::{Audit, MAX_ENTRIES, MAX_NAME, has_forbidden_character, stored_audit};
+use crate::{
+    error::{Error, excerpt},
+    members::{Members, WrongType},
+    resource::Comparator,
+};
 use serde_json::{Value, json};
 
 /// The only combiner. Other names are replaced by it.

@@ -1,8 +1,7 @@
-use super::{Actions, Audit, MAX_ENTRIES, MAX_NAME, Members, actions, stored_audit};
+use super::{Actions, Audit, MAX_ENTRIES, MAX_NAME, actions, stored_audit};
 use crate::{
-    Error,
-    error::excerpt,
-    members::WrongType,
+    error::{Error, excerpt},
+    members::{Members, WrongType},
     resource::{Comparator, MAX_LENGTH, Pattern},
 };
 use serde_json::{Value, json};

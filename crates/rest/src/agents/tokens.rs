@@ -3,7 +3,7 @@
 //!
 //! Client-based access tokens are not stored, so they are not counted. They end, too: DELETE moves the client's fence (G3).
 
-use super::OAUTH2_CLIENT;
+use super::client::OAUTH2_CLIENT;
 use quorate_app::{
     app::{AppState, WriteError, put},
     state::{consensus::Unavailable, privileges::Endpoint},

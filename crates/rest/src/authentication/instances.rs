@@ -15,7 +15,7 @@ use super::{
     catalogue::{ConfigType, Outcome, Outcomes},
     secrets,
 };
-use crate::{PlainCall, typed, warnings};
+use crate::{routes::PlainCall, typed, warnings};
 use actix_web::HttpResponse;
 use quorate_app::{
     app::{WriteError, delete, put},

@@ -2,7 +2,7 @@
 //! ever exists without them.
 
 use super::resource_types;
-use quorate_app::{app::put, state::actors::policy_sets::set_id};
+use quorate_app::{app::put, state::views::set_id};
 use quorate_policy::model::{Audit, built_in};
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Write};
 

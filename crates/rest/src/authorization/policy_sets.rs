@@ -11,7 +11,7 @@
 use super::{created, filter, insists, legacy, modified, object, questions, resource_types};
 use quorate_app::{
     app::{WriteError, delete, put},
-    state::{actors::policy_sets::set_id, privileges::Endpoint},
+    state::{privileges::Endpoint, views::set_id},
 };
 use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Version};
 use quorate_policy::{self as policy, model::PolicySet};

@@ -4,7 +4,7 @@
 use super::{object, policy_sets};
 use quorate_app::{
     app::put,
-    state::{actors::policy_sets::set_id, privileges::Endpoint},
+    state::{privileges::Endpoint, views::set_id},
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Resource, Shape, unchanged};
 use quorate_policy::evaluate::Evaluate;

@@ -1,7 +1,7 @@
 //! `subjectattributes`: profile attributes that a policy may return. It only supports a query whose results are plain
 //! strings. Resources of the framework cannot return these, so it is a plain endpoint that follows the same rules.
 
-use crate::{PlainCall, routes::require_session};
+use crate::routes::{PlainCall, require_session};
 use actix_web::HttpResponse;
 use quorate_app::state::{
     privileges::{Endpoint, Right},

@@ -11,7 +11,10 @@
 //! | `count`: number of variables and secrets               | [`Count`]      |
 
 use super::routes;
-use crate::{Routes, Scope, mount};
+use crate::{
+    mount,
+    routes::{Routes, Scope},
+};
 use actix_web::{
     body::{BoxBody, MessageBody, to_bytes},
     dev::{ServiceRequest, ServiceResponse},

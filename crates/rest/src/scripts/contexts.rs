@@ -10,7 +10,7 @@
 //! JavaScript is the only supported language. A setting that was never changed has no document.
 
 use crate::{
-    PlainCall,
+    routes::PlainCall,
     typed::{self, Pointed},
 };
 use actix_web::HttpResponse;

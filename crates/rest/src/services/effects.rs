@@ -4,7 +4,7 @@
 //! Tests compare this table with the schemas (every attribute has one row) and with the sources (an honored attribute
 //! is read in the named file, an attribute that is only stored is read nowhere).
 
-use super::{INSTANCES, PROVIDER, TABLE};
+use super::{PROVIDER, instances::INSTANCES, table::TABLE};
 use crate::warnings;
 use Effect::{Honoured, Kept};
 use quorate_crest::{

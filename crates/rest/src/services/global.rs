@@ -1,8 +1,11 @@
 //! Services of the cluster. They always exist. Before the first write, a service has default values, no document, and
 //! revision 0.
 
-use super::{DEFAULTS, Defaults, INSTANCES, Instances, Service, effects};
-use crate::Scope;
+use super::{
+    DEFAULTS, Defaults, Service, effects,
+    instances::{INSTANCES, Instances},
+};
+use crate::routes::Scope;
 use quorate_app::app::put;
 use quorate_crest::{
     Call, Description, Error, Item, Match, Object, Resource, Returned, Shape,

@@ -2,7 +2,7 @@
 //! same attributes, and the types of well-known providers have their addresses as defaults.
 
 use super::instances::{InstanceType, anything};
-use crate::Scope;
+use crate::routes::Scope;
 use quorate_authn::providers::settings::SERVICE;
 use quorate_base::text::uri::web_url;
 use quorate_crest::schema::{Attribute as A, Default, Form, Schema, Section};

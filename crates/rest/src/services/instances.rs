@@ -11,7 +11,7 @@
 //! | realm   | `SocialIdentityProviders` | its types | provider at which people sign in | [`quorate_authn::providers`] |
 
 use super::{identity_providers, secret::with_secret, table::mail_server};
-use crate::Scope;
+use crate::routes::Scope;
 use quorate_app::{
     app::{AppState, delete, mail::message::is_sender, put},
     state::{

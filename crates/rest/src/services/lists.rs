@@ -1,6 +1,6 @@
 //! Parent resources of the services of a realm and of the cluster.
 
-use super::{GlobalService, RealmService, TABLE};
+use super::{global::GlobalService, realm::RealmService, table::TABLE};
 use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Object, Query, Resource, Returned, Shape, Totals,
 };

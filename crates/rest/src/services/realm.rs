@@ -1,7 +1,11 @@
 //! Services of a realm. They can be created and deleted.
 
-use super::{INSTANCES, Instances, PROVIDER, Service, effects, instances::InstanceType, secret::with_secret};
-use crate::Scope;
+use super::{
+    PROVIDER, Service, effects,
+    instances::{INSTANCES, InstanceType, Instances},
+    secret::with_secret,
+};
+use crate::routes::Scope;
 use quorate_app::app::{delete, put};
 use quorate_authn::providers::settings as providers;
 use quorate_crest::{

@@ -34,7 +34,7 @@ mod restrictions;
 mod sets;
 
 use super::{outranked, owner_or_administrator};
-use crate::{Routes, Scope};
+use crate::routes::{Routes, Scope};
 use quorate_app::state::principal::{user_id, user_key};
 use quorate_crest::{
     Call, Error, Item, Listing, Match, Query, Totals, Verb,

@@ -2,7 +2,7 @@
 
 use quorate_raft::{
     Batch, Outcome, State,
-    actors::Clock,
+    actor_set::Clock,
     state::{Part, StateBuilder},
 };
 

@@ -2,7 +2,7 @@
 //! no decision sees a partial change. Indexes share the policies that did not change.
 
 use super::Install;
-use crate::state::views::Views;
+use crate::state::views::{Views, set_id};
 use actix::{Actor, Context, Handler, Message};
 use quorate_policy::{
     PolicySetIndex,
@@ -132,11 +132,6 @@ impl Realm {
         }
         touched
     }
-}
-
-/// Returns the document id of a policy set. Names are case-insensitive.
-pub fn set_id(name: &str) -> Arc<str> {
-    name.to_lowercase().into()
 }
 
 impl Actor for PolicySetsActor {

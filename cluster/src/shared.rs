@@ -1,0 +1,131 @@
+//! A running node, and the state that the modules of this crate share.
+
+use crate::{
+    clocks, digests, disk_space,
+    health::HealthState,
+    inquiry,
+    peers::Peers,
+    propose::Admission,
+    read, restart,
+    settings::Settings,
+    sync::lock,
+    tls::{Expiration, SecurityError, Transport},
+    types::{ClusterId, Raft},
+    volumes,
+    wire::health::Health,
+    worker_queue::WorkerQueues,
+    write,
+};
+use quorate_raft::{
+    ActorSet,
+    store::{Applied, Growth, Identity, Released, Saved, Snapshots},
+    time::ClockEstimate,
+    vote_check::VoteCheck,
+};
+use std::{
+    io,
+    net::SocketAddr,
+    sync::{Arc, Mutex, OnceLock, PoisonError},
+};
+use tokio::sync::{mpsc, watch};
+use tokio_util::sync::CancellationToken;
+
+/// Fatal error: the process has to end.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Fatal {
+    /// The store failed and must not be written again.
+    #[error("the store failed: {0}")]
+    Store(String),
+    /// The raft core ended.
+    #[error("Raft stopped: {0}")]
+    Raft(String),
+    /// A background task of the node ended. This is a bug.
+    #[error("a background task of the node stopped unexpectedly")]
+    Task,
+}
+
+/// State that the modules of this crate share.
+pub(crate) struct Shared<A: ActorSet> {
+    pub(crate) settings: Settings,
+    pub(crate) peer_addr: SocketAddr,
+    pub(crate) raft: Raft<A>,
+    pub(crate) actors: Arc<A>,
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) applied: watch::Receiver<Applied>,
+    pub(crate) growth: Arc<Growth>,
+    pub(crate) leader: watch::Receiver<Option<u64>>,
+    pub(crate) health: watch::Receiver<Health>,
+    pub(crate) admission: Admission,
+    pub(crate) write_queue: write::WriteQueue,
+    pub(crate) clock_estimate: ClockEstimate,
+    pub(crate) queues: WorkerQueues,
+    pub(crate) vote_check: VoteCheck,
+    pub(crate) vote_delays: Mutex<read::vote_check::Delays>,
+    pub(crate) health_state: HealthState,
+    pub(crate) clocks: clocks::Clocks,
+    pub(crate) disk_space: disk_space::DiskMonitor,
+    pub(crate) comparisons: Mutex<digests::Comparisons>,
+    pub(crate) responder: OnceLock<inquiry::Responder>,
+    pub(crate) volumes: volumes::Volumes,
+    pub(crate) restart: Arc<restart::Restart>,
+    pub(crate) saved: Saved,
+    /// Locked during a membership change.
+    pub(crate) changing: tokio::sync::Mutex<()>,
+    pub(crate) departed: mpsc::Sender<u64>,
+    pub(crate) store: Mutex<Option<Store>>,
+    pub(crate) failed: watch::Receiver<Option<Fatal>>,
+    pub(crate) stop: CancellationToken,
+    pub(crate) released: tokio::sync::Mutex<Option<Released>>,
+}
+
+/// Parts of the store that keep it open. Dropped when the node stops.
+pub(crate) struct Store {
+    pub(crate) snapshots: Snapshots,
+    pub(crate) identity: Identity,
+}
+
+impl<A: ActorSet> Shared<A> {
+    pub(crate) fn snapshots(&self) -> Option<Snapshots> {
+        lock(&self.store).as_ref().map(|store| store.snapshots.clone())
+    }
+
+    /// Makes this node a member of `cluster`, durably.
+    pub(crate) async fn join(&self, cluster: ClusterId) -> io::Result<()> {
+        let identity = lock(&self.store).as_ref().map(|store| store.identity.clone());
+        identity.ok_or(io::ErrorKind::NotConnected)?.claim_cluster(cluster.0).await?;
+        *self.peers.caller.cluster.write().unwrap_or_else(PoisonError::into_inner) = Some(cluster);
+        tracing::info!(node = self.settings.node_id, %cluster, "joined the cluster");
+        Ok(())
+    }
+}
+
+/// A running node. Cheap to clone; all clones are the same node.
+pub struct Node<A: ActorSet>(pub(crate) Arc<Shared<A>>);
+
+impl<A: ActorSet> Clone for Node<A> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<A: ActorSet> Node<A> {
+    /// Reads the certificate files of the peer port again. New connections use the new certificates, open connections
+    /// continue. Files that cannot be used change nothing.
+    ///
+    /// # Errors
+    /// See [`SecurityError`].
+    pub fn reload_certificates(&self) -> Result<(), SecurityError> {
+        match &self.0.peers.caller.transport {
+            Transport::Tls(credentials) => credentials.reload(),
+            Transport::Plain | Transport::Closed => Ok(()),
+        }
+    }
+
+    /// Returns the certificates that the peer port uses.
+    pub fn certificates(&self) -> Vec<Expiration> {
+        match &self.0.peers.caller.transport {
+            Transport::Tls(credentials) => credentials.configs().expirations.clone(),
+            Transport::Plain | Transport::Closed => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! The state of the cluster and its members, as one node reports it.
+
+use super::health::{Health, Member, Reason, Role};
+use crate::types::ClusterId;
+use quorate_raft::FormatLevel;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// State of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Status {
+    /// Cluster of the node, if it already belongs to one.
+    pub cluster: Option<ClusterId>,
+    /// Health of the node.
+    pub health: Health,
+}
+
+/// State of a member. The order of the variants is part of the format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Condition {
+    /// The member serves requests.
+    Healthy,
+    /// The member runs, but lacks many entries of the log.
+    Lagging,
+    /// The member runs and has its data, but does not serve requests. [`MemberStatus::reason`] tells why.
+    NotReady,
+    /// The member does not respond.
+    Unreachable,
+    /// The data directory is empty. It does not vote.
+    Empty,
+    /// The data directory lacks votes or entries that it has confirmed. It does not vote.
+    Outdated,
+    /// The member responds, but its build is too old to report its state.
+    OlderBuild,
+    /// The member was not asked.
+    Unknown,
+}
+
+/// Member and its state. The fields are part of the format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MemberStatus {
+    /// Member of the cluster.
+    pub member: Member,
+    /// State of the member.
+    pub condition: Condition,
+    /// Reason why it is not ready.
+    pub reason: Option<Reason>,
+    /// Index of the last entry in its log.
+    pub last_log: Option<u64>,
+    /// Number of entries that another node has applied, but this one has not.
+    pub lacks: Option<u64>,
+}
+
+impl MemberStatus {
+    /// Whether the member currently counts towards a quorum.
+    pub fn counts(&self) -> bool {
+        let works = !matches!(self.reason, Some(Reason::Failed | Reason::ShuttingDown));
+        let has_data = !matches!(self.condition, Condition::Unreachable | Condition::Empty | Condition::Outdated);
+        self.member.role == Role::Voter && works && has_data
+    }
+}
+
+/// The cluster as one node sees it. The fields are part of the format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterStatus {
+    /// State of the node that was asked.
+    pub status: Status,
+    /// Leader with a quorum, if that node can find it.
+    pub leader: Option<u64>,
+    /// All members, sorted by id. Taken from the settings if the node has no data.
+    pub members: Vec<MemberStatus>,
+}
+
+/// Effect of further failures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultTolerance {
+    /// The cluster works, and tolerates this many further failures. With 0, the next one stops it.
+    Tolerates(usize),
+    /// The cluster has no quorum: this many more voters are needed.
+    Lacks(usize),
+}
+
+impl ClusterStatus {
+    /// Returns the number of voters, and how many of them currently count towards a quorum.
+    pub fn voters(&self) -> (usize, usize) {
+        let all = self.members.iter().filter(|state| state.member.role == Role::Voter).count();
+        (all, self.members.iter().filter(|state| state.counts()).count())
+    }
+
+    /// Returns the effect of further failures.
+    pub fn fault_tolerance(&self) -> FaultTolerance {
+        let (all, count) = self.voters();
+        let majority = all / 2 + 1;
+        count.checked_sub(majority).map_or_else(|| FaultTolerance::Lacks(majority - count), FaultTolerance::Tolerates)
+    }
+}
+
+/// Format levels in a cluster. They are numbers, because a member may support one that this build does not know. The
+/// fields are part of the format.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Levels {
+    /// Level of the cluster, as far as the reporting node has applied the log.
+    pub cluster: u16,
+    /// Highest level that each member supports; `None` if it does not respond.
+    pub members: BTreeMap<u64, Option<u16>>,
+}
+
+impl Levels {
+    /// Returns why the cluster cannot rise to `level` now. A member that does not respond may return with an older build.
+    pub fn blocker_for(&self, level: FormatLevel) -> Option<String> {
+        self.members.iter().find_map(|(id, supported)| match *supported {
+            None => {
+                Some(format!("node {id} does not respond: start it with this build, or remove it from the cluster"))
+            }
+            Some(supported) if supported < level.into() => Some(older_build(*id, supported, level)),
+            Some(_) => None,
+        })
+    }
+}
+
+pub(crate) fn older_build(id: u64, supported: u16, needed: FormatLevel) -> String {
+    format!("node {id} runs an older build, which supports format level {supported} but not {needed}: upgrade it first")
+}
