@@ -85,7 +85,7 @@ pub fn configure_posts(config: &mut web::ServiceConfig) {
 
 /// Sends people on who come without a page. Clients of AM are often registered at other providers with this address.
 async fn home(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    let context = &app.front().context_path;
+    let context = &app.site().context_path;
     let next = || response::redirect(StatusCode::FOUND, &format!("{context}/console"));
     login::social_login::forward(&app, &http).unwrap_or_else(next)
 }
@@ -93,11 +93,11 @@ async fn home(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 /// Returns the administration console. People who administer nothing are sent to their account page: this address is
 /// where a login without `goto` leads.
 async fn console(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
-    let context = &app.front().context_path;
+    let context = &app.site().context_path;
     let has_duties = |caller: Caller| !caller.privileges_in(caller.realm()).is_empty();
     // Without a session, the console asks for a login. If the session cannot be checked, it says so.
     let is_for_caller = signed_in(&app, &http).await.ok().flatten().is_none_or(|(_, caller)| has_duties(caller));
-    if app.front().console && is_for_caller {
+    if app.site().console && is_for_caller {
         console::page(context)
     } else {
         response::redirect(StatusCode::FOUND, &format!("{context}/account"))
@@ -107,7 +107,7 @@ async fn console(app: web::Data<AppState>, http: HttpRequest) -> HttpResponse {
 /// Returns a file of the console.
 async fn asset(app: web::Data<AppState>, path: web::Path<(String, String)>) -> HttpResponse {
     let (hash, name) = path.into_inner();
-    let file = app.front().console.then(|| console::file(&hash, &name)).flatten();
+    let file = app.site().console.then(|| console::file(&hash, &name)).flatten();
     file.unwrap_or_else(|| HttpResponse::NotFound().finish())
 }
 
@@ -214,7 +214,7 @@ impl Visit {
 
     /// Returns the address of a page of this server in the realm of the request.
     fn link(&self, page: &str, more: &[(&str, &str)]) -> String {
-        let address = format!("{}/{page}", self.app.front().context_path);
+        let address = format!("{}/{page}", self.app.site().context_path);
         response::with_query(address, [("realm", self.realm.as_str())].into_iter().chain(more.iter().copied()))
     }
 
@@ -222,7 +222,7 @@ impl Visit {
     fn leave(&self, url: &str) -> HttpResponse {
         // Addresses without scheme and slash are relative to the context path, not to this page.
         let is_relative = !url.starts_with('/') && !url.split(['/', '?', '#']).next().unwrap_or_default().contains(':');
-        let context = &self.app.front().context_path;
+        let context = &self.app.site().context_path;
         let url = if is_relative { format!("{context}/{url}") } else { url.to_owned() };
         match self.http.method().is_safe() {
             true => response::redirect(StatusCode::FOUND, &url),

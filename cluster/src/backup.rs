@@ -36,8 +36,8 @@ use openraft::{
     storage::{RaftLogReader as _, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine},
 };
 use quorate_raft::{
-    ActorSet, ActorState, Committed, DocumentKey, GrantSets, Kind, Precondition, ProposalId, RealmPath, Seq, Sessions,
-    Span, Stamp, State, codec,
+    ActorSet, ActorState, Committed, DocumentKey, DurationMs, GrantSets, Kind, LogPosition, Precondition, ProposalId,
+    RealmPath, Sessions, State, Timestamp, codec,
     documents::{Change, DocumentCommand, WriteDocuments},
     grant_sets::{GrantCommand, RevokeGrant},
     limits::PROPOSAL_WINDOW_MS,
@@ -86,7 +86,7 @@ pub struct Summary {
     /// Index of the last entry in the backup.
     pub index: u64,
     /// Log time at that entry.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Number of parts of the snapshot.
     pub parts: u64,
     /// Size of the snapshot, in bytes.
@@ -470,7 +470,7 @@ fn forget_bearers(state: &mut State) {
         for (grant, until) in revoked {
             let command = GrantCommand::RevokeGrant(RevokeGrant { hint, grant, until });
             kept.apply(
-                Committed { seq: Seq::default(), at, id: ProposalId(0), deadline: at, command },
+                Committed { log_position: LogPosition::default(), at, id: ProposalId(0), deadline: at, command },
                 &mut Vec::new(),
             );
         }
@@ -481,14 +481,15 @@ fn forget_bearers(state: &mut State) {
     let root = RealmPath::root();
     // The new cluster does not need the outcomes of proposals of the old one. The time is late enough that all of them
     // are forgotten.
-    let at = state.documents.now() + Span(PROPOSAL_WINDOW_MS);
+    let at = state.documents.now() + DurationMs(PROPOSAL_WINDOW_MS);
     let keys = state.documents.collection(&root, Kind::Keys);
     for (n, id) in (0u128..).zip(keys.keys()) {
         let change = Change::Delete;
         let write =
             quorate_raft::Write { key: DocumentKey::new(&root, Kind::Keys, id), when: Precondition::Any, change };
         let command = DocumentCommand::Write(WriteDocuments(vec![write]));
-        let committed = Committed { seq: Seq::default(), at, id: ProposalId(n), deadline: at, command };
+        let committed =
+            Committed { log_position: LogPosition::default(), at, id: ProposalId(n), deadline: at, command };
         state.documents.apply(committed, &mut Vec::new());
     }
 }

@@ -21,7 +21,7 @@ use crate::{
 };
 use futures_util::future::join_all;
 use quorate_raft::{
-    ActorSet, Command, Span, Stamp,
+    ActorSet, Command, DurationMs, Timestamp,
     time::{Comparison, MAX_CLOCK_ERROR, MAX_STEERED, Reading, Sample},
 };
 use rustix::time::{ClockId, clock_gettime};
@@ -51,13 +51,13 @@ const TIMEOUT: Duration = Duration::from_millis(500);
 const FIRST: Duration = Duration::from_secs(2);
 
 /// During this time after its start, a node concludes nothing if no other node responds.
-const START: Span = Span::from_secs(10);
+const START: DurationMs = DurationMs::from_secs(10);
 
 /// How long a node with a wrong clock waits for another leader before it may stand for election itself.
 const LEADERLESS: Duration = Duration::from_secs(2);
 
 /// A clock counts as set if it moved by more than this against the monotonic clock between two checks.
-const SET: Span = Span(500);
+const SET: DurationMs = DurationMs(500);
 
 /// Result of asking the voters for their time.
 struct Compared {
@@ -113,9 +113,9 @@ impl Clocks {
         self.last.borrow().is_some_and(Comparison::is_wrong)
     }
 
-    fn steady(&self) -> Span {
+    fn steady(&self) -> DurationMs {
         let running = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
-        Span(running.saturating_add(self.suspended.load(Ordering::Relaxed)))
+        DurationMs(running.saturating_add(self.suspended.load(Ordering::Relaxed)))
     }
 
     /// Updates the time that the host was suspended. Call it after the host's clock has moved.
@@ -166,7 +166,7 @@ impl<A: ActorSet> Shared<A> {
     }
 
     /// Returns the timestamp for the next entry of this node.
-    pub async fn timestamp(&self) -> Stamp {
+    pub async fn timestamp(&self) -> Timestamp {
         if !self.clock_estimate.is_sure() && !self.clocks.waited.load(Ordering::Relaxed) {
             let mut last = self.clocks.last.subscribe();
             let _ = timeout(FIRST, last.wait_for(|_| self.clock_estimate.is_sure())).await; // else uses the current estimate

@@ -146,7 +146,7 @@ pub(crate) async fn run<A: ActorSet>(shared: Arc<Shared<A>>) {
 mod tests {
     use super::*;
     use quorate_raft::{
-        DocumentKey, Kind, Precondition, RealmPath, Stamp, TokenHash, Write, blacklist::BlacklistJti,
+        DocumentKey, Kind, Precondition, RealmPath, Timestamp, TokenHash, Write, blacklist::BlacklistJti,
         documents::WriteDocuments,
     };
 
@@ -156,7 +156,7 @@ mod tests {
             let key = DocumentKey::new(&RealmPath::root(), Kind::Settings, "a");
             Command::WriteDocuments(WriteDocuments(vec![Write { key, when: Precondition::Any, change }]))
         };
-        let revoke = Command::BlacklistJti(BlacklistJti { jti: TokenHash([1; 32]), until: Stamp(1) });
+        let revoke = Command::BlacklistJti(BlacklistJti { jti: TokenHash([1; 32]), until: Timestamp(1) });
         let put = write(Change::Put { body: [].into(), references: vec![], new_generation: false });
         let disk_space = DiskMonitor::default();
         assert!(disk_space.allows(&put) && !disk_space.is_exhausted(), "before the first measurement");

@@ -79,7 +79,7 @@ use crate::{
 };
 use openraft::{SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use quorate_raft::{
-    ActorSet, Command, Outcome, Proposal, Stamp,
+    ActorSet, Command, Outcome, Proposal, Timestamp,
     store::{self, Opened},
     time::ClockEstimate,
     vote_check::VoteCheck,
@@ -379,7 +379,7 @@ impl<A: ActorSet> Node<A> {
     }
 
     /// Proposes a proposal that already has its id and deadline. A caller that repeats a proposal gets its first
-    /// outcome (G4), or the rejection [`Untimely`](quorate_raft::Refusal::Untimely): then no copy that this call sent
+    /// outcome (G4), or the rejection [`Untimely`](quorate_raft::Rejection::Untimely): then no copy that this call sent
     /// had an effect.
     ///
     /// # Errors
@@ -408,7 +408,7 @@ impl<A: ActorSet> Node<A> {
     }
 
     /// Returns the replicated clock, as applied on this node (G6).
-    pub fn log_time(&self) -> Stamp {
+    pub fn log_time(&self) -> Timestamp {
         self.0.applied.borrow().at
     }
 

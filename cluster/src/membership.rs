@@ -338,7 +338,7 @@ mod tests {
     use super::ports::free_port;
     use crate::{Security, Settings, shared::Node, start};
     use openraft::{EntryPayload, Membership, async_runtime::watch::WatchReceiver};
-    use quorate_raft::{Stamp, state::PlainActors, store::Peer};
+    use quorate_raft::{Timestamp, state::PlainActors, store::Peer};
     use std::{
         collections::{BTreeMap, BTreeSet},
         net::SocketAddr,
@@ -369,7 +369,7 @@ mod tests {
             let me = Peer { addr: addr.to_string(), http: String::new() };
             let rng = AtomicU64::new(id << 32);
             let random = Arc::new(move || u128::from(rng.fetch_add(1, Ordering::Relaxed)));
-            let (data, clock) = (dir.path().join(id.to_string()), Arc::new(|| Stamp(1)));
+            let (data, clock) = (dir.path().join(id.to_string()), Arc::new(|| Timestamp(1)));
             let mut settings = Settings::new(id, data, *addr, me, Security::PlaintextLoopback, clock, random);
             settings.bootstrap = Some(list.clone());
             nodes.insert(id, start(settings, Arc::default()).await.expect("starts"));

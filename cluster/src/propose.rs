@@ -25,7 +25,7 @@ use crate::{
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use quorate_raft::{
-    ActorSet, Command, FormatLevel, Outcome, Proposal, ProposalId, Refusal, formats::Leveled,
+    ActorSet, Command, FormatLevel, Outcome, Proposal, ProposalId, Rejection, formats::Leveled,
     limits::MAX_PROPOSAL_BYTES,
 };
 use std::{sync::Arc, time::Duration};
@@ -144,7 +144,7 @@ impl<A: ActorSet> Shared<A> {
     pub async fn propose_at_any_level(&self, command: Command) -> Result<Outcome> {
         for _ in 0..MAX_CORRECTIONS {
             match self.submit(self.new_proposal(command.clone())).await {
-                Ok(Outcome::Refused(Refusal::Untimely)) => {
+                Ok(Outcome::Rejected(Rejection::Untimely)) => {
                     let (reading, applied) = (self.reading(), self.applied.borrow().at);
                     tracing::debug!(clock = ?reading.wall, log = ?applied, "proposal rejected as untimely; correcting the estimate of log time");
                     self.clock_estimate.correct(reading.steady, applied);
@@ -222,7 +222,7 @@ impl<A: ActorSet> Shared<A> {
                             // Callers take the outcome as proof that this node's views show the entry (ADR 8).
                             _ if !is_applied => Err(ProposeError::Unknown),
                             // This copy had no effect; an earlier copy may have had one.
-                            Outcome::Refused(Refusal::Untimely) if perhaps_written => Err(ProposeError::Unknown),
+                            Outcome::Rejected(Rejection::Untimely) if perhaps_written => Err(ProposeError::Unknown),
                             outcome => Ok(outcome),
                         };
                         let _ = caller.response.send(response); // the caller may have stopped waiting

@@ -1,15 +1,15 @@
 //! Settings of a node. [`Settings::check`] checks them once, at the start.
 
 use crate::tls::Security;
-use quorate_raft::{Stamp, store::Peer};
+use quorate_raft::{Timestamp, store::Peer};
 use std::{collections::BTreeMap, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 /// Clock of the host, in milliseconds since the Unix epoch. The leader uses it for the timestamps of entries (G6).
-pub type Clock = Arc<dyn Fn() -> Stamp + Send + Sync>;
+pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 /// Source of unpredictable numbers.
 pub type Random = Arc<dyn Fn() -> u128 + Send + Sync>;
 /// Returns when the next item in the replicated state expires. The leader writes the time to the log then.
-pub type NextExpiration = Arc<dyn Fn() -> Option<Stamp> + Send + Sync>;
+pub type NextExpiration = Arc<dyn Fn() -> Option<Timestamp> + Send + Sync>;
 
 /// Settings for [`start`](crate::start).
 #[derive(Clone)]

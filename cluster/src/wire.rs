@@ -43,7 +43,7 @@ use admin::AdminError;
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use quorate_raft::{
-    Outcome, Proposal, Stamp,
+    Outcome, Proposal, Timestamp,
     store::{Digest, Sum},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -229,7 +229,7 @@ pub enum PeerResponse {
     /// The request was rejected.
     Rejected(PeerRejection),
     /// To [`Request::Clock`]: time of the node's own clock, which may be wrong.
-    Clock(Stamp),
+    Clock(Timestamp),
     /// To [`Request::Volume`] and [`Request::Invite`].
     Volume(Report),
     /// To [`Request::Inquiry`].
@@ -417,7 +417,7 @@ mod tests {
     use super::*;
     use crate::types::LogId;
     use openraft::{Membership, StoredMembership, entry::RaftEntry, vote::RaftLeaderId};
-    use quorate_raft::{Batch, Command, FormatLevel, ProposalId, Stamp, formats::Leveled, store::Peer};
+    use quorate_raft::{Batch, Command, FormatLevel, ProposalId, Timestamp, formats::Leveled, store::Peer};
 
     fn log_id(term: u64, index: u64) -> LogId {
         LogId::new(openraft::impls::leader_id_adv::LeaderId::new(term, 1), index)
@@ -428,7 +428,7 @@ mod tests {
     }
 
     fn proposals() -> Vec<Proposal> {
-        vec![Proposal { id: ProposalId(5), deadline: Stamp(6), command: Command::Tick }]
+        vec![Proposal { id: ProposalId(5), deadline: Timestamp(6), command: Command::Tick }]
     }
 
     fn meta() -> SnapshotMeta {
@@ -450,7 +450,7 @@ mod tests {
     fn requests() -> Vec<(Request, &'static str)> {
         let entry = openraft::Entry::new(
             log_id(2, 8),
-            openraft::EntryPayload::Normal(Batch { at: Stamp(7), proposals: proposals() }),
+            openraft::EntryPayload::Normal(Batch { at: Timestamp(7), proposals: proposals() }),
         );
         let vote = Vote::new_committed(2, 1);
         let append = AppendRequest {
@@ -551,7 +551,7 @@ mod tests {
             (PeerResponse::Unknown, "0c"),
             (PeerResponse::Rejected(PeerRejection::OtherCluster), "0d00"),
             (PeerResponse::Rejected(PeerRejection::Unavailable), "0d04"),
-            (PeerResponse::Clock(Stamp(6)), "0e06"),
+            (PeerResponse::Clock(Timestamp(6)), "0e06"),
             (PeerResponse::Volume(report), "0f02050103020001020108010701010807"),
             (PeerResponse::Inquiry(Blob(vec![7])), "100107"),
             (PeerResponse::SavedVote(vote), "11030200"),

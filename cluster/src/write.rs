@@ -182,12 +182,12 @@ impl Waiting {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_raft::{Command, ProposalId, Stamp};
+    use quorate_raft::{Command, ProposalId, Timestamp};
 
     fn submission(count: usize, bytes: usize) -> (Submission, oneshot::Receiver<Written>) {
         let (reply, written) = oneshot::channel();
         let proposals = (0..count)
-            .map(|n| Proposal { id: ProposalId(n as u128), deadline: Stamp(1), command: Command::Tick })
+            .map(|n| Proposal { id: ProposalId(n as u128), deadline: Timestamp(1), command: Command::Tick })
             .collect();
         (Submission { proposals, bytes, reply }, written)
     }

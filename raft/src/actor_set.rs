@@ -5,10 +5,10 @@ use crate::{
     actors::Committed,
     command::{Batch, Command},
     formats::FormatLevel,
-    ids::Seq,
+    ids::LogPosition,
     outcome::Outcome,
     state::{Frozen, State},
-    time::Stamp,
+    time::Timestamp,
 };
 use std::future::Future;
 
@@ -30,16 +30,16 @@ pub trait ActorSet: Send + Sync + 'static {
 
 /// Log time. Entries have the timestamps of their leaders, and a new leader's may be behind the old one's.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Clock(Stamp);
+pub struct Clock(Timestamp);
 
 impl Clock {
     /// Creates a clock at `now`.
-    pub const fn at(now: Stamp) -> Self {
+    pub const fn at(now: Timestamp) -> Self {
         Self(now)
     }
 
     /// Returns the current log time.
-    pub const fn now(self) -> Stamp {
+    pub const fn now(self) -> Timestamp {
         self.0
     }
 
@@ -48,7 +48,7 @@ impl Clock {
         self.0 = self.0.max(batch.at);
         let at = self.0;
         (0u16..).zip(batch.proposals).map(move |(position, proposal)| Committed {
-            seq: Seq::new(index, position),
+            log_position: LogPosition::new(index, position),
             at,
             id: proposal.id,
             deadline: proposal.deadline,

@@ -2,22 +2,22 @@
 
 use crate::{
     events::Report,
-    ids::{ProposalId, Seq},
+    ids::{LogPosition, ProposalId},
     outcome::Outcome,
-    time::Stamp,
+    time::Timestamp,
 };
 
 /// Committed command, with its log position and time.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Committed<C> {
     /// Position in the log.
-    pub seq: Seq,
+    pub log_position: LogPosition,
     /// Log time; never runs backwards.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Identifies the attempt.
     pub id: ProposalId,
     /// Deadline of the proposal, which [`apply`](crate::apply::apply) has checked.
-    pub deadline: Stamp,
+    pub deadline: Timestamp,
     /// Command to apply.
     pub command: C,
 }
@@ -33,13 +33,13 @@ pub trait ActorState: Default {
     fn apply(&mut self, committed: Committed<Self::Command>, changed: &mut Vec<Self::Change>) -> Outcome;
 
     /// Advances log time, and removes expired items.
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<Self::Change>);
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<Self::Change>);
 
     /// Returns the log time of this actor. It is behind that of the log while the actor gets no commands.
-    fn now(&self) -> Stamp;
+    fn now(&self) -> Timestamp;
 
     /// Returns the time of the next expiration.
-    fn next_expiration(&self) -> Option<Stamp>;
+    fn next_expiration(&self) -> Option<Timestamp>;
 
     /// Returns a copy for a snapshot. This is fast; derived indexes are not copied.
     fn frozen(&self) -> Self;
@@ -56,7 +56,7 @@ pub struct Reported {
     /// Position of the command in its batch.
     pub place: usize,
     /// Log time of the command.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Content of the report.
     pub report: Report,
 }
@@ -89,7 +89,7 @@ pub fn run<S: ActorState>(state: &mut S, tasks: Vec<Task<S::Command>>, changed: 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Task<C> {
     /// Only advances log time. The number is the position of the tick in its batch.
-    Tick(usize, Stamp),
+    Tick(usize, Timestamp),
     /// Applies a command. The number is the position of the command in its batch.
     Do(usize, Committed<C>),
 }

@@ -14,13 +14,13 @@ use crate::{
     documents::DocumentCommand,
     events::{Announce, Revocation},
     grant_sets::{GrantCommand, redemption::Redemption},
-    ids::{ProposalId, Seq},
+    ids::{LogPosition, ProposalId},
     journeys::JourneyCommand,
     limits::SHARDS,
-    outcome::{Outcome, Refusal},
+    outcome::{Outcome, Rejection},
     sessions::SessionCommand,
     signals::SignalCommand,
-    time::Stamp,
+    time::Timestamp,
     transactions::Transact,
 };
 use futures_util::future::join_all;
@@ -150,7 +150,7 @@ struct Split {
     /// Positions of commands on which the blacklist decides before their shard does: see [`settle`].
     conditional: Vec<usize>,
     /// One outcome per command. The actors' outcomes are inserted at their positions. Already final are
-    /// [`Outcome::Done`] for a tick, and [`Refusal::Untimely`] for commands that no actor gets.
+    /// [`Outcome::Done`] for a tick, and [`Rejection::Untimely`] for commands that no actor gets.
     outcomes: Vec<Outcome>,
 }
 
@@ -169,16 +169,16 @@ fn settle(conditional: &[usize], blacklist: &mut Decided, grants: &mut [Vec<Task
 #[derive(Clone, Copy)]
 struct Slot {
     place: usize,
-    seq: Seq,
-    at: Stamp,
+    log_position: LogPosition,
+    at: Timestamp,
     id: ProposalId,
-    deadline: Stamp,
+    deadline: Timestamp,
 }
 
 impl Slot {
     fn task<C>(self, command: C) -> Task<C> {
-        let Self { place, seq, at, id, deadline } = self;
-        Task::Do(place, Committed { seq, at, id, deadline, command })
+        let Self { place, log_position, at, id, deadline } = self;
+        Task::Do(place, Committed { log_position, at, id, deadline, command })
     }
 }
 
@@ -197,12 +197,12 @@ fn split(batch: Vec<Committed<Command>>) -> Split {
         conditional: Vec::new(),
         outcomes: vec![Outcome::Done; batch.len()],
     };
-    for (place, Committed { seq, at, id, deadline, command }) in batch.into_iter().enumerate() {
+    for (place, Committed { log_position, at, id, deadline, command }) in batch.into_iter().enumerate() {
         if !is_timely(deadline, at) && command != Command::Tick {
-            split.outcomes[place] = Outcome::Refused(Refusal::Untimely);
+            split.outcomes[place] = Outcome::Rejected(Rejection::Untimely);
             continue;
         }
-        let slot = Slot { place, seq, at, id, deadline };
+        let slot = Slot { place, log_position, at, id, deadline };
         let mut grant = |hint: u8, command| split.grants[usize::from(hint % SHARDS)].push(slot.task(command));
         match command {
             Command::Tick | Command::ComputeDigest => {

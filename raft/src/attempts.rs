@@ -23,8 +23,8 @@ use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
     limits::{MAX_ATTEMPTS, MAX_COUNTS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -38,9 +38,9 @@ pub struct Count {
     /// Number of failures at which the pause begins. 0 disables counting.
     pub limit: u32,
     /// Duration of the window in which failures are counted.
-    pub window: Span,
+    pub window: DurationMs,
     /// Duration of the pause.
-    pub pause: Span,
+    pub pause: DurationMs,
 }
 
 /// Command to count a failed attempt for each of these keys.
@@ -73,7 +73,7 @@ pub struct Counter {
     /// Number of failures in this window.
     pub failures: u32,
     /// End of the pause, or of the window.
-    pub until: Stamp,
+    pub until: Timestamp,
 }
 
 /// Counter that was changed, or removed (`None`).
@@ -82,10 +82,10 @@ pub type AttemptChange = (TokenHash, Option<Counter>);
 /// All counters.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Attempts {
-    now: Stamp,
+    now: Timestamp,
     counters: Buckets<Counter>,
     // INVARIANT: the two below are derived from the counters; `restore` rebuilds them.
-    expirations: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Timestamp, TokenHash)>,
     /// Sorted by importance, the least important first.
     ranks: BTreeSet<(Counter, TokenHash)>,
 }
@@ -105,7 +105,7 @@ impl ActorState for Attempts {
         }
     }
 
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<AttemptChange>) {
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<AttemptChange>) {
         self.now = self.now.max(at);
         while let Some(&(when, key)) = self.expirations.first()
             && when <= self.now
@@ -114,11 +114,11 @@ impl ActorState for Attempts {
         }
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Timestamp> {
         self.expirations.first().map(|&(when, _)| when)
     }
 
@@ -155,7 +155,7 @@ impl Attempts {
         let keys = || clear.clear.iter().take(MAX_COUNTS);
         let mut all = keys().chain(clear.unless.iter().take(MAX_COUNTS));
         if all.any(|key| self.counters.get(key).is_some_and(|counter| counter.paused)) {
-            return Outcome::Refused(Refusal::Paused);
+            return Outcome::Rejected(Rejection::Paused);
         }
         for key in keys() {
             self.set(*key, None, changed);
@@ -191,7 +191,7 @@ impl Attempts {
     }
 
     /// Rebuilds the counters from the contents of a snapshot.
-    pub(crate) fn restore(now: Stamp, counters: impl IntoIterator<Item = (TokenHash, Counter)>) -> Self {
+    pub(crate) fn restore(now: Timestamp, counters: impl IntoIterator<Item = (TokenHash, Counter)>) -> Self {
         let counters: Buckets<Counter> = counters.into_iter().collect();
         let expirations = counters.iter().map(|(&key, counter)| (counter.until, key)).collect();
         let ranks = counters.iter().map(|(&key, &counter)| (counter, key)).collect();

@@ -6,8 +6,8 @@ use crate::{
     buckets::Buckets,
     ids::ProposalId,
     limits::{MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,7 @@ pub struct BlacklistJti {
     /// SHA-256 of the token's `jti`.
     pub jti: TokenHash,
     /// Expiration time of the token (`exp`), plus the purge delay.
-    pub until: Stamp,
+    pub until: Timestamp,
 }
 
 /// Command to use something that may be used only once. Only the first proposal succeeds.
@@ -28,7 +28,7 @@ pub struct Spend {
     /// SHA-256 of the item.
     pub hash: TokenHash,
     /// Expiration time of the item.
-    pub until: Stamp,
+    pub until: Timestamp,
 }
 
 /// Commands for the blacklist.
@@ -41,18 +41,18 @@ pub enum BlacklistCommand {
 }
 
 /// Entry that was added, or removed (`None`).
-pub type BlacklistChange = (TokenHash, Option<Stamp>);
+pub type BlacklistChange = (TokenHash, Option<Timestamp>);
 
 /// Revoked tokens and used items.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Blacklist {
-    now: Stamp,
-    until: Buckets<Stamp>,
+    now: Timestamp,
+    until: Buckets<Timestamp>,
     /// Used items: the proposal that used each, and until when the record is kept.
-    spent: Buckets<(ProposalId, Stamp)>,
+    spent: Buckets<(ProposalId, Timestamp)>,
     // INVARIANT: the two below are derived from the ones above; `restore` rebuilds them.
-    expirations: BTreeSet<(Stamp, TokenHash)>,
-    spent_deaths: BTreeSet<(Stamp, TokenHash)>,
+    expirations: BTreeSet<(Timestamp, TokenHash)>,
+    spent_deaths: BTreeSet<(Timestamp, TokenHash)>,
 }
 
 impl ActorState for Blacklist {
@@ -64,12 +64,12 @@ impl ActorState for Blacklist {
         match committed.command {
             BlacklistCommand::Revoke(revoke) => self.revoke(revoke, changed),
             BlacklistCommand::Spend(spend) => {
-                self.spend(committed.id, &spend).map_or_else(Outcome::Refused, |()| Outcome::Done)
+                self.spend(committed.id, &spend).map_or_else(Outcome::Rejected, |()| Outcome::Done)
             }
         }
     }
 
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<BlacklistChange>) {
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<BlacklistChange>) {
         self.now = self.now.max(at);
         while let Some(&(when, jti)) = self.expirations.first()
             && when <= self.now
@@ -86,12 +86,12 @@ impl ActorState for Blacklist {
         }
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
-        let first = |expirations: &BTreeSet<(Stamp, TokenHash)>| expirations.first().map(|&(when, _)| when);
+    fn next_expiration(&self) -> Option<Timestamp> {
+        let first = |expirations: &BTreeSet<(Timestamp, TokenHash)>| expirations.first().map(|&(when, _)| when);
         [first(&self.expirations), first(&self.spent_deaths)].into_iter().flatten().min()
     }
 
@@ -107,7 +107,7 @@ impl Blacklist {
             return Outcome::Done;
         }
         if known.is_none() && self.until.len() >= MAX_LIVE_PER_SHARD {
-            return Outcome::Refused(Refusal::Full);
+            return Outcome::Rejected(Rejection::Full);
         }
         if let Some(known) = known {
             self.expirations.remove(&(known, jti));
@@ -119,36 +119,36 @@ impl Blacklist {
     }
 
     /// Uses an item. Only the first proposal succeeds, and its retries get the same outcome.
-    fn spend(&mut self, id: ProposalId, spend: &Spend) -> Result<(), Refusal> {
+    fn spend(&mut self, id: ProposalId, spend: &Spend) -> Result<(), Rejection> {
         match self.spent.get(&spend.hash) {
             Some((by, _)) if *by == id => return Ok(()),
-            _ if spend.until <= self.now => return Err(Refusal::Expired),
-            Some(_) => return Err(Refusal::Replayed),
-            None if self.spent.len() >= MAX_LIVE_PER_SHARD => return Err(Refusal::Full),
+            _ if spend.until <= self.now => return Err(Rejection::Expired),
+            Some(_) => return Err(Rejection::Replayed),
+            None if self.spent.len() >= MAX_LIVE_PER_SHARD => return Err(Rejection::Full),
             None => {}
         }
         // No copy of the proposal can have an effect after the later of these two times.
-        let forget = spend.until.max(self.now + Span(PROPOSAL_WINDOW_MS));
+        let forget = spend.until.max(self.now + DurationMs(PROPOSAL_WINDOW_MS));
         self.spent.insert(spend.hash, (id, forget));
         self.spent_deaths.insert((forget, spend.hash));
         Ok(())
     }
 
     /// Returns the revoked tokens, and until when each entry is kept.
-    pub fn entries(&self) -> &Buckets<Stamp> {
+    pub fn entries(&self) -> &Buckets<Timestamp> {
         &self.until
     }
 
     /// Returns the used items, sorted by hash: the proposal that used each, and until when the record is kept.
-    pub fn spent(&self) -> &Buckets<(ProposalId, Stamp)> {
+    pub fn spent(&self) -> &Buckets<(ProposalId, Timestamp)> {
         &self.spent
     }
 
     /// Rebuilds the blacklist from the contents of a snapshot.
     pub(crate) fn restore(
-        now: Stamp,
-        entries: impl IntoIterator<Item = (TokenHash, Stamp)>,
-        spent: impl IntoIterator<Item = (TokenHash, ProposalId, Stamp)>,
+        now: Timestamp,
+        entries: impl IntoIterator<Item = (TokenHash, Timestamp)>,
+        spent: impl IntoIterator<Item = (TokenHash, ProposalId, Timestamp)>,
     ) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (jti, when) in entries {

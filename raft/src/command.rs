@@ -4,7 +4,7 @@
 //! fields. Each variant has a format level (see [`formats`](crate::formats)).
 //!
 //! Everything that needs a clock or random numbers is decided before a proposal is written: secrets are stored as
-//! hashes, ids as bytes, lifetimes as spans.
+//! hashes, ids as bytes, lifetimes as durations.
 //!
 //! A proposal may arrive more than once, because it was sent again or delayed. A copy either gets the stored outcome of
 //! the first one, or it is too late to have any effect (ADR 9). [`Proposal::deadline`] and [`PROPOSAL_WINDOW_MS`]
@@ -20,12 +20,12 @@ use crate::{
         IssueAccess, IssueCode, RedeemCode, RedeemWithRefresh, RevokeAccess, RevokeGrant, StartGrant, devices::Device,
         redemption::Redeem, refresh::Refresh,
     },
-    ids::{ProposalId, RealmPath, Seq},
+    ids::{LogPosition, ProposalId, RealmPath},
     journeys::{Resume, Suspend},
     limits::PROPOSAL_WINDOW_MS,
     sessions::{CreateSession, DestroySession, DestroySessionsOf, StartSession, TouchSession, UpdateSession},
     signals::StreamCommand,
-    time::{Span, Stamp},
+    time::{DurationMs, Timestamp},
     transactions::Transact,
 };
 use crate::{events::Revocation, grant_sets::redemption::Redemption};
@@ -38,7 +38,7 @@ pub struct Proposal {
     pub id: ProposalId,
     /// Log time from which the proposal has no effect any more. Set once, before the first copy is sent. Every copy
     /// must have the same deadline.
-    pub deadline: Stamp,
+    pub deadline: Timestamp,
     /// Command to run.
     pub command: Command,
 }
@@ -46,15 +46,15 @@ pub struct Proposal {
 /// Whether a proposal with this deadline may have an effect at log time `at`. It may not from its deadline on. It also
 /// may not if the deadline is too far away, because then its outcome could be deleted while a copy can still have an
 /// effect.
-pub(crate) fn is_timely(deadline: Stamp, at: Stamp) -> bool {
-    at < deadline && deadline <= at + Span(PROPOSAL_WINDOW_MS)
+pub(crate) fn is_timely(deadline: Timestamp, at: Timestamp) -> bool {
+    at < deadline && deadline <= at + DurationMs(PROPOSAL_WINDOW_MS)
 }
 
 /// Content of one log entry: a batch of proposals, with the timestamp of the leader that wrote it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Batch {
     /// Log time of the entry, set by the leader.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Proposals in order. Each gets its own [`Outcome`].
     pub proposals: Vec<Proposal>,
 }

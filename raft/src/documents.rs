@@ -9,10 +9,10 @@ use crate::{
     codec,
     events::Report,
     formats::{self, FormatLevel},
-    ids::{ProposalId, RealmPath, Seq},
+    ids::{LogPosition, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -20,8 +20,8 @@ use std::{
     sync::Arc,
 };
 
-/// Id of the [`Kind::Settings`] document that is written when a realm's OAuth 2.0 provider is deleted. Its fence ends
-/// all tokens of the realm.
+/// Id of the [`Kind::Settings`] document that is written when a realm's OAuth 2.0 provider is deleted. Its generation
+/// ends all tokens of the realm.
 pub const PROVIDER_DELETED: &str = "oauth-oidc-deleted";
 
 /// Kind of a document. The order of the variants is part of the log format.
@@ -95,10 +95,10 @@ pub struct Document {
     /// JSON text. It holds secrets only as hashes, as verifiers, or sealed (G5).
     pub body: Arc<[u8]>,
     /// Log position of the last write: the document's `_rev`.
-    pub revision: Seq,
+    pub revision: LogPosition,
     /// Log position of the creation, or of the last write with `new_generation`. Everything that was issued in the name
-    /// of this document under another fence stays invalid (G3), even if a client is enabled or created again.
-    pub fence: Seq,
+    /// of this document under another generation stays invalid (G3), even if a client is enabled or created again.
+    pub generation: LogPosition,
     /// Documents that must exist as long as this one does.
     pub references: Vec<DocumentKey>,
 }
@@ -113,7 +113,7 @@ pub enum Precondition {
     /// The document exists (`If-Match: *`).
     Present,
     /// The document exists with this revision.
-    Revision(Seq),
+    Revision(LogPosition),
 }
 
 /// Change of a document.
@@ -169,11 +169,11 @@ type Collection = BTreeMap<Arc<str>, Arc<Document>>;
 /// All documents.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Documents {
-    now: Stamp,
+    now: Timestamp,
     collections: BTreeMap<(RealmPath, Kind), Arc<Collection>>,
     /// First outcomes of proposals, kept until the given time: as long as a copy of a proposal can have an effect (R-6,
     /// ADR 9).
-    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
+    outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
@@ -182,7 +182,7 @@ pub struct Documents {
     /// Each realm's document, by its key in lower case.
     realm_names: BTreeSet<(DocumentKey, Arc<str>)>,
     /// Time at which each outcome is deleted.
-    expirations: BTreeSet<(Stamp, ProposalId)>,
+    expirations: BTreeSet<(Timestamp, ProposalId)>,
 }
 
 impl ActorState for Documents {
@@ -190,35 +190,39 @@ impl ActorState for Documents {
     type Change = DocumentChange;
 
     fn apply(&mut self, committed: Committed<DocumentCommand>, changed: &mut Vec<DocumentChange>) -> Outcome {
-        let Committed { seq, at, id, command, .. } = committed;
+        let Committed { log_position, at, id, command, .. } = committed;
         self.advance(at, changed);
         if let Some((first, _)) = self.outcomes.get(&id) {
             return first.clone();
         }
         if self.outcomes.len() >= MAX_OUTCOMES {
-            return Outcome::Refused(Refusal::Full);
+            return Outcome::Rejected(Rejection::Full);
         }
         let mark = changed.len();
         let outcome = match command {
             DocumentCommand::Write(WriteDocuments(writes)) => {
-                self.unpacked(writes).and_then(|writes| self.write_all(seq, writes, changed))
+                self.unpacked(writes).and_then(|writes| self.write_all(log_position, writes, changed))
             }
-            DocumentCommand::DeleteRealm(realm) => self.delete_realm(seq, &realm, Precondition::Present, changed),
-            DocumentCommand::RemoveRealm(RemoveRealm { realm, when }) => self.delete_realm(seq, &realm, when, changed),
+            DocumentCommand::DeleteRealm(realm) => {
+                self.delete_realm(log_position, &realm, Precondition::Present, changed)
+            }
+            DocumentCommand::RemoveRealm(RemoveRealm { realm, when }) => {
+                self.delete_realm(log_position, &realm, when, changed)
+            }
             DocumentCommand::RaiseLevel(level) if level <= self.level() => Ok(Outcome::Done),
             DocumentCommand::RaiseLevel(level) => {
-                self.write_all(seq, vec![formats::store(level)], changed).map(|_| Outcome::Done)
+                self.write_all(log_position, vec![formats::store(level)], changed).map(|_| Outcome::Done)
             }
         }
-        .unwrap_or_else(|refusal| {
+        .unwrap_or_else(|rejection| {
             changed.truncate(mark);
-            Outcome::Refused(refusal)
+            Outcome::Rejected(rejection)
         });
-        self.remember(id, outcome.clone(), self.now + Span(PROPOSAL_WINDOW_MS));
+        self.remember(id, outcome.clone(), self.now + DurationMs(PROPOSAL_WINDOW_MS));
         outcome
     }
 
-    fn advance(&mut self, at: Stamp, _: &mut Vec<DocumentChange>) {
+    fn advance(&mut self, at: Timestamp, _: &mut Vec<DocumentChange>) {
         self.now = self.now.max(at);
         while let Some(&(when, id)) = self.expirations.first()
             && when <= self.now
@@ -228,11 +232,11 @@ impl ActorState for Documents {
         }
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Timestamp> {
         self.expirations.first().map(|&(when, _)| when)
     }
 
@@ -251,21 +255,21 @@ impl ActorState for Documents {
 }
 
 impl Documents {
-    fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
+    fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Timestamp) {
         self.expirations.insert((forget, id));
         self.outcomes.insert(id, (outcome, forget));
     }
 
     /// Replaces each [`Change::Unpack`] by the deletion of its document and the writes in it.
-    fn unpacked(&self, writes: Vec<Write>) -> Result<Vec<Write>, Refusal> {
+    fn unpacked(&self, writes: Vec<Write>) -> Result<Vec<Write>, Rejection> {
         let mut all = Vec::with_capacity(writes.len());
         for write in writes {
             if write.change != Change::Unpack {
                 all.push(write);
                 continue;
             }
-            let packed = self.get(&write.key).ok_or_else(|| Refusal::Missing(write.key.clone()))?;
-            let inner: Vec<Write> = codec::decode(&packed.body).map_err(|_| Refusal::Protected(write.key.clone()))?;
+            let packed = self.get(&write.key).ok_or_else(|| Rejection::Missing(write.key.clone()))?;
+            let inner: Vec<Write> = codec::decode(&packed.body).map_err(|_| Rejection::Protected(write.key.clone()))?;
             all.push(Write { change: Change::Delete, ..write });
             all.extend(inner);
         }
@@ -275,23 +279,23 @@ impl Documents {
     /// Applies all writes in order, or none: after a rejection, the previous contents are restored in reverse order.
     fn write_all(
         &mut self,
-        seq: Seq,
+        log_position: LogPosition,
         writes: Vec<Write>,
         changed: &mut Vec<DocumentChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         let mut undo: Vec<DocumentChange> = Vec::with_capacity(writes.len());
         let mut rejected = None;
         let count = writes.len();
         for write in writes {
-            match self.decide(seq, &write) {
+            match self.decide(log_position, &write) {
                 Ok(_) if write.change == Change::Keep => {}
                 Ok(next) => {
                     changed.push((write.key.clone(), next.clone()));
                     undo.push((write.key.clone(), self.get(&write.key).cloned()));
                     self.set(write.key, next);
                 }
-                Err(refusal) => {
-                    rejected = Some(refusal);
+                Err(rejection) => {
+                    rejected = Some(rejection);
                     break;
                 }
             }
@@ -299,22 +303,22 @@ impl Documents {
         match rejected {
             None => {
                 for (key, former) in undo {
-                    let reports = self.reports_of(seq, &key, former.as_deref());
+                    let reports = self.reports_of(log_position, &key, former.as_deref());
                     self.reports.extend(reports);
                 }
-                Ok(Outcome::Written(vec![seq; count]))
+                Ok(Outcome::Written(vec![log_position; count]))
             }
-            Some(refusal) => {
+            Some(rejection) => {
                 for (key, former) in undo.into_iter().rev() {
                     self.set(key, former);
                 }
-                Err(refusal)
+                Err(rejection)
             }
         }
     }
 
     /// Returns the new document, or the reason for a rejection. Changes nothing.
-    fn decide(&self, seq: Seq, write: &Write) -> Result<Option<Arc<Document>>, Refusal> {
+    fn decide(&self, log_position: LogPosition, write: &Write) -> Result<Option<Arc<Document>>, Rejection> {
         let key = &write.key;
         let stored = self.get(key);
         self.require(write.when, key)?;
@@ -323,30 +327,30 @@ impl Documents {
                 self.require_realm(&key.realm)?;
                 self.require_name(key)?;
                 if let Some(dangling) = references.iter().find(|target| *target != key && self.get(target).is_none()) {
-                    return Err(Refusal::Dangling(dangling.clone()));
+                    return Err(Rejection::Dangling(dangling.clone()));
                 }
-                let fence = match stored {
-                    Some(document) if !new_generation => document.fence,
-                    _ => seq,
+                let generation = match stored {
+                    Some(document) if !new_generation => document.generation,
+                    _ => log_position,
                 };
                 Ok(Some(Arc::new(Document {
                     body: body.clone(),
-                    revision: seq,
-                    fence,
+                    revision: log_position,
+                    generation,
                     references: references.clone(),
                 })))
             }
             Change::Keep => Ok(stored.cloned()),
-            Change::Unpack => Err(Refusal::Protected(key.clone())),
+            Change::Unpack => Err(Rejection::Protected(key.clone())),
             Change::Delete => {
                 if stored.is_none() {
-                    return Err(Refusal::Missing(key.clone()));
+                    return Err(Rejection::Missing(key.clone()));
                 }
                 if key.kind == Kind::Realm {
-                    return Err(Refusal::Protected(key.clone()));
+                    return Err(Rejection::Protected(key.clone()));
                 }
                 match self.referrers(key).next() {
-                    Some(by) => Err(Refusal::Referenced { key: key.clone(), by: by.clone() }),
+                    Some(by) => Err(Rejection::Referenced { key: key.clone(), by: by.clone() }),
                     None => Ok(None),
                 }
             }
@@ -354,33 +358,35 @@ impl Documents {
     }
 
     /// Checks that a document meets a condition.
-    fn require(&self, when: Precondition, key: &DocumentKey) -> Result<(), Refusal> {
+    fn require(&self, when: Precondition, key: &DocumentKey) -> Result<(), Rejection> {
         match (when, self.get(key)) {
             (Precondition::Any, _) | (Precondition::Absent, None) | (Precondition::Present, Some(_)) => Ok(()),
-            (Precondition::Absent, Some(_)) => Err(Refusal::Exists(key.clone())),
-            (Precondition::Present | Precondition::Revision(_), None) => Err(Refusal::Missing(key.clone())),
+            (Precondition::Absent, Some(_)) => Err(Rejection::Exists(key.clone())),
+            (Precondition::Present | Precondition::Revision(_), None) => Err(Rejection::Missing(key.clone())),
             (Precondition::Revision(expected), Some(document)) if document.revision == expected => Ok(()),
             (Precondition::Revision(_), Some(document)) => {
-                Err(Refusal::Stale { key: key.clone(), found: document.revision })
+                Err(Rejection::Stale { key: key.clone(), found: document.revision })
             }
         }
     }
 
     /// Rejects writes into a deleted realm. Otherwise a write that raced with the deletion would appear again in a new
     /// realm of the same name.
-    fn require_realm(&self, realm: &RealmPath) -> Result<(), Refusal> {
+    fn require_realm(&self, realm: &RealmPath) -> Result<(), Rejection> {
         let key = DocumentKey::new(&RealmPath::root(), Kind::Realm, realm.as_str());
-        if *realm == RealmPath::root() || self.get(&key).is_some() { Ok(()) } else { Err(Refusal::Dangling(key)) }
+        if *realm == RealmPath::root() || self.get(&key).is_some() { Ok(()) } else { Err(Rejection::Dangling(key)) }
     }
 
     /// Rejects a new realm whose path differs from an existing one only in case, because realm names ignore case.
-    fn require_name(&self, key: &DocumentKey) -> Result<(), Refusal> {
+    fn require_name(&self, key: &DocumentKey) -> Result<(), Rejection> {
         if key.kind != Kind::Realm || self.get(key).is_some() {
             return Ok(());
         }
         let (name, _) = realm_name(key);
         match self.realm_names.range((name.clone(), "".into())..).next() {
-            Some((found, path)) if *found == name => Err(Refusal::Exists(DocumentKey::new(&key.realm, key.kind, path))),
+            Some((found, path)) if *found == name => {
+                Err(Rejection::Exists(DocumentKey::new(&key.realm, key.kind, path)))
+            }
             _ => Ok(()),
         }
     }
@@ -389,18 +395,18 @@ impl Documents {
     /// mistake cannot delete a whole tree.
     fn delete_realm(
         &mut self,
-        seq: Seq,
+        log_position: LogPosition,
         realm: &RealmPath,
         when: Precondition,
         changed: &mut Vec<DocumentChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         let key = DocumentKey::new(&RealmPath::root(), Kind::Realm, realm.as_str());
         self.require(Precondition::Present, &key)?;
         self.require(when, &key)?;
         let below: Arc<str> = format!("{realm}/").into();
         let realms = self.collection(&RealmPath::root(), Kind::Realm);
         if let Some((child, _)) = realms.range(below.clone()..).next().filter(|(path, _)| path.starts_with(&*below)) {
-            return Err(Refusal::Referenced { key, by: DocumentKey::new(&RealmPath::root(), Kind::Realm, child) });
+            return Err(Rejection::Referenced { key, by: DocumentKey::new(&RealmPath::root(), Kind::Realm, child) });
         }
         self.reports.push(Report::Deleted(key.clone()));
         let mut doomed = vec![key];
@@ -412,7 +418,7 @@ impl Documents {
             changed.push((key.clone(), None));
             self.set(key, None);
         }
-        Ok(Outcome::Written(vec![seq]))
+        Ok(Outcome::Written(vec![log_position]))
     }
 
     /// Returns the format level of the cluster.
@@ -440,7 +446,7 @@ impl Documents {
     }
 
     /// Returns the outcomes kept for retries, and until when, sorted by proposal id.
-    pub fn outcomes(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
+    pub fn outcomes(&self) -> &Buckets<(Outcome, Timestamp), ProposalId> {
         &self.outcomes
     }
 
@@ -494,9 +500,9 @@ impl Documents {
 
     /// Rebuilds the documents from the contents of a snapshot.
     pub(crate) fn restore(
-        now: Stamp,
+        now: Timestamp,
         documents: impl IntoIterator<Item = (DocumentKey, Document)>,
-        outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
+        outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Timestamp)>,
     ) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (key, document) in documents {

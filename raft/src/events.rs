@@ -7,7 +7,7 @@ use crate::{
     blacklist::BlacklistJti,
     documents::{DocumentKey, Kind},
     grant_sets::RevokeGrant,
-    ids::{ClientId, GrantId, OwnerId, RealmPath, Seq},
+    ids::{ClientId, GrantId, LogPosition, OwnerId, RealmPath},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -63,7 +63,7 @@ pub enum Fact {
         /// Id of the policy; `None` for the set itself.
         policy: Option<Arc<str>>,
         /// Log position of the change.
-        revision: Seq,
+        revision: LogPosition,
     },
     /// A receiver has asked whether its stream works.
     Verification {

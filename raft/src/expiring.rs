@@ -1,12 +1,12 @@
 //! A map whose records are deleted at a log time (G6, G8).
 
-use crate::{buckets::Buckets, time::Stamp, token::TokenHash};
+use crate::{buckets::Buckets, time::Timestamp, token::TokenHash};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// A record of an [`ExpiringMap`].
 pub(crate) trait Expiring {
     /// Returns the log time at which the record is deleted.
-    fn deleted_at(&self) -> Stamp;
+    fn deleted_at(&self) -> Timestamp;
 }
 
 /// Records by hash, with an index by the time of their deletion.
@@ -14,7 +14,7 @@ pub(crate) trait Expiring {
 pub(crate) struct ExpiringMap<T> {
     records: Buckets<Arc<T>>,
     // INVARIANT: one entry for each record, except in a `frozen` copy.
-    deletions: BTreeSet<(Stamp, TokenHash)>,
+    deletions: BTreeSet<(Timestamp, TokenHash)>,
 }
 
 impl<T> Default for ExpiringMap<T> {
@@ -48,12 +48,12 @@ impl<T: Expiring> ExpiringMap<T> {
     }
 
     /// Returns the key of the record to delete first, if its time has come at `now`.
-    pub(crate) fn due(&self, now: Stamp) -> Option<TokenHash> {
+    pub(crate) fn due(&self, now: Timestamp) -> Option<TokenHash> {
         self.deletions.first().filter(|(when, _)| *when <= now).map(|&(_, hash)| hash)
     }
 
     /// Returns the time of the next deletion.
-    pub(crate) fn next_deletion(&self) -> Option<Stamp> {
+    pub(crate) fn next_deletion(&self) -> Option<Timestamp> {
         self.deletions.first().map(|&(when, _)| when)
     }
 

@@ -29,11 +29,11 @@ use crate::{
     actors::{ActorState, Committed},
     buckets::Buckets,
     events::{Fact, Report, TokenName},
-    ids::{ClientId, GrantId, OwnerId, ProposalId, RealmPath, Seq},
+    ids::{ClientId, GrantId, LogPosition, OwnerId, ProposalId, RealmPath},
     limits::{CODE_MARGIN_MS, MAX_CODE_SECS, MAX_LIVE_PER_SHARD, PROPOSAL_WINDOW_MS},
     live_tokens::{LiveTokens, TokenId},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::{Challenge, TokenHash},
 };
 use serde::{Deserialize, Serialize};
@@ -49,12 +49,13 @@ pub struct Template {
     pub realm: RealmPath,
     /// Client that the token was issued to.
     pub client: ClientId,
-    /// Fence of the client's document when the token was issued. The token becomes invalid when the fence changes (G3).
-    pub client_fence: Seq,
+    /// Generation of the client's document when the token was issued. The token becomes invalid when the generation
+    /// changes (G3).
+    pub client_generation: LogPosition,
     /// Resource owner. For client credentials, the client's own id.
     pub owner: OwnerId,
-    /// Fence of the user's document. `None` if the owner is the client itself.
-    pub owner_fence: Option<Seq>,
+    /// Generation of the user's document. `None` if the owner is the client itself.
+    pub owner_generation: Option<LogPosition>,
     /// Granted scope values, in order.
     pub scope: Vec<Arc<str>>,
     /// Name of the grant type in requests.
@@ -75,9 +76,9 @@ pub struct AccessToken {
     /// Data shared with other tokens.
     pub template: Arc<Template>,
     /// Time of issue, in log time.
-    pub issued: Stamp,
+    pub issued: Timestamp,
     /// Expiration time, in log time.
-    pub expires: Stamp,
+    pub expires: Timestamp,
     /// Time of the owner's authentication, in seconds since the epoch.
     pub auth_time: u64,
     /// Second half of `auditTrackingId`.
@@ -96,7 +97,7 @@ pub struct NewAccess {
     /// Second half of `auditTrackingId`.
     pub audit_counter: u64,
     /// Lifetime of the token.
-    pub ttl: Span,
+    pub ttl: DurationMs,
 }
 
 /// Command to store a new opaque access token with its own grant.
@@ -117,12 +118,12 @@ pub struct Authorization {
     pub realm: RealmPath,
     /// Client that the code was issued to.
     pub client: ClientId,
-    /// Fence of the client's document.
-    pub client_fence: Seq,
+    /// Generation of the client's document.
+    pub client_generation: LogPosition,
     /// Resource owner.
     pub owner: OwnerId,
-    /// Fence of the user's document.
-    pub owner_fence: Seq,
+    /// Generation of the user's document.
+    pub owner_generation: LogPosition,
     /// Authorized scope values, in order.
     pub scope: Vec<Arc<str>>,
     /// Issuer at the time of the grant.
@@ -157,7 +158,7 @@ pub struct IssueCode {
     /// Authorization that the code stands for.
     pub authorization: Arc<Authorization>,
     /// Lifetime of the code, at most [`MAX_CODE_SECS`].
-    pub ttl: Span,
+    pub ttl: DurationMs,
 }
 
 /// Token that is issued for a code.
@@ -170,7 +171,7 @@ pub enum NewToken {
         /// SHA-256 of its `jti`.
         jti: TokenHash,
         /// Lifetime of the token.
-        ttl: Span,
+        ttl: DurationMs,
     },
 }
 
@@ -182,7 +183,7 @@ impl NewToken {
         }
     }
 
-    fn ttl(&self) -> Span {
+    fn ttl(&self) -> DurationMs {
         match self {
             Self::Opaque(access) => access.ttl,
             Self::ClientBased { ttl, .. } => *ttl,
@@ -227,7 +228,7 @@ pub struct StartGrant {
     /// Hash of what the tokens are issued for. It can be used once.
     pub once: TokenHash,
     /// Time for which `once` must be remembered.
-    pub memory: Span,
+    pub memory: DurationMs,
     /// Authorization by the resource owner.
     pub authorization: Arc<Authorization>,
     /// Access token to issue.
@@ -259,7 +260,7 @@ pub struct RevokeGrant {
     /// Grant to revoke.
     pub grant: GrantId,
     /// Latest time at which a client-based token of the grant could still be valid.
-    pub until: Stamp,
+    pub until: Timestamp,
 }
 
 /// State of a code.
@@ -272,9 +273,9 @@ pub enum Code {
         /// Hash of the issued token, to distinguish a retry from a replay.
         issued_token: TokenHash,
         /// Time of issue.
-        issued: Stamp,
+        issued: Timestamp,
         /// Expiration time of the issued token.
-        expires: Stamp,
+        expires: Timestamp,
     },
     /// The code was invalidated by a failed check (RFC 9700 §2.1.1: one attempt).
     Invalidated,
@@ -286,10 +287,10 @@ pub struct StoredCode {
     /// Authorization that the code stands for.
     pub authorization: Arc<Authorization>,
     /// Expiration time, in log time.
-    pub expires: Stamp,
+    pub expires: Timestamp,
     /// Time at which the record is deleted. Late enough to report why a code failed, and to detect a replay during the
     /// lifetime of the token issued for it.
-    pub forget: Stamp,
+    pub forget: Timestamp,
     /// State of the code.
     pub state: Code,
 }
@@ -302,7 +303,7 @@ pub enum GrantChange {
     /// A code was stored or changed, or removed (`None`).
     Code(TokenHash, Option<Arc<StoredCode>>),
     /// A grant is revoked until the given time. `None` removes the record.
-    Grant(GrantId, Option<Stamp>),
+    Grant(GrantId, Option<Timestamp>),
     /// A refresh token was stored or replaced, or removed (`None`).
     Refresh(TokenHash, Option<Arc<StoredRefresh>>),
     /// A device's request was stored or changed, or removed (`None`).
@@ -342,23 +343,23 @@ enum Expiring {
 /// One shard of the grant sets.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GrantSets {
-    now: Stamp,
+    now: Timestamp,
     access: LiveTokens,
     /// Tokens that were revoked, or that have expired early. They are kept, until the given time, as long as a copy of
     /// the proposal that issued or revoked them can have an effect (ADR 9).
-    ended: Buckets<(Arc<AccessToken>, Stamp)>,
+    ended: Buckets<(Arc<AccessToken>, Timestamp)>,
     codes: Buckets<Arc<StoredCode>>,
     /// Revoked grants. Needed because client-based tokens cannot be deleted.
-    revoked: BTreeMap<GrantId, Stamp>,
+    revoked: BTreeMap<GrantId, Timestamp>,
     /// Refresh tokens, by the hash of their handle.
     refresh: Buckets<Arc<StoredRefresh>>,
     devices: Devices,
     /// First outcomes of refreshes that no access token tells, kept until no copy can have an effect (R-6, ADR 9).
-    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
+    outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
-    expirations: BTreeSet<(Stamp, Expiring)>,
+    expirations: BTreeSet<(Timestamp, Expiring)>,
     /// Handle of each grant's refresh token.
     refresh_of: BTreeMap<GrantId, TokenHash>,
     /// Number of tokens that use each template.
@@ -368,14 +369,14 @@ pub struct GrantSets {
 /// Contents of a shard, as read from a snapshot.
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
-    pub(crate) now: Stamp,
+    pub(crate) now: Timestamp,
     pub(crate) access: Vec<Arc<AccessToken>>,
-    pub(crate) ended: Vec<(Arc<AccessToken>, Stamp)>,
+    pub(crate) ended: Vec<(Arc<AccessToken>, Timestamp)>,
     pub(crate) codes: Vec<(TokenHash, StoredCode)>,
-    pub(crate) revoked: Vec<(GrantId, Stamp)>,
+    pub(crate) revoked: Vec<(GrantId, Timestamp)>,
     pub(crate) refresh: Vec<(TokenHash, StoredRefresh)>,
     pub(crate) devices: Vec<(TokenHash, StoredDevice)>,
-    pub(crate) outcomes: Vec<(ProposalId, Outcome, Stamp)>,
+    pub(crate) outcomes: Vec<(ProposalId, Outcome, Timestamp)>,
 }
 
 impl ActorState for GrantSets {
@@ -393,15 +394,15 @@ impl ActorState for GrantSets {
             GrantCommand::StartGrant(start) => self.start_grant(start, changed),
             GrantCommand::Device(device) => self.device(committed.id, device, changed),
         }
-        .unwrap_or_else(Outcome::Refused)
+        .unwrap_or_else(Outcome::Rejected)
     }
 
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<GrantChange>) {
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<GrantChange>) {
         self.now = self.now.max(at);
         while let Some(token) = self.access.first_to_expire().filter(|token| token.expires <= self.now) {
             let hash = token.id.hash;
             if let Some(token) = self.remove_access(&hash, changed) {
-                let forget = token.issued + Span(PROPOSAL_WINDOW_MS);
+                let forget = token.issued + DurationMs(PROPOSAL_WINDOW_MS);
                 self.remember(token, forget);
             }
         }
@@ -433,11 +434,11 @@ impl ActorState for GrantSets {
         }
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Timestamp> {
         self.expirations.first().map(|&(when, _)| when).into_iter().chain(self.access.next_expiration()).min()
     }
 
@@ -461,7 +462,7 @@ impl ActorState for GrantSets {
 }
 
 impl GrantSets {
-    fn issue_access(&mut self, issue: IssueAccess, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
+    fn issue_access(&mut self, issue: IssueAccess, changed: &mut Vec<GrantChange>) -> Result<Outcome, Rejection> {
         if let Some(first) = self.issued_before(&issue.access.hash) {
             return Ok(first);
         }
@@ -477,16 +478,16 @@ impl GrantSets {
         Some(Outcome::Issued { issued: stored.issued, expires: stored.expires })
     }
 
-    fn issue_code(&mut self, issue: IssueCode, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
-        let ttl = issue.ttl.min(Span::from_secs(MAX_CODE_SECS));
+    fn issue_code(&mut self, issue: IssueCode, changed: &mut Vec<GrantChange>) -> Result<Outcome, Rejection> {
+        let ttl = issue.ttl.min(DurationMs::from_secs(MAX_CODE_SECS));
         if let Some(stored) = self.codes.get(&issue.hash) {
-            let issued = Stamp(stored.expires.0.saturating_sub(ttl.0));
+            let issued = Timestamp(stored.expires.0.saturating_sub(ttl.0));
             return Ok(Outcome::Issued { issued, expires: stored.expires });
         }
         self.require_grant(&issue.authorization.grant)?;
         self.ensure_capacity()?;
         let expires = self.now + ttl;
-        let forget = (expires + Span(CODE_MARGIN_MS)).max(self.now + Span(PROPOSAL_WINDOW_MS));
+        let forget = (expires + DurationMs(CODE_MARGIN_MS)).max(self.now + DurationMs(PROPOSAL_WINDOW_MS));
         self.expirations.insert((forget, Expiring::Code(issue.hash)));
         self.set_code(
             issue.hash,
@@ -502,33 +503,33 @@ impl GrantSets {
         &mut self,
         redeem: RedeemCode,
         refresh: Option<NewRefresh>,
-        revoke_for: Span,
+        revoke_for: DurationMs,
         changed: &mut Vec<GrantChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         // Validate first. A replay revokes the grant; a mismatch invalidates the code.
-        let stored = self.codes.get(&redeem.code).ok_or(Refusal::UnknownCode)?.clone();
+        let stored = self.codes.get(&redeem.code).ok_or(Rejection::UnknownCode)?.clone();
         let authorization = &stored.authorization;
         if authorization.client != redeem.client || authorization.realm != redeem.realm {
-            return Err(Refusal::OtherClient);
+            return Err(Rejection::OtherClient);
         }
         match &stored.state {
-            Code::Live if stored.expires <= self.now => return Err(Refusal::Expired),
+            Code::Live if stored.expires <= self.now => return Err(Rejection::Expired),
             Code::Live => self.require_grant(&authorization.grant)?,
             Code::Spent { issued_token, issued, expires } if *issued_token == redeem.new_token.hash() => {
                 return Ok(Outcome::Issued { issued: *issued, expires: *expires });
             }
             Code::Spent { expires, .. } => {
                 self.revoke_replayed(authorization, (self.now + revoke_for).max(*expires), changed);
-                return Err(Refusal::Replayed);
+                return Err(Rejection::Replayed);
             }
-            Code::Invalidated => return Err(Refusal::Replayed),
+            Code::Invalidated => return Err(Rejection::Replayed),
         }
-        if let Some(refusal) = mismatch(authorization, &redeem) {
-            if refusal != Refusal::MissingVerifier {
+        if let Some(rejection) = mismatch(authorization, &redeem) {
+            if rejection != Rejection::MissingVerifier {
                 let burnt = StoredCode { state: Code::Invalidated, ..(*stored).clone() };
                 self.set_code(redeem.code, burnt, changed);
             }
-            return Err(refusal);
+            return Err(rejection);
         }
         self.require_unused(&redeem.new_token)?;
         self.ensure_capacity()?;
@@ -537,14 +538,14 @@ impl GrantSets {
     }
 
     /// Issues tokens without a code. What they are issued for becomes a used code, so that it works once.
-    fn start_grant(&mut self, start: StartGrant, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
+    fn start_grant(&mut self, start: StartGrant, changed: &mut Vec<GrantChange>) -> Result<Outcome, Rejection> {
         let StartGrant { once, memory, authorization, new_token, refresh, .. } = start;
         if let Some(stored) = self.codes.get(&once) {
             return match stored.state {
                 Code::Spent { issued_token, issued, expires } if issued_token == new_token.hash() => {
                     Ok(Outcome::Issued { issued, expires })
                 }
-                _ => Err(Refusal::Replayed),
+                _ => Err(Rejection::Replayed),
             };
         }
         self.require_grant(&authorization.grant)?;
@@ -565,7 +566,7 @@ impl GrantSets {
         changed: &mut Vec<GrantChange>,
     ) -> Outcome {
         let (issued_token, issued, expires) = (new_token.hash(), self.now, self.now + new_token.ttl());
-        let forget = expires.max(code.forget).max(self.now + Span(PROPOSAL_WINDOW_MS));
+        let forget = expires.max(code.forget).max(self.now + DurationMs(PROPOSAL_WINDOW_MS));
         let authorization = code.authorization.clone();
         self.expirations.insert((forget, Expiring::Code(hash)));
         self.set_code(
@@ -584,21 +585,21 @@ impl GrantSets {
 
     /// Rejects a token id that exists. Cannot happen with random ids. A revoked token must not be restored by issuing
     /// it again (G3).
-    fn require_unused(&self, new_token: &NewToken) -> Result<(), Refusal> {
-        if self.issued_before(&new_token.hash()).is_some() { Err(Refusal::Replayed) } else { Ok(()) }
+    fn require_unused(&self, new_token: &NewToken) -> Result<(), Rejection> {
+        if self.issued_before(&new_token.hash()).is_some() { Err(Rejection::Replayed) } else { Ok(()) }
     }
 
     /// RFC 7009 §2.1. An unknown token is not an error for the client, and a token of another client is not changed. A
     /// retry finds the token among the ended ones and gets its first outcome.
-    fn revoke_access(&mut self, revoke: &RevokeAccess, changed: &mut Vec<GrantChange>) -> Result<Outcome, Refusal> {
+    fn revoke_access(&mut self, revoke: &RevokeAccess, changed: &mut Vec<GrantChange>) -> Result<Outcome, Rejection> {
         let live = self.access.get(&revoke.hash);
-        let stored = live.or_else(|| self.ended_token(&revoke.hash)).ok_or(Refusal::UnknownToken)?;
+        let stored = live.or_else(|| self.ended_token(&revoke.hash)).ok_or(Rejection::UnknownToken)?;
         if stored.template.client != revoke.client || stored.template.realm != revoke.realm {
-            return Err(Refusal::OtherClient);
+            return Err(Rejection::OtherClient);
         }
         if let Some(token) = live {
-            let Template { realm, client, owner, owner_fence, .. } = &*token.template;
-            let (client, user, grant) = (client.clone(), owner_fence.map(|_| owner.clone()), token.id.grant);
+            let Template { realm, client, owner, owner_generation, .. } = &*token.template;
+            let (client, user, grant) = (client.clone(), owner_generation.map(|_| owner.clone()), token.id.grant);
             let token = Some(TokenName::Opaque(revoke.hash));
             self.reports.push(Report::of(realm, Fact::TokenRevoked { client, user, grant, token }));
         }
@@ -607,7 +608,7 @@ impl GrantSets {
     }
 
     /// Revokes a grant whose code or refresh token was used twice. Only this state knows of it, so it reports it.
-    fn revoke_replayed(&mut self, authorization: &Authorization, until: Stamp, changed: &mut Vec<GrantChange>) {
+    fn revoke_replayed(&mut self, authorization: &Authorization, until: Timestamp, changed: &mut Vec<GrantChange>) {
         let Authorization { realm, client, owner, grant, .. } = authorization;
         if !self.revoked.contains_key(grant) {
             let (client, user) = (client.clone(), Some(owner.clone()));
@@ -616,13 +617,13 @@ impl GrantSets {
         self.revoke_grant(*grant, until, changed);
     }
 
-    fn revoke_grant(&mut self, grant: GrantId, until: Stamp, changed: &mut Vec<GrantChange>) -> Outcome {
+    fn revoke_grant(&mut self, grant: GrantId, until: Timestamp, changed: &mut Vec<GrantChange>) -> Outcome {
         for hash in self.access.of_grant(grant) {
             self.end_access(&hash, changed);
         }
         let until = self.end_refresh(grant, changed).map_or(until, |access_until| until.max(access_until));
         // Kept at least until its codes have expired and earlier proposals for this grant can have no effect any more.
-        let until = until.max(self.now + Span::from_secs(MAX_CODE_SECS));
+        let until = until.max(self.now + DurationMs::from_secs(MAX_CODE_SECS));
         let until = match self.revoked.get(&grant) {
             Some(&known) => {
                 self.expirations.remove(&(known, Expiring::Grant(grant)));
@@ -637,13 +638,13 @@ impl GrantSets {
     }
 
     /// Rejects to issue anything for a revoked grant.
-    fn require_grant(&self, grant: &GrantId) -> Result<(), Refusal> {
-        if self.revoked.contains_key(grant) { Err(Refusal::Replayed) } else { Ok(()) }
+    fn require_grant(&self, grant: &GrantId) -> Result<(), Rejection> {
+        if self.revoked.contains_key(grant) { Err(Rejection::Replayed) } else { Ok(()) }
     }
 
-    fn ensure_capacity(&self) -> Result<(), Refusal> {
+    fn ensure_capacity(&self) -> Result<(), Rejection> {
         let held = self.access.len() + self.ended.len() + self.codes.len() + self.refresh.len() + self.devices.len();
-        if held < MAX_LIVE_PER_SHARD { Ok(()) } else { Err(Refusal::Full) }
+        if held < MAX_LIVE_PER_SHARD { Ok(()) } else { Err(Rejection::Full) }
     }
 
     fn store_access(&mut self, grant: GrantId, access: NewAccess, changed: &mut Vec<GrantChange>) -> Outcome {
@@ -670,12 +671,12 @@ impl GrantSets {
     /// been longer, so that the size of the state depends only on live items (G8).
     fn end_access(&mut self, hash: &TokenHash, changed: &mut Vec<GrantChange>) {
         if let Some(token) = self.remove_access(hash, changed) {
-            self.remember(token, self.now + Span(PROPOSAL_WINDOW_MS));
+            self.remember(token, self.now + DurationMs(PROPOSAL_WINDOW_MS));
         }
     }
 
     /// Remembers an ended token until `forget`, if that time is in the future.
-    fn remember(&mut self, token: Arc<AccessToken>, forget: Stamp) {
+    fn remember(&mut self, token: Arc<AccessToken>, forget: Timestamp) {
         if forget <= self.now {
             return self.release(&token.template);
         }
@@ -720,7 +721,7 @@ impl GrantSets {
     }
 
     /// Returns the ended tokens, sorted by hash. They are kept so that no copy of a proposal restores them.
-    pub fn ended(&self) -> &Buckets<(Arc<AccessToken>, Stamp)> {
+    pub fn ended(&self) -> &Buckets<(Arc<AccessToken>, Timestamp)> {
         &self.ended
     }
 
@@ -730,7 +731,7 @@ impl GrantSets {
     }
 
     /// Returns the revoked grants, and until when each record is kept.
-    pub fn revoked(&self) -> &BTreeMap<GrantId, Stamp> {
+    pub fn revoked(&self) -> &BTreeMap<GrantId, Timestamp> {
         &self.revoked
     }
 
@@ -745,7 +746,7 @@ impl GrantSets {
     }
 
     /// Returns the stored outcomes for copies, by proposal id.
-    pub fn outcomes(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
+    pub fn outcomes(&self) -> &Buckets<(Outcome, Timestamp), ProposalId> {
         &self.outcomes
     }
 
@@ -796,19 +797,19 @@ impl GrantSets {
 }
 
 /// Runs the remaining checks of a redemption, in the order of the RFCs. Returns the first rejection.
-fn mismatch(authorization: &Authorization, redeem: &RedeemCode) -> Option<Refusal> {
+fn mismatch(authorization: &Authorization, redeem: &RedeemCode) -> Option<Rejection> {
     let same_redirect = match &redeem.redirect_uri {
         Some(sent) => *sent == authorization.redirect_uri,
         None => !authorization.redirect_uri_sent,
     };
     if !same_redirect {
-        return Some(Refusal::OtherRedirect);
+        return Some(Rejection::OtherRedirect);
     }
     match (&authorization.challenge, &redeem.verifier) {
         (None, None) => None,
         (Some(challenge), Some(verifier)) if challenge == verifier => None,
-        (Some(_), None) => Some(Refusal::MissingVerifier),
+        (Some(_), None) => Some(Rejection::MissingVerifier),
         // RFC 9700 §2.1.1: a verifier without a challenge is a downgrade attempt.
-        (Some(_) | None, Some(_)) => Some(Refusal::WrongVerifier),
+        (Some(_) | None, Some(_)) => Some(Rejection::WrongVerifier),
     }
 }

@@ -82,11 +82,11 @@ impl fmt::Display for ProposalId {
 pub struct GrantId(pub [u8; 20]);
 
 /// Position in the log: entry index, and position inside the entry. It grows with every applied proposal, never
-/// repeats, and is the same on every replica. Used for revisions and fences.
+/// repeats, and is the same on every replica. Used for revisions and generations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Seq(pub u64);
+pub struct LogPosition(pub u64);
 
-impl Seq {
+impl LogPosition {
     /// Returns the position of the proposal at `position` in entry `index`.
     pub const fn new(index: u64, position: u16) -> Self {
         Self(index << 16 | position as u64)

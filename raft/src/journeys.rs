@@ -16,8 +16,8 @@ use crate::{
     expiring::{Expiring, ExpiringMap},
     ids::ProposalId,
     limits::{MAX_JOURNEY_BYTES, MAX_JOURNEYS, MAX_JOURNEYS_BYTES, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -31,7 +31,7 @@ pub struct Suspend {
     /// State of the journey, encrypted.
     pub state: Arc<[u8]>,
     /// Time for which the link is valid.
-    pub life: Span,
+    pub life: DurationMs,
 }
 
 /// Command to go on with a journey. Only the first proposal succeeds.
@@ -53,23 +53,23 @@ pub struct SuspendedJourney {
     /// State of the journey, encrypted; empty once it has gone on.
     pub state: Arc<[u8]>,
     /// Time at which it was suspended, in log time.
-    pub suspended: Stamp,
+    pub suspended: Timestamp,
     /// Time for which the link is valid.
-    pub life: Span,
+    pub life: DurationMs,
     /// Proposal with which the journey went on.
     pub resumed: Option<ProposalId>,
 }
 
 impl SuspendedJourney {
     /// Returns the expiration time of the link, in log time.
-    pub fn expires(&self) -> Stamp {
+    pub fn expires(&self) -> Timestamp {
         self.suspended + self.life
     }
 }
 
 impl Expiring for SuspendedJourney {
-    fn deleted_at(&self) -> Stamp {
-        self.expires().max(self.suspended + Span(PROPOSAL_WINDOW_MS))
+    fn deleted_at(&self) -> Timestamp {
+        self.expires().max(self.suspended + DurationMs(PROPOSAL_WINDOW_MS))
     }
 }
 
@@ -81,7 +81,7 @@ pub type JourneyChange = (TokenHash, Option<Arc<SuspendedJourney>>);
 pub struct Journeys {
     /// Log time. Zero if there are no journeys: then nothing about them is in a snapshot, so that older releases can
     /// read it.
-    now: Stamp,
+    now: Timestamp,
     all: ExpiringMap<SuspendedJourney>,
     // INVARIANT: derived from `all`; `restore` rebuilds it.
     bytes: usize,
@@ -99,10 +99,10 @@ impl ActorState for Journeys {
             JourneyCommand::Resume(Resume(hash)) => self.resume(at, id, hash, changed),
         };
         self.pass(at);
-        outcome.unwrap_or_else(Outcome::Refused)
+        outcome.unwrap_or_else(Outcome::Rejected)
     }
 
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<JourneyChange>) {
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<JourneyChange>) {
         while let Some(hash) = self.all.due(at) {
             if let Some(gone) = self.all.remove(hash) {
                 self.bytes -= gone.state.len();
@@ -112,11 +112,11 @@ impl ActorState for Journeys {
         self.pass(at);
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Timestamp> {
         self.all.next_deletion()
     }
 
@@ -126,24 +126,24 @@ impl ActorState for Journeys {
 }
 
 impl Journeys {
-    fn pass(&mut self, at: Stamp) {
-        self.now = if self.all().is_empty() { Stamp::default() } else { at };
+    fn pass(&mut self, at: Timestamp) {
+        self.now = if self.all().is_empty() { Timestamp::default() } else { at };
     }
 
     /// Stores a journey. Secrets are random, so a repeated hash means a repeated attempt.
     fn suspend(
         &mut self,
-        at: Stamp,
+        at: Timestamp,
         Suspend { hash, state, life }: Suspend,
         changed: &mut Vec<JourneyChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         let journey = match self.all().get(&hash) {
             Some(known) => known.clone(),
             None if state.len() > MAX_JOURNEY_BYTES
                 || self.all().len() >= MAX_JOURNEYS
                 || self.bytes + state.len() > MAX_JOURNEYS_BYTES =>
             {
-                return Err(Refusal::Full);
+                return Err(Rejection::Full);
             }
             None => {
                 let journey = Arc::new(SuspendedJourney { state, suspended: at, life, resumed: None });
@@ -157,15 +157,15 @@ impl Journeys {
     /// Goes on with a journey. A caller without an outcome asks again with the same proposal id.
     fn resume(
         &mut self,
-        at: Stamp,
+        at: Timestamp,
         id: ProposalId,
         hash: TokenHash,
         changed: &mut Vec<JourneyChange>,
-    ) -> Result<Outcome, Refusal> {
-        let known = self.all().get(&hash).filter(|known| at < known.expires()).ok_or(Refusal::UnknownToken)?;
+    ) -> Result<Outcome, Rejection> {
+        let known = self.all().get(&hash).filter(|known| at < known.expires()).ok_or(Rejection::UnknownToken)?;
         match known.resumed {
             Some(by) if by == id => {}
-            Some(_) => return Err(Refusal::Replayed),
+            Some(_) => return Err(Rejection::Replayed),
             None => {
                 let over = SuspendedJourney { state: Arc::default(), resumed: Some(id), ..(**known).clone() };
                 self.put(hash, Arc::new(over), changed);
@@ -188,7 +188,7 @@ impl Journeys {
     }
 
     /// Rebuilds the journeys from the contents of a snapshot.
-    pub(crate) fn restore(now: Stamp, all: impl IntoIterator<Item = (TokenHash, SuspendedJourney)>) -> Self {
+    pub(crate) fn restore(now: Timestamp, all: impl IntoIterator<Item = (TokenHash, SuspendedJourney)>) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (hash, journey) in all {
             restored.bytes += journey.state.len();

@@ -4,7 +4,8 @@
 /// Number of shards of the grant sets. A handle's routing hint is taken modulo this.
 pub const SHARDS: u8 = 8;
 
-/// Maximum number of proposals in one log entry. Also limits the position inside an entry in a [`Seq`](crate::Seq).
+/// Maximum number of proposals in one log entry. Also limits the position inside an entry in a
+/// [`LogPosition`](crate::LogPosition).
 pub const MAX_BATCH: usize = 4096;
 
 /// Maximum size of one encoded proposal, in bytes. A larger one is rejected before it is proposed.
@@ -88,5 +89,5 @@ const _: () = assert!(
     PROPOSAL_WINDOW_MS <= MAX_CODE_SECS * 1000,
     "a revoked grant is marked until no proposal of it can be left"
 );
-const _: () = assert!(MAX_BATCH <= 1 << 16, "a Seq has 16 bits for the position inside an entry");
+const _: () = assert!(MAX_BATCH <= 1 << 16, "a LogPosition has 16 bits for the position inside an entry");
 const _: () = assert!(SHARDS.is_power_of_two());

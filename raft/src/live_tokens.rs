@@ -8,7 +8,7 @@ use crate::{
     buckets::{Buckets, Key},
     grant_sets::AccessToken,
     ids::GrantId,
-    time::Stamp,
+    time::Timestamp,
     token::TokenHash,
 };
 use std::{cmp::Ordering, collections::BTreeSet, sync::Arc};
@@ -129,7 +129,7 @@ impl LiveTokens {
     }
 
     /// Returns the time of the next expiration.
-    pub fn next_expiration(&self) -> Option<Stamp> {
+    pub fn next_expiration(&self) -> Option<Timestamp> {
         self.first_to_expire().map(|token| token.expires)
     }
 
@@ -183,7 +183,7 @@ impl FromIterator<Arc<AccessToken>> for LiveTokens {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{grant_sets::Template, ids::Seq};
+    use crate::{grant_sets::Template, ids::LogPosition};
 
     /// Hashes and grants differ in their last byte only, and so do not differ in the numbers of the indexes.
     fn token(hash: u8, grant: u8, issued: u64) -> Arc<AccessToken> {
@@ -192,16 +192,16 @@ mod tests {
         let template = Arc::new(Template {
             realm: "/".into(),
             client: "app".into(),
-            client_fence: Seq(1),
+            client_generation: LogPosition(1),
             owner: "app".into(),
-            owner_fence: None,
+            owner_generation: None,
             scope: Vec::new(),
             grant_type: "client_credentials".into(),
             issuer: "https://a.example".into(),
             audit_process: 0,
             extra: "".into(),
         });
-        let (issued, expires) = (Stamp(issued), Stamp(issued + 10));
+        let (issued, expires) = (Timestamp(issued), Timestamp(issued + 10));
         Arc::new(AccessToken { id, template, issued, expires, auth_time: 0, audit_counter: 0 })
     }
 

@@ -1,6 +1,6 @@
 //! Results of commands.
 
-use crate::{documents::DocumentKey, ids::Seq, time::Stamp};
+use crate::{documents::DocumentKey, ids::LogPosition, time::Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Outcome of a proposal.
@@ -11,14 +11,14 @@ pub enum Outcome {
     /// A token, code or session was issued.
     Issued {
         /// Time of issue, in log time.
-        issued: Stamp,
+        issued: Timestamp,
         /// Expiration time, in log time.
-        expires: Stamp,
+        expires: Timestamp,
     },
     /// Documents were written. Holds one revision per write, in order.
-    Written(Vec<Seq>),
+    Written(Vec<LogPosition>),
     /// The command was rejected. Nothing was changed, unless the rejection says so.
-    Refused(Refusal),
+    Rejected(Rejection),
 }
 
 impl Outcome {
@@ -28,14 +28,14 @@ impl Outcome {
             Self::Done => "done",
             Self::Issued { .. } => "issued",
             Self::Written(_) => "written",
-            Self::Refused(refusal) => refusal.label(),
+            Self::Rejected(rejection) => rejection.label(),
         }
     }
 }
 
 /// Reason why the cluster rejected a proposal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Refusal {
+pub enum Rejection {
     /// The code is unknown, or was deleted.
     UnknownCode,
     /// The code or token was issued to another client. Nothing was changed.
@@ -67,7 +67,7 @@ pub enum Refusal {
         /// Key of the document.
         key: DocumentKey,
         /// Current revision.
-        found: Seq,
+        found: LogPosition,
     },
     /// The document is still referenced.
     Referenced {
@@ -89,7 +89,7 @@ pub enum Refusal {
     Paused,
 }
 
-impl Refusal {
+impl Rejection {
     /// Returns a name for log fields and metric labels.
     pub const fn label(&self) -> &'static str {
         match self {

@@ -12,10 +12,10 @@ use crate::{
     buckets::Buckets,
     documents::{DocumentKey, Kind},
     events::{Ending, Fact, Report, Whose},
-    ids::{ProposalId, RealmPath, Seq},
+    ids::{LogPosition, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, MAX_PROPERTY_BYTES, MAX_SESSIONS, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -32,8 +32,9 @@ pub struct SessionData {
     pub realm: RealmPath,
     /// Document of the authenticated user or agent.
     pub subject: DocumentKey,
-    /// Fence of that document. The session becomes invalid when the fence changes (G3).
-    pub fence: Seq,
+    /// Generation of that document. The session becomes invalid when the generation changes (G3).
+    #[serde(rename = "fence")]
+    pub generation: LogPosition,
     /// Name of the subject in its canonical spelling.
     pub name: Arc<str>,
     /// AM's universal id, e.g. `id=demo,ou=user,o=alpha,ou=services,ou=am-config`.
@@ -41,9 +42,9 @@ pub struct SessionData {
     /// Authentication level of the session.
     pub auth_level: i32,
     /// Maximum lifetime.
-    pub max_life: Span,
+    pub max_life: DurationMs,
     /// Maximum idle time.
-    pub max_idle: Span,
+    pub max_idle: DurationMs,
     /// Session properties.
     pub properties: BTreeMap<Arc<str>, Arc<str>>,
 }
@@ -54,14 +55,14 @@ pub struct Session {
     /// Data of the session.
     pub data: Arc<SessionData>,
     /// Start time, in log time.
-    pub created: Stamp,
+    pub created: Timestamp,
     /// Time of the last use, in log time.
-    pub used: Stamp,
+    pub used: Timestamp,
 }
 
 impl Session {
     /// Returns the expiration time: the earlier of maximum lifetime and maximum idle time.
-    pub fn expires(&self) -> Stamp {
+    pub fn expires(&self) -> Timestamp {
         (self.created + self.data.max_life).min(self.used + self.data.max_idle)
     }
 }
@@ -154,19 +155,19 @@ pub type SessionChange = (TokenHash, Option<Arc<Session>>);
 /// All sessions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Sessions {
-    now: Stamp,
+    now: Timestamp,
     live: Buckets<Arc<Session>>,
     /// Sessions that were destroyed, or that have expired early. They are kept as long as a copy of the proposal that
     /// created or ended them can have an effect (ADR 9).
-    ended: Buckets<(Arc<Session>, Stamp)>,
+    ended: Buckets<(Arc<Session>, Timestamp)>,
     /// First outcomes of proposals whose copies cannot be recognized otherwise, kept until no copy can have an effect
     /// (R-6, ADR 9).
-    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
+    outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
     /// Reports of the current task.
     reports: Vec<Report>,
     // INVARIANT: the three below are derived from the ones above; `restore` rebuilds them.
-    expirations: BTreeSet<(Stamp, TokenHash)>,
-    forgotten: BTreeSet<(Stamp, ProposalId)>,
+    expirations: BTreeSet<(Timestamp, TokenHash)>,
+    forgotten: BTreeSet<(Timestamp, ProposalId)>,
     by_subject: BTreeSet<(DocumentKey, TokenHash)>,
 }
 
@@ -186,10 +187,10 @@ impl ActorState for Sessions {
                 self.once(committed.id, |sessions| Ok(sessions.destroy_of(&subject, changed)))
             }
         }
-        .unwrap_or_else(Outcome::Refused)
+        .unwrap_or_else(Outcome::Rejected)
     }
 
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<SessionChange>) {
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<SessionChange>) {
         self.now = self.now.max(at);
         while let Some(&(when, hash)) = self.expirations.first()
             && when <= self.now
@@ -200,7 +201,7 @@ impl ActorState for Sessions {
                 Some(session) => {
                     self.by_subject.remove(&(session.data.subject.clone(), hash));
                     self.report(hash, &session.data, Ending::TimedOut);
-                    let forget = session.created + Span(PROPOSAL_WINDOW_MS);
+                    let forget = session.created + DurationMs(PROPOSAL_WINDOW_MS);
                     if forget > self.now {
                         self.remember(hash, session, forget);
                     }
@@ -217,11 +218,11 @@ impl ActorState for Sessions {
         }
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Timestamp> {
         let forgotten = self.forgotten.first().map(|&(when, _)| when);
         self.expirations.first().map(|&(when, _)| when).into_iter().chain(forgotten).min()
     }
@@ -237,12 +238,12 @@ impl ActorState for Sessions {
 }
 
 impl Sessions {
-    fn create(&mut self, create: CreateSession, changed: &mut Vec<SessionChange>) -> Result<Outcome, Refusal> {
+    fn create(&mut self, create: CreateSession, changed: &mut Vec<SessionChange>) -> Result<Outcome, Rejection> {
         if let Some(first) = self.made(&create.hash) {
             return Ok(first);
         }
         if self.live.len() + self.ended.len() >= MAX_SESSIONS {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
         Ok(self.begin(create.hash, create.data, changed))
     }
@@ -269,16 +270,16 @@ impl Sessions {
         id: ProposalId,
         start: StartSession,
         changed: &mut Vec<SessionChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         if let Some(first) = self.made(&start.hash).or_else(|| self.first_outcome(id)) {
             return Ok(first);
         }
         if self.outcomes.len() >= MAX_OUTCOMES {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
         let StartSession { hash, data, quota, replaces } = start;
-        let ending = self.ensure_capacity(&data, quota, replaces).inspect_err(|refusal| {
-            self.store_outcome(id, Outcome::Refused(refusal.clone()));
+        let ending = self.ensure_capacity(&data, quota, replaces).inspect_err(|rejection| {
+            self.store_outcome(id, Outcome::Rejected(rejection.clone()));
         })?;
         for former in ending {
             let cause = if Some(former) == replaces { Ending::Replaced } else { Ending::Destroyed };
@@ -293,14 +294,14 @@ impl Sessions {
         data: &SessionData,
         quota: Option<Quota>,
         replaces: Option<TokenHash>,
-    ) -> Result<Vec<TokenHash>, Refusal> {
+    ) -> Result<Vec<TokenHash>, Rejection> {
         if size(&data.properties) > MAX_PROPERTY_BYTES || self.live.len() + self.ended.len() >= MAX_SESSIONS {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
         if let Some(former) = replaces
             && self.live.get(&former).is_none_or(|session| session.data.subject != data.subject)
         {
-            return Err(Refusal::UnknownSession);
+            return Err(Rejection::UnknownSession);
         }
         let mut ending: Vec<TokenHash> = replaces.into_iter().collect();
         let Some(Quota { limit, exceeded }) = quota else {
@@ -314,7 +315,7 @@ impl Sessions {
         }
         let excess = others.len() - limit + 1;
         match exceeded {
-            Exceeded::DenyAccess => return Err(Refusal::Quota),
+            Exceeded::DenyAccess => return Err(Rejection::Quota),
             Exceeded::DestroyAll => {}
             Exceeded::DestroyOldest => {
                 others.sort_by_key(|(hash, session)| (session.created, **hash));
@@ -330,9 +331,9 @@ impl Sessions {
     }
 
     /// Changes properties. This does not affect the expiration time.
-    fn update(&mut self, update: UpdateSession, changed: &mut Vec<SessionChange>) -> Result<Outcome, Refusal> {
+    fn update(&mut self, update: UpdateSession, changed: &mut Vec<SessionChange>) -> Result<Outcome, Rejection> {
         let UpdateSession { hash, changes } = update;
-        let stored = self.live.get(&hash).ok_or(Refusal::UnknownSession)?;
+        let stored = self.live.get(&hash).ok_or(Rejection::UnknownSession)?;
         let mut properties = stored.data.properties.clone();
         for (name, value) in changes {
             match value {
@@ -341,7 +342,7 @@ impl Sessions {
             }
         }
         if size(&properties) > MAX_PROPERTY_BYTES {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
         let data = Arc::new(SessionData { properties, ..(*stored.data).clone() });
         let session = Session { data, ..(**stored).clone() };
@@ -362,15 +363,15 @@ impl Sessions {
     fn once(
         &mut self,
         id: ProposalId,
-        effect: impl FnOnce(&mut Self) -> Result<Outcome, Refusal>,
-    ) -> Result<Outcome, Refusal> {
+        effect: impl FnOnce(&mut Self) -> Result<Outcome, Rejection>,
+    ) -> Result<Outcome, Rejection> {
         if let Some(first) = self.first_outcome(id) {
             return Ok(first);
         }
         if self.outcomes.len() >= MAX_OUTCOMES {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
-        let outcome = effect(self).unwrap_or_else(Outcome::Refused);
+        let outcome = effect(self).unwrap_or_else(Outcome::Rejected);
         self.store_outcome(id, outcome.clone());
         Ok(outcome)
     }
@@ -380,13 +381,13 @@ impl Sessions {
     }
 
     fn store_outcome(&mut self, id: ProposalId, outcome: Outcome) {
-        let forget = self.now + Span(PROPOSAL_WINDOW_MS);
+        let forget = self.now + DurationMs(PROPOSAL_WINDOW_MS);
         self.forgotten.insert((forget, id));
         self.outcomes.insert(id, (outcome, forget));
     }
 
-    fn touch(&mut self, hash: TokenHash, changed: &mut Vec<SessionChange>) -> Result<Outcome, Refusal> {
-        let stored = self.live.get(&hash).ok_or(Refusal::UnknownSession)?;
+    fn touch(&mut self, hash: TokenHash, changed: &mut Vec<SessionChange>) -> Result<Outcome, Rejection> {
+        let stored = self.live.get(&hash).ok_or(Rejection::UnknownSession)?;
         let session = Session { used: self.now, ..(**stored).clone() };
         let outcome = Outcome::Issued { issued: session.created, expires: session.expires() };
         self.set(hash, session, changed);
@@ -395,13 +396,13 @@ impl Sessions {
 
     /// Ends a session. It is remembered until no copy can have an effect any more, neither of the proposal that created
     /// it (G3) nor of this one.
-    fn destroy(&mut self, hash: &TokenHash, changed: &mut Vec<SessionChange>) -> Result<Outcome, Refusal> {
+    fn destroy(&mut self, hash: &TokenHash, changed: &mut Vec<SessionChange>) -> Result<Outcome, Rejection> {
         if self.ended.get(hash).is_some() {
             return Ok(Outcome::Done);
         }
         match self.end(hash, Ending::Destroyed, changed) {
             true => Ok(Outcome::Done),
-            false => Err(Refusal::UnknownSession),
+            false => Err(Rejection::UnknownSession),
         }
     }
 
@@ -413,7 +414,7 @@ impl Sessions {
         self.expirations.remove(&(session.expires(), *hash));
         self.by_subject.remove(&(session.data.subject.clone(), *hash));
         self.report(*hash, &session.data, cause);
-        self.remember(*hash, session, self.now + Span(PROPOSAL_WINDOW_MS));
+        self.remember(*hash, session, self.now + DurationMs(PROPOSAL_WINDOW_MS));
         changed.push((*hash, None));
         true
     }
@@ -423,7 +424,7 @@ impl Sessions {
         self.reports.push(Report::of(&data.subject.realm, Fact::SessionEnded { whose, session, cause }));
     }
 
-    fn remember(&mut self, hash: TokenHash, session: Arc<Session>, forget: Stamp) {
+    fn remember(&mut self, hash: TokenHash, session: Arc<Session>, forget: Timestamp) {
         self.expirations.insert((forget, hash));
         self.ended.insert(hash, (session, forget));
     }
@@ -443,12 +444,12 @@ impl Sessions {
     }
 
     /// Returns the ended sessions, sorted by hash. They are kept so that no copy of a proposal restores them.
-    pub fn ended(&self) -> &Buckets<(Arc<Session>, Stamp)> {
+    pub fn ended(&self) -> &Buckets<(Arc<Session>, Timestamp)> {
         &self.ended
     }
 
     /// Returns the stored outcomes for copies, by proposal id.
-    pub fn outcomes(&self) -> &Buckets<(Outcome, Stamp), ProposalId> {
+    pub fn outcomes(&self) -> &Buckets<(Outcome, Timestamp), ProposalId> {
         &self.outcomes
     }
 
@@ -474,10 +475,10 @@ impl Sessions {
 
     /// Rebuilds the sessions from the contents of a snapshot.
     pub(crate) fn restore(
-        now: Stamp,
+        now: Timestamp,
         live: impl IntoIterator<Item = (TokenHash, Session)>,
-        ended: impl IntoIterator<Item = (TokenHash, Session, Stamp)>,
-        outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Stamp)>,
+        ended: impl IntoIterator<Item = (TokenHash, Session, Timestamp)>,
+        outcomes: impl IntoIterator<Item = (ProposalId, Outcome, Timestamp)>,
     ) -> Self {
         let mut restored = Self { now, ..Self::default() };
         let mut expirations = Vec::new();

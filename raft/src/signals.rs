@@ -19,13 +19,13 @@ use crate::{
     buckets::Buckets,
     documents::{DocumentKey, Kind},
     events::{Event, Fact, Report, StreamId},
-    ids::{ProposalId, RealmPath, Seq},
+    ids::{LogPosition, ProposalId, RealmPath},
     limits::{
         MAX_ACKNOWLEDGED, MAX_EVENTS, MAX_OUTCOMES, MAX_STREAM_BYTES, MAX_STREAMS, MAX_STREAMS_OF, PROPOSAL_WINDOW_MS,
         VERIFICATION_PAUSE_MS,
     },
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -58,10 +58,10 @@ pub enum StreamStep {
         /// See [`Stream::settings`].
         settings: Arc<str>,
     },
-    /// Replaces settings and status. Rejected as [`Refusal::Stale`] if somebody else was faster.
+    /// Replaces settings and status. Rejected as [`Rejection::Stale`] if somebody else was faster.
     Change {
         /// Revision that the stream must have.
-        revision: Seq,
+        revision: LogPosition,
         /// New status.
         status: Status,
         /// New settings.
@@ -69,7 +69,7 @@ pub enum StreamStep {
     },
     /// Deletes the stream.
     Close,
-    /// Adds a [`Fact::Verification`] with this state. Rejected as [`Refusal::Paused`] shortly after the last one.
+    /// Adds a [`Fact::Verification`] with this state. Rejected as [`Rejection::Paused`] shortly after the last one.
     Verify(Option<Arc<str>>),
     /// Records what the receiver needs no more.
     Acknowledge {
@@ -97,9 +97,9 @@ pub type Feeds = BTreeMap<RealmPath, Arc<Feed>>;
 pub struct Signals {
     feeds: Feeds,
     /// First outcomes of proposals, kept until no copy can have an effect (R-6, ADR 9).
-    outcomes: Buckets<(Outcome, Stamp), ProposalId>,
+    outcomes: Buckets<(Outcome, Timestamp), ProposalId>,
     // INVARIANT: derived from `outcomes`.
-    expirations: BTreeSet<(Stamp, ProposalId)>,
+    expirations: BTreeSet<(Timestamp, ProposalId)>,
 }
 
 /// Part of a snapshot. The order of the variants is part of the snapshot format.
@@ -109,8 +109,8 @@ pub(crate) enum Stored {
     Feed(RealmPath, u64),
     Stream(RealmPath, StreamId, Stream),
     /// The next event of a feed.
-    Event(RealmPath, Stamp, Fact),
-    Outcome(ProposalId, Outcome, Stamp),
+    Event(RealmPath, Timestamp, Fact),
+    Outcome(ProposalId, Outcome, Timestamp),
 }
 
 impl Signals {
@@ -135,7 +135,11 @@ impl Signals {
         reports.for_each(|reported| self.follow(reported));
     }
 
-    fn decide(&mut self, Committed { seq, at, id, command, .. }: Committed<SignalCommand>, outcome: &mut Outcome) {
+    fn decide(
+        &mut self,
+        Committed { log_position, at, id, command, .. }: Committed<SignalCommand>,
+        outcome: &mut Outcome,
+    ) {
         match command {
             SignalCommand::Tell(event) => {
                 if *outcome == Outcome::Done
@@ -150,10 +154,10 @@ impl Signals {
             SignalCommand::Stream(command) => {
                 // Acknowledgements only ever add up, so their copies need no memory.
                 let decided = match command.step {
-                    StreamStep::Acknowledge { .. } => self.step(seq, at, command),
-                    _ => self.once(id, at, |signals| signals.step(seq, at, command)),
+                    StreamStep::Acknowledge { .. } => self.step(log_position, at, command),
+                    _ => self.once(id, at, |signals| signals.step(log_position, at, command)),
                 };
-                *outcome = decided.map_or_else(Outcome::Refused, |()| Outcome::Done);
+                *outcome = decided.map_or_else(Outcome::Rejected, |()| Outcome::Done);
             }
         }
     }
@@ -162,27 +166,32 @@ impl Signals {
     fn once(
         &mut self,
         id: ProposalId,
-        at: Stamp,
-        effect: impl FnOnce(&mut Self) -> Result<(), Refusal>,
-    ) -> Result<(), Refusal> {
+        at: Timestamp,
+        effect: impl FnOnce(&mut Self) -> Result<(), Rejection>,
+    ) -> Result<(), Rejection> {
         match self.outcomes.get(&id) {
-            Some((Outcome::Refused(refusal), _)) => return Err(refusal.clone()),
+            Some((Outcome::Rejected(rejection), _)) => return Err(rejection.clone()),
             Some(_) => return Ok(()),
-            None if self.outcomes.len() >= MAX_OUTCOMES => return Err(Refusal::Full),
+            None if self.outcomes.len() >= MAX_OUTCOMES => return Err(Rejection::Full),
             None => {}
         }
         let decided = effect(self);
-        let outcome = decided.clone().map_or_else(Outcome::Refused, |()| Outcome::Done);
-        self.remember(id, outcome, at + Span(PROPOSAL_WINDOW_MS));
+        let outcome = decided.clone().map_or_else(Outcome::Rejected, |()| Outcome::Done);
+        self.remember(id, outcome, at + DurationMs(PROPOSAL_WINDOW_MS));
         decided
     }
 
-    fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Stamp) {
+    fn remember(&mut self, id: ProposalId, outcome: Outcome, forget: Timestamp) {
         self.expirations.insert((forget, id));
         self.outcomes.insert(id, (outcome, forget));
     }
 
-    fn step(&mut self, seq: Seq, at: Stamp, StreamCommand { realm, id, step }: StreamCommand) -> Result<(), Refusal> {
+    fn step(
+        &mut self,
+        log_position: LogPosition,
+        at: Timestamp,
+        StreamCommand { realm, id, step }: StreamCommand,
+    ) -> Result<(), Rejection> {
         let feed = self.feeds.get(&realm);
         let last = feed.map_or(0, |feed| feed.last());
         let stored = feed.and_then(|feed| feed.streams.get(&id)).map(|stream| Stream::clone(stream));
@@ -190,28 +199,36 @@ impl Signals {
             (StreamStep::Open { settings, .. } | StreamStep::Change { settings, .. }, _)
                 if settings.len() > MAX_STREAM_BYTES =>
             {
-                return Err(Refusal::Full);
+                return Err(Rejection::Full);
             }
-            (StreamStep::Open { .. }, Some(_)) => return Err(Refusal::Replayed),
+            (StreamStep::Open { .. }, Some(_)) => return Err(Rejection::Replayed),
             (StreamStep::Open { receiver, settings }, None) => {
                 self.require_capacity(&receiver)?;
                 let (status, acknowledged) = (Status::Enabled, BTreeSet::new());
-                Some(Stream { receiver, settings, status, revision: seq, position: last, acknowledged, verified: None })
+                Some(Stream {
+                    receiver,
+                    settings,
+                    status,
+                    revision: log_position,
+                    position: last,
+                    acknowledged,
+                    verified: None,
+                })
             }
-            (_, None) => return Err(Refusal::UnknownToken),
+            (_, None) => return Err(Rejection::UnknownToken),
             (StreamStep::Change { revision, .. }, Some(stream)) if revision != stream.revision => {
-                return Err(Refusal::Stale { key: stream.receiver, found: stream.revision });
+                return Err(Rejection::Stale { key: stream.receiver, found: stream.revision });
             }
             (StreamStep::Change { status, settings, .. }, Some(mut stream)) => {
                 if stream.status == Status::Disabled {
                     (stream.position, stream.acknowledged) = (last, BTreeSet::new());
                 }
-                Some(Stream { settings, status, revision: seq, ..stream })
+                Some(Stream { settings, status, revision: log_position, ..stream })
             }
             (StreamStep::Close, Some(_)) => None,
             (StreamStep::Verify(state), Some(stream)) => {
-                if stream.verified.is_some_and(|verified| at < verified + Span(VERIFICATION_PAUSE_MS)) {
-                    return Err(Refusal::Paused);
+                if stream.verified.is_some_and(|verified| at < verified + DurationMs(VERIFICATION_PAUSE_MS)) {
+                    return Err(Rejection::Paused);
                 }
                 self.keep(at, Event { realm: realm.clone(), fact: Fact::Verification { stream: id, state } });
                 Some(Stream { verified: Some(at), ..stream })
@@ -230,12 +247,12 @@ impl Signals {
         Ok(())
     }
 
-    fn require_capacity(&self, receiver: &DocumentKey) -> Result<(), Refusal> {
+    fn require_capacity(&self, receiver: &DocumentKey) -> Result<(), Rejection> {
         let all = || self.feeds.values().flat_map(|feed| feed.streams.values());
         if all().filter(|stream| stream.receiver == *receiver).count() >= MAX_STREAMS_OF {
-            return Err(Refusal::Quota);
+            return Err(Rejection::Quota);
         }
-        if all().count() >= MAX_STREAMS { Err(Refusal::Full) } else { Ok(()) }
+        if all().count() >= MAX_STREAMS { Err(Rejection::Full) } else { Ok(()) }
     }
 
     /// Changes the streams of a realm, and drops what they need no more.
@@ -261,7 +278,7 @@ impl Signals {
 
     /// Keeps an event, if a stream reads its realm. At the limit, the realm with the most events loses its oldest one:
     /// a revocation is never rejected for the sake of a receiver.
-    fn keep(&mut self, at: Stamp, Event { realm, fact }: Event) {
+    fn keep(&mut self, at: Timestamp, Event { realm, fact }: Event) {
         let Some(feed) = self.feeds.get_mut(&realm).filter(|feed| feed.is_read()) else { return };
         Arc::make_mut(feed).push(at, fact);
         if self.feeds.values().map(|feed| feed.held()).sum::<u64>() > MAX_EVENTS
@@ -271,7 +288,7 @@ impl Signals {
         }
     }
 
-    fn advance(&mut self, at: Stamp) {
+    fn advance(&mut self, at: Timestamp) {
         for feed in self.feeds.values_mut() {
             while feed.next_expiration().is_some_and(|when| when <= at) {
                 Arc::make_mut(feed).drop_oldest();
@@ -286,7 +303,7 @@ impl Signals {
     }
 
     /// Returns the time of the next expiration. Only a tick removes what has expired.
-    pub fn next_expiration(&self) -> Option<Stamp> {
+    pub fn next_expiration(&self) -> Option<Timestamp> {
         let events = self.feeds.values().filter_map(|feed| feed.next_expiration());
         events.chain(self.expirations.first().map(|&(when, _)| when)).min()
     }

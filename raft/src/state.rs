@@ -21,7 +21,7 @@ use crate::{
     outcome::Outcome,
     sessions::{Session, SessionCommand, Sessions},
     signals::{SignalCommand, Signals, Stored},
-    time::Stamp,
+    time::Timestamp,
     token::TokenHash,
     transactions::{Transact, Transaction, Transactions},
 };
@@ -78,7 +78,7 @@ impl State {
     }
 
     /// Returns the time of the next expiration. The leader writes the time to the log then.
-    pub fn next_expiration(&self) -> Option<Stamp> {
+    pub fn next_expiration(&self) -> Option<Timestamp> {
         let grants = self.grants.iter().filter_map(GrantSets::next_expiration);
         let others = [
             self.blacklist.next_expiration(),
@@ -193,38 +193,38 @@ const PART_BYTES: usize = 4096;
 #[derive(Debug, Serialize, Deserialize)]
 enum Content {
     /// A shard's log time and its revoked grants.
-    Shard(u8, Stamp, Vec<(GrantId, Stamp)>),
+    Shard(u8, Timestamp, Vec<(GrantId, Timestamp)>),
     /// Templates used by the access and ended parts of the shard that follow: number and content.
     Templates(u8, Vec<(u32, Template)>),
     Access(u8, Vec<(TokenHash, StoredAccess)>),
     Codes(u8, Vec<(TokenHash, StoredCode)>),
-    Blacklist(Stamp, Vec<(TokenHash, Stamp)>),
-    Sessions(Stamp, Vec<(TokenHash, Session)>),
+    Blacklist(Timestamp, Vec<(TokenHash, Timestamp)>),
+    Sessions(Timestamp, Vec<(TokenHash, Session)>),
     Documents(Vec<(DocumentKey, Document)>),
     /// Log time of the documents, and outcomes of retries, each with the time of its deletion.
-    Outcomes(Stamp, Vec<(ProposalId, Outcome, Stamp)>),
+    Outcomes(Timestamp, Vec<(ProposalId, Outcome, Timestamp)>),
     /// Log time of the whole state. Actors that got no commands for a while are behind it.
-    Clock(Stamp),
+    Clock(Timestamp),
     /// Ended tokens of a shard, and until when each is kept.
-    Ended(u8, Vec<(TokenHash, StoredAccess, Stamp)>),
+    Ended(u8, Vec<(TokenHash, StoredAccess, Timestamp)>),
     /// Ended sessions, and until when each is kept.
-    EndedSessions(Vec<(TokenHash, Session, Stamp)>),
+    EndedSessions(Vec<(TokenHash, Session, Timestamp)>),
     /// Items that were used once: hash, proposal id, and until when the record is kept.
-    Spent(Vec<(TokenHash, ProposalId, Stamp)>),
+    Spent(Vec<(TokenHash, ProposalId, Timestamp)>),
     /// Outcomes of copies of session commands, each with the time of its deletion.
-    SessionOutcomes(Vec<(ProposalId, Outcome, Stamp)>),
+    SessionOutcomes(Vec<(ProposalId, Outcome, Timestamp)>),
     /// Log time of the failed attempts, and their counters.
-    Attempts(Stamp, Vec<(TokenHash, Counter)>),
+    Attempts(Timestamp, Vec<(TokenHash, Counter)>),
     /// Log time of the transactions, and transactions.
-    Transactions(Stamp, Vec<(TokenHash, Transaction)>),
+    Transactions(Timestamp, Vec<(TokenHash, Transaction)>),
     /// Refresh tokens of a shard.
     Refresh(u8, Vec<(TokenHash, StoredRefresh)>),
     /// Requests of devices in a shard.
     Devices(u8, Vec<(TokenHash, StoredDevice)>),
     /// Outcomes of copies of a shard's refreshes, each with the time of its deletion.
-    GrantOutcomes(u8, Vec<(ProposalId, Outcome, Stamp)>),
+    GrantOutcomes(u8, Vec<(ProposalId, Outcome, Timestamp)>),
     /// Log time of the suspended journeys, and journeys. Only written if there are any.
-    Journeys(Stamp, Vec<(TokenHash, SuspendedJourney)>),
+    Journeys(Timestamp, Vec<(TokenHash, SuspendedJourney)>),
     /// Streams, their events, and outcomes of copies of their commands. Only written if there are any.
     Signals(Vec<Stored>),
     /// Format level, from level 3 on. It comes first, so that a build that does not support the level reads no further.
@@ -235,7 +235,7 @@ enum Content {
 #[deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 impl Leveled for Content {
     fn level(&self) -> FormatLevel {
-        let of_outcomes = |outcomes: &[(ProposalId, Outcome, Stamp)]| {
+        let of_outcomes = |outcomes: &[(ProposalId, Outcome, Timestamp)]| {
             outcomes.iter().map(|(_, outcome, _)| outcome.level()).max().unwrap_or(FormatLevel::L1)
         };
         match self {
@@ -267,8 +267,8 @@ impl Leveled for Content {
 struct StoredAccess {
     template: u32,
     grant: GrantId,
-    issued: Stamp,
-    expires: Stamp,
+    issued: Timestamp,
+    expires: Timestamp,
     auth_time: u64,
     audit_counter: u64,
 }
@@ -390,16 +390,16 @@ impl Frozen {
 pub struct StateBuilder {
     clock: Clock,
     shards: BTreeMap<u8, ShardParts>,
-    blacklist: (Stamp, Vec<(TokenHash, Stamp)>),
-    spent: Vec<(TokenHash, ProposalId, Stamp)>,
-    sessions: (Stamp, Vec<(TokenHash, Session)>),
-    ended_sessions: Vec<(TokenHash, Session, Stamp)>,
-    session_outcomes: Vec<(ProposalId, Outcome, Stamp)>,
-    attempts: (Stamp, Vec<(TokenHash, Counter)>),
-    transactions: (Stamp, Vec<(TokenHash, Transaction)>),
-    journeys: (Stamp, Vec<(TokenHash, SuspendedJourney)>),
+    blacklist: (Timestamp, Vec<(TokenHash, Timestamp)>),
+    spent: Vec<(TokenHash, ProposalId, Timestamp)>,
+    sessions: (Timestamp, Vec<(TokenHash, Session)>),
+    ended_sessions: Vec<(TokenHash, Session, Timestamp)>,
+    session_outcomes: Vec<(ProposalId, Outcome, Timestamp)>,
+    attempts: (Timestamp, Vec<(TokenHash, Counter)>),
+    transactions: (Timestamp, Vec<(TokenHash, Transaction)>),
+    journeys: (Timestamp, Vec<(TokenHash, SuspendedJourney)>),
     documents: Vec<(DocumentKey, Document)>,
-    outcomes: (Stamp, Vec<(ProposalId, Outcome, Stamp)>),
+    outcomes: (Timestamp, Vec<(ProposalId, Outcome, Timestamp)>),
     signals: Signals,
 }
 

@@ -1,4 +1,4 @@
-//! Replicated time (log time). The leader sets a [`Stamp`] when it writes an entry. All decisions in the replicated
+//! Replicated time (log time). The leader sets a [`Timestamp`] when it writes an entry. All decisions in the replicated
 //! state use this time, never the clock of a node (G6).
 //!
 //! Log time never runs backwards. If wrong clocks have moved it far into the future, an operator ends its *era*. The
@@ -15,25 +15,26 @@ pub use clock_estimate::{
 use serde::{Deserialize, Serialize};
 use std::ops::Add;
 
-/// Number of bits of a [`Stamp`] that count milliseconds, enough for nearly nine thousand years. The higher bits count eras.
+/// Number of bits of a [`Timestamp`] that count milliseconds, enough for nearly nine thousand years. The higher bits
+/// count eras.
 const ERA: u32 = 48;
 
 /// Milliseconds since the Unix epoch, in log time. The highest 16 bits are the era, which is nearly always 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Stamp(pub u64);
+pub struct Timestamp(pub u64);
 
 /// Duration in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Span(pub u64);
+pub struct DurationMs(pub u64);
 
-impl Span {
-    /// Converts seconds to a span. Saturates.
+impl DurationMs {
+    /// Converts seconds to a duration. Saturates.
     pub const fn from_secs(seconds: u64) -> Self {
         Self(seconds.saturating_mul(1000))
     }
 }
 
-impl Stamp {
+impl Timestamp {
     /// Returns whole seconds, rounded down, including the era. For tokens that only this cluster reads.
     pub const fn secs(self) -> u64 {
         self.0 / 1000
@@ -74,12 +75,12 @@ impl Stamp {
     }
 }
 
-impl Add<Span> for Stamp {
+impl Add<DurationMs> for Timestamp {
     type Output = Self;
 
-    /// Saturates, so that a very long span never wraps into the past.
-    fn add(self, span: Span) -> Self {
-        Self(self.0.saturating_add(span.0))
+    /// Saturates, so that a very long duration never wraps into the past.
+    fn add(self, duration: DurationMs) -> Self {
+        Self(self.0.saturating_add(duration.0))
     }
 }
 
@@ -89,12 +90,12 @@ mod tests {
 
     #[test]
     fn an_era_is_later_than_all_before_it_and_shows_the_same_time_of_day() {
-        let (led_away, day) = (Stamp(9_000_000), Stamp(1_234_567));
+        let (led_away, day) = (Timestamp(9_000_000), Timestamp(1_234_567));
         let next = day.in_era_after(led_away).expect("there is another");
-        assert!(next > led_away + Span(1 << 40));
+        assert!(next > led_away + DurationMs(1 << 40));
         assert_eq!((next.unix_millis(), next.unix_secs()), (1_234_567, 1234));
         assert_eq!(day.in_era_of(next), next);
         assert_eq!(next.in_era_of(led_away), day);
-        assert_eq!(day.in_era_after(Stamp(u64::MAX)), None);
+        assert_eq!(day.in_era_after(Timestamp(u64::MAX)), None);
     }
 }

@@ -18,8 +18,8 @@ use crate::{
     expiring::{Expiring, ExpiringMap},
     ids::{ProposalId, RealmPath},
     limits::{MAX_STRATEGY_BYTES, MAX_TRANSACTIONS, MAX_TRANSACTIONS_OF, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -41,7 +41,7 @@ pub struct TransactionData {
     /// Name of the realm, tree, level, chain or module.
     pub specifier: Arc<str>,
     /// Lifetime of the transaction.
-    pub life: Span,
+    pub life: DurationMs,
 }
 
 /// Stage of a transaction. The order of the variants is part of the log format.
@@ -63,21 +63,21 @@ pub struct Transaction {
     /// Data of the transaction.
     pub data: Arc<TransactionData>,
     /// Time of its creation, in log time.
-    pub opened: Stamp,
+    pub opened: Timestamp,
     /// Current stage.
     pub stage: Stage,
 }
 
 impl Transaction {
     /// Returns the expiration time, in log time.
-    pub fn expires(&self) -> Stamp {
+    pub fn expires(&self) -> Timestamp {
         self.opened + self.data.life
     }
 }
 
 impl Expiring for Transaction {
-    fn deleted_at(&self) -> Stamp {
-        self.expires().max(self.opened + Span(PROPOSAL_WINDOW_MS))
+    fn deleted_at(&self) -> Timestamp {
+        self.expires().max(self.opened + DurationMs(PROPOSAL_WINDOW_MS))
     }
 }
 
@@ -109,11 +109,11 @@ pub type TransactionChange = (TokenHash, Option<Arc<Transaction>>);
 /// All transactions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Transactions {
-    now: Stamp,
+    now: Timestamp,
     all: ExpiringMap<Transaction>,
     // INVARIANT: derived from `all`; `restore` rebuilds it.
     /// Sorted by subject, and by age within a subject.
-    by_subject: BTreeSet<(DocumentKey, Stamp, TokenHash)>,
+    by_subject: BTreeSet<(DocumentKey, Timestamp, TokenHash)>,
 }
 
 impl ActorState for Transactions {
@@ -127,21 +127,21 @@ impl ActorState for Transactions {
             Step::Open(data) => self.open(hash, data, changed),
             step => self.transition(committed.id, hash, &step, changed),
         }
-        .unwrap_or_else(Outcome::Refused)
+        .unwrap_or_else(Outcome::Rejected)
     }
 
-    fn advance(&mut self, at: Stamp, changed: &mut Vec<TransactionChange>) {
+    fn advance(&mut self, at: Timestamp, changed: &mut Vec<TransactionChange>) {
         self.now = self.now.max(at);
         while let Some(hash) = self.all.due(self.now) {
             self.remove(hash, changed);
         }
     }
 
-    fn now(&self) -> Stamp {
+    fn now(&self) -> Timestamp {
         self.now
     }
 
-    fn next_expiration(&self) -> Option<Stamp> {
+    fn next_expiration(&self) -> Option<Timestamp> {
         self.all.next_deletion()
     }
 
@@ -157,17 +157,17 @@ impl Transactions {
         hash: TokenHash,
         data: Arc<TransactionData>,
         changed: &mut Vec<TransactionChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         if let Some(known) = self.all().get(&hash) {
             return Ok(Outcome::Issued { issued: known.opened, expires: known.expires() });
         }
         if data.strategy.len() + data.specifier.len() > MAX_STRATEGY_BYTES {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
         let own: Vec<TokenHash> = self.of_subject(&data.subject).collect();
         match own.first() {
             Some(oldest) if own.len() >= MAX_TRANSACTIONS_OF => self.remove(*oldest, changed),
-            _ if self.all().len() >= MAX_TRANSACTIONS => return Err(Refusal::Full),
+            _ if self.all().len() >= MAX_TRANSACTIONS => return Err(Rejection::Full),
             _ => {}
         }
         let opened = Transaction { data, opened: self.now, stage: Stage::Created };
@@ -186,8 +186,8 @@ impl Transactions {
         hash: TokenHash,
         step: &Step,
         changed: &mut Vec<TransactionChange>,
-    ) -> Result<Outcome, Refusal> {
-        let known = self.all().get(&hash).filter(|known| self.now < known.expires()).ok_or(Refusal::UnknownToken)?;
+    ) -> Result<Outcome, Rejection> {
+        let known = self.all().get(&hash).filter(|known| self.now < known.expires()).ok_or(Rejection::UnknownToken)?;
         let data = &known.data;
         let next = match (step, known.stage) {
             (Step::Begin(session), _) | (Step::Complete(session), _) if *session != data.session => None,
@@ -202,7 +202,7 @@ impl Transactions {
             (Step::Use(_), Stage::Used(_, by)) if by == id => Some(known.stage),
             (Step::Open(_) | Step::Begin(_) | Step::Complete(_) | Step::Use(_), _) => None,
         };
-        let stage = next.ok_or(Refusal::UnknownToken)?;
+        let stage = next.ok_or(Rejection::UnknownToken)?;
         if stage != known.stage {
             let next = Transaction { stage, ..(**known).clone() };
             self.put(hash, next, changed);
@@ -211,7 +211,7 @@ impl Transactions {
     }
 
     fn of_subject(&self, subject: &DocumentKey) -> impl Iterator<Item = TokenHash> {
-        let least = (subject.clone(), Stamp(0), TokenHash([0; 32]));
+        let least = (subject.clone(), Timestamp(0), TokenHash([0; 32]));
         self.by_subject.range(least..).take_while(move |(of, ..)| of == subject).map(|&(_, _, hash)| hash)
     }
 
@@ -240,7 +240,7 @@ impl Transactions {
     }
 
     /// Rebuilds the transactions from the contents of a snapshot.
-    pub(crate) fn restore(now: Stamp, all: impl IntoIterator<Item = (TokenHash, Transaction)>) -> Self {
+    pub(crate) fn restore(now: Timestamp, all: impl IntoIterator<Item = (TokenHash, Transaction)>) -> Self {
         let mut restored = Self { now, ..Self::default() };
         for (hash, transaction) in all {
             restored.index(hash, &transaction);

@@ -20,10 +20,10 @@ use quorate_app::{
     },
     state::{consensus::Unavailable, views::EndedSession},
 };
-use quorate_base::text::reach::Reach;
+use quorate_base::text::egress::EgressPolicy;
 use quorate_crypto::secrets::{HandleKind, hash};
 use quorate_oauth2::oidc::logout_token::LogoutNotification;
-use quorate_raft::{Command, Span, blacklist::BlacklistJti};
+use quorate_raft::{Command, DurationMs, blacklist::BlacklistJti};
 use rustls::RootCertStore;
 use std::{
     sync::{
@@ -38,7 +38,7 @@ use url::{Position, Url};
 /// Times of the attempts, seconds after the end of the session.
 const ATTEMPTS: [u64; 5] = [0, 10, 60, 300, 900];
 /// Time for which a delivery is remembered. Sessions that ended earlier are not reported after a restart.
-const MEMORY: Span = Span::from_secs(1800);
+const MEMORY: DurationMs = DurationMs::from_secs(1800);
 /// Largest number of notices that wait on one node. Beyond it, other nodes deliver them.
 const MAX_WAITING: usize = 10_000;
 /// Maximum number of requests in flight, each of which holds a socket.
@@ -118,7 +118,11 @@ async fn deliver(app: &AppState, notice: LogoutNotification, sender: &Sender) {
     }
 }
 
-async fn remember(app: &AppState, jti: quorate_raft::TokenHash, until: quorate_raft::Stamp) -> Result<(), Unavailable> {
+async fn remember(
+    app: &AppState,
+    jti: quorate_raft::TokenHash,
+    until: quorate_raft::Timestamp,
+) -> Result<(), Unavailable> {
     app.propose(Command::BlacklistJti(BlacklistJti { jti, until })).await.map(drop)
 }
 
@@ -132,7 +136,11 @@ impl Sender {
     fn new(app: &AppState, roots: RootCertStore) -> Self {
         let client = WebClient::with_options(Options {
             // Unlike other requests to clients, this one may go to a routable address of the node's own machine.
-            reach: if app.front().compat.backchannel_to_loopback { Reach::Anywhere } else { Reach::Routable },
+            reach: if app.site().compat.backchannel_to_loopback {
+                EgressPolicy::Anywhere
+            } else {
+                EgressPolicy::Routable
+            },
             blocked_message: "the host has only loopback or link-local addresses; see `compat.backchannel_to_loopback`",
             connect_timeout: TIMEOUT,
             title_case_headers: true,

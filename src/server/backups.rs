@@ -18,7 +18,7 @@ mod s3;
 use self::{
     ledger::{Latest, Ledger},
     name::Name,
-    place::Place,
+    place::BackupTarget,
 };
 use super::config::Backups;
 use metrics::{counter, gauge};
@@ -38,7 +38,7 @@ const LOOK: Duration = Duration::from_millis(250);
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(600));
 
 /// Makes backups while this node leads, and keeps their metrics, until the node stops.
-pub async fn run(app: AppState, node: Node<Actors>, settings: Backups, place: Place) {
+pub async fn run(app: AppState, node: Node<Actors>, settings: Backups, place: BackupTarget) {
     let job = Job { app, node, settings, place };
     tokio::join!(job.work(), job.measure());
 }
@@ -47,7 +47,7 @@ struct Job {
     app: AppState,
     node: Node<Actors>,
     settings: Backups,
-    place: Place,
+    place: BackupTarget,
 }
 
 fn now() -> u64 {

@@ -310,7 +310,7 @@ pub fn service_with(
         InitError = (),
     >,
 > {
-    let context = app.front().context_path.clone();
+    let context = app.site().context_path.clone();
     let measuring = Measuring { context_path: context.clone(), tracer: status.tracer.clone() };
     let service = App::new()
         .app_data(web::Data::new(app))

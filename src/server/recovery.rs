@@ -18,7 +18,7 @@ use quorate_app::{
 };
 use quorate_base::{host, secret::write_private};
 use quorate_crypto::passwords;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Stamp};
+use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::{
     fs::{self, File},
@@ -36,7 +36,7 @@ const FILE: &str = "new-administrator-password";
 const MAX_BYTES: u64 = 4096;
 
 /// Time for which a request is valid. An old request must not undo a later change.
-const LIFETIME: Span = Span::from_secs(600);
+const LIFETIME: DurationMs = DurationMs::from_secs(600);
 
 /// Interval between two checks of the data directory.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -105,7 +105,7 @@ async fn look(app: &AppState, data_dir: &Path) {
     let file = path(data_dir);
     let request = match blocking(data_dir, Request::read).await {
         Ok(None) => return,
-        Ok(Some(request)) if Stamp(request.until) >= host::now() => request,
+        Ok(Some(request)) if Timestamp(request.until) >= host::now() => request,
         Ok(Some(_)) => {
             tracing::warn!(file = %file.display(), "password reset request expired; run `quorate reset-password` again");
             return remove(data_dir).await;

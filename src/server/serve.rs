@@ -5,7 +5,7 @@
 
 use crate::server::{
     backchannel_logout::Deliveries,
-    backups::{self, place::Place},
+    backups::{self, place::BackupTarget},
     config::{
         Bootstrap, Config, PeerSecurity,
         tls::in_use::{HttpCertificates, Renewal},
@@ -28,10 +28,10 @@ use quorate_app::{
     app::{
         AppState, Parts,
         directory::Directories,
-        login_limits::{ClientCertificates, Guard},
+        login_limits::{ClientCertificates, LoginLimits},
         mail::Mailer,
-        retries::Lines,
-        rules::Rules,
+        retries::RetryQueues,
+        rules::EvaluationState,
         site::{CookieSecure, SiteSettings},
         tls::roots,
         web_client::WebClient,
@@ -46,7 +46,7 @@ use quorate_authn::mail::outbox;
 use quorate_base::{
     host,
     telemetry::{self, Metrics},
-    text::reach::Reach,
+    text::egress::EgressPolicy,
 };
 use quorate_cluster::{Node, Security};
 use quorate_crypto::{keys::KeyRing, passwords::Passwords};
@@ -171,7 +171,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let master = config.master_key.open().during("opening the master key")?;
     let certificates = HttpCertificates::open(config).map_err(|error| ServeError::Tls(error.to_string()))?;
     roots::warn_if_missing();
-    let backups = config.backups.as_ref().map(|backups| Ok((backups.clone(), Place::open(backups)?)));
+    let backups = config.backups.as_ref().map(|backups| Ok((backups.clone(), BackupTarget::open(backups)?)));
     let backups = backups.transpose().during("reading CA certificates (backups.ca)")?;
     let arbiters: Vec<Arbiter> = (0..if cores() < 8 { 1 } else { 2 }).map(|_| Arbiter::new()).collect();
     let handles: Vec<_> = arbiters.iter().map(Arbiter::handle).collect();
@@ -182,7 +182,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
     let node = raft.spawn(quorate_cluster::start(settings(config, &actors), actors.clone()));
     let node = node.await.map_err(|error| ServeError::Fatal(error.to_string()))??;
 
-    let reach = if config.compat.backchannel_to_loopback { Reach::Anywhere } else { Reach::Outside };
+    let reach = if config.compat.backchannel_to_loopback { EgressPolicy::Anywhere } else { EgressPolicy::Outside };
     let trusted = roots::system_and(config.scripts.ca.as_deref()).during("reading CA certificates (scripts.ca)")?;
     let mail_authorities = roots::system_and(config.mail.ca.as_deref()).during("reading CA certificates (mail.ca)")?;
     let directory_authorities =
@@ -195,8 +195,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         keys: KeyRing::new(master.expose())?,
         audit: Audit::start(config.audit.clone(), config.log.format)
             .during("starting to record events (audit.directory, audit.enabled)")?,
-        rules: Rules::new(&config.decisions),
-        guard: Guard {
+        rules: EvaluationState::new(&config.decisions),
+        login_limits: LoginLimits {
             limits: config.attempts,
             trusted_proxies: config.site.trusted_proxies.clone(),
             certificates: ClientCertificates {
@@ -205,7 +205,7 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
                 hosts: config.client_tls.hosts.clone(),
             },
         },
-        front: SiteSettings {
+        site: SiteSettings {
             context_path: config.site.context_path.clone(),
             cookie_name: config.site.cookie_name.clone(),
             cookie_secure: match config.site.cookie_secure {
@@ -222,8 +222,8 @@ async fn serve(config: &Config, raft: &Handle, metrics: Metrics, connections: Co
         },
         audit_process: host::random_id(),
         audit_counter: AtomicU64::new(1),
-        lines: Lines::default(),
-        trials: Default::default(),
+        retry_queues: RetryQueues::default(),
+        staging_copies: Default::default(),
         scripts: javascript::Engine::new(Launch::Process),
         web_client: WebClient::new(
             trusted.clone(),

@@ -175,7 +175,7 @@ impl<'a> AccountVisit<'a> {
                 Ok(Self { state, visit: visit.of_caller(&caller), caller, params })
             }
             Ok(_) => {
-                let account = format!("{}/account", visit.app.front().context_path);
+                let account = format!("{}/account", visit.app.site().context_path);
                 Err(visit.leave(&visit.link("UI/Login", &[("goto", &account)])))
             }
             Err(unavailable) => Err(visit.unavailable(unavailable)),
@@ -183,7 +183,7 @@ impl<'a> AccountVisit<'a> {
     }
 
     fn path(&self) -> String {
-        format!("{}/account", self.visit.app.front().context_path)
+        format!("{}/account", self.visit.app.site().context_path)
     }
 
     fn user(&self) -> &str {

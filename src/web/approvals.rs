@@ -20,7 +20,7 @@ fn decision<'d>(caller: &'d Caller, request: &'d str) -> Decision<'d> {
 pub(super) fn waiting(visit: &Visit, caller: &Caller) -> Result<Vec<WaitingRequest>, KeyError> {
     let app = &visit.app;
     let locales = Locales::of(visit.http.headers(), Some(visit.frame.speech.language().tag));
-    let account = format!("{}/account", app.front().context_path);
+    let account = format!("{}/account", app.site().context_path);
     let login = |journey| visit.link("UI/Login", &[("service", journey), ("arg", "newsession"), ("goto", &account)]);
     let all = Approval::all(app, caller);
     let mut shown = Vec::new();
@@ -49,7 +49,7 @@ pub async fn answer(app: web::Data<AppState>, http: HttpRequest, payload: web::P
         Ok(visit) => visit,
         Err(page) => return page,
     };
-    let account = format!("{}/account", visit.app.front().context_path);
+    let account = format!("{}/account", visit.app.site().context_path);
     let caller = match signed_in(&visit.app, &visit.http).await {
         Ok(Some((_, caller))) => caller,
         Ok(None) => return visit.leave(&account),

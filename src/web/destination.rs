@@ -21,7 +21,7 @@ use quorate_oauth2::{
     request::Endpoint,
     settings::client::Client,
 };
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 
 /// Longest `login_hint`, bytes.
 const MAX_HINT_BYTES: usize = 255;
@@ -37,7 +37,7 @@ pub struct Destination {
     /// Name that the user will probably sign in with (OIDC Core §3.1.2.1, `login_hint`).
     pub hint: Option<String>,
     /// Log time after which the session must be created, if the client wants a new login.
-    pub after: Option<Stamp>,
+    pub after: Option<Timestamp>,
 }
 
 impl Destination {
@@ -45,7 +45,7 @@ impl Destination {
     pub fn of(app: &AppState, http: &HttpRequest, goto: &str, locale: Option<&str>) -> Option<Self> {
         // The realm that a request names decides about its base URL, so only the path can be compared here.
         let (address, query) = goto.split_once('?')?;
-        let (_, path) = address.split_once(&format!("{}/oauth2/", app.front().context_path))?;
+        let (_, path) = address.split_once(&format!("{}/oauth2/", app.site().context_path))?;
         let (Endpoint::Authorize, in_path) = oauth2::request::addressed(path)? else { return None };
         let asked = Fields::parse(query.as_bytes());
         let realm = realms::find(app, http, &in_path, asked.get("realm")).ok()?;
@@ -59,7 +59,7 @@ impl Destination {
         let locales = Locales::of(http.headers(), locale);
         let name = client.name(&locales, id);
         let cancel = || {
-            let target = redirect::choose(&client, get("redirect_uri"), app.front().compat).ok()?;
+            let target = redirect::choose(&client, get("redirect_uri"), app.site().compat).ok()?;
             let issuer = BaseUrl::in_realm(app, &realm, http).issuer(&realm, RealmForm::of(&in_path));
             let refusal = [
                 ("error_description", Some("Resource Owner did not authorize the request")),

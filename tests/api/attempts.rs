@@ -2,7 +2,7 @@
 
 use crate::support::{Options, Request, TestServer};
 use quorate_app::{
-    app::login_limits::Guard,
+    app::login_limits::LoginLimits,
     testing::{self, lookup_session},
 };
 use quorate_authn::attempts::{Attempt, failed};
@@ -13,8 +13,11 @@ const PROXY: &str = "10.0.0.1";
 
 async fn trusting(proxies: &[&str]) -> TestServer {
     let trusted_proxies = proxies.iter().map(|network| network.parse().expect("a network")).collect();
-    TestServer::with(Options { login_limits: Guard { trusted_proxies, ..Guard::default() }, ..Options::default() })
-        .await
+    TestServer::with(Options {
+        login_limits: LoginLimits { trusted_proxies, ..LoginLimits::default() },
+        ..Options::default()
+    })
+    .await
 }
 
 async fn send_from(from: &str, headers: &[(&str, String)], request: Request) -> (u16, Value) {

@@ -1,12 +1,12 @@
 use crate::support::TestServer;
 use actix_web::{HttpRequest, test::TestRequest};
 use quorate_app::{
-    app::{AppState, login_limits::Guard},
+    app::{AppState, login_limits::LoginLimits},
     identity::base_url::{BaseUrl, RealmForm, SERVICE, is_fixed_value},
     testing::{self, site_settings},
 };
 use quorate_base::text::network::Network;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath};
 use reqwest::Url;
 use serde_json::{Value, json};
 
@@ -26,13 +26,14 @@ async fn app() -> AppState {
         valid_hosts: vec!["am.internal".into(), "2001:db8::1".into()],
         ..site_settings()
     };
-    let (app, _) = testing::app_with(Guard { trusted_proxies: vec![trusted], ..Guard::default() }, front).await;
+    let (app, _) =
+        testing::app_with(LoginLimits { trusted_proxies: vec![trusted], ..LoginLimits::default() }, front).await;
     let realm = json!({"name": "alpha", "parentPath": "/", "active": true, "aliases": ["alpha.example.com"]});
     store(&app, DocumentKey::new(&RealmPath::root(), Kind::Realm, "/alpha"), &realm).await;
     app
 }
 
-async fn store(app: &AppState, key: DocumentKey, body: &Value) -> Vec<Seq> {
+async fn store(app: &AppState, key: DocumentKey, body: &Value) -> Vec<LogPosition> {
     app.write(vec![quorate_app::app::put(key, Precondition::Any, body, Vec::new(), false)]).await.expect("stored")
 }
 

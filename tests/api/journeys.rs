@@ -491,7 +491,7 @@ async fn data_moves_as_configured() {
     let session = lookup_session(&server.app, &token(&reply)).expect("a session").session.clone();
     let property = |name: &str| session.data.properties.get(name).map(|value| value.to_string());
     assert_eq!((property("a"), property("b")), (Some("1".to_owned()), None));
-    assert_eq!(session.data.max_life, quorate_raft::Span::from_secs(7 * 60));
+    assert_eq!(session.data.max_life, quorate_raft::DurationMs::from_secs(7 * 60));
     let cookies: Vec<_> = reply.headers.get_all("Set-Cookie").filter_map(|value| value.to_str().ok()).collect();
     assert!(cookies.contains(&"theme=dark; HttpOnly; SameSite=Strict; Path=/x; Max-Age=60"), "{cookies:?}");
     // Reserved names, and cookies that would split a header.

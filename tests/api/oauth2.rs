@@ -58,11 +58,11 @@ use crate::support::{
 };
 use actix_web::http::{Method, StatusCode, header};
 use quorate_app::{
-    app::{login_limits::Guard, put, site::SiteSettings},
+    app::{login_limits::LoginLimits, put, site::SiteSettings},
     testing,
 };
 use quorate_oauth2::{authorization::pkce, settings::provider};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span};
+use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,

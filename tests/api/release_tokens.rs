@@ -16,7 +16,7 @@ use quorate_crypto::{
     secrets::sha256,
 };
 use quorate_oauth2::tokens::client_based;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Stamp};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Timestamp};
 use serde_json::{Value, json};
 
 /// Replaces the key ring with that of the samples, and returns the samples.
@@ -104,7 +104,7 @@ async fn a_session_and_an_auth_id_are_read() {
     let (_, session) = sessions::client_based::open(&app, text(&samples["session"])).expect("a session");
     assert_eq!((session.data.realm.as_str(), &*session.data.subject.id), ("/alpha", "ann"));
     let auth_id = text(&samples["authId"]);
-    let issued = Stamp(part(auth_id, 1)["iat"].as_u64().expect("a time") * 1000);
+    let issued = Timestamp(part(auth_id, 1)["iat"].as_u64().expect("a time") * 1000);
     let Ok(step) = auth_id::open(&app, &RealmPath::from("/alpha"), auth_id, issued) else { panic!("rejected") };
     assert_eq!(step.journey.state.text("username"), Some("ann"));
 }

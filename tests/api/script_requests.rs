@@ -20,7 +20,7 @@ use quorate_app::{
     },
     testing::health,
 };
-use quorate_base::text::reach::AllowedHost;
+use quorate_base::text::egress::AllowedHost;
 use quorate_js as javascript;
 use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath};
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};

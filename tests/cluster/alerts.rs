@@ -8,7 +8,9 @@ use crate::{
     stand_in::{self, answer, until, value},
 };
 use quorate_cluster::{Peer, Security, Settings};
-use quorate_raft::{Committed, ProposalId, Seq, Span, Stamp, TokenHash, blacklist::BlacklistJti, state::PlainActors};
+use quorate_raft::{
+    Committed, DurationMs, LogPosition, ProposalId, Timestamp, TokenHash, blacklist::BlacklistJti, state::PlainActors,
+};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
@@ -344,8 +346,10 @@ fn corrupt(node: &Node) {
     let running = runtime.block_on(quorate_cluster::start(settings, Arc::new(PlainActors::default()))).expect("starts");
     runtime.block_on(until("the node has caught up", async || running.health().ready));
     let at = running.log_time();
-    let command = quorate_raft::Command::BlacklistJti(BlacklistJti { jti: TokenHash([7; 32]), until: Stamp(at.0 * 2) });
-    let stray = Committed { seq: Seq(1), at, id: ProposalId(1), deadline: at + Span(1), command };
+    let command =
+        quorate_raft::Command::BlacklistJti(BlacklistJti { jti: TokenHash([7; 32]), until: Timestamp(at.0 * 2) });
+    let stray =
+        Committed { log_position: LogPosition(1), at, id: ProposalId(1), deadline: at + DurationMs(1), command };
     running.actors().0.lock().expect("not poisoned").apply(vec![stray]);
     let backup = node.data_dir.with_extension("backup");
     let output =

@@ -10,7 +10,7 @@ use openraft::{
     type_config::TypeConfigExt,
 };
 use quorate_raft::{
-    Batch, Command, GrantId, Proposal, ProposalId, RealmPath, Seq, Span, Stamp, TokenHash,
+    Batch, Command, DurationMs, GrantId, LogPosition, Proposal, ProposalId, RealmPath, Timestamp, TokenHash,
     grant_sets::{IssueAccess, NewAccess, Template},
     state::PlainActors,
     store::{Entry, LogStore, Opened, TypeConfig, Vote, open},
@@ -20,23 +20,23 @@ use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
 /// An opaque access token of one client, as the token endpoint writes it; about 330 bytes.
-fn issue(n: u64, template: &Arc<Template>, ttl: Span) -> Proposal {
+fn issue(n: u64, template: &Arc<Template>, ttl: DurationMs) -> Proposal {
     let mut hash = [0; 32];
     hash[..8].copy_from_slice(&n.wrapping_mul(0x9E37_79B9_7F4A_7C15).to_be_bytes());
     hash[8..16].copy_from_slice(&n.to_be_bytes());
     let access = NewAccess { hash: TokenHash(hash), template: template.clone(), auth_time: 1, audit_counter: n, ttl };
     let grant = GrantId(std::array::from_fn(|i| hash[i]));
     let command = Command::IssueAccess(IssueAccess { hint: hash[0], grant, access });
-    Proposal { id: ProposalId(n.into()), deadline: Stamp(n + 1), command }
+    Proposal { id: ProposalId(n.into()), deadline: Timestamp(n + 1), command }
 }
 
 fn template() -> Arc<Template> {
     Arc::new(Template {
         realm: RealmPath::from("/alpha"),
         client: "consumer-api".into(),
-        client_fence: Seq(1),
+        client_generation: LogPosition(1),
         owner: "consumer-api".into(),
-        owner_fence: None,
+        owner_generation: None,
         scope: vec!["read".into(), "write".into()],
         grant_type: "client_credentials".into(),
         issuer: "https://id.example.com/am/oauth2/realms/root/realms/alpha".into(),
@@ -60,8 +60,8 @@ impl Log {
     fn entry(&mut self) -> Entry {
         let index = self.next;
         self.next += 1;
-        let proposals = vec![issue(index, &self.template, Span(self.live))];
-        Entry::new_normal(log_id::<TypeConfig>(1, 1, index), Batch { at: Stamp(index), proposals })
+        let proposals = vec![issue(index, &self.template, DurationMs(self.live))];
+        Entry::new_normal(log_id::<TypeConfig>(1, 1, index), Batch { at: Timestamp(index), proposals })
     }
 }
 

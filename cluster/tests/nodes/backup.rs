@@ -8,7 +8,7 @@ use quorate_cluster::{
     wire::{self, Purpose, Request, admin::AdminResponse, volumes::Step},
 };
 use quorate_raft::{
-    Command, GrantId, Kind, Outcome, Precondition, RealmPath, Span, Stamp, Write,
+    Command, DurationMs, GrantId, Kind, Outcome, Precondition, RealmPath, Timestamp, Write,
     documents::{Change, DocumentKey, WriteDocuments},
     grant_sets::RevokeGrant,
 };
@@ -40,7 +40,7 @@ async fn a_backup_makes_a_new_cluster_without_bearer_secrets() {
     must_issue(node, 1).await;
     must_issue(node, 2).await;
     assert_eq!(node.propose(revoke(2)).await, Ok(Outcome::Done));
-    let (grant, until) = (GrantId([9; 20]), crate::harness::now() + Span::from_secs(3600));
+    let (grant, until) = (GrantId([9; 20]), crate::harness::now() + DurationMs::from_secs(3600));
     let family = Command::RevokeGrant(RevokeGrant { hint: 3, grant, until });
     assert_eq!(node.propose(family).await, Ok(Outcome::Done));
 
@@ -49,7 +49,7 @@ async fn a_backup_makes_a_new_cluster_without_bearer_secrets() {
     let taken = back_up(&cluster, follower, &file).await;
     assert_eq!(verify(&file).expect("whole"), taken);
     assert_eq!(taken.cluster, node.cluster());
-    assert!(taken.index > 0 && taken.at > Stamp(0));
+    assert!(taken.index > 0 && taken.at > Timestamp(0));
     must_issue(node, 3).await; // the old cluster continues to work
 
     let mut new = Cluster::empty(1, plaintext, |settings| settings.bootstrap = None);

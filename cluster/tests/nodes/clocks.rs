@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, TIMEOUT, active, issue_for, must_issue, now, plaintext};
 use quorate_cluster::{Node, Reason, Settings};
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Span, Stamp, Write,
+    Command, DocumentKey, DurationMs, Kind, Outcome, Precondition, RealmPath, Rejection, Timestamp, Write,
     documents::{Change, WriteDocuments},
     state::PlainActors,
 };
@@ -19,8 +19,8 @@ use tokio::time::{Instant, sleep};
 const HOUR: i64 = 3_600_000;
 const YEAR: i64 = 365 * 24 * HOUR;
 
-fn off_by(milliseconds: i64) -> Stamp {
-    Stamp(now().0.saturating_add_signed(milliseconds))
+fn off_by(milliseconds: i64) -> Timestamp {
+    Timestamp(now().0.saturating_add_signed(milliseconds))
 }
 
 /// Writes an entry, and returns the difference between log time and the true time, in milliseconds.
@@ -32,7 +32,7 @@ async fn log_error(node: &Node<PlainActors>, token: u64) -> u64 {
 /// Issues token `n` for `life`, waits until it has expired, and returns its actual lifetime.
 async fn life_of(node: &Node<PlainActors>, n: u64, life: Duration) -> Duration {
     let begun = Instant::now();
-    let issued = node.propose(issue_for(n, Span(life.as_millis() as u64))).await;
+    let issued = node.propose(issue_for(n, DurationMs(life.as_millis() as u64))).await;
     assert!(matches!(issued, Ok(Outcome::Issued { .. })), "{issued:?}");
     loop {
         node.read_barrier().await.expect("a quorum");
@@ -114,7 +114,7 @@ async fn log_time_is_reset_by_an_operator() {
     let written = cluster.node(1).propose(Command::WriteDocuments(WriteDocuments(vec![write]))).await;
     assert!(matches!(written, Ok(Outcome::Written(_))), "{written:?}");
     must_issue(cluster.node(2), 1).await;
-    let copy = cluster.node(3).new_proposal(issue_for(2, Span::from_secs(3600)));
+    let copy = cluster.node(3).new_proposal(issue_for(2, DurationMs::from_secs(3600)));
 
     OFF.store(0, Ordering::Relaxed);
     let deadline = Instant::now() + TIMEOUT;
@@ -127,7 +127,7 @@ async fn log_time_is_reset_by_an_operator() {
     assert_eq!(cluster.node(leader).reset_time().await, Ok(()));
     assert!(cluster.node(leader).reset_time().await.is_err(), "it is right now");
 
-    assert_eq!(cluster.node(1).submit(copy.clone()).await, Ok(Outcome::Refused(Refusal::Untimely)));
+    assert_eq!(cluster.node(1).submit(copy.clone()).await, Ok(Outcome::Rejected(Rejection::Untimely)));
     for id in cluster.ids() {
         must_issue(cluster.node(id), 10 + id).await;
         assert!(cluster.node(id).log_time().unix_millis().abs_diff(now().0) < 10_000);
@@ -141,7 +141,7 @@ async fn log_time_is_reset_by_an_operator() {
         let actors = cluster.node(id).actors().0.lock().expect("whole");
         assert!(actors.documents.get(&key).is_some(), "documents stay");
     }
-    assert_eq!(cluster.node(1).submit(copy).await, Ok(Outcome::Refused(Refusal::Untimely)));
+    assert_eq!(cluster.node(1).submit(copy).await, Ok(Outcome::Rejected(Rejection::Untimely)));
 }
 
 /// Goal: setting the clock of a single running node, in either direction, does not change any lifetime.

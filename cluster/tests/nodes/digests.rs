@@ -2,7 +2,7 @@
 
 use crate::harness::{Cluster, TIMEOUT, must_issue, plaintext, revoke, small_log};
 use quorate_cluster::{Agreement, Operation, Settings};
-use quorate_raft::{Committed, ProposalId, Seq, Span};
+use quorate_raft::{Committed, DurationMs, LogPosition, ProposalId};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -41,7 +41,13 @@ async fn replicas_agree_under_load_and_a_lost_token_is_noticed() {
 
     // Node 3 alone revokes a token.
     let at = cluster.node(3).log_time();
-    let stray = Committed { seq: Seq(1), at, id: ProposalId(1), deadline: at + Span(1), command: revoke(0) };
+    let stray = Committed {
+        log_position: LogPosition(1),
+        at,
+        id: ProposalId(1),
+        deadline: at + DurationMs(1),
+        command: revoke(0),
+    };
     cluster.node(3).actors().0.lock().expect("not poisoned").apply(vec![stray]);
     for (id, expected) in [(1, &[3][..]), (2, &[3]), (3, &[1, 2])] {
         until(&cluster, id, &mut next_token, |agreement| agreement.differing == expected).await;

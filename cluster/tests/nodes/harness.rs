@@ -7,7 +7,7 @@ use quorate_cluster::{
     wire::{self, Frames, Hello, Purpose, Request, admin::AdminResponse, volumes::Step},
 };
 use quorate_raft::{
-    ClientId, Command, GrantId, Outcome, OwnerId, RealmPath, Seq, Span, Stamp, TokenHash,
+    ClientId, Command, DurationMs, GrantId, LogPosition, Outcome, OwnerId, RealmPath, Timestamp, TokenHash,
     grant_sets::{IssueAccess, NewAccess, RevokeAccess, Template},
     limits::SHARDS,
     state::PlainActors,
@@ -278,9 +278,9 @@ impl RawPeer {
     }
 }
 
-pub fn now() -> Stamp {
+pub fn now() -> Timestamp {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).expect("after 1970");
-    Stamp(since.as_millis() as u64)
+    Timestamp(since.as_millis() as u64)
 }
 
 fn hash(n: u64) -> TokenHash {
@@ -295,16 +295,16 @@ fn hint(n: u64) -> u8 {
 
 /// Returns the command that issues token `n`.
 pub fn issue(n: u64) -> Command {
-    issue_for(n, Span::from_secs(3600))
+    issue_for(n, DurationMs::from_secs(3600))
 }
 
-pub fn issue_for(n: u64, ttl: Span) -> Command {
+pub fn issue_for(n: u64, ttl: DurationMs) -> Command {
     let template = Template {
         realm: RealmPath::root(),
         client: ClientId::from("client"),
-        client_fence: Seq::default(),
+        client_generation: LogPosition::default(),
         owner: OwnerId::from("client"),
-        owner_fence: None,
+        owner_generation: None,
         scope: vec!["read".into()],
         grant_type: "client_credentials".into(),
         issuer: "http://localhost/am/oauth2".into(),

@@ -6,7 +6,7 @@ use quorate_cluster::{
     AdminError, Operation, Peer, ProposeError,
     wire::{self, Frames, Hello, MAX_FRAME, PeerResponse, Request},
 };
-use quorate_raft::{ActorSet, Command, FormatLevel, Outcome, Stamp, formats::Leveled};
+use quorate_raft::{ActorSet, Command, FormatLevel, Outcome, Timestamp, formats::Leveled};
 use tokio::{io::AsyncWriteExt, net::TcpListener};
 use tokio_util::codec::FramedRead;
 
@@ -24,7 +24,7 @@ async fn older_node(addr: &str, supported: FormatLevel) {
                         Request::Hello(hello) => {
                             PeerResponse::Welcome(Hello { from: hello.to, to: hello.from, ..hello })
                         }
-                        Request::Clock => PeerResponse::Clock(Stamp(1)),
+                        Request::Clock => PeerResponse::Clock(Timestamp(1)),
                         _ => PeerResponse::Unknown,
                     };
                     drop(writer.write_all(&wire::frame(id, &response).expect("fits")).await);

@@ -4,7 +4,7 @@ use crate::harness::{Cluster, active, issue, issue_for, must_issue, now, revoke}
 use futures_util::future::join_all;
 use quorate_cluster::{Operation, ProposeError, ReadError, Role};
 use quorate_raft::{
-    Command, Kind, Outcome, Precondition, Proposal, ProposalId, RealmPath, Refusal, Span, Stamp, Write,
+    Command, DurationMs, Kind, Outcome, Precondition, Proposal, ProposalId, RealmPath, Rejection, Timestamp, Write,
     documents::{Change, DocumentKey, WriteDocuments},
     limits::PROPOSAL_WINDOW_MS,
 };
@@ -68,7 +68,7 @@ async fn a_repeated_id_gets_its_first_outcome() {
     let key = DocumentKey::new(&RealmPath::root(), Kind::User, "alice");
     let change = Change::Put { body: b"{}".as_slice().into(), references: Vec::new(), new_generation: false };
     let create = WriteDocuments(vec![Write { key: key.clone(), when: Precondition::Absent, change }]);
-    let deadline = now() + Span::from_secs(60);
+    let deadline = now() + DurationMs::from_secs(60);
     let proposal = |id| Proposal { id: ProposalId(id), deadline, command: Command::WriteDocuments(create.clone()) };
 
     let first = cluster.node(1).submit(proposal(1)).await.expect("a quorum");
@@ -77,7 +77,7 @@ async fn a_repeated_id_gets_its_first_outcome() {
         assert_eq!(cluster.node(id).submit(proposal(1)).await, Ok(first.clone()));
     }
     let other = cluster.node(2).submit(proposal(2)).await;
-    assert_eq!(other, Ok(Outcome::Refused(Refusal::Exists(key))));
+    assert_eq!(other, Ok(Outcome::Rejected(Rejection::Exists(key))));
 }
 
 /// Goal: a copy that comes after its deadline has no effect, and gets a rejection that says so (G3; ADR 9).
@@ -86,11 +86,11 @@ async fn a_copy_after_its_deadline_has_no_effect() {
     let cluster = Cluster::of(3).await;
     let proposal = cluster.node(1).new_proposal(issue(1));
     let late = Proposal { deadline: now(), ..proposal.clone() };
-    let far = Proposal { deadline: proposal.deadline + Span(PROPOSAL_WINDOW_MS), ..proposal.clone() };
+    let far = Proposal { deadline: proposal.deadline + DurationMs(PROPOSAL_WINDOW_MS), ..proposal.clone() };
     for id in cluster.ids() {
         for untimely in [&late, &far] {
             let response = cluster.node(id).submit(untimely.clone()).await;
-            assert_eq!(response, Ok(Outcome::Refused(Refusal::Untimely)));
+            assert_eq!(response, Ok(Outcome::Rejected(Rejection::Untimely)));
         }
     }
     cluster.assert_everywhere(1, false).await;
@@ -102,11 +102,11 @@ async fn a_copy_after_its_deadline_has_no_effect() {
 /// estimate of log time.
 #[tokio::test]
 async fn wrong_clocks_are_corrected_by_the_log() {
-    const OFF: Span = Span::from_secs(600);
+    const OFF: DurationMs = DurationMs::from_secs(600);
     let mut cluster = Cluster::with(3, crate::harness::plaintext, |settings| {
         settings.clock = match settings.node_id {
             1 => Arc::new(|| now() + OFF),
-            2 => Arc::new(|| Stamp(now().0 - OFF.0)),
+            2 => Arc::new(|| Timestamp(now().0 - OFF.0)),
             _ => Arc::new(now),
         };
     })
@@ -154,7 +154,7 @@ async fn concurrent_proposals_share_entries_and_get_their_own_outcomes() {
 #[tokio::test]
 async fn the_leader_ticks_when_something_is_due() {
     let cluster = Cluster::of(3).await;
-    let issued = cluster.node(1).propose(issue_for(1, Span(1500))).await;
+    let issued = cluster.node(1).propose(issue_for(1, DurationMs(1500))).await;
     let Ok(Outcome::Issued { expires, .. }) = issued else { panic!("{issued:?}") };
     assert!(active(cluster.node(1), 1));
     for id in cluster.ids() {

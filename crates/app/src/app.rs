@@ -30,7 +30,7 @@ use crate::{
 };
 use actix::MailboxError;
 use directory::Directories;
-use login_limits::Guard;
+use login_limits::LoginLimits;
 use mail::Mailer;
 use quorate_base::telemetry::log::LogFormat;
 use quorate_crypto::{
@@ -40,14 +40,14 @@ use quorate_crypto::{
 use quorate_js::Engine;
 use quorate_policy::PolicySetIndex;
 use quorate_raft::{
-    Command, DocumentKey, FormatLevel, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Session, Stamp, TokenHash,
-    Write,
+    Command, DocumentKey, FormatLevel, Kind, LogPosition, Outcome, Precondition, RealmPath, Rejection, Session,
+    Timestamp, TokenHash, Write,
     blacklist::Spend,
     documents::{Change, WriteDocuments},
     events::{Announce, Event, Revocation},
 };
-use retries::{Lines, Retries};
-use rules::Rules;
+use retries::{Retries, RetryQueues};
+use rules::EvaluationState;
 use site::SiteSettings;
 use std::{
     hash::Hash,
@@ -57,7 +57,7 @@ use std::{
         atomic::{AtomicU64, Ordering},
     },
 };
-use trial::Trials;
+use trial::StagingCopies;
 use web_client::WebClient;
 
 /// Application state, shared by all workers; cheap to clone.
@@ -79,19 +79,19 @@ pub struct Parts {
     /// Audit recorder.
     pub audit: Audit,
     /// Rules for policy evaluation.
-    pub rules: Rules,
+    pub rules: EvaluationState,
     /// Limits for failed attempts.
-    pub guard: Guard,
+    pub login_limits: LoginLimits,
     /// External appearance: base paths, hosts, cookies.
-    pub front: SiteSettings,
+    pub site: SiteSettings,
     /// First half of `auditTrackingId`.
     pub audit_process: u128,
     /// Second half of `auditTrackingId`.
     pub audit_counter: AtomicU64,
     /// Queues for changes that lost a conflict.
-    pub lines: Lines,
+    pub retry_queues: RetryQueues,
     /// Trials of configuration changes.
-    pub trials: Trials,
+    pub staging_copies: StagingCopies,
     /// Engine for scripts.
     pub scripts: Engine,
     /// Fetches what clients publish.
@@ -107,7 +107,7 @@ pub struct Parts {
 pub enum WriteError {
     /// Rejected by the log.
     #[error("refused: {}", .0.label())]
-    Refused(Refusal),
+    Refused(Rejection),
     /// No decision.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
@@ -130,7 +130,7 @@ impl AppState {
         views: Arc<Views>,
         passwords: Passwords,
     ) -> io::Result<Self> {
-        let Parts { keys, rules, guard, front, audit_process, scripts, web_client, directories, .. } = &*self.0;
+        let Parts { keys, rules, login_limits, site, audit_process, scripts, web_client, directories, .. } = &*self.0;
         Ok(Self::new(Parts {
             consensus,
             actors,
@@ -138,13 +138,13 @@ impl AppState {
             passwords,
             keys: keys.clone(),
             audit: Audit::start(Default::default(), LogFormat::Text)?,
-            rules: Rules::new(&rules::RuleSettings { strict: rules.strict, ..Default::default() }),
-            guard: guard.clone(),
-            front: front.clone(),
+            rules: EvaluationState::new(&rules::RuleSettings { strict: rules.strict, ..Default::default() }),
+            login_limits: login_limits.clone(),
+            site: site.clone(),
             audit_process: *audit_process,
             audit_counter: AtomicU64::new(1),
-            lines: Lines::default(),
-            trials: Trials::default(),
+            retry_queues: RetryQueues::default(),
+            staging_copies: StagingCopies::default(),
             scripts: scripts.clone(),
             web_client: web_client.clone(),
             mailer: Mailer::mute(),
@@ -178,8 +178,8 @@ impl AppState {
     }
 
     /// Returns the trials.
-    pub fn trials(&self) -> &Trials {
-        &self.0.trials
+    pub fn staging_copies(&self) -> &StagingCopies {
+        &self.0.staging_copies
     }
 
     /// Returns the read views. See the rule in the module.
@@ -219,13 +219,13 @@ impl AppState {
     }
 
     /// Returns the rules for policy evaluation.
-    pub fn rules(&self) -> &Rules {
+    pub fn rules(&self) -> &EvaluationState {
         &self.0.rules
     }
 
     /// Returns the limits for failed attempts.
-    pub fn guard(&self) -> &Guard {
-        &self.0.guard
+    pub fn login_limits(&self) -> &LoginLimits {
+        &self.0.login_limits
     }
 
     /// Whether this node has applied the entry at `revision`. Before it returns false, it appends one more entry,
@@ -233,7 +233,7 @@ impl AppState {
     ///
     /// # Errors
     /// Without quorum.
-    pub async fn has_reached(&self, revision: Seq) -> Result<bool, Unavailable> {
+    pub async fn has_reached(&self, revision: LogPosition) -> Result<bool, Unavailable> {
         if self.0.views.applied() >= revision {
             return Ok(true);
         }
@@ -242,15 +242,15 @@ impl AppState {
     }
 
     /// Returns the external appearance.
-    pub fn front(&self) -> &SiteSettings {
-        &self.0.front
+    pub fn site(&self) -> &SiteSettings {
+        &self.0.site
     }
 
     /// Proposes a command to the log. Its changes are recorded in the audit once the log has accepted them.
     ///
     /// # Errors
-    /// If there is no answer. A rejection is not an error but an [`Outcome::Refused`]. [`Unavailable::Overloaded`] also
-    /// if the change cannot be recorded and the settings require that.
+    /// If there is no answer. A rejection is not an error but an [`Outcome::Rejected`]. [`Unavailable::Overloaded`]
+    /// also if the change cannot be recorded and the settings require that.
     pub async fn propose(&self, command: Command) -> Result<Outcome, Unavailable> {
         let pending = self.0.audit.observe(&self.0.views, &command).map_err(|_| Unavailable::Overloaded)?;
         let outcome = self.0.consensus.propose(command).await?;
@@ -281,11 +281,11 @@ impl AppState {
     ///
     /// # Errors
     /// Without a decision.
-    pub async fn use_up(&self, hash: TokenHash, until: Stamp) -> Result<bool, Unavailable> {
+    pub async fn use_up(&self, hash: TokenHash, until: Timestamp) -> Result<bool, Unavailable> {
         match self.propose(Command::Spend(Spend { hash, until })).await? {
             Outcome::Done => Ok(true),
-            Outcome::Refused(Refusal::Replayed | Refusal::Expired) => Ok(false),
-            Outcome::Refused(_) => Err(Unavailable::Overloaded),
+            Outcome::Rejected(Rejection::Replayed | Rejection::Expired) => Ok(false),
+            Outcome::Rejected(_) => Err(Unavailable::Overloaded),
             Outcome::Issued { .. } | Outcome::Written(_) => Err(Unavailable::Unknown),
         }
     }
@@ -317,17 +317,17 @@ impl AppState {
     ///
     /// # Errors
     /// If a precondition or reference does not hold, or without a decision.
-    pub async fn write(&self, writes: Vec<Write>) -> Result<Vec<Seq>, WriteError> {
+    pub async fn write(&self, writes: Vec<Write>) -> Result<Vec<LogPosition>, WriteError> {
         match self.propose(Command::WriteDocuments(WriteDocuments(writes))).await? {
             Outcome::Written(revisions) => Ok(revisions),
-            Outcome::Refused(refusal) => Err(WriteError::Refused(refusal)),
+            Outcome::Rejected(rejection) => Err(WriteError::Refused(rejection)),
             Outcome::Done | Outcome::Issued { .. } => unreachable!("documents are written or refused"),
         }
     }
 
     /// Returns the attempts for a change of `what` that reads before it writes.
     pub fn retries(&self, what: &(impl Hash + ?Sized)) -> Retries<'_> {
-        self.0.lines.retries(self, what)
+        self.0.retry_queues.retries(self, what)
     }
 
     /// Returns a document.

@@ -12,7 +12,7 @@ use crate::{
     },
 };
 use quorate_crypto::keys::{KeyError, RING};
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Refusal, Write, formats};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Rejection, Write, formats};
 use serde_json::json;
 
 /// Reason why a cluster could not be set up.
@@ -87,7 +87,7 @@ pub async fn run(
     }
     match app.write(writes).await {
         Ok(_) => Ok(founding),
-        Err(WriteError::Refused(Refusal::Exists(_))) => Ok(false),
+        Err(WriteError::Refused(Rejection::Exists(_))) => Ok(false),
         Err(WriteError::Refused(_)) => Err(Unavailable::Unknown.into()),
         Err(WriteError::Unavailable(error)) => Err(error.into()),
     }

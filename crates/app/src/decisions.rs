@@ -9,7 +9,7 @@
 //! | read your writes; side effects                        | [`Question::decide`], `effects`                            |
 //! | transactions that users have to confirm               | `services`, `effects`                                      |
 //! | scripts of conditions                                 | `scripts`                                                  |
-//! | strict mode, in which such a policy is an error       | [`rules::Rules::strict`](crate::app::rules::Rules::strict) |
+//! | strict mode, in which such a policy is an error       | [`rules::EvaluationState::strict`](crate::app::rules::EvaluationState::strict) |
 //! | limit for dry runs                                    | [`DryRuns`](crate::app::rules::DryRuns)                    |
 //!
 //! A decision reads the local views. It is as current as the request for which it is made (G2).
@@ -115,7 +115,7 @@ impl DecisionSubject {
 fn session(app: &AppState, owner: &Caller, address: Option<IpAddr>) -> Session {
     let data = &owner.session.data;
     let realm = data.realm.to_string();
-    let millis = |stamp: quorate_raft::Stamp| i64::try_from(stamp.0).unwrap_or(i64::MAX);
+    let millis = |stamp: quorate_raft::Timestamp| i64::try_from(stamp.0).unwrap_or(i64::MAX);
     let service = data.properties.get(SERVICE).map(|name| Qualified::new(realm.clone(), &**name));
     let started_at = data.properties.get(HOST).and_then(|host| host.parse().ok());
     Session {

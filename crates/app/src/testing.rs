@@ -6,11 +6,11 @@ use crate::{
         AppState, Parts,
         consistent::Consistent,
         directory::{self, Directories},
-        login_limits::Guard,
+        login_limits::LoginLimits,
         mail::{self, Mailer},
         put,
-        retries::Lines,
-        rules::{self, Rules},
+        retries::RetryQueues,
+        rules::{self, EvaluationState},
         site::{CookieSecure, SiteSettings},
         web_client::WebClient,
     },
@@ -26,7 +26,7 @@ use crate::{
 };
 use actix::Arbiter;
 use futures_util::{FutureExt, future::BoxFuture};
-use quorate_base::{host, telemetry::log::LogFormat, text::reach::Reach};
+use quorate_base::{host, telemetry::log::LogFormat, text::egress::EgressPolicy};
 use quorate_cluster::Health;
 use quorate_crypto::{
     keys::{KeyRing, RING},
@@ -36,7 +36,7 @@ use quorate_crypto::{
 use quorate_js::{Engine, Launch};
 use quorate_policy::model::built_in;
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Seq, Span, Stamp, Write,
+    Command, DocumentKey, DurationMs, Kind, LogPosition, Outcome, Precondition, RealmPath, Timestamp, Write,
     actor_set::Clock,
     sessions::{CreateSession, SessionData},
 };
@@ -67,7 +67,7 @@ pub struct TestConsensus {
 
 impl TestConsensus {
     async fn decide(&self, command: Command) -> Result<Outcome, Unavailable> {
-        self.log.decide(command, Stamp(host::now().0 + self.clock_offset_ms.load(Ordering::Relaxed))).await
+        self.log.decide(command, Timestamp(host::now().0 + self.clock_offset_ms.load(Ordering::Relaxed))).await
     }
 
     async fn catch_up(&self) -> Result<(), Unavailable> {
@@ -123,16 +123,16 @@ pub fn site_settings() -> SiteSettings {
 
 /// Creates an app on a cluster of one that is set up, with its log.
 pub async fn app() -> (AppState, Arc<TestConsensus>) {
-    app_with_limits(Guard::default()).await
+    app_with_limits(LoginLimits::default()).await
 }
 
 /// Like [`app`], with other limits for failed attempts.
-pub async fn app_with_limits(limits: Guard) -> (AppState, Arc<TestConsensus>) {
+pub async fn app_with_limits(limits: LoginLimits) -> (AppState, Arc<TestConsensus>) {
     app_with(limits, site_settings()).await
 }
 
 /// Like [`app_with_limits`], with other site settings.
-pub async fn app_with(limits: Guard, site: SiteSettings) -> (AppState, Arc<TestConsensus>) {
+pub async fn app_with(limits: LoginLimits, site: SiteSettings) -> (AppState, Arc<TestConsensus>) {
     app_of(audit(), &Default::default(), limits, site, |_| Vec::new()).await
 }
 
@@ -140,7 +140,7 @@ pub async fn app_with(limits: Guard, site: SiteSettings) -> (AppState, Arc<TestC
 pub async fn app_of(
     audit: Audit,
     decisions: &rules::RuleSettings,
-    limits: Guard,
+    limits: LoginLimits,
     site: SiteSettings,
     built_in: fn(&RealmPath) -> Vec<Write>,
 ) -> (AppState, Arc<TestConsensus>) {
@@ -148,7 +148,7 @@ pub async fn app_of(
     let actors = Arc::new(Actors::start(&[Arbiter::current()], views.clone()).expect("one arbiter"));
     let consensus = Arc::new(TestConsensus {
         actors: actors.clone(),
-        log: Solo::new(actors.clone(), Seq(0), Clock::default()),
+        log: Solo::new(actors.clone(), LogPosition(0), Clock::default()),
         clock_offset_ms: AtomicU64::new(0),
         cut_off: AtomicBool::new(false),
         missed: Default::default(),
@@ -160,15 +160,15 @@ pub async fn app_of(
         passwords: Passwords::start(1, Encoded::Plain).expect("threads"),
         keys: KeyRing::new(&[7; 32]).expect("a key"),
         audit,
-        rules: Rules::new(decisions),
-        guard: limits,
-        front: site,
+        rules: EvaluationState::new(decisions),
+        login_limits: limits,
+        site,
         audit_process: host::random_id(),
         audit_counter: AtomicU64::new(0),
-        lines: Lines::default(),
-        trials: Default::default(),
+        retry_queues: RetryQueues::default(),
+        staging_copies: Default::default(),
         scripts: Engine::new(Launch::Thread),
-        web_client: WebClient::new(RootCertStore::empty(), Reach::Anywhere, ""),
+        web_client: WebClient::new(RootCertStore::empty(), EgressPolicy::Anywhere, ""),
         mailer: Mailer::new(mailer_settings(), RootCertStore::empty()),
         directories: Directories::new(directory_settings(), RootCertStore::empty()),
     });
@@ -241,12 +241,12 @@ pub async fn session(app: &AppState, realm: &RealmPath, kind: Kind, id: &str) ->
     let data = SessionData {
         realm: realm.clone(),
         subject: DocumentKey::new(realm, kind, id),
-        fence: entry.document.fence,
+        generation: entry.document.generation,
         name: entry.json()["username"].as_str().unwrap_or(id).into(),
         universal_id: universal_id(realm, &DocumentKey::new(realm, kind, id)).as_str().into(),
         auth_level: 0,
-        max_life: Span::from_secs(7200),
-        max_idle: Span::from_secs(1800),
+        max_life: DurationMs::from_secs(7200),
+        max_idle: DurationMs::from_secs(1800),
         properties: Default::default(),
     };
     let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };

@@ -36,7 +36,7 @@ use quorate_app::{
 use quorate_crest as crest;
 use quorate_crypto::secrets;
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Refusal, Span, TokenHash,
+    Command, DocumentKey, DurationMs, Kind, Outcome, Rejection, TokenHash,
     attempts::{ClearFailures, Count, NoteFailure},
     limits::MAX_ATTEMPTS,
 };
@@ -50,7 +50,7 @@ use std::{
 use tokio::time::Instant;
 
 /// Time for which a caller stays familiar after a success.
-const FAMILIAR: Span = Span::from_secs(30 * 24 * 3600);
+const FAMILIAR: DurationMs = DurationMs::from_secs(30 * 24 * 3600);
 
 /// Time after which an attempt is rejected during a pause. It is longer than verifying a secret takes, so the response
 /// time does not show whether the secret was verified.
@@ -70,7 +70,7 @@ pub struct Attempt {
 pub enum AttemptError {
     /// Too many attempts have failed; the caller may retry after this time.
     #[error("too many failed attempts")]
-    Paused(Span),
+    Paused(DurationMs),
     /// No decision was possible.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
@@ -93,8 +93,8 @@ impl Attempt {
     }
 
     /// Returns the remaining time of the longest pause on its counters, whether or not it keeps this caller out.
-    pub fn pause(&self, app: &AppState) -> Option<Span> {
-        self.counts(&app.guard().limits).pause(app)
+    pub fn pause(&self, app: &AppState) -> Option<DurationMs> {
+        self.counts(&app.login_limits().limits).pause(app)
     }
 
     fn is_for_administrator(&self) -> bool {
@@ -141,7 +141,7 @@ impl Attempt {
 
     /// Decides whether the attempt is verified, and which counters apply to it.
     fn gate(&self, app: &AppState) -> Gate {
-        self.gate_by(app, self.counts(&app.guard().limits))
+        self.gate_by(app, self.counts(&app.login_limits().limits))
     }
 
     fn gate_by(&self, app: &AppState, counts: Counts) -> Gate {
@@ -207,9 +207,9 @@ enum Gate {
     /// There is no pause.
     Open(Counts),
     /// The secret is verified, but the response to a wrong secret does not show it.
-    Ajar(Counts, Span),
+    Ajar(Counts, DurationMs),
     /// The attempt is rejected without verification.
-    Closed(Counts, Span),
+    Closed(Counts, DurationMs),
 }
 
 /// Counters of an attempt.
@@ -232,15 +232,15 @@ impl Counts {
     }
 
     /// Returns the remaining time of the longest pause.
-    fn pause(&self, app: &AppState) -> Option<Span> {
+    fn pause(&self, app: &AppState) -> Option<DurationMs> {
         self.all().filter_map(|count| pause(app, count)).max()
     }
 }
 
 /// Returns the remaining time of one counter's pause.
-fn pause(app: &AppState, count: &Count) -> Option<Span> {
+fn pause(app: &AppState, count: &Count) -> Option<DurationMs> {
     let counter = app.views().attempts(&count.key).filter(|counter| counter.paused)?;
-    Some(Span(counter.until.0.saturating_sub(app.views().log_time().0)))
+    Some(DurationMs(counter.until.0.saturating_sub(app.views().log_time().0)))
 }
 
 /// Derives the key of an additional counter from the key of another one.
@@ -260,7 +260,7 @@ pub fn network(address: IpAddr) -> String {
 }
 
 /// Returns how long attempts like this one are still blocked, according to the local views.
-pub fn blocked(app: &AppState, attempt: &Attempt) -> Option<Span> {
+pub fn blocked(app: &AppState, attempt: &Attempt) -> Option<DurationMs> {
     if SuccessCache::holds(app, attempt) {
         return None;
     }
@@ -321,7 +321,7 @@ pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), AttemptE
         return Ok(());
     }
     let epoch = app.views().attempts_epoch();
-    let usual = attempt.counts(&app.guard().limits);
+    let usual = attempt.counts(&app.login_limits().limits);
     // If a pause starts before the log decides, other counters may apply: check twice.
     for _ in 0..2 {
         let (counts, is_open) = match attempt.gate_by(app, usual) {
@@ -338,8 +338,8 @@ pub async fn succeeded(app: &AppState, attempt: &Attempt) -> Result<(), AttemptE
         }
         let clear = counts.cleared().map(|count| count.key).collect();
         match app.propose(Command::ClearFailures(ClearFailures { clear, unless: Vec::new() })).await? {
-            Outcome::Refused(Refusal::Paused) => {}
-            Outcome::Refused(_) => return Err(Unavailable::Unknown.into()),
+            Outcome::Rejected(Rejection::Paused) => {}
+            Outcome::Rejected(_) => return Err(Unavailable::Unknown.into()),
             Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => {
                 remember(app, attempt, &usual).await;
                 return Ok(());
@@ -358,7 +358,7 @@ async fn remember(app: &AppState, attempt: &Attempt, counts: &Counts) {
         && app.views().attempts(&key).is_none()
         && has_room()
     {
-        let record = Count { key, limit: u32::MAX, window: FAMILIAR, pause: Span::default() };
+        let record = Count { key, limit: u32::MAX, window: FAMILIAR, pause: DurationMs::default() };
         // The login has succeeded even if this fails.
         if let Err(error) = app.propose(Command::NoteFailure(NoteFailure(vec![record]))).await {
             tracing::debug!(%error, "failed to record a known caller");

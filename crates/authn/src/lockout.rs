@@ -25,7 +25,7 @@ use quorate_app::{
         views::Entry,
     },
 };
-use quorate_raft::{DocumentKey, Kind, Stamp};
+use quorate_raft::{DocumentKey, Kind, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -66,16 +66,16 @@ pub enum Counted {
 const MINUTE: u64 = 60_000;
 
 /// Whether the account is temporarily locked at `now`.
-pub fn is_locked(entry: &Entry, now: Stamp) -> bool {
+pub fn is_locked(entry: &Entry, now: Timestamp) -> bool {
     locked_until(entry.json().get(INVALID_ATTEMPTS), now).is_some()
 }
 
 /// Returns the end of the temporary lockout that holds at `now`. `stored` is the member [`INVALID_ATTEMPTS`] of a user.
-pub fn locked_until(stored: Option<&Value>, now: Stamp) -> Option<Stamp> {
-    Some(Stamp(Attempts::of(stored).locked_until)).filter(|until| *until > now)
+pub fn locked_until(stored: Option<&Value>, now: Timestamp) -> Option<Timestamp> {
+    Some(Timestamp(Attempts::of(stored).locked_until)).filter(|until| *until > now)
 }
 
-fn count(rules: &Lockout, attempts: &mut Attempts, now: Stamp) -> Counted {
+fn count(rules: &Lockout, attempts: &mut Attempts, now: Timestamp) -> Counted {
     if now.0.saturating_sub(attempts.first) > rules.login_failure_duration.saturating_mul(MINUTE) {
         (attempts.count, attempts.first) = (0, now.0);
     }
@@ -99,7 +99,7 @@ fn count(rules: &Lockout, attempts: &mut Attempts, now: Stamp) -> Counted {
 ///
 /// # Errors
 /// If the failure could not be stored.
-pub async fn failed(app: &AppState, rules: &Lockout, key: &DocumentKey, now: Stamp) -> Result<Counted, WriteError> {
+pub async fn failed(app: &AppState, rules: &Lockout, key: &DocumentKey, now: Timestamp) -> Result<Counted, WriteError> {
     if !rules.login_failure_lockout_mode || key.kind != Kind::User || is_never_locked(key) {
         return Ok(Counted::Quietly);
     }
@@ -165,8 +165,8 @@ mod tests {
         (app, key)
     }
 
-    fn at(minutes: u64) -> Stamp {
-        Stamp((1_000_000 + minutes) * MINUTE)
+    fn at(minutes: u64) -> Timestamp {
+        Timestamp((1_000_000 + minutes) * MINUTE)
     }
 
     #[actix_web::test]

@@ -12,7 +12,7 @@ pub mod outbox;
 pub mod settings;
 pub mod templates;
 
-use quorate_app::app::mail::{Content, Failure, Letter};
+use quorate_app::app::mail::{Content, Failure, MailMessage};
 use settings::MailSettings;
 use templates::Text;
 
@@ -20,8 +20,8 @@ use templates::Text;
 ///
 /// # Errors
 /// [`Failure::Invalid`] if an address is not valid or the text is too long.
-pub fn compose(settings: &MailSettings, to: &str, text: &Text) -> Result<Letter, Failure> {
+pub fn compose(settings: &MailSettings, to: &str, text: &Text) -> Result<MailMessage, Failure> {
     let Text { from, subject, text, is_html } = text;
     let from = from.as_deref().unwrap_or(&settings.from);
-    Letter::write(Content { from, to, subject, text, is_html: *is_html })
+    MailMessage::write(Content { from, to, subject, text, is_html: *is_html })
 }

@@ -7,7 +7,7 @@ use quorate_app::{
     app::{AppState, WriteError, put},
     state::principal::ADMINISTRATOR_ID,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
 use serde_json::{Map, Value};
 
 /// Consecutive failed authentications.
@@ -77,8 +77,8 @@ pub async fn amend<T>(
         match app.write(vec![write]).await {
             Ok(_) => return Ok(Some(value)),
             // This node has applied the refusal as well, so it sees the newer revision in the next attempt.
-            Err(WriteError::Refused(refusal @ Refusal::Stale { .. })) => refused = Some(refusal),
-            Err(WriteError::Refused(Refusal::Missing(_))) => return Ok(None),
+            Err(WriteError::Refused(rejection @ Rejection::Stale { .. })) => refused = Some(rejection),
+            Err(WriteError::Refused(Rejection::Missing(_))) => return Ok(None),
             Err(error) => return Err(error),
         }
     }
@@ -119,12 +119,12 @@ mod tests {
         assert_eq!(amend(&app, &key, count).await, Ok(None));
         let write = put(key.clone(), Precondition::Any, &json!({"username": "demo"}), Vec::new(), false);
         app.write(vec![write]).await.expect("writes");
-        let fence = app.views().entry(&key).expect("a user").document.fence;
+        let generation = app.views().entry(&key).expect("a user").document.generation;
         let mut seen: Vec<_> = join_all((0..8).map(|_| amend(&app, &key, count))).await;
         seen.sort_by_key(|counted| counted.clone().ok().flatten());
         assert_eq!(seen, (1..=8).map(|n| Ok(Some(n))).collect::<Vec<_>>());
         let entry = app.views().entry(&key).expect("a user");
-        assert_eq!((entry.document.fence, &entry.json()["username"]), (fence, &json!("demo")));
+        assert_eq!((entry.document.generation, &entry.json()["username"]), (generation, &json!("demo")));
         let kept = amend(&app, &key, |_| Amended::Kept(7)).await;
         assert_eq!(kept, Ok(Some(7)));
         assert_eq!(app.views().entry(&key).expect("a user").document.revision, entry.document.revision);

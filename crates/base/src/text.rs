@@ -1,6 +1,7 @@
 //! Text formats: files, addresses, URLs, locales, Unicode forms.
 
 pub mod base32;
+pub mod egress;
 pub mod file;
 pub mod hex;
 pub mod invisible;
@@ -8,7 +9,6 @@ pub mod json;
 pub mod locales;
 pub mod network;
 pub mod percent;
-pub mod reach;
 pub mod spelling;
 pub mod uri;
 pub mod web;

@@ -9,7 +9,7 @@ use quorate_app::{
 };
 use quorate_crypto::passwords::{NewPasswordError, Overloaded};
 use quorate_policy as policy;
-use quorate_raft::{Kind, Refusal, Span};
+use quorate_raft::{DurationMs, Kind, Rejection};
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use serde_json::Value;
 
@@ -159,7 +159,7 @@ impl Error {
 
     /// Adds the time after which to retry, in whole seconds, at least one.
     #[must_use]
-    pub fn with_retry_after(mut self, pause: Span) -> Self {
+    pub fn with_retry_after(mut self, pause: DurationMs) -> Self {
         self.retry_after = Some(u32::try_from(pause.0.div_ceil(1000)).unwrap_or(u32::MAX).max(1));
         self
     }
@@ -231,39 +231,39 @@ impl From<WriteError> for Error {
     fn from(error: WriteError) -> Self {
         match error {
             WriteError::Unavailable(unavailable) => unavailable.into(),
-            WriteError::Refused(refusal) => refusal.into(),
+            WriteError::Refused(rejection) => rejection.into(),
         }
     }
 }
 
-impl From<Refusal> for Error {
+impl From<Rejection> for Error {
     /// The only place that maps refusals about documents to a status. It has no `_` arm, so new refusals must be added
     /// here.
-    fn from(refusal: Refusal) -> Self {
-        match refusal {
-            Refusal::Exists(_) => Self::plain(412),
-            Refusal::Missing(_) => Self::not_found(),
-            Refusal::Stale { key, .. } => Self::stale(&key.id),
-            Refusal::Referenced { by, .. } => Self::new(409, format!("The resource is in use by '{}'", by.id)),
-            Refusal::Dangling(key) if key.kind == Kind::Realm => Self::no_realm(&key.id),
-            Refusal::Dangling(key) => {
+    fn from(rejection: Rejection) -> Self {
+        match rejection {
+            Rejection::Exists(_) => Self::plain(412),
+            Rejection::Missing(_) => Self::not_found(),
+            Rejection::Stale { key, .. } => Self::stale(&key.id),
+            Rejection::Referenced { by, .. } => Self::new(409, format!("The resource is in use by '{}'", by.id)),
+            Rejection::Dangling(key) if key.kind == Kind::Realm => Self::no_realm(&key.id),
+            Rejection::Dangling(key) => {
                 Self::bad_request(format!("The resource refers to '{}', which is absent", key.id))
             }
-            Refusal::Protected(_) => Self::plain(409),
-            Refusal::Full | Refusal::Untimely => Self::plain(503),
+            Rejection::Protected(_) => Self::plain(409),
+            Rejection::Full | Rejection::Untimely => Self::plain(503),
             // These refusals are not about documents. The callers of those commands convert them for their own
             // protocols.
-            Refusal::UnknownCode
-            | Refusal::OtherClient
-            | Refusal::Expired
-            | Refusal::Replayed
-            | Refusal::OtherRedirect
-            | Refusal::MissingVerifier
-            | Refusal::WrongVerifier
-            | Refusal::UnknownToken
-            | Refusal::UnknownSession
-            | Refusal::Quota
-            | Refusal::Paused => Self::plain(500),
+            Rejection::UnknownCode
+            | Rejection::OtherClient
+            | Rejection::Expired
+            | Rejection::Replayed
+            | Rejection::OtherRedirect
+            | Rejection::MissingVerifier
+            | Rejection::WrongVerifier
+            | Rejection::UnknownToken
+            | Rejection::UnknownSession
+            | Rejection::Quota
+            | Rejection::Paused => Self::plain(500),
         }
     }
 }
@@ -316,7 +316,7 @@ impl From<Rejected> for Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_raft::{DocumentKey, RealmPath, Seq};
+    use quorate_raft::{DocumentKey, LogPosition, RealmPath};
 
     #[test]
     fn the_body_has_its_members_in_order() {
@@ -330,18 +330,18 @@ mod tests {
     #[test]
     fn refusals_have_their_statuses() {
         let key = |kind| DocumentKey::new(&RealmPath::root(), kind, "x");
-        let told = |refusal: Refusal| {
-            let error = Error::from(WriteError::Refused(refusal));
+        let told = |rejection: Rejection| {
+            let error = Error::from(WriteError::Refused(rejection));
             (error.code(), error.message().to_owned())
         };
-        assert_eq!(told(Refusal::Exists(key(Kind::User))).0, 412);
-        assert_eq!(told(Refusal::Missing(key(Kind::User))), (404, "Not Found".into()));
+        assert_eq!(told(Rejection::Exists(key(Kind::User))).0, 412);
+        assert_eq!(told(Rejection::Missing(key(Kind::User))), (404, "Not Found".into()));
         let stale = "The resource with ID 'x' could not be updated because it does not have the required version";
-        assert_eq!(told(Refusal::Stale { key: key(Kind::User), found: Seq(1) }), (412, stale.into()));
+        assert_eq!(told(Rejection::Stale { key: key(Kind::User), found: LogPosition(1) }), (412, stale.into()));
         let by = key(Kind::Policy);
-        assert_eq!(told(Refusal::Referenced { key: key(Kind::PolicySet), by }).0, 409);
-        assert_eq!(told(Refusal::Dangling(key(Kind::Realm))), (404, "Realm \"x\" not found".into()));
-        assert_eq!(told(Refusal::Dangling(key(Kind::ResourceType))).0, 400);
+        assert_eq!(told(Rejection::Referenced { key: key(Kind::PolicySet), by }).0, 409);
+        assert_eq!(told(Rejection::Dangling(key(Kind::Realm))), (404, "Realm \"x\" not found".into()));
+        assert_eq!(told(Rejection::Dangling(key(Kind::ResourceType))).0, 400);
     }
 
     #[test]

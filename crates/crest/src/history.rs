@@ -2,7 +2,7 @@
 //!
 //! A version is the result of a read before the change, so it has no secrets (G5). It is written in the same log entry as
 //! the change, and deleted with the resource. To go back, callers PUT its content: that is checked like any other change,
-//! and fences never move backwards (G3).
+//! and generations never move backwards (G3).
 
 use crate::{Call, served::Served};
 use actix_web::HttpMessage;

@@ -9,7 +9,7 @@ use crate::{
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::state::views::Object;
-use quorate_raft::Seq;
+use quorate_raft::LogPosition;
 use serde::{Serialize, Serializer, ser::SerializeMap};
 use serde_json::Value;
 
@@ -26,8 +26,8 @@ pub struct Item {
 
 impl Item {
     /// Creates an item with the revision of its document.
-    pub fn new(id: impl Into<String>, revision: Option<Seq>, content: Object) -> Self {
-        Self { id: id.into(), revision: revision.map(|seq| seq.0.to_string()), content }
+    pub fn new(id: impl Into<String>, revision: Option<LogPosition>, content: Object) -> Self {
+        Self { id: id.into(), revision: revision.map(|log_position| log_position.0.to_string()), content }
     }
 
     /// Returns the content with `_id` and `_rev`, for filters and sort keys.
@@ -187,7 +187,7 @@ mod tests {
     fn shown(query: &str, protocol: Protocol) -> String {
         let content =
             json!({"userName": "alice", "name": {"given": "Al", "family": "X"}, "tags": ["a", "b"], "nick": null});
-        let item = Item::new("u1", Some(Seq(3)), content.as_object().cloned().unwrap_or_default());
+        let item = Item::new("u1", Some(LogPosition(3)), content.as_object().cloned().unwrap_or_default());
         let fields = Params::parse(query).and_then(|params| Fields::parse(&params)).expect(query);
         let item = fields.apply(item);
         serde_json::to_string(&Shown { item: &item, protocol, id_in_v1: true }).expect("serializes")

@@ -142,7 +142,7 @@ use quorate_app::{
     state::{consensus::Unavailable, privileges::Endpoint},
 };
 use quorate_base::text::spelling::composed;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use std::{cell::Cell, sync::Arc};
 
 /// Location of a resource type.
@@ -179,7 +179,7 @@ pub struct Call<'c> {
     /// Whether the response is formatted with line breaks.
     pub pretty: bool,
     /// Log position of the last write of this request, for the response (see [`REVISION_HEADER`]).
-    pub written: Cell<Option<Seq>>,
+    pub written: Cell<Option<LogPosition>>,
 }
 
 /// Response header with the log position of a write. Callers can use it to avoid reading an older state. An extension.
@@ -204,7 +204,7 @@ impl Create<'_> {
     /// Returns the error for a refused write; `taken` is the text for an existing id.
     pub fn refused(&self, call: &Call<'_>, error: WriteError, taken: &str) -> Error {
         match error {
-            WriteError::Refused(Refusal::Exists(_)) => self.taken(call, taken),
+            WriteError::Refused(Rejection::Exists(_)) => self.taken(call, taken),
             other => other.into(),
         }
     }
@@ -230,7 +230,7 @@ impl<'c> Call<'c> {
     /// # Errors
     /// A refusal, which the resource may translate, or a failure without decision. `?` converts both to the framework's
     /// errors.
-    pub async fn write(&self, write: Write) -> Result<Seq, WriteError> {
+    pub async fn write(&self, write: Write) -> Result<LogPosition, WriteError> {
         self.write_all(vec![write]).await
     }
 
@@ -238,7 +238,7 @@ impl<'c> Call<'c> {
     ///
     /// # Errors
     /// As [`write`](Self::write).
-    pub async fn write_all(&self, mut writes: Vec<Write>) -> Result<Seq, WriteError> {
+    pub async fn write_all(&self, mut writes: Vec<Write>) -> Result<LogPosition, WriteError> {
         history::amend(self, &mut writes);
         edits::amend(self, &mut writes);
         let revisions = self.app.write(writes).await?;
@@ -249,7 +249,7 @@ impl<'c> Call<'c> {
 
     /// Returns all documents of a kind in the realm, ordered by id: id, revision, content. It copies everything, so use
     /// it for small collections only. Use [`scan`] for collections that may grow.
-    pub fn collect(&self, kind: Kind) -> Vec<(Arc<str>, Seq, Object)> {
+    pub fn collect(&self, kind: Kind) -> Vec<(Arc<str>, LogPosition, Object)> {
         let rows = self.app.rows(self.realm, kind);
         let copied = rows.iter().map(|row| {
             let content = row.entry.json().as_object().cloned().unwrap_or_default();
@@ -292,7 +292,7 @@ impl<'c> Call<'c> {
 ///
 /// # Errors
 /// 412 if the caller asked for another revision.
-pub fn unchanged(when: &Match, id: &str, revision: Seq) -> Result<Precondition, Error> {
+pub fn unchanged(when: &Match, id: &str, revision: LogPosition) -> Result<Precondition, Error> {
     if when.fits(revision) { Ok(Precondition::Revision(revision)) } else { Err(Error::stale(id)) }
 }
 

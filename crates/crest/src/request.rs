@@ -24,7 +24,7 @@ use actix_web::{
 };
 use quorate_app::state::views::Object;
 use quorate_base::text::web::answered_as;
-use quorate_raft::{Precondition, Seq};
+use quorate_raft::{LogPosition, Precondition};
 use std::fmt;
 
 /// Request header with the API versions that the caller supports.
@@ -85,21 +85,21 @@ impl Match {
     pub fn precondition(&self) -> Precondition {
         match self {
             Self::Any => Precondition::Present,
-            Self::Revision(text) => Precondition::Revision(self.seq(text)),
+            Self::Revision(text) => Precondition::Revision(self.log_position(text)),
         }
     }
 
     /// Whether `revision` matches.
-    pub fn fits(&self, revision: Seq) -> bool {
+    pub fn fits(&self, revision: LogPosition) -> bool {
         match self {
             Self::Any => true,
-            Self::Revision(text) => self.seq(text) == revision,
+            Self::Revision(text) => self.log_position(text) == revision,
         }
     }
 
-    fn seq(&self, text: &str) -> Seq {
+    fn log_position(&self, text: &str) -> LogPosition {
         // A revision has exactly one spelling; other spellings of the same number do not match.
-        Seq(text.parse().ok().filter(|number: &u64| number.to_string() == text).unwrap_or(u64::MAX))
+        LogPosition(text.parse().ok().filter(|number: &u64| number.to_string() == text).unwrap_or(u64::MAX))
     }
 }
 
@@ -450,11 +450,11 @@ mod tests {
     #[test]
     fn a_tag_fits_one_revision_in_one_spelling() {
         let revision = |text: &str| Match::Revision(text.into());
-        assert!(revision("7").fits(Seq(7)));
+        assert!(revision("7").fits(LogPosition(7)));
         for other in ["07", "+7", "7 ", "", "seven", "W/\"7\"", "8", "18446744073709551616"] {
-            assert!(!revision(other).fits(Seq(7)), "{other}");
+            assert!(!revision(other).fits(LogPosition(7)), "{other}");
         }
-        assert_eq!(revision("x").precondition(), Precondition::Revision(Seq(u64::MAX)));
+        assert_eq!(revision("x").precondition(), Precondition::Revision(LogPosition(u64::MAX)));
         assert_eq!(Match::Any.precondition(), Precondition::Present);
         assert_eq!(
             (tag("\"7\""), tag("7"), tag("\""), tag("W/\"7\"")),

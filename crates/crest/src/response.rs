@@ -17,7 +17,7 @@ use actix_web::{
         header::{self, HeaderName, HeaderValue},
     },
 };
-use quorate_raft::Seq;
+use quorate_raft::LogPosition;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ pub struct ResponseFormat {
     /// Whether protocol 1.0 includes ids.
     pub id_in_v1: bool,
     /// Log position of the request's last write, if there was one.
-    pub written: Option<Seq>,
+    pub written: Option<LogPosition>,
 }
 
 impl Default for ResponseFormat {
@@ -52,7 +52,7 @@ impl Default for ResponseFormat {
 }
 
 /// Result of a request.
-pub enum Answer {
+pub enum ResourceResponse {
     /// A resource.
     Item(Item),
     /// A new resource, and its absolute URL.
@@ -134,7 +134,7 @@ fn respond(status: StatusCode, manner: ResponseFormat) -> HttpResponseBuilder {
         let said = ["resource=", &version.0.to_string(), ".", &version.1.to_string()].concat();
         response.insert_header((CONTENT_API_VERSION.clone(), said));
     }
-    if let Some(Seq(revision)) = manner.written {
+    if let Some(LogPosition(revision)) = manner.written {
         response.insert_header((REVISION_HEADER, revision.to_string()));
     }
     response
@@ -151,7 +151,7 @@ fn json_text(mut response: HttpResponseBuilder, text: impl MessageBody + 'static
 }
 
 /// Writes a response.
-pub fn write(answer: Answer, manner: ResponseFormat) -> HttpResponse {
+pub fn write(answer: ResourceResponse, manner: ResponseFormat) -> HttpResponse {
     let shown = |item| Shown { item, protocol: manner.protocol, id_in_v1: manner.id_in_v1 };
     let tagged = |mut response: HttpResponseBuilder, item: &Item| {
         if let Some(revision) = &item.revision {
@@ -160,16 +160,16 @@ pub fn write(answer: Answer, manner: ResponseFormat) -> HttpResponse {
         response
     };
     match answer {
-        Answer::Item(item) => json(tagged(respond(StatusCode::OK, manner), &item), &shown(&item), manner),
-        Answer::Created(item, location) => {
+        ResourceResponse::Item(item) => json(tagged(respond(StatusCode::OK, manner), &item), &shown(&item), manner),
+        ResourceResponse::Created(item, location) => {
             let mut response = tagged(respond(StatusCode::CREATED, manner), &item);
             response.insert_header(("Location", location));
             json(response, &shown(&item), manner)
         }
-        Answer::NotModified(revision) => {
+        ResourceResponse::NotModified(revision) => {
             respond(StatusCode::NOT_MODIFIED, manner).insert_header(("ETag", format!("\"{revision}\""))).finish()
         }
-        Answer::Field(bytes, media_type, revision) => {
+        ResourceResponse::Field(bytes, media_type, revision) => {
             let mut response = respond(StatusCode::OK, manner);
             if let Some(revision) = revision {
                 response.insert_header(("ETag", format!("\"{revision}\"")));
@@ -181,7 +181,7 @@ pub fn write(answer: Answer, manner: ResponseFormat) -> HttpResponse {
                 .insert_header(("Content-Disposition", "attachment"))
                 .body(bytes)
         }
-        Answer::Listing(listing, cookie, fields) => {
+        ResourceResponse::Listing(listing, cookie, fields) => {
             let mut response = respond(StatusCode::OK, manner);
             if let (false, Some(version)) = (listing.items.is_empty(), manner.version) {
                 let versions = format!("protocol={},resource={version}", manner.protocol);
@@ -189,12 +189,12 @@ pub fn write(answer: Answer, manner: ResponseFormat) -> HttpResponse {
             }
             json_text(response, items::listing(listing, cookie.as_deref(), fields, manner))
         }
-        Answer::Result(Returned::Json(value)) => json(respond(StatusCode::OK, manner), &value, manner),
-        Answer::Result(Returned::Items(items)) => {
+        ResourceResponse::Result(Returned::Json(value)) => json(respond(StatusCode::OK, manner), &value, manner),
+        ResourceResponse::Result(Returned::Items(items)) => {
             json_text(respond(StatusCode::OK, manner), items::result(items, manner))
         }
-        Answer::Result(Returned::Text(text)) => json_text(respond(StatusCode::OK, manner), text),
-        Answer::Result(Returned::Nothing) => respond(StatusCode::NO_CONTENT, manner).finish(),
+        ResourceResponse::Result(Returned::Text(text)) => json_text(respond(StatusCode::OK, manner), text),
+        ResourceResponse::Result(Returned::Nothing) => respond(StatusCode::NO_CONTENT, manner).finish(),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::error::Error;
 use actix_web::{HttpRequest, http::header::HeaderName};
 use quorate_app::app::AppState;
-use quorate_raft::Seq;
+use quorate_raft::LogPosition;
 
 /// Request header: decide with at least this revision, which was returned by a write. An extension of this server.
 pub const AT_LEAST_HEADER: &str = "X-Quorate-At-Least";
@@ -21,7 +21,7 @@ pub async fn at_least(app: &AppState, request: &HttpRequest) -> Result<(), Error
     let Some(header) = request.headers().get(&AT_LEAST) else {
         return Ok(());
     };
-    let revision = header.to_str().ok().and_then(|text| text.parse().ok()).map(Seq);
+    let revision = header.to_str().ok().and_then(|text| text.parse().ok()).map(LogPosition);
     let invalid = || Error::bad_request(format!("Invalid value for header {AT_LEAST_HEADER}"));
     let revision = revision.ok_or_else(invalid)?;
     match app.has_reached(revision).await? {

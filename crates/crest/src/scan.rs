@@ -88,7 +88,7 @@ async fn with_member(
 
 /// Location of a member, which is the same for all rows. It is determined once per query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place<'m> {
+pub enum FieldLocation<'m> {
     /// In the document under this name, ignoring case; shown as it is stored.
     Stored(&'m str),
     /// Not shown, so callers must not be able to search for it.
@@ -113,10 +113,10 @@ pub trait Rows: Clone + Send + Sync + 'static {
         true
     }
 
-    /// Returns the location of `member`. For any location except [`Place::Made`], rows are compared without calling
+    /// Returns the location of `member`. For any location except [`FieldLocation::Made`], rows are compared without calling
     /// [`member`](Self::member), which must give the same result.
-    fn place<'m>(&self, _: &'m str) -> Place<'m> {
-        Place::Made
+    fn place<'m>(&self, _: &'m str) -> FieldLocation<'m> {
+        FieldLocation::Made
     }
 
     /// Returns the value that [`item`](Self::item) would show as `member`, borrowed if it is stored in that form.
@@ -246,10 +246,10 @@ enum PreparedSortKey<'q> {
 impl<'q> PreparedSortKey<'q> {
     fn of(pointer: &'q Pointer, of: &impl Rows) -> Self {
         match place(pointer, of) {
-            Some(Place::Stored(name)) => Self::Stored(name),
-            Some(Place::Made) => Self::Made(pointer),
+            Some(FieldLocation::Stored(name)) => Self::Stored(name),
+            Some(FieldLocation::Made) => Self::Made(pointer),
             // The whole document cannot be used for sorting.
-            Some(Place::Nowhere) | None => Self::Nowhere,
+            Some(FieldLocation::Nowhere) | None => Self::Nowhere,
         }
     }
 

@@ -14,7 +14,7 @@ mod help;
 mod read;
 pub mod reference;
 
-pub use quorate_app::state::settings::{Attribute, Default, EMPTY, Form, Place, Section, any};
+pub use quorate_app::state::settings::{Attribute, AttributePath, Default, EMPTY, Form, Section, any};
 pub use read::{InheritingContent, LeftOut, Read};
 
 use quorate_app::state::views::Object;
@@ -55,7 +55,7 @@ impl Schema {
     }
 
     /// Returns the attributes that `content` names and whose stored values differ from the defaults.
-    pub fn chosen(&self, content: &Object, stored: &Object) -> Vec<(Place, Value)> {
+    pub fn chosen(&self, content: &Object, stored: &Object) -> Vec<(AttributePath, Value)> {
         let of = |section: &'static Section| {
             section.attributes.iter().filter_map(move |attribute| {
                 let place = (section.name, attribute.name);

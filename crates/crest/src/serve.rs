@@ -9,7 +9,7 @@ use crate::{
     item::{Item, MediaType},
     query::{Cookie, Query},
     request::{self, Head, Match, Verb},
-    response::{self, Answer, ResponseFormat},
+    response::{self, ResourceResponse, ResponseFormat},
     served::Served,
     settings::RestSettings,
 };
@@ -26,7 +26,7 @@ use std::cell::Cell;
 
 /// Position of a request in the paths of a resource.
 #[derive(Clone, Copy, Debug)]
-pub struct Place<'p> {
+pub struct ResourcePath<'p> {
     /// Path of the endpoint, for messages.
     pub path: &'p str,
     /// Path element below the endpoint, decoded.
@@ -48,7 +48,7 @@ pub struct Routed<'r> {
     /// The resource.
     pub resource: &'r dyn Served,
     /// Position in its paths.
-    pub place: Place<'r>,
+    pub place: ResourcePath<'r>,
     /// Request without the body.
     pub head: &'r Head,
     /// Request body.
@@ -105,12 +105,12 @@ pub async fn serve(app: &AppState, request: &HttpRequest, routed: Routed<'_>) ->
 }
 
 /// Returns the text to which the cookies of a query are bound: realm, path and query.
-fn cookie_of(realm: &RealmPath, place: Place<'_>, query: &Query) -> String {
+fn cookie_of(realm: &RealmPath, place: ResourcePath<'_>, query: &Query) -> String {
     format!("{realm}\n{}\n{}", place.path.to_ascii_lowercase(), query.identity())
 }
 
 /// Decrypts the cookie of a query. An invalid cookie stays encrypted: only resources that support cookies reject it.
-fn open_cookie(app: &AppState, query: &mut Query, realm: &RealmPath, place: Place<'_>) {
+fn open_cookie(app: &AppState, query: &mut Query, realm: &RealmPath, place: ResourcePath<'_>) {
     if let Cookie::Sealed(sealed) = &query.cookie
         && let Some(position) = Position::open(app, &cookie_of(realm, place, query), sealed)
     {
@@ -121,7 +121,7 @@ fn open_cookie(app: &AppState, query: &mut Query, realm: &RealmPath, place: Plac
 /// Returns the absolute URL of the request without its query, based on the realm's base URL.
 fn url(call: &Call<'_>) -> String {
     let path = call.request.uri().path();
-    let below = path.strip_prefix(call.app.front().context_path.as_str()).unwrap_or(path);
+    let below = path.strip_prefix(call.app.site().context_path.as_str()).unwrap_or(path);
     format!("{}{below}", BaseUrl::in_realm(call.app, call.realm, call.request).deployment())
 }
 
@@ -129,20 +129,20 @@ fn url(call: &Call<'_>) -> String {
 async fn run(
     resource: &dyn Served,
     call: &Call<'_>,
-    at: Place<'_>,
+    at: ResourcePath<'_>,
     asked: RequestedOperation<'_>,
-) -> Result<Answer, Error> {
+) -> Result<ResourceResponse, Error> {
     let id = at.id.unwrap_or_default();
     if matches!(asked.verb, Verb::Action(name, _) if name == history::ACTION)
         && let Some(key) = resource.versioned(call.realm, id)
     {
         resource.permit(call, at.id, &Verb::Read(None))?;
         let current = resource.read(call, id).await?.whole();
-        return Ok(Answer::Result(history::list(call, &key, current).into()));
+        return Ok(ResourceResponse::Result(history::list(call, &key, current).into()));
     }
     resource.permit(call, at.id, asked.verb)?;
     placed(resource.shape(), at, asked.verb, asked.put)?;
-    let shown = |item: Item| Answer::Item(call.fields.apply(item));
+    let shown = |item: Item| ResourceResponse::Item(call.fields.apply(item));
     let created = |item: Item| {
         let url = url(call);
         let url = url.trim_end_matches('/');
@@ -150,7 +150,7 @@ async fn run(
             (true, _) | (_, Shape::Singleton) => url.to_owned(),
             (false, Shape::Collection | Shape::List) => format!("{url}/{}", percent::encode(&item.id)),
         };
-        Answer::Created(call.fields.apply(item), location)
+        ResourceResponse::Created(call.fields.apply(item), location)
     };
     Ok(match asked.verb {
         Verb::Create(content) => {
@@ -171,11 +171,13 @@ async fn run(
         Verb::Read(known) => {
             let item = resource.read(call, id).await?;
             match (known, &item.revision, asked.media_type) {
-                (Some(known), Some(revision), _) if known == revision => Answer::NotModified(revision.clone()),
+                (Some(known), Some(revision), _) if known == revision => {
+                    ResourceResponse::NotModified(revision.clone())
+                }
                 (_, _, None) => shown(item),
                 (_, _, Some(media_type)) => {
                     let item = call.fields.apply(item);
-                    Answer::Field(media_type.bytes(&item)?, media_type.clone(), item.revision)
+                    ResourceResponse::Field(media_type.bytes(&item)?, media_type.clone(), item.revision)
                 }
             }
         }
@@ -191,9 +193,9 @@ async fn run(
             let listing = resource.query(call, query).await?;
             let next = listing.next.as_ref();
             let cookie = next.and_then(|next| next.seal(call.app, &cookie_of(call.realm, at, query)));
-            Answer::Listing(listing, cookie, call.fields.clone())
+            ResourceResponse::Listing(listing, cookie, call.fields.clone())
         }
-        Verb::Action(name, content) => Answer::Result(resource.action(call, at.id, name, content).await?),
+        Verb::Action(name, content) => ResourceResponse::Result(resource.action(call, at.id, name, content).await?),
     })
 }
 
@@ -202,7 +204,7 @@ async fn run(
 async fn changed(
     resource: &dyn Served,
     call: &Call<'_>,
-    at: Place<'_>,
+    at: ResourcePath<'_>,
     when: &Match,
     change: impl AsyncFn() -> Result<Item, Error>,
 ) -> Result<Item, Error> {
@@ -227,7 +229,7 @@ async fn changed(
 async fn upsert(
     resource: &dyn Served,
     call: &Call<'_>,
-    at: Place<'_>,
+    at: ResourcePath<'_>,
     content: &Object,
 ) -> Result<(Item, bool), Error> {
     let id = at.id.unwrap_or_default();
@@ -250,7 +252,7 @@ async fn upsert(
 }
 
 /// Checks whether the operation is possible at this path.
-fn placed(shape: Shape, at: Place<'_>, verb: &Verb, put: bool) -> Result<(), Error> {
+fn placed(shape: Shape, at: ResourcePath<'_>, verb: &Verb, put: bool) -> Result<(), Error> {
     let path = at.path;
     let collection = |what: &str| Err(Error::bad_request(format!("The resource collection {path} cannot be {what}")));
     let instance = |what: &str| Err(Error::bad_request(format!("The resource instance {path} cannot be {what}")));

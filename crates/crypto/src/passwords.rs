@@ -13,7 +13,7 @@ use futures_util::{
     future::{BoxFuture, Shared, WeakShared},
 };
 use quorate_base::{host, telemetry::trace, text::spelling};
-use quorate_raft::{DocumentKey, Seq};
+use quorate_raft::{DocumentKey, LogPosition};
 use std::{
     collections::{HashMap, HashSet},
     io,
@@ -53,10 +53,10 @@ enum Job {
 }
 
 /// Check of a client secret: document, its revision, keyed digest of the secret.
-type Check = (DocumentKey, Seq, [u8; 32]);
+type Check = (DocumentKey, LogPosition, [u8; 32]);
 
 /// Digests of the secrets that were verified for a revision of a document.
-type Verified = (Seq, [Option<[u8; 32]>; 2]);
+type Verified = (LogPosition, [Option<[u8; 32]>; 2]);
 
 /// The queue of the threads that hash passwords is full. A retry can succeed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -340,7 +340,7 @@ impl Passwords {
     pub async fn verify_client(
         &self,
         key: &DocumentKey,
-        revision: Seq,
+        revision: LogPosition,
         verifier: Option<&str>,
         secret: &str,
     ) -> Result<bool, Overloaded> {
@@ -362,7 +362,7 @@ impl Passwords {
 
     /// Removes cached secrets of documents that were deleted or changed; `revision` returns the current revision of a
     /// document. Outdated entries are never used, because the revision is compared, but they need memory.
-    pub fn forget(&self, revision: impl Fn(&DocumentKey) -> Option<Seq>) {
+    pub fn forget(&self, revision: impl Fn(&DocumentKey) -> Option<LogPosition>) {
         self.verified.pin().retain(|key, (at, _)| revision(key) == Some(*at));
     }
 
@@ -464,11 +464,11 @@ mod tests {
         let pool = Passwords::start(1, Encoded::Plain).expect("threads");
         let key = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "c");
         let (old, new) = (pool.hash("old").await.expect("hashes"), pool.hash("new").await.expect("hashes"));
-        assert_eq!(pool.verify_client(&key, Seq(1), Some(&old), "old").await, Ok(true));
-        assert_eq!(pool.verify_client(&key, Seq(1), Some(&old), "old").await, Ok(true));
-        assert_eq!(pool.verify_client(&key, Seq(1), Some(&old), "new").await, Ok(false));
-        assert_eq!(pool.verify_client(&key, Seq(2), Some(&new), "old").await, Ok(false));
-        assert_eq!(pool.verify_client(&key, Seq(2), Some(&new), "new").await, Ok(true));
+        assert_eq!(pool.verify_client(&key, LogPosition(1), Some(&old), "old").await, Ok(true));
+        assert_eq!(pool.verify_client(&key, LogPosition(1), Some(&old), "old").await, Ok(true));
+        assert_eq!(pool.verify_client(&key, LogPosition(1), Some(&old), "new").await, Ok(false));
+        assert_eq!(pool.verify_client(&key, LogPosition(2), Some(&new), "old").await, Ok(false));
+        assert_eq!(pool.verify_client(&key, LogPosition(2), Some(&new), "new").await, Ok(true));
     }
 
     #[actix_web::test]
@@ -479,15 +479,15 @@ mod tests {
         // More checks than the queue could hold if each were a separate job.
         let crowd = |secret: &'static str| {
             let (pool, key, verifier) = (&pool, &key, &verifier);
-            join_all((0..2 * QUEUE).map(move |_| pool.verify_client(key, Seq(1), Some(verifier), secret)))
+            join_all((0..2 * QUEUE).map(move |_| pool.verify_client(key, LogPosition(1), Some(verifier), secret)))
         };
         assert_eq!(crowd("wrong").await, vec![Ok(false); 2 * QUEUE]);
         assert_eq!(crowd("secret").await, vec![Ok(true); 2 * QUEUE]);
         assert!(lock(&pool.checking).is_empty(), "nothing is left behind");
-        let abandoned = pool.check(&(key, Seq(1), [0; 32]), Some(&verifier), "secret").map(drop);
+        let abandoned = pool.check(&(key, LogPosition(1), [0; 32]), Some(&verifier), "secret").map(drop);
         assert_eq!(abandoned, Ok(()));
         let nobody = DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, "nobody");
-        assert_eq!(pool.verify_client(&nobody, Seq(0), None, "secret").await, Ok(false));
+        assert_eq!(pool.verify_client(&nobody, LogPosition(0), None, "secret").await, Ok(false));
         assert!(lock(&pool.checking).is_empty(), "nor what everybody gave up");
     }
 
@@ -498,12 +498,12 @@ mod tests {
         let verifier = pool.hash("s3cret").await.expect("hashes");
         let key = |id: &str| DocumentKey::new(&RealmPath::root(), Kind::OAuth2Client, id);
         for id in ["kept", "changed", "gone"] {
-            assert_eq!(pool.verify_client(&key(id), Seq(1), Some(&verifier), "s3cret").await, Ok(true));
+            assert_eq!(pool.verify_client(&key(id), LogPosition(1), Some(&verifier), "s3cret").await, Ok(true));
         }
         assert_eq!(pool.verified.pin().len(), 3);
         pool.forget(|key| match &*key.id {
-            "kept" => Some(Seq(1)),
-            "changed" => Some(Seq(2)),
+            "kept" => Some(LogPosition(1)),
+            "changed" => Some(LogPosition(2)),
             _ => None,
         });
         let left: Vec<DocumentKey> = pool.verified.pin().keys().cloned().collect();

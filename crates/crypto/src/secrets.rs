@@ -7,7 +7,7 @@
 use aws_lc_rs::digest::{Context, SHA256, digest};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_base::host;
-use quorate_raft::{Challenge, ClientId, GrantId, OwnerId, RealmPath, Seq, TokenHash};
+use quorate_raft::{Challenge, ClientId, GrantId, LogPosition, OwnerId, RealmPath, TokenHash};
 
 /// Purpose of a handle. The byte is part of the hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ pub fn grant_set_hint(realm: &RealmPath, client: &ClientId, owner: &OwnerId) -> 
 
 /// Creates an `authGrantId`: 96 random bits, then the client's generation. A client-based token thus contains the
 /// generation at which it was issued, without an additional claim.
-pub fn new_grant_id(generation: Seq) -> GrantId {
+pub fn new_grant_id(generation: LogPosition) -> GrantId {
     let mut bytes = [0; 20];
     let (random, tail) = bytes.split_at_mut(12);
     host::fill_random(random);
@@ -157,10 +157,10 @@ pub fn new_grant_id(generation: Seq) -> GrantId {
 }
 
 /// Returns the generation in a grant id.
-pub fn grant_generation(grant: &GrantId) -> Seq {
+pub fn grant_generation(grant: &GrantId) -> LogPosition {
     let mut tail = [0; 8];
     tail.copy_from_slice(&grant.0[12..]);
-    Seq(u64::from_be_bytes(tail))
+    LogPosition(u64::from_be_bytes(tail))
 }
 
 /// Formats a grant id as text with 27 characters.
@@ -198,8 +198,8 @@ mod tests {
 
     #[test]
     fn a_grant_id_contains_its_generation() {
-        let grant = new_grant_id(Seq(0x1234_5678));
-        assert_eq!(grant_generation(&grant), Seq(0x1234_5678));
+        let grant = new_grant_id(LogPosition(0x1234_5678));
+        assert_eq!(grant_generation(&grant), LogPosition(0x1234_5678));
         assert_eq!(parse_grant(&grant_text(&grant)), Some(grant));
         assert_eq!(parse_grant("x"), None);
     }

@@ -60,7 +60,7 @@ struct State {
 struct Waiting {
     script: u64,
     message: Vec<u8>,
-    finished: oneshot::Sender<(Result<Value, Failure>, Lines)>,
+    finished: oneshot::Sender<(Result<Value, Failure>, LogBuffer)>,
 }
 
 impl Batches {
@@ -129,7 +129,7 @@ impl Batches {
         let mut talk = Talk::begin(worker, messages.concat())?;
         let ended = timeout(patience, async {
             loop {
-                let lines = Lines::default();
+                let lines = LogBuffer::default();
                 let Ended { result, is_last } = talk.until_end(&lines).await?;
                 if let Some(waiting) = batch.pop_front() {
                     match result {
@@ -175,9 +175,9 @@ impl State {
 
 /// Log lines of an attempt, and their size.
 #[derive(Default)]
-struct Lines(Mutex<(Vec<(Level, String)>, usize)>);
+struct LogBuffer(Mutex<(Vec<(Level, String)>, usize)>);
 
-impl Lines {
+impl LogBuffer {
     fn are_too_many(&self) -> bool {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).1 > LOGGED
     }
@@ -188,7 +188,7 @@ impl Lines {
     }
 }
 
-impl Host for Lines {
+impl Host for LogBuffer {
     async fn ask(&self, name: &str, _: Value) -> Result<Value, String> {
         Err(format!("Scripts cannot use {name} here"))
     }

@@ -23,7 +23,7 @@ pub enum Esv {
     List {
         /// Whose values.
         #[command(flatten)]
-        place: Place,
+        place: EsvTarget,
     },
     /// Create a variable, or change it; scripts get the new value at once
     Set {
@@ -44,7 +44,7 @@ pub enum Esv {
         description: Option<String>,
         /// Whose value.
         #[command(flatten)]
-        place: Place,
+        place: EsvTarget,
     },
     /// Create a secret, or change its value; only scripts can read it
     ///
@@ -61,7 +61,7 @@ pub enum Esv {
         description: Option<String>,
         /// Whose value.
         #[command(flatten)]
-        place: Place,
+        place: EsvTarget,
     },
     /// Delete a variable, or a secret with all its versions
     Delete {
@@ -70,13 +70,13 @@ pub enum Esv {
         name: String,
         /// Whose value.
         #[command(flatten)]
-        place: Place,
+        place: EsvTarget,
     },
 }
 
 /// Where values apply, and how to reach a node.
 #[derive(Clone, Debug, Args)]
-pub struct Place {
+pub struct EsvTarget {
     /// Realm whose scripts get the value; those of the top-level realm are for all realms
     #[arg(long, value_name = "REALM", default_value = "/")]
     pub realm: String,
@@ -145,7 +145,7 @@ struct Environment {
 }
 
 impl Environment {
-    fn of(place: &Place) -> Result<Self, Unreachable> {
+    fn of(place: &EsvTarget) -> Result<Self, Unreachable> {
         let path = format!("{}/realm-config/environment", realm_path(&realm_named(&place.realm)));
         Ok(Self { session: Session::start(&place.admin)?, path })
     }
@@ -161,7 +161,7 @@ impl Environment {
     }
 }
 
-fn list(place: &Place) -> Result<(), Stopped> {
+fn list(place: &EsvTarget) -> Result<(), Stopped> {
     let mut environment = Environment::of(place)?;
     for kind in ["variables", "secrets"] {
         let all = environment.demand("GET", kind, &format!("{kind}?_queryFilter=true"), None)?;
@@ -184,7 +184,7 @@ fn path_of(kind: &str, name: &str) -> String {
 }
 
 fn set(
-    place: &Place,
+    place: &EsvTarget,
     name: &str,
     value: &Secret,
     of_type: Option<&str>,
@@ -201,7 +201,7 @@ fn set(
     environment.demand("PUT", name, &path, Some(&body)).map(drop)
 }
 
-fn set_secret(place: &Place, name: &str, value: &Secret, description: Option<&str>) -> Result<(), Stopped> {
+fn set_secret(place: &EsvTarget, name: &str, value: &Secret, description: Option<&str>) -> Result<(), Stopped> {
     let mut environment = Environment::of(place)?;
     let path = path_of("secrets", name);
     let encoded = STANDARD.encode(value.expose());
@@ -220,7 +220,7 @@ fn set_secret(place: &Place, name: &str, value: &Secret, description: Option<&st
     }
 }
 
-fn delete(place: &Place, name: &str) -> Result<(), Stopped> {
+fn delete(place: &EsvTarget, name: &str) -> Result<(), Stopped> {
     let mut environment = Environment::of(place)?;
     for kind in ["variables", "secrets"] {
         let reply = environment.ask("DELETE", &path_of(kind, name), None)?;

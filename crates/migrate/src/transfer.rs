@@ -68,7 +68,7 @@ pub struct SkippedObject {
 
 /// Default realm for objects in a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum DefaultRealm {
     /// This realm.
     Realm(Realm),
     /// No realm: the objects are defaults of the whole server.
@@ -172,9 +172,9 @@ pub fn realms_in(object: &Object) -> Vec<Realm> {
 ///
 /// # Errors
 /// See [`Unreadable`].
-pub fn read(object: &Object, place: &Place, known: &[Realm]) -> Result<Contents, Unreadable> {
+pub fn read(object: &Object, place: &DefaultRealm, known: &[Realm]) -> Result<Contents, Unreadable> {
     if amster::is_one(object) {
-        return amster::read(object, if let Place::Realm(realm) = place { realm } else { "/" });
+        return amster::read(object, if let DefaultRealm::Realm(realm) = place { realm } else { "/" });
     }
     // Our own exports contain the realm for each name.
     let told = object.get("meta").and_then(|meta| meta.get("realms")).and_then(Value::as_object);
@@ -182,8 +182,8 @@ pub fn read(object: &Object, place: &Place, known: &[Realm]) -> Result<Contents,
         told.into_iter().flat_map(|realms| realms.values()).filter_map(|realm| realm.as_str().map(str::to_owned));
     let known: Vec<Realm> = told.chain(known.iter().cloned()).collect();
     match place {
-        Place::Realm(realm) => frodo::read(object, realm, &known),
-        Place::Global => frodo::read_global(object),
+        DefaultRealm::Realm(realm) => frodo::read(object, realm, &known),
+        DefaultRealm::Global => frodo::read_global(object),
     }
 }
 

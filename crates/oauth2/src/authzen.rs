@@ -303,7 +303,7 @@ async fn single(state: Consistent<'_>, http: &HttpRequest, realm: &RealmPath, bo
 /// Checks that the caller may evaluate policies of the realm.
 async fn authorize(state: Consistent<'_>, realm: &RealmPath, request: &HttpRequest) -> Result<(), Failure> {
     let unknown = || Failure::new(401, "Access Denied");
-    let header = request.headers().get(state.front().cookie_name.as_str()).and_then(|value| value.to_str().ok());
+    let header = request.headers().get(state.site().cookie_name.as_str()).and_then(|value| value.to_str().ok());
     let presented = header.or_else(|| bearer::from_header(request)).ok_or_else(unknown)?;
     let forbidden = || Failure::new(403, "The user has insufficient privileges");
     if let Some(caller) = state.authenticate(request, Accept::Token(presented)) {
@@ -394,7 +394,7 @@ async fn metadata(app: web::Data<AppState>, request: HttpRequest) -> HttpRespons
     let path = request.match_info().get("pdp").unwrap_or_default().trim_end_matches('/').to_owned();
     let found = async {
         let state = app.read_barrier().await?;
-        let context = app.front().context_path.as_str();
+        let context = app.site().context_path.as_str();
         let below = match path.strip_prefix(context) {
             Some(below) if below.is_empty() || below.starts_with('/') => below,
             _ if path.is_empty() => "",

@@ -37,7 +37,7 @@ use quorate_app::{
 };
 use quorate_authn::attempts::{self, Attempt};
 use quorate_base::telemetry::log::LogLimiter;
-use quorate_raft::{ClientId, DocumentKey, Kind, RealmPath, Seq, blacklist::Spend};
+use quorate_raft::{ClientId, DocumentKey, Kind, LogPosition, RealmPath, blacklist::Spend};
 use rejection::RejectionReason;
 use std::sync::LazyLock;
 
@@ -153,7 +153,7 @@ async fn check(
     let entry = app.views().entry(&key);
     let client = entry.as_deref().map(|entry| Client::of(app.views(), realm, entry));
     if presented.proof.can_be_guessed() {
-        let revision = entry.as_ref().map_or(Seq(0), |entry| entry.document.revision);
+        let revision = entry.as_ref().map_or(LogPosition(0), |entry| entry.document.revision);
         let attempt = Attempt::new(key.clone(), origin::address(app, http));
         // The correct secret of an inactive client must not count as success: it would reset the failure counter.
         let active = client.as_ref().is_some_and(|(client, _)| client.active);
@@ -190,7 +190,7 @@ async fn check(
             }));
         }
     }
-    let Some((client, fence)) = client else {
+    let Some((client, generation)) = client else {
         return Err(doubted(RejectionReason::Unknown));
     };
     if !client.active {
@@ -207,7 +207,7 @@ async fn check(
         return Err(doubted(RejectionReason::OtherMethod));
     }
     let spend = assertion.map(|(assertion, accepted)| assertion.spend(&accepted, realm));
-    Ok((AuthenticatedClient::verified(ClientData { id: ClientId(key.id), client, fence }), spend))
+    Ok((AuthenticatedClient::verified(ClientData { id: ClientId(key.id), client, generation }), spend))
 }
 
 /// Whether the certificate of a request has to prove that it comes from the client.

@@ -148,7 +148,7 @@ impl ApiArea {
     /// Returns `None` for paths that do not support CORS: the authorization endpoint, pages, and everything not listed
     /// here.
     fn of(app: &AppState, path: &str) -> Option<Self> {
-        let below = path.strip_prefix(app.front().context_path.as_str())?;
+        let below = path.strip_prefix(app.site().context_path.as_str())?;
         if let Some(rest) = below.strip_prefix("/json") {
             return (rest.is_empty() || rest.starts_with('/')).then_some(Self::Json);
         }

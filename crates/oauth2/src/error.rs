@@ -25,7 +25,7 @@ use quorate_crypto::{
     keys::{KeyError, SignError},
     passwords::Overloaded,
 };
-use quorate_raft::{RealmPath, Refusal};
+use quorate_raft::{RealmPath, Rejection};
 use serde::Serialize;
 use std::borrow::Cow;
 
@@ -506,11 +506,11 @@ impl From<SignError> for Error {
 }
 
 /// The only place that maps refusals of the cluster to OAuth errors.
-impl From<Refusal> for Error {
-    fn from(refusal: Refusal) -> Self {
-        use Refusal::*;
-        tracing::debug!(refusal = refusal.label(), "refused");
-        match refusal {
+impl From<Rejection> for Error {
+    fn from(rejection: Rejection) -> Self {
+        use Rejection::*;
+        tracing::debug!(rejection = rejection.label(), "refused");
+        match rejection {
             // One text for many reasons: an attacker must not learn which check failed. The log has the reason.
             UnknownCode | OtherClient | Replayed | OtherRedirect | WrongVerifier => Self::of(Code::InvalidGrant),
             // Only the client to which the code was issued can get these two.
@@ -568,13 +568,13 @@ mod tests {
     #[test]
     fn every_reason_why_a_code_fails_sounds_the_same() {
         let description: Vec<_> =
-            [Refusal::UnknownCode, Refusal::OtherClient, Refusal::Replayed, Refusal::OtherRedirect]
+            [Rejection::UnknownCode, Rejection::OtherClient, Rejection::Replayed, Rejection::OtherRedirect]
                 .into_iter()
-                .chain([Refusal::WrongVerifier])
+                .chain([Rejection::WrongVerifier])
                 .map(Error::from)
                 .collect();
         assert!(description.iter().all(|error| *error == Error::of(Code::InvalidGrant)));
-        let full = Error::from(Refusal::Full).response(None);
+        let full = Error::from(Rejection::Full).response(None);
         assert_eq!((full.status().as_u16(), full.headers().contains_key("retry-after")), (503, true));
     }
 }

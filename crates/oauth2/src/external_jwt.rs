@@ -23,7 +23,7 @@ use quorate_crypto::{
     jose::{RegisteredClaims, claims::Claim, validity::SKEW},
     secrets::{HandleKind, hash},
 };
-use quorate_raft::{Kind, RealmPath, Span, Stamp, blacklist::Spend};
+use quorate_raft::{DurationMs, Kind, RealmPath, Timestamp, blacklist::Spend};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ pub struct AssertionSettings {
 /// Assertion whose claims are in order.
 pub struct AcceptedAssertion {
     /// Time at which nobody accepts it any more.
-    until: Stamp,
+    until: Timestamp,
     /// Id among the JWTs of its issuer.
     id: String,
 }
@@ -117,8 +117,8 @@ impl AssertionSettings {
 
 impl AcceptedAssertion {
     /// Accepts the assertion `id`, which `expires` in seconds since the epoch.
-    pub fn new(id: String, expires: u64, now: Stamp) -> Self {
-        Self { until: now + Span::from_secs((expires + SKEW).saturating_sub(now.unix_secs())), id }
+    pub fn new(id: String, expires: u64, now: Timestamp) -> Self {
+        Self { until: now + DurationMs::from_secs((expires + SKEW).saturating_sub(now.unix_secs())), id }
     }
 
     /// Consumes the assertion of `issuer` for `purpose`. Returns false if it was used before, wherever in the cluster.

@@ -210,7 +210,7 @@ impl<'r> Request<'r> {
         let base_url = self.base_url();
         let issuer = base_url.issuer(&self.realm, self.form);
         let below = issuer.strip_prefix(&base_url.deployment()).unwrap_or("/oauth2");
-        format!("{}{below}/{}", self.app.front().context_path, endpoint.path())
+        format!("{}{below}/{}", self.app.site().context_path, endpoint.path())
     }
 }
 
@@ -257,7 +257,7 @@ impl From<Error> for Unconfirmed {
 
 /// Returns the part of an issuer's path that names the realm; `None` if no issuer has such a path.
 pub fn realm_in_issuer<'p>(app: &AppState, path: &'p str) -> Option<&'p str> {
-    let realm = path.strip_prefix(app.front().context_path.as_str())?.strip_prefix("/oauth2")?;
+    let realm = path.strip_prefix(app.site().context_path.as_str())?.strip_prefix("/oauth2")?;
     (realm.is_empty() || realm.starts_with('/')).then(|| realm.trim_end_matches('/'))
 }
 

@@ -109,7 +109,7 @@ fn session(request: &Request<'_>, owner: &DocumentKey) -> Value {
 /// Returns `requestProperties`: what passes the [`RequestFilter`], without this realm's own credentials.
 pub fn request_properties(request: &Request<'_>) -> Value {
     let Some(state) = request.reads.consistent() else { return Value::Null };
-    let (filter, cookie) = (RequestFilter::new(state, &request.realm), &request.app.front().cookie_name);
+    let (filter, cookie) = (RequestFilter::new(state, &request.realm), &request.app.site().cookie_name);
     let mut named: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (name, value) in request.params.iter() {
         if !SECRET_PARAMETERS.contains(&name) && filter.allows_parameter(name, value) {

@@ -2,7 +2,7 @@
 
 use actix_web::{HttpMessage, HttpRequest};
 use quorate_app::{app::AppState, state::consensus::Unavailable};
-use quorate_raft::{Stamp, TokenHash};
+use quorate_raft::{Timestamp, TokenHash};
 
 /// Hashes that this HTTP request has consumed. It may be handled twice: a failure on data that may be stale is repeated
 /// on confirmed data.
@@ -14,7 +14,12 @@ struct ConsumedHashes(Vec<TokenHash>);
 ///
 /// # Errors
 /// Without a decision.
-pub async fn consume(app: &AppState, http: &HttpRequest, hash: TokenHash, until: Stamp) -> Result<bool, Unavailable> {
+pub async fn consume(
+    app: &AppState,
+    http: &HttpRequest,
+    hash: TokenHash,
+    until: Timestamp,
+) -> Result<bool, Unavailable> {
     if http.extensions().get::<ConsumedHashes>().is_some_and(|used| used.0.contains(&hash)) {
         return Ok(true);
     }

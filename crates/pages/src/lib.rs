@@ -41,15 +41,14 @@ use actix_web::{
 use askama::Template;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use i18n::{LANGUAGES, Language, Text, Translator};
-use jiff::Timestamp;
 use link::Href;
 use quorate_app::{
     app::AppState,
     identity::{base_url::BaseUrl, sessions::cookies},
 };
 use quorate_base::host;
-use quorate_raft::{RealmPath, Stamp};
-use theme::{Edition, Look};
+use quorate_raft::{RealmPath, Timestamp};
+use theme::{Edition, PageTheme};
 
 /// Everything that surrounds the content of a page: language, name and address of the server.
 pub struct Frame {
@@ -58,7 +57,7 @@ pub struct Frame {
     /// Number that allows the page's own style and script to run, and no others.
     pub nonce: String,
     /// Name, logo and colours of the realm.
-    pub look: Look,
+    pub look: PageTheme,
     /// Whether that is the draft.
     edition: Edition,
     /// Address of the logo.
@@ -123,12 +122,12 @@ impl Frame {
         let authority = base.origin().split_once("://").map_or("", |(_, authority)| authority);
         Self {
             speech,
-            look: Look::default(),
+            look: PageTheme::default(),
             edition: Edition::Live,
             logo: None,
             nonce: URL_SAFE_NO_PAD.encode(host::random::<16>()),
             host: authority.to_owned(),
-            context: app.front().context_path.clone(),
+            context: app.site().context_path.clone(),
             can_reload: request.method().is_safe(),
             here: here.filter(|here| here.len() <= MAX_HERE_BYTES),
             choice,
@@ -139,7 +138,7 @@ impl Frame {
     /// Takes the look that a realm has, or has for the pages that a client sends people to.
     #[must_use]
     pub fn looking(self, app: &AppState, realm: &RealmPath, client: Option<&str>) -> Self {
-        let look = Look::of(app, realm, self.edition, client);
+        let look = PageTheme::of(app, realm, self.edition, client);
         let logo = look.logo.as_ref().map(|version| {
             let mut query = form_urlencoded::Serializer::new(String::new());
             query.append_pair("realm", realm.as_str()).extend_pairs(client.map(|client| ("client", client)));
@@ -232,9 +231,11 @@ impl Frame {
 }
 
 /// Formats a time for people: `2026-12-17 19:40 UTC`.
-pub fn moment(at: Stamp) -> String {
-    let at =
-        i64::try_from(at.unix_millis()).ok().and_then(|at| Timestamp::from_millisecond(at).ok()).unwrap_or_default();
+pub fn moment(at: Timestamp) -> String {
+    let at = i64::try_from(at.unix_millis())
+        .ok()
+        .and_then(|at| jiff::Timestamp::from_millisecond(at).ok())
+        .unwrap_or_default();
     at.strftime("%Y-%m-%d %H:%M UTC").to_string()
 }
 

@@ -185,7 +185,7 @@ fn of_client<'s>(service: &'s Layers, client: &str, setting: &str) -> Option<&'s
 
 /// The look of a realm's pages.
 #[derive(Default)]
-pub struct Look {
+pub struct PageTheme {
     /// Name of the company.
     pub name: Option<String>,
     /// Short name of the logo's content, if there is one. It stands in its address, so browsers may keep the picture.
@@ -200,7 +200,7 @@ pub struct Look {
     pub trouble: Option<Href>,
 }
 
-impl Look {
+impl PageTheme {
     /// Returns the look of `realm`, with the cluster's defaults and the settings for `client`.
     pub fn of(app: &AppState, realm: &RealmPath, edition: Edition, client: Option<&str>) -> Self {
         let service = edition.settings(app, realm);

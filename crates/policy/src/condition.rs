@@ -28,7 +28,7 @@ use crate::{
     logic::Junction,
     members::Members,
     subject::{MAX_DEPTH, Session, Subject, within_limit},
-    trace::{Answer, Observer},
+    trace::{NodeResult, Observer},
 };
 use address::{AddressRange, Family};
 use authentication::{AuthLevel, AuthScheme, AuthenticateToRealm, AuthenticateToService};
@@ -290,7 +290,7 @@ impl Condition {
             Self::Not(child) => child.evaluate(scene, observer).map(Outcome::inverse),
             Self::Leaf(leaf) => leaf.evaluate(scene, observer),
         };
-        observer.leave(|| Answer::of(outcome.as_ref().map(|outcome| outcome.satisfied)));
+        observer.leave(|| NodeResult::of(outcome.as_ref().map(|outcome| outcome.satisfied)));
         outcome
     }
 

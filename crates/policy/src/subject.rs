@@ -17,7 +17,7 @@ use crate::{
     error::Error,
     logic::Junction,
     members::{Members, WrongType},
-    trace::{Answer, Comparison, Observer},
+    trace::{Comparison, NodeResult, Observer},
 };
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fmt, net::IpAddr};
@@ -341,7 +341,7 @@ impl SubjectTree {
     pub(crate) fn evaluate(&self, subject: &Subject, observer: &mut impl Observer) -> Result<bool, Fault> {
         observer.enter(self.kind(), || self.to_json());
         let said = self.says(subject, observer);
-        observer.leave(|| Answer::of(said.as_ref().copied()));
+        observer.leave(|| NodeResult::of(said.as_ref().copied()));
         said
     }
 

@@ -10,7 +10,7 @@ pub(crate) trait Observer {
     /// Called when two values are compared.
     fn compared(&mut self, _comparison: impl FnOnce() -> Comparison) {}
     /// Called when the current node is done.
-    fn leave(&mut self, _answer: impl FnOnce() -> Answer) {}
+    fn leave(&mut self, _answer: impl FnOnce() -> NodeResult) {}
     /// Called for a node that is skipped because earlier nodes have decided.
     fn skipped(&mut self, _kind: &'static str, _written: impl FnOnce() -> Value) {}
 }
@@ -40,7 +40,7 @@ impl Comparison {
 
 /// Result of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Answer {
+pub enum NodeResult {
     Satisfied,
     NotSatisfied,
     Fault(Fault),
@@ -48,7 +48,7 @@ pub enum Answer {
     Skipped,
 }
 
-impl Answer {
+impl NodeResult {
     pub(crate) fn of(said: Result<bool, &Fault>) -> Self {
         match said {
             Ok(true) => Self::Satisfied,
@@ -74,7 +74,7 @@ pub struct Step {
     pub kind: &'static str,
     /// The node as written in the policy.
     pub written: Value,
-    pub answer: Answer,
+    pub answer: NodeResult,
     pub compared: Vec<Comparison>,
     pub steps: Vec<Step>,
 }
@@ -83,7 +83,7 @@ impl Step {
     /// Returns the step as shown in an explanation.
     pub fn to_json(&self) -> Value {
         let mut step = json!({"type": self.kind, "answer": self.answer.name()});
-        if let Answer::Fault(fault) = &self.answer {
+        if let NodeResult::Fault(fault) = &self.answer {
             step["fault"] = json!(fault.to_string());
         }
         if !self.compared.is_empty() {
@@ -100,7 +100,9 @@ impl Step {
     /// already is. Skipped nodes are assumed to have the needed result.
     pub(crate) fn to_change(&self, wanted: bool) -> Option<Value> {
         match (&self.answer, wanted) {
-            (Answer::Satisfied, true) | (Answer::NotSatisfied, false) | (Answer::Skipped, _) => return None,
+            (NodeResult::Satisfied, true) | (NodeResult::NotSatisfied, false) | (NodeResult::Skipped, _) => {
+                return None;
+            }
             _ => {}
         }
         let of_children = |wanted| self.steps.iter().filter_map(|step| step.to_change(wanted)).collect::<Vec<_>>();
@@ -142,7 +144,7 @@ impl Recorder {
 impl Observer for Recorder {
     fn enter(&mut self, kind: &'static str, written: impl FnOnce() -> Value) {
         let (compared, steps) = (Vec::new(), Vec::new());
-        self.open.push(Step { kind, written: written(), answer: Answer::Skipped, compared, steps });
+        self.open.push(Step { kind, written: written(), answer: NodeResult::Skipped, compared, steps });
     }
 
     fn compared(&mut self, comparison: impl FnOnce() -> Comparison) {
@@ -151,7 +153,7 @@ impl Observer for Recorder {
         }
     }
 
-    fn leave(&mut self, answer: impl FnOnce() -> Answer) {
+    fn leave(&mut self, answer: impl FnOnce() -> NodeResult) {
         if let Some(step) = self.open.pop() {
             self.add(Step { answer: answer(), ..step });
         }
@@ -159,6 +161,6 @@ impl Observer for Recorder {
 
     fn skipped(&mut self, kind: &'static str, written: impl FnOnce() -> Value) {
         let (compared, steps) = (Vec::new(), Vec::new());
-        self.add(Step { kind, written: written(), answer: Answer::Skipped, compared, steps });
+        self.add(Step { kind, written: written(), answer: NodeResult::Skipped, compared, steps });
     }
 }

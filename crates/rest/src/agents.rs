@@ -12,9 +12,10 @@
 //! | the issuer of a trusted JWT issuer is unique in its realm         | [`Unique`]                          |
 //!
 //! A document holds the sections with plain values, the secret in hidden members, and in `_inherited` the names of
-//! attributes inherited from the group. A write that changes the status or the secret moves the document's fence, which
-//! invalidates everything issued to the client before (G3). Sending the same secret again is not a change, and neither is
-//! a new one while the former one still counts. [`inheritance`] explains how a status inherited from a group keeps G3.
+//! attributes inherited from the group. A write that changes the status or the secret advances the document's
+//! generation, which invalidates everything issued to the client before (G3). Sending the same secret again is not a
+//! change, and neither is a new one while the former one still counts. [`inheritance`] explains how a status inherited
+//! from a group keeps G3.
 
 pub mod client;
 pub mod flat;
@@ -48,7 +49,7 @@ use quorate_app::{
 };
 use quorate_crest::{
     Call, Error, Item, Match, Object,
-    schema::{Form, Place, Schema},
+    schema::{AttributePath, Form, Schema},
 };
 use quorate_crypto::secrets::sha256;
 use quorate_oauth2::{scripts::selection::client_warnings, settings::config::client::OverrideConfig};
@@ -170,7 +171,7 @@ impl AgentType {
         if self.kind != Kind::OAuth2Client {
             return Ok(());
         }
-        redirects::check_redirects(stored, call.app.front().compat)?;
+        redirects::check_redirects(stored, call.app.site().compat)?;
         if let Some(uri) = redirects::cleartext_redirect(stored) {
             warnings::warn(call.request, format!("codes are sent to {uri} in cleartext: use https"));
         }
@@ -179,14 +180,14 @@ impl AgentType {
         for text in overrides.iter().flat_map(|overrides| client_warnings(call.app, call.realm, overrides)) {
             warnings::warn(call.request, text);
         }
-        let applies = |(section, _): Place| overrides.is_some() || section != OverrideConfig::SECTION.name;
+        let applies = |(section, _): AttributePath| overrides.is_some() || section != OverrideConfig::SECTION.name;
         let why = |place, value: &Value| self.schema.ineffective(place, value).filter(|_| applies(place));
         warnings::of_settings(call.request, &self.schema, content, stored, why);
         Ok(())
     }
 
     /// Returns the attribute that names the group; `None` for types without groups.
-    fn group_place(&self) -> Option<Place> {
+    fn group_place(&self) -> Option<AttributePath> {
         self.schema.sections.iter().find_map(|section| {
             let group = section.attributes.iter().find(|attribute| matches!(attribute.form, Form::Group))?;
             Some((section.name, group.name))

@@ -43,7 +43,7 @@ use crate::{
 use quorate_base::host;
 use quorate_crest::{Call, Error, Match, Object};
 use quorate_policy::model::Audit;
-use quorate_raft::{Precondition, Seq};
+use quorate_raft::{LogPosition, Precondition};
 use serde_json::Value;
 
 /// Adds the resources of the policy service.
@@ -83,7 +83,7 @@ fn modified(call: &Call<'_>, former: &Audit) -> Result<Audit, Error> {
 
 /// Checks `If-Match` against the date of the last change. AM may accept other revisions and ignore them (unconfirmed);
 /// here they fail as outdated.
-fn insists(given: &Match, id: &str, former: &Audit, revision: Seq) -> Result<Precondition, Error> {
+fn insists(given: &Match, id: &str, former: &Audit, revision: LogPosition) -> Result<Precondition, Error> {
     match given {
         Match::Revision(text) if *text != former.revision() => Err(Error::stale(id)),
         Match::Revision(_) => Ok(Precondition::Revision(revision)),

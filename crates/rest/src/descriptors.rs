@@ -16,7 +16,7 @@ use quorate_crest::{
     describe::Exchange,
     native,
     openapi::{self, ServerDescription},
-    response::{self, Answer, ResponseFormat},
+    response::{self, ResourceResponse, ResponseFormat},
 };
 use serde_json::json;
 
@@ -73,7 +73,7 @@ pub(super) async fn answer(
         DescriptorFormat::OpenApi => {
             let about = ServerDescription {
                 server: format!("{}/json", BaseUrl::in_realm(app, &realm, request).deployment()),
-                cookie_name: &app.front().cookie_name,
+                cookie_name: &app.site().cookie_name,
                 csrf: settings.csrf,
             };
             openapi::document(&endpoints, &about)
@@ -81,7 +81,10 @@ pub(super) async fn answer(
         DescriptorFormat::Native => native::document(&endpoints),
     };
     let pretty = params.get("_prettyPrint").is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    Ok(response::write(Answer::Result(document.into()), ResponseFormat { pretty, ..ResponseFormat::default() }))
+    Ok(response::write(
+        ResourceResponse::Result(document.into()),
+        ResponseFormat { pretty, ..ResponseFormat::default() },
+    ))
 }
 
 /// Describes `authenticate`, which is not a resource.

@@ -24,7 +24,7 @@ use quorate_app::{
 };
 use quorate_base::host;
 use quorate_crest::{Call, Error, Object};
-use quorate_raft::{Precondition, Refusal};
+use quorate_raft::{Precondition, Rejection};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
@@ -105,7 +105,7 @@ async fn changed<T>(
         let result = change(&mut stored)?;
         match call.write(write(call.realm, name, Precondition::Revision(revision), &stored)).await {
             Ok(_) => return Ok(result),
-            Err(WriteError::Refused(Refusal::Stale { .. } | Refusal::Missing(_))) => {}
+            Err(WriteError::Refused(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
             Err(error) => return Err(error.into()),
         }
     }

@@ -29,7 +29,7 @@ use quorate_crest::{
     Call, Create, Error, Item, Listing, Match, Object, Patch, Query, Resource, Returned, Shape, Totals, Version,
     unchanged,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use roster::Roster;
 use serde_json::json;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ async fn store(
     // The log checks this, too, but perhaps only after some entries.
     let mut users = joining.iter().map(|id| DocumentKey::new(call.realm, Kind::User, id));
     if let Some(unknown) = users.find(|user| call.app.views().entry(user).is_none()) {
-        return Err(WriteError::Refused(Refusal::Dangling(unknown)));
+        return Err(WriteError::Refused(Rejection::Dangling(unknown)));
     }
     let next = kept.adding(&key, &joining, roster::capacity(call.app));
     let mut change = roster.change(&next, &key, when, &body);
@@ -135,8 +135,8 @@ pub(crate) async fn join(call: &Call<'_>, user: &DocumentKey, names: &[&str]) ->
         }
         match roster::store_all(call, writes).await {
             Ok(()) => return Ok(()),
-            Err(WriteError::Refused(Refusal::Stale { .. } | Refusal::Missing(_))) => {}
-            Err(WriteError::Refused(Refusal::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),
+            Err(WriteError::Refused(Rejection::Stale { .. } | Rejection::Missing(_))) => {}
+            Err(WriteError::Refused(Rejection::Dangling(key))) if key.kind == Kind::User => return Err(not_found()),
             Err(error) => return Err(error.into()),
         }
     }
@@ -147,7 +147,7 @@ impl Groups {
     fn everybody(&self, call: &Call<'_>) -> Item {
         let (privileges, revision) = match find(call, EVERYBODY) {
             Some(stored) => (stored.privileges, stored.revision),
-            None => (Privileges::NONE, Seq(0)),
+            None => (Privileges::NONE, LogPosition(0)),
         };
         let content = json!({PRIVILEGES: content::privileges(privileges)});
         Item::new(EVERYBODY, Some(revision), content.as_object().cloned().unwrap_or_default())
@@ -165,13 +165,13 @@ impl Groups {
         beyond(call, former.without(given).and(given.without(former)))?;
         let when = match &stored {
             Some(stored) => unchanged(when, EVERYBODY, stored.revision)?,
-            None if when.fits(Seq(0)) => Precondition::Absent,
+            None if when.fits(LogPosition(0)) => Precondition::Absent,
             None => return Err(Error::stale(EVERYBODY)),
         };
         let body = json!({"username": EVERYBODY, PRIVILEGES: content::names(given)});
         let result = call.write(put(key(call.realm, EVERYBODY), when, &body, Vec::new(), false)).await;
         let revision = result.map_err(|error| match error {
-            WriteError::Refused(Refusal::Exists(_)) => Error::stale(EVERYBODY), // another write came first
+            WriteError::Refused(Rejection::Exists(_)) => Error::stale(EVERYBODY), // another write came first
             other => other.into(),
         })?;
         let content = json!({PRIVILEGES: content::privileges(given)});
@@ -207,7 +207,8 @@ impl Resource for Groups {
         let mut body = Object::new();
         body.insert("username".into(), name.into());
         body.insert("cn".into(), json!([name]));
-        let blank = Stored { key, revision: Seq(0), privileges: Privileges::NONE, roster: Roster::default(), body };
+        let blank =
+            Stored { key, revision: LogPosition(0), privileges: Privileges::NONE, roster: Roster::default(), body };
         let changes = Changes::of(call.app.views(), create.content, &shown(&blank, call.version).content, &blank)?;
         beyond(call, changes.privileges)?;
         let stored = store(call, blank, Precondition::Absent, changes).await.map_err(|error| match refused(error) {
@@ -262,7 +263,7 @@ impl Resource for Groups {
             beyond(call, stored.privileges)?;
             match call.write_all(stored.roster.deletion(&stored.key, unchanged(when, id, stored.revision)?)).await {
                 Ok(_) => break stored,
-                Err(WriteError::Refused(Refusal::Stale { .. })) => {}
+                Err(WriteError::Refused(Rejection::Stale { .. })) => {}
                 Err(error) => return Err(error.into()),
             }
         };

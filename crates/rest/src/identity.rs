@@ -6,7 +6,7 @@ use quorate_app::{
     state::principal::{NameError, NewName},
 };
 use quorate_crest::{Call, Error};
-use quorate_raft::{Refusal, Seq, Write};
+use quorate_raft::{LogPosition, Rejection, Write};
 
 pub use quorate_app::identity::names::{AGENT_KINDS, Named};
 pub use quorate_crypto::passwords::is_secret;
@@ -30,7 +30,7 @@ pub enum NotCreated {
 ///
 /// # Errors
 /// See [`NotCreated`].
-pub async fn create(call: &Call<'_>, write: Write, name: &str, wanted: Named) -> Result<Seq, NotCreated> {
+pub async fn create(call: &Call<'_>, write: Write, name: &str, wanted: Named) -> Result<LogPosition, NotCreated> {
     create_all(call, vec![write], name, wanted).await
 }
 
@@ -38,12 +38,17 @@ pub async fn create(call: &Call<'_>, write: Write, name: &str, wanted: Named) ->
 ///
 /// # Errors
 /// See [`NotCreated`].
-pub async fn create_all(call: &Call<'_>, mut writes: Vec<Write>, name: &str, wanted: Named) -> Result<Seq, NotCreated> {
+pub async fn create_all(
+    call: &Call<'_>,
+    mut writes: Vec<Write>,
+    name: &str,
+    wanted: Named,
+) -> Result<LogPosition, NotCreated> {
     let rivals = rivals(call.realm, name, wanted);
     writes.extend(rivals.iter().map(absent));
     match call.write_all(writes).await {
         Ok(revision) => Ok(revision),
-        Err(WriteError::Refused(Refusal::Exists(key))) if rivals.contains(&key) => Err(NotCreated::Taken),
+        Err(WriteError::Refused(Rejection::Exists(key))) if rivals.contains(&key) => Err(NotCreated::Taken),
         Err(error) => Err(NotCreated::Other(error)),
     }
 }

@@ -90,7 +90,7 @@ use quorate_crest::{
     Error, Head, Params, RestSettings, body,
     request::{ACCEPT_API_VERSION, forgeable, is_unproven},
     response::{self, ResponseFormat},
-    serve::{self, Place, Routed},
+    serve::{self, ResourcePath, Routed},
 };
 use quorate_raft::{RealmPath, Write};
 use routes::{Found, Target};
@@ -201,7 +201,7 @@ async fn answer(
     payload: web::Payload,
     agent: &mut &str,
 ) -> Result<HttpResponse, Error> {
-    let context = &app.front().context_path;
+    let context = &app.site().context_path;
     let path = request.uri().path();
     let below = path.strip_prefix(context.as_str()).unwrap_or(path);
     let path = below.strip_prefix("/json").unwrap_or(below);
@@ -210,7 +210,7 @@ async fn answer(
         None => (app, path, None),
         Some(asked) => {
             check_origin(app, request).await?;
-            let trials::TrialRequest::Within(id, path) = asked else {
+            let trials::StagingRequest::Within(id, path) = asked else {
                 *agent = PLAIN;
                 // Boxed, because a future is as large as its largest branch, and every request copies it.
                 return Box::pin(trials::manage(app, request, &asked)).await;
@@ -245,7 +245,7 @@ async fn answer(
             let head = Head::parse(request)?;
             let body = body::read(payload).await?;
             let realm = realm.resolve(app, request, &head.params).await?;
-            let place = Place { path: &endpoint, id: rest.first().map(String::as_str) };
+            let place = ResourcePath { path: &endpoint, id: rest.first().map(String::as_str) };
             let routed = Routed { resource: &*resource, place, head: &head, body: &body, realm: &realm };
             let mut response = serve::serve(app, request, routed).await;
             cookies::amend(request, &mut response);

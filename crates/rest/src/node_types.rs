@@ -13,7 +13,7 @@ use quorate_crest::{
     Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
     describe::Ids, pointer::Names, unchanged,
 };
-use quorate_raft::{Precondition, Seq};
+use quorate_raft::{LogPosition, Precondition};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -48,7 +48,7 @@ fn checked(content: &Object) -> Result<(String, Object), Error> {
     Ok((id_of(service), content))
 }
 
-fn find(call: &Call<'_>, id: &str) -> Result<(Seq, Object), Error> {
+fn find(call: &Call<'_>, id: &str) -> Result<(LogPosition, Object), Error> {
     let entry = call.app.views().entry(&key(id)).ok_or_else(Error::not_found)?;
     Ok((entry.document.revision, entry.json().as_object().cloned().unwrap_or_default()))
 }

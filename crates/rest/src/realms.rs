@@ -32,7 +32,7 @@ use quorate_crest::{
     Shape, Totals, Verb, describe::Ids, unchanged,
 };
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Precondition, RealmPath, Refusal, Seq, Write, documents::RemoveRealm,
+    Command, DocumentKey, Kind, LogPosition, Outcome, Precondition, RealmPath, Rejection, Write, documents::RemoveRealm,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -138,7 +138,7 @@ fn top_level(app: &AppState) -> Item {
     let entry = app.views().entry(&top_level_key());
     let aliases = entry.as_deref().map(former_aliases).unwrap_or_default();
     let content = json!({"parentPath": null, "active": true, "name": "/", "aliases": aliases});
-    let revision = entry.map_or(Seq(0), |entry| entry.document.revision);
+    let revision = entry.map_or(LogPosition(0), |entry| entry.document.revision);
     Item::new(id_of("/"), Some(revision), content.as_object().cloned().unwrap_or_default())
 }
 
@@ -153,8 +153,8 @@ async fn update_top_level(call: &Call<'_>, id: &str, content: &Object, when: &Ma
         return Err(Error::bad_request("The top-level realm is always active"));
     }
     let entry = call.app.views().entry(&top_level_key());
-    let when = match unchanged(when, id, entry.as_ref().map_or(Seq(0), |entry| entry.document.revision))? {
-        Precondition::Revision(Seq(0)) => Precondition::Absent,
+    let when = match unchanged(when, id, entry.as_ref().map_or(LogPosition(0), |entry| entry.document.revision))? {
+        Precondition::Revision(LogPosition(0)) => Precondition::Absent,
         written => written,
     };
     let former = entry.as_deref().map(former_aliases).unwrap_or_default();
@@ -292,7 +292,8 @@ fn alias_writes(call: &Call<'_>, own: &RealmPath, former: &[String], wanted: &[S
 
 /// Returns the error for a write that was refused because of an alias.
 fn alias_taken(error: &WriteError) -> Option<Error> {
-    let WriteError::Refused(Refusal::Exists(key) | Refusal::Stale { key, .. } | Refusal::Missing(key)) = error else {
+    let WriteError::Refused(Rejection::Exists(key) | Rejection::Stale { key, .. } | Rejection::Missing(key)) = error
+    else {
         return None;
     };
     key.id.strip_prefix("realm-alias/").filter(|_| key.kind == Kind::Settings).map(in_use)
@@ -409,8 +410,8 @@ impl Resource for Realms {
         let writes = [writes, alias_writes(call, &path, &[], &fields.aliases)].concat();
         match call.write_all(writes).await {
             Ok(revision) => Ok(Item::new(id_of(path.as_str()), Some(revision), body)),
-            Err(WriteError::Refused(Refusal::Exists(key))) if key.kind != Kind::Settings => Err(taken()),
-            Err(WriteError::Refused(Refusal::Dangling(parent))) => Err(unreadable(&parent.id)),
+            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind != Kind::Settings => Err(taken()),
+            Err(WriteError::Refused(Rejection::Dangling(parent))) => Err(unreadable(&parent.id)),
             Err(other) => Err(alias_taken(&other).unwrap_or_else(|| other.into())),
         }
     }
@@ -481,12 +482,12 @@ impl Resource for Realms {
             _ => Command::DeleteRealm(path.clone()),
         };
         match call.app.propose(command).await? {
-            Outcome::Refused(Refusal::Referenced { .. }) => {
+            Outcome::Rejected(Rejection::Referenced { .. }) => {
                 Err(Error::new(409, "Sub Organization cannot be deleted. Sub entries exist."))
             }
-            Outcome::Refused(Refusal::Missing(_)) => Err(unreadable(path.as_str())),
-            Outcome::Refused(Refusal::Stale { .. }) => Err(Error::stale(id)),
-            Outcome::Refused(refusal) => Err(refusal.into()),
+            Outcome::Rejected(Rejection::Missing(_)) => Err(unreadable(path.as_str())),
+            Outcome::Rejected(Rejection::Stale { .. }) => Err(Error::stale(id)),
+            Outcome::Rejected(rejection) => Err(rejection.into()),
             Outcome::Written(_) | Outcome::Done | Outcome::Issued { .. } => {
                 let content = entry.json().as_object().cloned().unwrap_or_default();
                 Ok(Item::new(id, Some(entry.document.revision), content))

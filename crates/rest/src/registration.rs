@@ -142,7 +142,7 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
     let statement = Statement::of(request, body, &provider.registration).await?;
     let given = statement.over(body);
     provider.algorithms.check_registration(&given, &Object::new())?;
-    let mut profile = Profile::read(&given, &statement.claims, by, request.app.front().compat)?;
+    let mut profile = Profile::read(&given, &statement.claims, by, request.app.site().compat)?;
     rules::complete(&provider, &mut profile);
     rules::check(&provider, &profile, &Profile::default(), by)?;
     sector::check(request.app, &profile, &Profile::default()).await?;
@@ -163,7 +163,7 @@ async fn create(request: &Request<'_>, body: &Object) -> Result<HttpResponse> {
             .amend(request, script, &mut profile)
             .await?;
     }
-    let client = rules::compiled(&profile, &provider, request.app.front())?;
+    let client = rules::compiled(&profile, &provider, request.app.site())?;
     let credentials = Credentials {
         secret: Credentials::with_secret().filter(|_| needs_secret(&client)),
         token: Credentials::with_token()
@@ -235,7 +235,7 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
     let (params, fields) = (Params::default(), Fields::All);
     let call = call(request, &params, &fields);
     let provider = Provider::of(request.app, &request.realm);
-    let compat = request.app.front().compat;
+    let compat = request.app.site().compat;
     let mut retries = request.app.retries(&(&request.realm, request.params.get("client_id")));
     loop {
         retries.next().await?;
@@ -264,7 +264,7 @@ async fn update(request: &Request<'_>, given: &Object) -> Result<HttpResponse> {
             let registration = Registration { operation: "UPDATE", client: id, content, body: given, statement };
             registration.amend(request, script, &mut profile).await?;
         }
-        let client = rules::compiled(&profile, &provider, request.app.front())?;
+        let client = rules::compiled(&profile, &provider, request.app.site())?;
         let sent = given.get("client_secret").filter(|sent| !sent.is_null());
         let secret = match current_secret(request, id, sent).await? {
             Secret::None if needs_secret(&client) => Credentials::with_secret(),

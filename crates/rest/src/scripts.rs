@@ -39,7 +39,7 @@ use quorate_crest::{
     Returned, Shape, Version, unchanged,
 };
 use quorate_js::Failure;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde_json::{Value, json};
 
 /// Kinds of documents that can refer to scripts by id.
@@ -157,7 +157,7 @@ impl Scripts {
 }
 
 /// Formats a script. A library also gets its exports, if they can be determined.
-async fn item(call: &Call<'_>, id: &str, revision: Option<Seq>, script: &Script) -> Item {
+async fn item(call: &Call<'_>, id: &str, revision: Option<LogPosition>, script: &Script) -> Item {
     let mut content = script.to_json();
     if script.context == LIBRARY {
         content.insert("exports".into(), syntax::exports(call, script).await);
@@ -273,7 +273,7 @@ impl Resource for Scripts {
         compiled(call, id, &script).await;
         match call.write_all(Self::creating(call, id, &script)).await {
             Ok(revision) => Ok(item(call, id, Some(revision), &script).await),
-            Err(WriteError::Refused(Refusal::Exists(key))) if key.kind == Kind::Settings => {
+            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind == Kind::Settings => {
                 Err(taken(call, &script.name))
             }
             Err(error) => Err(create.refused(call, error, &exists)),
@@ -289,7 +289,7 @@ impl Resource for Scripts {
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let former = find(call.app, call.realm, id).ok_or_else(|| unknown(call, id))?;
         let revision = call.app.document(call.realm, Kind::Script, id).map(|entry| entry.document.revision);
-        let when = unchanged(when, id, revision.unwrap_or(Seq(0)))?;
+        let when = unchanged(when, id, revision.unwrap_or(LogPosition(0)))?;
         let script = content::updated(&former, content, author(call)?)?;
         name_is_free(call, id, &script.name)?;
         compiled(call, id, &script).await;
@@ -310,11 +310,11 @@ impl Resource for Scripts {
         };
         match call.write_all(writes).await {
             Ok(_) => Ok(item(call, id, None, &script).await),
-            Err(WriteError::Refused(Refusal::Exists(key))) if key.kind == Kind::Settings => {
+            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind == Kind::Settings => {
                 Err(taken(call, &script.name))
             }
             // The script was renamed meanwhile: the caller has to try again.
-            Err(WriteError::Refused(Refusal::Missing(key) | Refusal::Stale { key, .. }))
+            Err(WriteError::Refused(Rejection::Missing(key) | Rejection::Stale { key, .. }))
                 if key.kind == Kind::Settings =>
             {
                 Err(Error::stale(id))
@@ -341,11 +341,13 @@ impl Resource for Scripts {
             match call.write_all(writes).await {
                 Ok(_) => return Ok(Item::new(id, None, Object::new())),
                 // A document started to use the script meanwhile.
-                Err(WriteError::Refused(Refusal::Referenced { by, .. })) if by.kind != Kind::Settings => {
+                Err(WriteError::Refused(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
                     return Err(in_use(&script.name, 1));
                 }
                 // The script was changed, renamed or deleted meanwhile: try again.
-                Err(WriteError::Refused(Refusal::Missing(_) | Refusal::Stale { .. } | Refusal::Referenced { .. })) => {}
+                Err(WriteError::Refused(
+                    Rejection::Missing(_) | Rejection::Stale { .. } | Rejection::Referenced { .. },
+                )) => {}
                 Err(error) => return Err(error.into()),
             }
         }

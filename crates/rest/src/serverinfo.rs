@@ -79,7 +79,7 @@ impl Resource for ServerInfo {
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-        let front = call.app.front();
+        let front = call.app.site();
         let domains = domains(call);
         let own = BaseUrl::in_realm(call.app, call.realm, call.request);
         match id {

@@ -158,7 +158,7 @@ impl Effective {
     pub fn value(&self, section: &str, name: &str) -> Option<&Value> {
         let service = self.service?;
         let (cluster, realm) = UNSAID.get(service.id)?;
-        let unsaid = || [realm, cluster].into_iter().find_map(|body| layers::said(body, section, name));
+        let unsaid = || [realm, cluster].into_iter().find_map(|body| layers::lookup(body, section, name));
         self.said.value(section, name).or_else(unsaid)
     }
 

@@ -37,7 +37,7 @@ use quorate_crest::{
     Shape, Verb, Version,
 };
 use quorate_raft::{
-    Command, DocumentKey, Outcome, Refusal, Session, Stamp, TokenHash,
+    Command, DocumentKey, Outcome, Rejection, Session, Timestamp, TokenHash,
     sessions::{TouchSession, UpdateSession},
 };
 use serde_json::{Value, json};
@@ -105,13 +105,13 @@ fn owner_or(call: &Call<'_>, owner: &Caller, endpoint: Endpoint) -> Result<(), E
 }
 
 /// Formats a time with milliseconds, for listings.
-fn instant_with_milliseconds(stamp: Stamp) -> String {
+fn instant_with_milliseconds(stamp: Timestamp) -> String {
     let seconds = sessions::instant(stamp);
     format!("{}.{:03}Z", seconds.trim_end_matches('Z'), stamp.unix_millis() % 1000)
 }
 
 /// Returns when the session expires if it is not used. Client-based sessions have no idle timeout.
-fn idle_end(session: &Session, kept: SessionStorage) -> Stamp {
+fn idle_end(session: &Session, kept: SessionStorage) -> Timestamp {
     let end = session.created + session.data.max_life;
     match kept {
         SessionStorage::ByCluster => end.min(session.used + session.data.max_idle),
@@ -119,7 +119,7 @@ fn idle_end(session: &Session, kept: SessionStorage) -> Stamp {
     }
 }
 
-fn life_end(session: &Session) -> Stamp {
+fn life_end(session: &Session) -> Timestamp {
     session.created + session.data.max_life
 }
 
@@ -157,8 +157,8 @@ async fn reset_idle(call: &Call<'_>, owner: &Caller) -> Result<bool, Error> {
         return Ok(true);
     }
     match call.app.propose(Command::TouchSession(TouchSession(owner.hash))).await? {
-        Outcome::Refused(Refusal::UnknownSession) => Ok(false),
-        Outcome::Refused(_) => Err(Error::plain(500)),
+        Outcome::Rejected(Rejection::UnknownSession) => Ok(false),
+        Outcome::Rejected(_) => Err(Error::plain(500)),
         Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(true),
     }
 }
@@ -200,9 +200,9 @@ async fn change(
         return Err(Error::new(501, "Properties of client-based sessions cannot be changed"));
     }
     match call.app.propose(Command::UpdateSession(UpdateSession { hash: owner.hash, changes })).await? {
-        Outcome::Refused(Refusal::UnknownSession) => Err(Error::unauthenticated()),
-        Outcome::Refused(Refusal::Full) => Err(Error::bad_request("The session has too many properties")),
-        Outcome::Refused(_) => Err(Error::plain(500)),
+        Outcome::Rejected(Rejection::UnknownSession) => Err(Error::unauthenticated()),
+        Outcome::Rejected(Rejection::Full) => Err(Error::bad_request("The session has too many properties")),
+        Outcome::Rejected(_) => Err(Error::plain(500)),
         Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => {
             current(call, owner).ok_or_else(Error::unauthenticated)
         }

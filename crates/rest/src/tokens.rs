@@ -49,7 +49,7 @@ pub fn configure(config: &mut web::ServiceConfig) {
     config.service(scope.wrap_fn(|mut request, service| {
         // Callers of this age send no header against CSRF. Pages of other sites cannot set that of the session either.
         let app = request.app_data::<web::Data<AppState>>();
-        if app.is_some_and(|app| request.headers().contains_key(app.front().cookie_name.as_str())) {
+        if app.is_some_and(|app| request.headers().contains_key(app.site().cookie_name.as_str())) {
             request.headers_mut().insert(X_REQUESTED_WITH.clone(), HeaderValue::from_static("session header"));
         }
         service.call(request)

@@ -25,14 +25,14 @@ use quorate_app::{
     app::{
         AppState, WriteError,
         staged::MAX_STAGED_BYTES,
-        trial::{ENDED, NotBegun, PATH, Purpose, TrialState},
+        trial::{ENDED, NotBegun, PATH, Purpose, StagingState},
     },
     identity::caller::{Caller, SessionStorage},
     state::{applied, consensus::Unavailable},
 };
 use quorate_base::text::{file::Size, web::answered_as};
 use quorate_crest::{Error, Params};
-use quorate_raft::{RealmPath, Refusal};
+use quorate_raft::{RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// First path elements of the resources that a trial supports. Logins and policy decisions are not supported.
@@ -54,7 +54,7 @@ const ACTIONS: [&str; 7] =
 
 /// Request for trials.
 #[derive(Debug, PartialEq, Eq)]
-pub enum TrialRequest<'p> {
+pub enum StagingRequest<'p> {
     /// Start a trial.
     Begin,
     /// End a trial, or act on it.
@@ -64,16 +64,16 @@ pub enum TrialRequest<'p> {
 }
 
 /// Parses a path below `/json`; `None` if it is not about trials.
-pub fn asked(path: &str) -> Option<TrialRequest<'_>> {
+pub fn asked(path: &str) -> Option<StagingRequest<'_>> {
     let rest = path.strip_prefix(PATH)?;
     let id = match rest.strip_prefix('/') {
         Some(id) => id,
-        None => return rest.is_empty().then_some(TrialRequest::Begin),
+        None => return rest.is_empty().then_some(StagingRequest::Begin),
     };
     Some(match id.find('/') {
-        Some(end) => TrialRequest::Within(id.get(..end)?, id.get(end..)?),
-        None if id.is_empty() => TrialRequest::Begin,
-        None => TrialRequest::One(id),
+        Some(end) => StagingRequest::Within(id.get(..end)?, id.get(end..)?),
+        None if id.is_empty() => StagingRequest::Begin,
+        None => StagingRequest::One(id),
     })
 }
 
@@ -81,33 +81,33 @@ pub fn asked(path: &str) -> Option<TrialRequest<'_>> {
 ///
 /// # Errors
 /// 401 without a session, 404 for a trial that has ended or belongs to another session.
-pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<TrialState, Error> {
+pub async fn find(app: &AppState, request: &HttpRequest, id: &str) -> Result<StagingState, Error> {
     let (_, owner) = require_session(app, request).await?;
-    app.trials().find(id, &owner.hash).ok_or_else(|| Error::new(404, ENDED))
+    app.staging_copies().find(id, &owner.hash).ok_or_else(|| Error::new(404, ENDED))
 }
 
 /// Starts or ends a trial, or acts on it.
 ///
 /// # Errors
 /// 401, 403, 404; 503 if too many trials are running.
-pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<'_>) -> Result<HttpResponse, Error> {
+pub async fn manage(app: &AppState, request: &HttpRequest, asked: &StagingRequest<'_>) -> Result<HttpResponse, Error> {
     let (state, caller) = require_session(app, request).await?;
     let action = Params::parse(request.query_string())?;
     match asked {
-        TrialRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
+        StagingRequest::Begin if *request.method() == Method::POST && action.get("_action") == Some("create") => {
             let named = action.get("purpose").unwrap_or(Purpose::DryRun.name());
             let purpose = [Purpose::DryRun, Purpose::Plan, Purpose::Apply].into_iter().find(|it| it.name() == named);
             let purpose = purpose.ok_or_else(|| Error::bad_request("The purpose is dryRun, plan or apply"))?;
             permit(&caller, purpose)?;
             let session = (caller.kept == SessionStorage::ByCluster).then(|| caller.session.data.clone());
-            match app.trials().begin(state, caller.hash, session, purpose).await {
+            match app.staging_copies().begin(state, caller.hash, session, purpose).await {
                 Ok(id) => Ok(HttpResponse::Created().json(json!({"_id": id}))),
                 Err(NotBegun::Unavailable(unavailable)) => Err(unavailable.into()),
                 Err(error) => Err(Error::new(503, error.to_string())),
             }
         }
-        TrialRequest::One(id) if *request.method() == Method::POST => {
-            let TrialState { app: copy, purpose, writes } = find(app, request, id).await?;
+        StagingRequest::One(id) if *request.method() == Method::POST => {
+            let StagingState { app: copy, purpose, writes } = find(app, request, id).await?;
             permit(&caller, purpose)?;
             match (action.get("_action"), writes) {
                 (Some("changes"), Some(writes)) => {
@@ -118,7 +118,7 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<
                 }
                 (Some("commit"), Some(writes)) if purpose == Purpose::Apply => {
                     // Ended first, so that a repeated request cannot commit it again.
-                    if !app.trials().end(id, &caller.hash) {
+                    if !app.staging_copies().end(id, &caller.hash) {
                         return Err(Error::new(404, ENDED));
                     }
                     app.write_large(writes.for_cluster(&copy)).await.map_err(not_committed)?;
@@ -127,10 +127,12 @@ pub async fn manage(app: &AppState, request: &HttpRequest, asked: &TrialRequest<
                 _ => Err(Error::unsupported()),
             }
         }
-        TrialRequest::One(id) if *request.method() == Method::DELETE => match app.trials().end(id, &caller.hash) {
-            true => Ok(HttpResponse::Ok().json(json!({"_id": id}))),
-            false => Err(Error::new(404, ENDED)),
-        },
+        StagingRequest::One(id) if *request.method() == Method::DELETE => {
+            match app.staging_copies().end(id, &caller.hash) {
+                true => Ok(HttpResponse::Ok().json(json!({"_id": id}))),
+                false => Err(Error::new(404, ENDED)),
+            }
+        }
         _ => Err(Error::unsupported()),
     }
 }
@@ -147,11 +149,11 @@ fn permit(caller: &Caller, purpose: Purpose) -> Result<(), Error> {
 fn not_committed(error: WriteError) -> Error {
     match error {
         WriteError::Refused(
-            Refusal::Exists(key)
-            | Refusal::Missing(key)
-            | Refusal::Dangling(key)
-            | Refusal::Stale { key, .. }
-            | Refusal::Referenced { by: key, .. },
+            Rejection::Exists(key)
+            | Rejection::Missing(key)
+            | Rejection::Dangling(key)
+            | Rejection::Stale { key, .. }
+            | Rejection::Referenced { by: key, .. },
         ) => Error::new(409, format!("{} was changed since the trial began: try again", applied::name(&key))),
         WriteError::Unavailable(Unavailable::TooLarge) => {
             let most = Size(MAX_STAGED_BYTES as u64);
@@ -168,7 +170,7 @@ fn not_committed(error: WriteError) -> Error {
 ///
 /// # Errors
 /// 501 if it does not.
-pub fn admit(trial: &TrialState, endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
+pub fn admit(trial: &StagingState, endpoint: &str, request: &HttpRequest) -> Result<(), Error> {
     let params = Params::parse(request.query_string())?;
     let first = endpoint.split('/').next().unwrap_or_default();
     let method = answered_as(request);
@@ -195,11 +197,11 @@ mod tests {
 
     #[test]
     fn paths_of_trials() {
-        assert_eq!(asked("/global-config/trials"), Some(TrialRequest::Begin));
-        assert_eq!(asked("/global-config/trials/a"), Some(TrialRequest::One("a")));
+        assert_eq!(asked("/global-config/trials"), Some(StagingRequest::Begin));
+        assert_eq!(asked("/global-config/trials/a"), Some(StagingRequest::One("a")));
         assert_eq!(
             asked("/global-config/trials/a/realms/root/users/b"),
-            Some(TrialRequest::Within("a", "/realms/root/users/b"))
+            Some(StagingRequest::Within("a", "/realms/root/users/b"))
         );
         assert_eq!(asked("/global-config/trialsome"), None);
         assert_eq!(asked("/global-config/realms"), None);

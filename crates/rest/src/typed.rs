@@ -8,7 +8,7 @@ use quorate_app::identity::sessions::cookies;
 use quorate_crest::{
     Error, Head, Params, Served,
     response::{self, ResponseFormat},
-    serve::{self, Place, Routed},
+    serve::{self, ResourcePath, Routed},
 };
 
 /// Target of a path below the endpoint.
@@ -46,7 +46,7 @@ pub async fn serve(
         }
     };
     let path = std::iter::once(endpoint).chain(rest.iter().map(String::as_str)).collect::<Vec<_>>().join("/");
-    let place = Place { path: &path, id: id.as_deref() };
+    let place = ResourcePath { path: &path, id: id.as_deref() };
     let routed = Routed { resource: &*resource, place, head: &head, body: &body, realm: &realm };
     let mut response = serve::serve(&app, &request, routed).await;
     cookies::amend(&request, &mut response);

@@ -19,8 +19,8 @@
 //!
 //! The id of a user's document is the user name in lower case. The document holds `username`, the attributes, and in
 //! `userpassword` the password hash (a PHC string, never the password: G5). A write that changes the password or the
-//! status moves the document's fence, which invalidates the user's sessions and tokens. The log entry that deletes a
-//! user also removes it from its groups.
+//! status advances the document's generation, which invalidates the user's sessions and tokens. The log entry that
+//! deletes a user also removes it from its groups.
 
 pub mod actions;
 pub mod applications;
@@ -59,7 +59,7 @@ use quorate_crest::{
 };
 use quorate_crypto::passwords::{MIN_PASSWORD, is_long_enough, is_secret};
 use quorate_oauth2::uma::removal;
-use quorate_raft::{DocumentKey, Kind, Precondition, Refusal, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, Rejection};
 use serde_json::{Value, json};
 
 /// Header with the current password, needed to change protected attributes.
@@ -116,7 +116,7 @@ pub(super) fn owner_or_administrator(call: &Call<'_>, id: &str) -> Result<(), Er
 /// Stored user.
 pub(super) struct Stored {
     pub key: DocumentKey,
-    pub revision: Seq,
+    pub revision: LogPosition,
     pub body: Object,
 }
 
@@ -133,7 +133,7 @@ pub(super) async fn change<T>(
     call: &Call<'_>,
     user: &str,
     mut make: impl FnMut(&mut Stored) -> Result<T, Error>,
-) -> Result<(T, Seq), Error> {
+) -> Result<(T, LogPosition), Error> {
     let mut retries = call.app.retries(&(call.realm, user));
     loop {
         retries.next().await?;
@@ -146,8 +146,8 @@ pub(super) async fn change<T>(
         match call.write(write).await {
             Ok(revision) => return Ok((made, revision)),
             // Another write came first: check everything again on the new state.
-            Err(WriteError::Refused(Refusal::Stale { .. })) => {}
-            Err(WriteError::Refused(Refusal::Missing(_))) => return Err(not_found()),
+            Err(WriteError::Refused(Rejection::Stale { .. })) => {}
+            Err(WriteError::Refused(Rejection::Missing(_))) => return Err(not_found()),
             Err(error) => return Err(error.into()),
         }
     }
@@ -284,7 +284,7 @@ impl Resource for Users {
         if !has_password {
             content.remove(PASSWORD);
         }
-        let changes = Changes::of(&content, &shown(&key, Seq(0), &Object::new()).content)?;
+        let changes = Changes::of(&content, &shown(&key, LogPosition(0), &Object::new()).content)?;
         let name = match (create.id, changes.username) {
             (Some(id), Some(username)) if user_id(id) != user_id(username) => {
                 return Err(Error::bad_request("id in path does not match id in request body"));
@@ -415,7 +415,9 @@ impl Resource for Users {
                 }
                 // A group was changed meanwhile, or the user joined one or got a share: try again on the new state.
                 Err(WriteError::Refused(
-                    Refusal::Stale { key: other, .. } | Refusal::Missing(other) | Refusal::Referenced { by: other, .. },
+                    Rejection::Stale { key: other, .. }
+                    | Rejection::Missing(other)
+                    | Rejection::Referenced { by: other, .. },
                 )) if matches!(other.kind, Kind::Group | Kind::Settings) => {}
                 Err(error) => return Err(error.into()),
             }

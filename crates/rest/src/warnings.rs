@@ -10,7 +10,7 @@ use actix_web::{
 };
 use quorate_crest::{
     Object,
-    schema::{Place, Schema},
+    schema::{AttributePath, Schema},
 };
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -54,7 +54,7 @@ pub fn of_settings<'w>(
     schema: &Schema,
     content: &Object,
     stored: &Object,
-    why: impl Fn(Place, &Value) -> Option<&'w str>,
+    why: impl Fn(AttributePath, &Value) -> Option<&'w str>,
 ) {
     let mut reasons: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for ((section, name), value) in schema.chosen(content, stored) {

@@ -1,12 +1,12 @@
-//! Events that follow from a change of a document. A moved fence ends everything that was issued in the document's name
-//! (ADR 3), and so does its deletion.
+//! Events that follow from a change of a document. A new generation ends everything that was issued in the document's
+//! name (ADR 3), and so does its deletion.
 //!
 //! This is the only place in this crate that looks into a document, and it reads only the members of `Members`.
 
 use super::{Document, DocumentKey, Documents, Kind, PROVIDER_DELETED};
 use crate::{
     events::{Fact, Report, Whose},
-    ids::{ClientId, OwnerId, RealmPath, Seq},
+    ids::{ClientId, LogPosition, OwnerId, RealmPath},
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -36,12 +36,17 @@ impl Members {
 }
 
 impl Documents {
-    /// Returns the reports for the document at `key`, which was `former` before the change at `seq`.
-    pub(super) fn reports_of(&self, seq: Seq, key: &DocumentKey, former: Option<&Document>) -> Vec<Report> {
+    /// Returns the reports for the document at `key`, which was `former` before the change at `log_position`.
+    pub(super) fn reports_of(
+        &self,
+        log_position: LogPosition,
+        key: &DocumentKey,
+        former: Option<&Document>,
+    ) -> Vec<Report> {
         let (realm, now) = (&key.realm, self.get(key).map(|now| &**now));
-        let fenced = former.filter(|former| now.is_none_or(|now| now.fence != former.fence));
+        let fenced = former.filter(|former| now.is_none_or(|now| now.generation != former.generation));
         let changed = |set: &DocumentKey, policy| {
-            Report::of(realm, Fact::PolicyChanged { set: set.id.clone(), policy, revision: seq })
+            Report::of(realm, Fact::PolicyChanged { set: set.id.clone(), policy, revision: log_position })
         };
         match (key.kind, fenced) {
             (Kind::PolicySet, _) => vec![changed(key, None)],

@@ -13,7 +13,7 @@ use crate::{
     documents::{Change, Kind, Precondition, Write},
     events::{Fact, Revocation},
     grant_sets::{NewToken, devices::DeviceStep, redemption::Redemption},
-    outcome::{Outcome, Refusal},
+    outcome::{Outcome, Rejection},
     sessions::Exceeded,
     signals::StreamStep,
     transactions::Step,
@@ -180,12 +180,12 @@ impl Leveled for Outcome {
     fn level(&self) -> FormatLevel {
         match self {
             Self::Done | Self::Issued { .. } | Self::Written(_) => L1,
-            Self::Refused(refusal) => refusal.level(),
+            Self::Rejected(rejection) => rejection.level(),
         }
     }
 }
 
-impl Leveled for Refusal {
+impl Leveled for Rejection {
     fn level(&self) -> FormatLevel {
         match self {
             Self::UnknownCode

@@ -13,17 +13,17 @@
 use super::{Authorization, Expiring, GrantChange, GrantSets};
 use crate::{
     buckets::Buckets,
-    ids::{ClientId, ProposalId, RealmPath, Seq},
+    ids::{ClientId, LogPosition, ProposalId, RealmPath},
     limits::{CODE_MARGIN_MS, MAX_CODE_SECS, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Time that is added to the polling interval of a device that asks too often (RFC 8628 §3.5).
-const SLOWER: Span = Span::from_secs(5);
+const SLOWER: DurationMs = DurationMs::from_secs(5);
 
 /// Request of a device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,14 +32,14 @@ pub struct DeviceRequest {
     pub realm: RealmPath,
     /// Client on the device.
     pub client: ClientId,
-    /// Fence of the client's document.
-    pub client_fence: Seq,
+    /// Generation of the client's document.
+    pub client_generation: LogPosition,
     /// Parameters of the request, as JSON.
     pub details: Arc<str>,
     /// Shortest time between two polls.
-    pub interval: Span,
+    pub interval: DurationMs,
     /// Lifetime, at most [`MAX_CODE_SECS`].
-    pub ttl: Span,
+    pub ttl: DurationMs,
 }
 
 /// Decision about a device's request. Holds the id of the proposal that decided.
@@ -61,21 +61,21 @@ pub struct StoredDevice {
     /// SHA-256 of the code that the person types.
     pub user_code: TokenHash,
     /// Time of the request.
-    pub opened: Stamp,
+    pub opened: Timestamp,
     /// Expiration time.
-    pub expires: Stamp,
+    pub expires: Timestamp,
     /// Decision of the person.
     pub decision: Decision,
     /// Last poll.
-    pub polled: Option<(ProposalId, Stamp)>,
+    pub polled: Option<(ProposalId, Timestamp)>,
     /// Shortest time between two polls, as last told to the device.
-    pub interval: Span,
+    pub interval: DurationMs,
 }
 
 impl StoredDevice {
     /// Returns the log time at which the record is deleted: late enough to say that the code has expired.
-    fn forgotten(&self) -> Stamp {
-        (self.expires + Span(CODE_MARGIN_MS)).max(self.opened + Span(PROPOSAL_WINDOW_MS))
+    fn forgotten(&self) -> Timestamp {
+        (self.expires + DurationMs(CODE_MARGIN_MS)).max(self.opened + DurationMs(PROPOSAL_WINDOW_MS))
     }
 }
 
@@ -141,20 +141,20 @@ impl GrantSets {
         id: ProposalId,
         Device { hash, step, .. }: Device,
         changed: &mut Vec<GrantChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         if let DeviceStep::Open(user_code, request) = step {
             return self.open_device(hash, user_code, request, changed);
         }
-        let mut device = (**self.devices.all.get(&hash).ok_or(Refusal::UnknownCode)?).clone();
+        let mut device = (**self.devices.all.get(&hash).ok_or(Rejection::UnknownCode)?).clone();
         if device.expires <= self.now {
-            return Err(Refusal::Expired);
+            return Err(Rejection::Expired);
         }
         match step {
-            DeviceStep::Open(..) => return Err(Refusal::UnknownCode),
+            DeviceStep::Open(..) => return Err(Rejection::UnknownCode),
             DeviceStep::Decide(authorization) => {
                 device.decision = match (&device.decision, authorization) {
                     (Decision::Denied(by) | Decision::Allowed(by, _), _) if *by == id => return Ok(Outcome::Done),
-                    (Decision::Denied(_) | Decision::Allowed(..), _) => return Err(Refusal::Replayed),
+                    (Decision::Denied(_) | Decision::Allowed(..), _) => return Err(Rejection::Replayed),
                     (Decision::Pending, None) => Decision::Denied(id),
                     (Decision::Pending, Some(authorization)) => Decision::Allowed(id, authorization),
                 };
@@ -162,9 +162,9 @@ impl GrantSets {
             DeviceStep::Poll => match device.polled.replace((id, self.now)) {
                 Some((by, _)) if by == id => return Ok(Outcome::Done),
                 Some((_, at)) if self.now < at + device.interval => {
-                    device.interval = Span(device.interval.0.saturating_add(SLOWER.0));
+                    device.interval = DurationMs(device.interval.0.saturating_add(SLOWER.0));
                     self.put_device(hash, device, changed);
-                    return Err(Refusal::Paused);
+                    return Err(Rejection::Paused);
                 }
                 _ => {}
             },
@@ -179,15 +179,15 @@ impl GrantSets {
         user_code: TokenHash,
         request: Arc<DeviceRequest>,
         changed: &mut Vec<GrantChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         if let Some(known) = self.devices.all.get(&hash) {
             return Ok(Outcome::Issued { issued: known.opened, expires: known.expires });
         }
         if self.devices.user_codes.contains_key(&user_code) {
-            return Err(Refusal::Replayed);
+            return Err(Rejection::Replayed);
         }
         self.ensure_capacity()?;
-        let expires = self.now + request.ttl.min(Span::from_secs(MAX_CODE_SECS));
+        let expires = self.now + request.ttl.min(DurationMs::from_secs(MAX_CODE_SECS));
         let (opened, interval) = (self.now, request.interval);
         let device =
             StoredDevice { request, user_code, opened, expires, decision: Decision::Pending, polled: None, interval };
@@ -202,7 +202,7 @@ impl GrantSets {
         changed.push(GrantChange::Device(hash, Some(device)));
     }
 
-    pub(super) fn restore_device(&mut self, hash: TokenHash, device: StoredDevice) -> (Stamp, Expiring) {
+    pub(super) fn restore_device(&mut self, hash: TokenHash, device: StoredDevice) -> (Timestamp, Expiring) {
         let forget = device.forgotten();
         self.devices.put(hash, Arc::new(device));
         (forget, Expiring::Device(hash))

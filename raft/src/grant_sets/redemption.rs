@@ -9,8 +9,8 @@ use super::{
 };
 use crate::{
     ids::ProposalId,
-    outcome::{Outcome, Refusal},
-    time::Span,
+    outcome::{Outcome, Rejection},
+    time::DurationMs,
 };
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +29,7 @@ pub struct Redeem {
     /// What to redeem.
     pub redemption: Redemption,
     /// Minimum time for which the grant stays revoked if this is a replay.
-    pub revoke_for: Span,
+    pub revoke_for: DurationMs,
 }
 
 impl Redemption {
@@ -44,7 +44,7 @@ impl Redemption {
 
 impl From<Redemption> for Redeem {
     fn from(redemption: Redemption) -> Self {
-        Self { redemption, revoke_for: Span(0) }
+        Self { redemption, revoke_for: DurationMs(0) }
     }
 }
 
@@ -54,7 +54,7 @@ impl GrantSets {
         id: ProposalId,
         Redeem { redemption, revoke_for }: Redeem,
         changed: &mut Vec<GrantChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         match redemption {
             Redemption::Code(redeem, refresh) => self.redeem_code(redeem, refresh, revoke_for, changed),
             Redemption::Refresh(refresh) => self.refresh(id, refresh, revoke_for, changed),

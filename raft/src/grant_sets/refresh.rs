@@ -14,8 +14,8 @@ use super::{Authorization, Expiring, GrantChange, GrantSets, NewToken};
 use crate::{
     ids::{ClientId, GrantId, ProposalId, RealmPath},
     limits::{MAX_OUTCOMES, PROPOSAL_WINDOW_MS},
-    outcome::{Outcome, Refusal},
-    time::{Span, Stamp},
+    outcome::{Outcome, Rejection},
+    time::{DurationMs, Timestamp},
     token::TokenHash,
 };
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,7 @@ pub struct NewRefresh {
     /// SHA-256 of the whole token.
     pub token: TokenHash,
     /// Lifetime. `None`: the token does not expire.
-    pub ttl: Option<Span>,
+    pub ttl: Option<DurationMs>,
 }
 
 /// Valid refresh token of a grant.
@@ -40,13 +40,13 @@ pub struct StoredRefresh {
     /// SHA-256 of the current token.
     pub token: TokenHash,
     /// Token that was replaced by the current one, and when.
-    pub former: Option<(TokenHash, Stamp)>,
+    pub former: Option<(TokenHash, Timestamp)>,
     /// Time of issue of the current token.
-    pub issued: Stamp,
+    pub issued: Timestamp,
     /// Expiration time. `None`: never.
-    pub expires: Option<Stamp>,
+    pub expires: Option<Timestamp>,
     /// Latest expiration time of the access tokens that were issued for the grant.
-    pub access_until: Stamp,
+    pub access_until: Timestamp,
 }
 
 /// Command to issue an access token for a refresh token.
@@ -64,9 +64,9 @@ pub struct Refresh {
     pub client: ClientId,
     /// SHA-256 and lifetime of the token that replaces the presented one. All nodes derive the same one from the same
     /// token. `None`: the token stays.
-    pub next: Option<(TokenHash, Option<Span>)>,
+    pub next: Option<(TokenHash, Option<DurationMs>)>,
     /// Time for which the former token still works after it was replaced.
-    pub grace: Span,
+    pub grace: DurationMs,
     /// Access token to issue.
     pub new_token: NewToken,
 }
@@ -78,9 +78,9 @@ impl GrantSets {
         &mut self,
         id: ProposalId,
         refresh: Refresh,
-        revoke_for: Span,
+        revoke_for: DurationMs,
         changed: &mut Vec<GrantChange>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         if let Some(first) = self.issued_before(&refresh.new_token.hash()) {
             return Ok(first);
         }
@@ -88,14 +88,14 @@ impl GrantSets {
             return Ok(first.clone());
         }
         if self.outcomes.len() >= MAX_OUTCOMES {
-            return Err(Refusal::Full);
+            return Err(Rejection::Full);
         }
         let is_opaque = matches!(refresh.new_token, NewToken::Opaque(_));
-        let outcome = self.refresh_once(refresh, revoke_for, changed).unwrap_or_else(Outcome::Refused);
+        let outcome = self.refresh_once(refresh, revoke_for, changed).unwrap_or_else(Outcome::Rejected);
         if is_opaque && matches!(outcome, Outcome::Issued { .. }) {
             return Ok(outcome);
         }
-        let forget = self.now + Span(PROPOSAL_WINDOW_MS);
+        let forget = self.now + DurationMs(PROPOSAL_WINDOW_MS);
         self.expirations.insert((forget, Expiring::Outcome(id)));
         self.outcomes.insert(id, (outcome.clone(), forget));
         Ok(outcome)
@@ -104,25 +104,25 @@ impl GrantSets {
     fn refresh_once(
         &mut self,
         refresh: Refresh,
-        revoke_for: Span,
+        revoke_for: DurationMs,
         changed: &mut Vec<GrantChange>,
-    ) -> Result<Outcome, Refusal> {
-        let stored = self.refresh.get(&refresh.handle).ok_or(Refusal::UnknownToken)?.clone();
+    ) -> Result<Outcome, Rejection> {
+        let stored = self.refresh.get(&refresh.handle).ok_or(Rejection::UnknownToken)?.clone();
         let authorization = &stored.authorization;
         // First, so that no client can end another's grant.
         if authorization.client != refresh.client || authorization.realm != refresh.realm {
-            return Err(Refusal::OtherClient);
+            return Err(Rejection::OtherClient);
         }
         let is_current = refresh.token == stored.token;
         let in_grace = stored.former.is_some_and(|(token, at)| refresh.token == token && self.now < at + refresh.grace);
         if !is_current && !in_grace {
             let until = self.now + refresh.new_token.ttl().max(revoke_for);
             self.revoke_replayed(authorization, until, changed);
-            return Err(Refusal::Replayed);
+            return Err(Rejection::Replayed);
         }
         // In the grace period, everybody gets the token that is valid now.
         if in_grace && refresh.next.map(|(token, _)| token) != Some(stored.token) {
-            return Err(Refusal::UnknownToken);
+            return Err(Rejection::UnknownToken);
         }
         self.ensure_capacity()?;
 
@@ -146,7 +146,7 @@ impl GrantSets {
         &mut self,
         new: NewRefresh,
         authorization: Arc<Authorization>,
-        access_until: Stamp,
+        access_until: Timestamp,
         changed: &mut Vec<GrantChange>,
     ) {
         let first = StoredRefresh {
@@ -191,7 +191,7 @@ impl GrantSets {
     }
 
     /// Removes the refresh token of a revoked grant. Returns until when its access tokens could have lived.
-    pub(super) fn end_refresh(&mut self, grant: GrantId, changed: &mut Vec<GrantChange>) -> Option<Stamp> {
+    pub(super) fn end_refresh(&mut self, grant: GrantId, changed: &mut Vec<GrantChange>) -> Option<Timestamp> {
         let handle = *self.refresh_of.get(&grant)?;
         let until = self.refresh.get(&handle)?.access_until;
         self.remove_refresh(&handle, changed);

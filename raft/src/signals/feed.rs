@@ -3,9 +3,9 @@
 use crate::{
     documents::DocumentKey,
     events::{Fact, StreamId},
-    ids::Seq,
+    ids::LogPosition,
     limits::EVENT_AGE_MS,
-    time::{Span, Stamp},
+    time::{DurationMs, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -22,7 +22,7 @@ pub struct Record {
     /// Place in the feed, from 1.
     pub number: u64,
     /// Log time of the change.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Content of the event.
     pub fact: Fact,
 }
@@ -48,13 +48,13 @@ pub struct Stream {
     /// Status of the stream.
     pub status: Status,
     /// Log position of the last change of settings or status.
-    pub revision: Seq,
+    pub revision: LogPosition,
     /// Number of the event up to which the stream needs none any more.
     pub position: u64,
     /// Numbers of later events that it has acknowledged.
     pub acknowledged: BTreeSet<u64>,
     /// Time of the last verification.
-    pub verified: Option<Stamp>,
+    pub verified: Option<Timestamp>,
 }
 
 /// Events and streams of a realm. Cheap to clone.
@@ -105,11 +105,11 @@ impl Feed {
     }
 
     /// Returns the time at which the oldest event is dropped.
-    pub(super) fn next_expiration(&self) -> Option<Stamp> {
-        self.after(self.dropped).next().map(|oldest| oldest.at + Span(EVENT_AGE_MS))
+    pub(super) fn next_expiration(&self) -> Option<Timestamp> {
+        self.after(self.dropped).next().map(|oldest| oldest.at + DurationMs(EVENT_AGE_MS))
     }
 
-    pub(super) fn push(&mut self, at: Stamp, fact: Fact) {
+    pub(super) fn push(&mut self, at: Timestamp, fact: Fact) {
         self.last += 1;
         let chunk = self.chunks.entry(self.last / CHUNK).or_default();
         Arc::make_mut(chunk).push_back(Arc::new(Record { number: self.last, at, fact }));

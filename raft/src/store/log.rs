@@ -602,7 +602,7 @@ fn recover(disk: &dyn Disk, covered: Option<LogId>, growth: &Growth) -> io::Resu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Batch, Command, Proposal, ProposalId, Stamp};
+    use crate::{Batch, Command, Proposal, ProposalId, Timestamp};
     use openraft::{entry::RaftEntry, testing::log_id};
 
     /// openraft's types are part of the log format. This test detects a new version of openraft that encodes them
@@ -613,8 +613,8 @@ mod tests {
         assert_eq!(codec::encode(&at).expect("encodes"), [2, 3, 2, 251, 44, 1]);
         assert_eq!(codec::encode(&Vote::new_committed(3, 2)).expect("encodes"), [2, 3, 2, 1]);
         assert_eq!(codec::encode(&Entry::new_blank(at)).expect("encodes"), [2, 3, 2, 251, 44, 1, 0]);
-        let proposal = Proposal { id: ProposalId(5), deadline: Stamp(10), command: Command::Tick };
-        let normal = Entry::new_normal(at, Batch { at: Stamp(9), proposals: vec![proposal] });
+        let proposal = Proposal { id: ProposalId(5), deadline: Timestamp(10), command: Command::Tick };
+        let normal = Entry::new_normal(at, Batch { at: Timestamp(9), proposals: vec![proposal] });
         assert_eq!(codec::encode(&normal).expect("encodes"), [2, 3, 2, 251, 44, 1, 1, 9, 1, 5, 10, 0]);
     }
 }

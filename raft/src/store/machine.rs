@@ -16,7 +16,7 @@ use crate::{
     limits::MAX_BATCH,
     outcome::Outcome,
     state::Frozen,
-    time::Stamp,
+    time::Timestamp,
 };
 use futures_util::{FutureExt, Stream, StreamExt};
 use openraft::{
@@ -32,7 +32,7 @@ pub struct Applied {
     /// Last entry that is visible to reads.
     pub log_id: Option<LogId>,
     /// Log time at that entry.
-    pub at: Stamp,
+    pub at: Timestamp,
 }
 
 impl Applied {

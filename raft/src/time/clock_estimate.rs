@@ -12,17 +12,17 @@
 //!
 //! The caller reads the clocks, so that the simulation can use the same code as production.
 
-use super::{Span, Stamp};
+use super::{DurationMs, Timestamp};
 use crate::limits::PROPOSAL_WINDOW_MS;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Largest allowed difference between a clock and the clocks of a quorum. Hosts with NTP stay within milliseconds,
 /// and hosts without it drift by about a second a day. Most verifiers of JWTs allow for at most a minute (RFC 7519
 /// §4.1.4).
-pub const MAX_CLOCK_ERROR: Span = Span::from_secs(10);
+pub const MAX_CLOCK_ERROR: DurationMs = DurationMs::from_secs(10);
 
 /// Largest lead of log time that is corrected by running slower.
-pub const MAX_STEERED: Span = Span::from_secs(3600);
+pub const MAX_STEERED: DurationMs = DurationMs::from_secs(3600);
 
 /// Log time that is ahead runs slower by one part in this many. So a lifetime of one hour is extended by at most seven
 /// minutes.
@@ -31,27 +31,27 @@ pub const SLOWER: u64 = 10;
 /// How long a single running voter ignores its own clock after it was set by more than [`MAX_CLOCK_ERROR`]. This gives
 /// time to correct a mistake. It is not longer because a virtual machine that was paused looks the same, and during
 /// this time its ID tokens are issued in the past.
-pub const SETTLING: Span = Span::from_secs(60);
+pub const SETTLING: DurationMs = DurationMs::from_secs(60);
 
 /// How long the time of a quorum stays valid while no node responds. Quartz clocks drift by less than a second
 /// meanwhile.
-const MEMORY: Span = Span::from_secs(3600);
+const MEMORY: DurationMs = DurationMs::from_secs(3600);
 
 /// Maximum delay after which linearizable reads show an item as expired. A leader writes the time to the log more often
 /// than that. After a pause without a leader, reads wait until it has done so.
-pub const OVERDUE: Span = Span(500);
+pub const OVERDUE: DurationMs = DurationMs(500);
 
 /// A follower's estimate may be ahead of the log by this much, because entries arrive late. If it is further ahead, the
 /// estimate was wrong.
-const LATENCY: Span = Span::from_secs(1);
+const LATENCY: DurationMs = DurationMs::from_secs(1);
 
 /// Both clocks of a host, read together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reading {
     /// Wall clock of the host.
-    pub wall: Stamp,
+    pub wall: Timestamp,
     /// Monotonic clock: time since some moment in the past.
-    pub steady: Span,
+    pub steady: DurationMs,
 }
 
 /// Wall clock minus steady clock, in milliseconds. Constant until the wall clock is set.
@@ -68,8 +68,8 @@ impl Reading {
     }
 
     /// Returns the time of day for another offset.
-    fn at(self, offset: Offset) -> Stamp {
-        Stamp(self.steady.0.saturating_add_signed(offset))
+    fn at(self, offset: Offset) -> Timestamp {
+        Timestamp(self.steady.0.saturating_add_signed(offset))
     }
 }
 
@@ -84,7 +84,7 @@ pub struct Sample {
 impl Sample {
     /// Creates a sample: the other node responded `wall` at some time between `asked` and `received` on this node's
     /// steady clock.
-    pub fn new(wall: Stamp, asked: Span, received: Span) -> Self {
+    pub fn new(wall: Timestamp, asked: DurationMs, received: DurationMs) -> Self {
         let error = received.0.saturating_sub(asked.0) / 2;
         Self { offset: difference(wall.0, asked.0 + error), error }
     }
@@ -139,8 +139,8 @@ pub struct ClockEstimate(Mutex<State>);
 #[derive(Debug, Default)]
 struct State {
     /// Log time at the moment `since`.
-    at: Stamp,
-    since: Span,
+    at: Timestamp,
+    since: DurationMs,
     /// Whether log time has run slower since then.
     slower: bool,
     /// Whether log time was tracked without a gap. Not after a start, because the time since the last entry is unknown.
@@ -148,22 +148,22 @@ struct State {
     /// Whether this node had caught up at the last call of `follow`.
     live: bool,
     /// Applied log time at the last call of `follow`.
-    applied: Stamp,
+    applied: Timestamp,
     source: Option<Source>,
     /// The last agreement of a quorum, and when it was found.
-    agreed: Option<(Offset, Span)>,
+    agreed: Option<(Offset, DurationMs)>,
     /// The clock that a single voter follows, and when it was last confirmed or set.
-    own: Option<(Offset, Span)>,
+    own: Option<(Offset, DurationMs)>,
 }
 
 impl State {
-    fn now(&self, steady: Span) -> Stamp {
+    fn now(&self, steady: DurationMs) -> Timestamp {
         let passed = steady.0.saturating_sub(self.since.0);
-        self.at + Span(if self.slower { passed - passed / SLOWER } else { passed })
+        self.at + DurationMs(if self.slower { passed - passed / SLOWER } else { passed })
     }
 
     /// Like [`Self::now`], but also right after a start, when the time since the last entry was not counted.
-    fn estimate(&self, reading: Reading, applied: Stamp) -> Stamp {
+    fn estimate(&self, reading: Reading, applied: Timestamp) -> Timestamp {
         let now = self.now(reading.steady).max(applied);
         if self.followed {
             return now;
@@ -172,19 +172,19 @@ impl State {
         now.max(day.in_era_of(now))
     }
 
-    fn set(&mut self, at: Stamp, steady: Span) {
+    fn set(&mut self, at: Timestamp, steady: DurationMs) {
         (self.at, self.since, self.slower) = (at, steady, false);
     }
 
     /// Moves the estimate forward to the log time that is applied on this node.
-    fn hear(&mut self, steady: Span, applied: Stamp) {
+    fn hear(&mut self, steady: DurationMs, applied: Timestamp) {
         if applied > self.now(steady) {
             self.set(applied, steady);
         }
     }
 
     /// Returns the log time for an entry that this node writes.
-    fn advance(&mut self, reading: Reading) -> Stamp {
+    fn advance(&mut self, reading: Reading) -> Timestamp {
         let now = self.now(reading.steady);
         let source = self.source.unwrap_or(Source { offset: reading.offset(), corrects: false });
         let day = reading.at(source.offset).in_era_of(now);
@@ -261,7 +261,7 @@ impl ClockEstimate {
     /// Updates the estimate with the log time that is applied on this node. Call it a few times a second. `live` must
     /// be false while a restarted node catches up, because it then applies old entries. `leads` tells whether this node
     /// writes log time itself.
-    pub fn follow(&self, steady: Span, applied: Stamp, live: bool, leads: bool) {
+    pub fn follow(&self, steady: DurationMs, applied: Timestamp, live: bool, leads: bool) {
         let mut state = self.state();
         let was_live = std::mem::replace(&mut state.live, live);
         if applied == state.applied {
@@ -277,7 +277,7 @@ impl ClockEstimate {
     }
 
     /// Returns the time for an entry that this node writes as leader. `applied` is the log time applied on this node.
-    pub fn timestamp(&self, reading: Reading, applied: Stamp) -> Stamp {
+    pub fn timestamp(&self, reading: Reading, applied: Timestamp) -> Timestamp {
         let mut state = self.state();
         state.hear(reading.steady, applied);
         state.advance(reading)
@@ -293,7 +293,7 @@ impl ClockEstimate {
 
     /// Ends the era of log time. From then on, this node as leader writes the time that clocks agree on, in a new era
     /// that is later than everything before. Returns whether clocks agree.
-    pub fn end_era(&self, reading: Reading, applied: Stamp) -> bool {
+    pub fn end_era(&self, reading: Reading, applied: Timestamp) -> bool {
         let mut state = self.state();
         state.hear(reading.steady, applied);
         let day = state.source.filter(|source| source.corrects).map(|source| reading.at(source.offset));
@@ -303,30 +303,30 @@ impl ClockEstimate {
     }
 
     /// Returns this node's estimate of the current log time.
-    pub fn now(&self, reading: Reading, applied: Stamp) -> Stamp {
+    pub fn now(&self, reading: Reading, applied: Timestamp) -> Timestamp {
         self.state().estimate(reading, applied)
     }
 
     /// Whether an item that expires at `next` should have expired by now, although log time has not reached `next`.
-    pub fn is_overdue(&self, reading: Reading, applied: Stamp, next: Option<Stamp>) -> bool {
+    pub fn is_overdue(&self, reading: Reading, applied: Timestamp, next: Option<Timestamp>) -> bool {
         next.is_some_and(|next| next + OVERDUE < self.now(reading, applied))
     }
 
     /// Returns the deadline for a new proposal: half a window from now. So the proposal is timely as long as the
     /// estimate is wrong by less than half a window, in either direction.
-    pub fn deadline(&self, reading: Reading, applied: Stamp) -> Stamp {
-        self.now(reading, applied) + Span(PROPOSAL_WINDOW_MS / 2)
+    pub fn deadline(&self, reading: Reading, applied: Timestamp) -> Timestamp {
+        self.now(reading, applied) + DurationMs(PROPOSAL_WINDOW_MS / 2)
     }
 
     /// Corrects the estimate after an entry rejected a proposal as untimely. `applied` is the log time of that entry.
-    pub fn correct(&self, steady: Span, applied: Stamp) {
+    pub fn correct(&self, steady: DurationMs, applied: Timestamp) {
         let mut state = self.state();
         state.set(applied, steady);
         state.followed = true;
     }
 
     /// Returns how far log time is ahead of the time that clocks agree on, in milliseconds, or `None` if they do not agree.
-    pub fn ahead(&self, reading: Reading, applied: Stamp) -> Option<i64> {
+    pub fn ahead(&self, reading: Reading, applied: Timestamp) -> Option<i64> {
         let state = self.state();
         let source = state.source.filter(|source| source.corrects)?;
         let now = state.estimate(reading, applied);
@@ -349,14 +349,14 @@ mod tests {
 
     /// Clocks of a host, `passed` milliseconds after the start. Its wall clock is wrong by `off` milliseconds.
     fn host(passed: u64, off: i64) -> Reading {
-        Reading { wall: day(passed).plus(off), steady: Span(passed) }
+        Reading { wall: day(passed).plus(off), steady: DurationMs(passed) }
     }
 
-    fn day(passed: u64) -> Stamp {
-        Stamp(passed).plus(START)
+    fn day(passed: u64) -> Timestamp {
+        Timestamp(passed).plus(START)
     }
 
-    impl Stamp {
+    impl Timestamp {
         fn plus(self, milliseconds: i64) -> Self {
             Self(self.0.saturating_add_signed(milliseconds))
         }
@@ -364,7 +364,7 @@ mod tests {
 
     /// Sample of a node whose clock is wrong by `off` milliseconds.
     fn other(passed: u64, off: i64) -> Sample {
-        Sample::new(day(passed).plus(off), Span(passed - 2), Span(passed + 2))
+        Sample::new(day(passed).plus(off), DurationMs(passed - 2), DurationMs(passed + 2))
     }
 
     #[test]
@@ -392,7 +392,7 @@ mod tests {
 
     #[test]
     fn a_slow_response_makes_no_clock_wrong() {
-        let slow = Sample::new(day(0), Span(0), Span(30_000));
+        let slow = Sample::new(day(0), DurationMs(0), DurationMs(30_000));
         let comparison = ClockEstimate::default().compare(host(30_000, 0), true, &[slow], 2);
         assert!(matches!(comparison, Comparison::Agreed { .. }) && !comparison.is_wrong(), "{comparison:?}");
     }
@@ -410,7 +410,7 @@ mod tests {
     fn a_new_leader_goes_on_from_where_log_time_is() {
         for off in [-YEAR, -HOUR, 0, HOUR, YEAR] {
             let clock_estimate = ClockEstimate::default();
-            clock_estimate.follow(Span(1000), day(1000), true, false);
+            clock_estimate.follow(DurationMs(1000), day(1000), true, false);
             clock_estimate.compare(host(1000, off), true, &[other(1000, 0)], 3);
             let at = clock_estimate.timestamp(host(61_000, off), day(1000)).0.abs_diff(day(61_000).0);
             assert!(at < 10, "off by {off}: {at}");
@@ -432,7 +432,7 @@ mod tests {
     fn a_start_does_not_make_log_time_look_wrong() {
         let (clock_estimate, now) = (ClockEstimate::default(), host(YEAR as u64, 0));
         clock_estimate.compare(now, true, &[], 1);
-        assert_eq!(clock_estimate.ahead(now, Stamp(0)), Some(0), "nothing is applied yet");
+        assert_eq!(clock_estimate.ahead(now, Timestamp(0)), Some(0), "nothing is applied yet");
         clock_estimate.follow(now.steady, day(0), false, false);
         assert_eq!(clock_estimate.ahead(now, day(0)), Some(0), "the last entry is a year old");
         assert_eq!(clock_estimate.ahead(now, now.wall.plus(HOUR)), Some(HOUR), "an entry is from the future");
@@ -448,7 +448,7 @@ mod tests {
             assert!(clock_estimate.timestamp(now, day(0)).0.abs_diff(day(HOUR as u64).0) < 10);
         }
         // Before the first comparison, the clock of the host is used.
-        assert_eq!(ClockEstimate::default().timestamp(host(5, 0), Stamp(0)), day(5));
+        assert_eq!(ClockEstimate::default().timestamp(host(5, 0), Timestamp(0)), day(5));
     }
 
     #[test]
@@ -456,7 +456,7 @@ mod tests {
         for (ahead, after) in [(60_000, 0), (YEAR, YEAR)] {
             let clock_estimate = ClockEstimate::default();
             let mut last = day(0).plus(ahead);
-            clock_estimate.follow(Span(0), last, true, true);
+            clock_estimate.follow(DurationMs(0), last, true, true);
             for passed in (0..700_000).step_by(1000) {
                 clock_estimate.compare(host(passed, 0), true, &[], 1);
                 let next = clock_estimate.timestamp(host(passed, 0), last);
@@ -472,7 +472,7 @@ mod tests {
         let clock_estimate = ClockEstimate::default();
         let timestamp = |passed, off| {
             clock_estimate.compare(host(passed, off), true, &[], 1);
-            clock_estimate.timestamp(host(passed, off), Stamp(0))
+            clock_estimate.timestamp(host(passed, off), Timestamp(0))
         };
         assert_eq!(timestamp(0, 0), day(0));
         assert_eq!(timestamp(1000, HOUR), day(1000));
@@ -483,15 +483,15 @@ mod tests {
 
     #[test]
     fn the_estimate_follows_the_log_and_is_corrected_by_it() {
-        let (clock_estimate, half) = (ClockEstimate::default(), Span(PROPOSAL_WINDOW_MS / 2));
-        assert_eq!(clock_estimate.deadline(host(0, 0), Stamp(900)), day(0) + half, "after a start: the clock");
+        let (clock_estimate, half) = (ClockEstimate::default(), DurationMs(PROPOSAL_WINDOW_MS / 2));
+        assert_eq!(clock_estimate.deadline(host(0, 0), Timestamp(900)), day(0) + half, "after a start: the clock");
         assert_eq!(clock_estimate.deadline(host(0, -YEAR), day(7)), day(7) + half, "log time never runs backwards");
         for log in [day(0).plus(-HOUR), day(0).plus(HOUR)] {
-            clock_estimate.correct(Span(1000), log);
-            assert_eq!(clock_estimate.deadline(host(1050, 0), log), log + Span(50) + half);
+            clock_estimate.correct(DurationMs(1000), log);
+            assert_eq!(clock_estimate.deadline(host(1050, 0), log), log + DurationMs(50) + half);
         }
         // A former leader had written a time that was not committed.
-        clock_estimate.follow(Span(2000), day(2000), true, false);
+        clock_estimate.follow(DurationMs(2000), day(2000), true, false);
         assert_eq!(clock_estimate.now(host(2000, 0), day(2000)), day(2000));
     }
 
@@ -504,7 +504,7 @@ mod tests {
         assert!(clock_estimate.ahead(host(0, 0), led_away).is_some_and(|ahead| ahead == YEAR));
         assert!(clock_estimate.end_era(host(1000, 0), led_away));
         let next = clock_estimate.timestamp(host(2000, 0), led_away);
-        assert!(next > led_away + Span(YEAR as u64) && next.unix_millis() == day(2000).0);
+        assert!(next > led_away + DurationMs(YEAR as u64) && next.unix_millis() == day(2000).0);
         assert_eq!(clock_estimate.ahead(host(2000, 0), next), Some(0));
     }
 }

@@ -13,7 +13,7 @@ use openraft::{
     type_config::TypeConfigExt,
 };
 use quorate_raft::{
-    Command, GrantId, RealmPath, Seq, Span, Stamp, State, TokenHash,
+    Command, DurationMs, GrantId, LogPosition, RealmPath, State, Timestamp, TokenHash,
     actor_set::Clock,
     blacklist::BlacklistJti,
     grant_sets::{IssueAccess, NewAccess, Template},
@@ -47,9 +47,9 @@ fn issue(n: u64) -> Command {
     let template = Template {
         realm: RealmPath::root(),
         client: "web".into(),
-        client_fence: Seq(1),
+        client_generation: LogPosition(1),
         owner: "web".into(),
-        owner_fence: None,
+        owner_generation: None,
         scope: vec!["a".into(), "b".into()],
         grant_type: "client_credentials".into(),
         issuer: "http://127.0.0.1/am".into(),
@@ -61,13 +61,13 @@ fn issue(n: u64) -> Command {
         template: Arc::new(template),
         auth_time: 1,
         audit_counter: n,
-        ttl: Span::from_secs(3600),
+        ttl: DurationMs::from_secs(3600),
     };
     Command::IssueAccess(IssueAccess { hint: n as u8, grant: GrantId([n as u8; 20]), access })
 }
 
 fn revoke(n: u64) -> Command {
-    Command::BlacklistJti(BlacklistJti { jti: hash(n), until: Stamp(9_000_000 + n) })
+    Command::BlacklistJti(BlacklistJti { jti: hash(n), until: Timestamp(9_000_000 + n) })
 }
 
 fn members(term: u64, index: u64) -> Entry {

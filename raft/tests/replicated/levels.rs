@@ -2,7 +2,7 @@
 
 use crate::support::{replica::Replica, words};
 use quorate_raft::{
-    Batch, Command, FormatLevel, Outcome, Proposal, ProposalId, Refusal, Span, Stamp, codec,
+    Batch, Command, DurationMs, FormatLevel, Outcome, Proposal, ProposalId, Rejection, Timestamp, codec,
     documents::WriteDocuments,
     formats,
     grant_sets::{
@@ -12,10 +12,10 @@ use quorate_raft::{
     state::{Part, StateBuilder},
 };
 
-const NOW: Stamp = Stamp(1000);
+const NOW: Timestamp = Timestamp(1000);
 
 fn apply(replica: &mut Replica, command: Command) -> Outcome {
-    let proposal = Proposal { id: ProposalId(replica.index.into()), deadline: NOW + Span(1000), command };
+    let proposal = Proposal { id: ProposalId(replica.index.into()), deadline: NOW + DurationMs(1000), command };
     replica.apply(Batch { at: NOW, proposals: vec![proposal] }).remove(0)
 }
 
@@ -57,10 +57,11 @@ fn an_entry_or_snapshot_of_a_later_level_is_rejected_with_the_cause() {
 /// G3: the entry that detects a replay revokes the grant for the stated time, although its access tokens expire earlier.
 #[test]
 fn a_replay_revokes_the_grant_for_the_stated_time() {
-    let (realm, revoke_for) = (words::alpha(), Span::from_secs(86_400));
-    let token = |name: &str| NewToken::Opaque(words::new_access(name, &realm, "web", "demo", Span::from_secs(60)));
+    let (realm, revoke_for) = (words::alpha(), DurationMs::from_secs(86_400));
+    let token =
+        |name: &str| NewToken::Opaque(words::new_access(name, &realm, "web", "demo", DurationMs::from_secs(60)));
     let code = |name| words::redeem("c", &realm, "web", None, None, token(name));
-    let refresh = |name| words::refresh("r.0", &realm, "web", Some(None), Span(0), token(name));
+    let refresh = |name| words::refresh("r.0", &realm, "web", Some(None), DurationMs(0), token(name));
     let redeem = |command| {
         let redemption = match command {
             Command::RedeemCode(code) => Redemption::Code(code, Some(words::new_refresh("r", None))),
@@ -72,10 +73,12 @@ fn a_replay_revokes_the_grant_for_the_stated_time() {
     for replay in [code("again"), refresh("again")] {
         let mut replica = Replica::default();
         let authorization = words::authorization("g", &realm, "web", None, None);
-        for command in [words::code("c", authorization, Span::from_secs(60)), redeem(code("a")), redeem(refresh("b"))] {
+        for command in
+            [words::code("c", authorization, DurationMs::from_secs(60)), redeem(code("a")), redeem(refresh("b"))]
+        {
             assert!(matches!(apply(&mut replica, command), Outcome::Issued { .. }));
         }
-        assert_eq!(apply(&mut replica, redeem(replay)), Outcome::Refused(Refusal::Replayed));
+        assert_eq!(apply(&mut replica, redeem(replay)), Outcome::Rejected(Rejection::Replayed));
         let revoked: Vec<_> = replica.state.grants.iter().flat_map(|shard| shard.revoked().values()).collect();
         assert_eq!(revoked, [&(NOW + revoke_for)]);
     }

@@ -6,8 +6,8 @@
 
 use crate::support::replica::Replica;
 use quorate_raft::{
-    Batch, ClientId, Command, DocumentKey, FormatLevel, GrantId, Kind, Outcome, OwnerId, Proposal, ProposalId,
-    RealmPath, Refusal, Seq, Span, Stamp, TokenHash,
+    Batch, ClientId, Command, DocumentKey, DurationMs, FormatLevel, GrantId, Kind, LogPosition, Outcome, OwnerId,
+    Proposal, ProposalId, RealmPath, Rejection, Timestamp, TokenHash,
     attempts::{ClearFailures, Count, NoteFailure},
     blacklist::{BlacklistJti, Spend},
     codec,
@@ -66,7 +66,7 @@ fn nothing_that_was_ever_written_changes() {
     stages().iter().for_each(|(name, stage)| pin(&mut lines, &format!("stage {name}"), stage));
     kinds().iter().for_each(|kind| pin(&mut lines, &format!("kind {kind:?}"), kind));
     outcomes().iter().for_each(|outcome| pin(&mut lines, &format!("outcome {}", outcome.label()), outcome));
-    refusals().iter().for_each(|refusal| pin(&mut lines, &format!("refusal {}", refusal.label()), refusal));
+    rejections().iter().for_each(|rejection| pin(&mut lines, &format!("refusal {}", rejection.label()), rejection));
     pin(&mut lines, "batch", &batch());
     let names = ["clock", "shard", "templates", "access", "ended", "codes", "blacklist", "spent", "sessions"];
     let later = ["ended sessions", "session answers", "attempts", "transactions", "documents", "answers"];
@@ -86,7 +86,7 @@ fn nothing_that_was_ever_written_changes() {
     line(&mut lines, "later part journeys", &part.0);
     stream_steps().iter().for_each(|(name, step)| pin(&mut lines, &format!("stream step {name}"), step));
     facts().iter().for_each(|(name, fact)| pin(&mut lines, &format!("fact {name}"), fact));
-    let grant = Revocation::Grant(RevokeGrant { hint: 12, grant: GrantId([68; 20]), until: Stamp(69_000) });
+    let grant = Revocation::Grant(RevokeGrant { hint: 12, grant: GrantId([68; 20]), until: Timestamp(69_000) });
     pin(&mut lines, "revocation grant", &grant);
     let signals = streaming().snapshot().into_iter().filter(|part| part.0.get(1) == Some(&19));
     for (name, part) in ["feed", "stream", "events"].into_iter().zip(signals) {
@@ -153,33 +153,33 @@ fn tags_are_where_they_were() {
             Outcome::Done => 0,
             Outcome::Issued { .. } => 1,
             Outcome::Written(_) => 2,
-            Outcome::Refused(_) => 3,
+            Outcome::Rejected(_) => 3,
         };
         tagged(&outcome, tag, place);
     }
-    for (place, refusal) in (0u8..).zip(refusals()) {
-        let tag = match refusal {
-            Refusal::UnknownCode => 0,
-            Refusal::OtherClient => 1,
-            Refusal::Expired => 2,
-            Refusal::Replayed => 3,
-            Refusal::OtherRedirect => 4,
-            Refusal::MissingVerifier => 5,
-            Refusal::WrongVerifier => 6,
-            Refusal::UnknownToken => 7,
-            Refusal::UnknownSession => 8,
-            Refusal::Full => 9,
-            Refusal::Exists(_) => 10,
-            Refusal::Missing(_) => 11,
-            Refusal::Stale { .. } => 12,
-            Refusal::Referenced { .. } => 13,
-            Refusal::Dangling(_) => 14,
-            Refusal::Untimely => 15,
-            Refusal::Protected(_) => 16,
-            Refusal::Quota => 17,
-            Refusal::Paused => 18,
+    for (place, rejection) in (0u8..).zip(rejections()) {
+        let tag = match rejection {
+            Rejection::UnknownCode => 0,
+            Rejection::OtherClient => 1,
+            Rejection::Expired => 2,
+            Rejection::Replayed => 3,
+            Rejection::OtherRedirect => 4,
+            Rejection::MissingVerifier => 5,
+            Rejection::WrongVerifier => 6,
+            Rejection::UnknownToken => 7,
+            Rejection::UnknownSession => 8,
+            Rejection::Full => 9,
+            Rejection::Exists(_) => 10,
+            Rejection::Missing(_) => 11,
+            Rejection::Stale { .. } => 12,
+            Rejection::Referenced { .. } => 13,
+            Rejection::Dangling(_) => 14,
+            Rejection::Untimely => 15,
+            Rejection::Protected(_) => 16,
+            Rejection::Quota => 17,
+            Rejection::Paused => 18,
         };
-        tagged(&refusal, tag, place);
+        tagged(&rejection, tag, place);
     }
     for (place, kind) in (0u8..).zip(kinds()) {
         let tag = match kind {
@@ -279,7 +279,7 @@ fn nothing_claims_a_level_whose_release_cannot_read_it() {
     assert_levels(commands(), [20, 29]);
     assert_levels(kinds(), [21, 21]);
     assert_levels(outcomes(), [4, 4]);
-    assert_levels(refusals(), [19, 19]);
+    assert_levels(rejections(), [19, 19]);
     assert_levels(exceeded(), [4, 4]);
     assert_levels(values(new_tokens()), [2, 2]);
     assert_levels(values(steps()), [4, 4]);
@@ -299,9 +299,9 @@ fn nothing_claims_a_level_whose_release_cannot_read_it() {
 
 fn at_level_3() -> Replica {
     let proposal =
-        Proposal { id: ProposalId(1), deadline: Stamp(60_000), command: Command::RaiseLevel(FormatLevel::L3) };
+        Proposal { id: ProposalId(1), deadline: Timestamp(60_000), command: Command::RaiseLevel(FormatLevel::L3) };
     let mut replica = Replica::default();
-    replica.apply(Batch { at: Stamp(1000), proposals: vec![proposal] });
+    replica.apply(Batch { at: Timestamp(1000), proposals: vec![proposal] });
     replica
 }
 
@@ -335,9 +335,9 @@ fn access(n: u8) -> NewAccess {
         template: Arc::new(Template {
             realm: RealmPath::from("/a"),
             client: ClientId::from("c"),
-            client_fence: Seq::new(1, 2),
+            client_generation: LogPosition::new(1, 2),
             owner: OwnerId::from("o"),
-            owner_fence: Some(Seq::new(3, 4)),
+            owner_generation: Some(LogPosition::new(3, 4)),
             scope: vec!["s".into(), "t".into()],
             grant_type: "g".into(),
             issuer: "i".into(),
@@ -346,7 +346,7 @@ fn access(n: u8) -> NewAccess {
         }),
         auth_time: 6,
         audit_counter: 7,
-        ttl: Span(8000),
+        ttl: DurationMs(8000),
     }
 }
 
@@ -354,9 +354,9 @@ fn authorization() -> Arc<Authorization> {
     Arc::new(Authorization {
         realm: RealmPath::from("/a"),
         client: ClientId::from("c"),
-        client_fence: Seq::new(1, 2),
+        client_generation: LogPosition::new(1, 2),
         owner: OwnerId::from("o"),
-        owner_fence: Seq::new(3, 4),
+        owner_generation: LogPosition::new(3, 4),
         scope: vec!["s".into()],
         issuer: "i".into(),
         grant: GrantId([9; 20]),
@@ -387,12 +387,12 @@ fn session() -> Arc<SessionData> {
     Arc::new(SessionData {
         realm: RealmPath::from("/a"),
         subject: key(),
-        fence: Seq::new(1, 2),
+        generation: LogPosition::new(1, 2),
         name: "n".into(),
         universal_id: "u".into(),
         auth_level: 3,
-        max_life: Span(40_000),
-        max_idle: Span(50_000),
+        max_life: DurationMs(40_000),
+        max_idle: DurationMs(50_000),
         properties: BTreeMap::from([("k".into(), "v".into())]),
     })
 }
@@ -405,7 +405,7 @@ fn transaction() -> Arc<TransactionData> {
         what: hash(34),
         strategy: "s".into(),
         specifier: "p".into(),
-        life: Span(36_000),
+        life: DurationMs(36_000),
     })
 }
 
@@ -430,7 +430,12 @@ fn commands() -> Vec<Command> {
     vec![
         Command::Tick,
         Command::IssueAccess(IssueAccess { hint: 12, grant: GrantId([14; 20]), access: access(15) }),
-        Command::IssueCode(IssueCode { hint: 12, hash: hash(13), authorization: authorization(), ttl: Span(60_000) }),
+        Command::IssueCode(IssueCode {
+            hint: 12,
+            hash: hash(13),
+            authorization: authorization(),
+            ttl: DurationMs(60_000),
+        }),
         Command::RedeemCode(redeem(NewToken::Opaque(access(16)))),
         Command::RevokeAccess(RevokeAccess {
             hint: 12,
@@ -438,14 +443,14 @@ fn commands() -> Vec<Command> {
             client: ClientId::from("c"),
             realm: RealmPath::from("/a"),
         }),
-        Command::RevokeGrant(RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Stamp(18_000) }),
-        Command::BlacklistJti(BlacklistJti { jti: hash(19), until: Stamp(20_000) }),
+        Command::RevokeGrant(RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Timestamp(18_000) }),
+        Command::BlacklistJti(BlacklistJti { jti: hash(19), until: Timestamp(20_000) }),
         Command::CreateSession(CreateSession { hash: hash(21), data: session() }),
         Command::TouchSession(TouchSession(hash(21))),
         Command::DestroySession(DestroySession(hash(21))),
         Command::WriteDocuments(WriteDocuments(vec![put(realm_key(), Vec::new()), put(key(), vec![realm_key()])])),
         Command::DeleteRealm(RealmPath::from("/a")),
-        Command::Spend(Spend { hash: hash(25), until: Stamp(26_000) }),
+        Command::Spend(Spend { hash: hash(25), until: Timestamp(26_000) }),
         Command::StartSession(StartSession {
             hash: hash(25),
             data: session(),
@@ -460,13 +465,13 @@ fn commands() -> Vec<Command> {
         Command::NoteFailure(NoteFailure(vec![Count {
             key: hash(26),
             limit: 5,
-            window: Span(27_000),
-            pause: Span(28_000),
+            window: DurationMs(27_000),
+            pause: DurationMs(28_000),
         }])),
         Command::ClearFailures(ClearFailures { clear: vec![hash(29)], unless: vec![hash(30)] }),
         Command::RemoveRealm(RemoveRealm {
             realm: RealmPath::from("/a"),
-            when: Precondition::Revision(Seq::new(31, 2)),
+            when: Precondition::Revision(LogPosition::new(31, 2)),
         }),
         Command::Transact(Transact { hash: hash(31), step: Step::Open(transaction()) }),
         Command::RedeemWithRefresh(RedeemWithRefresh {
@@ -476,7 +481,7 @@ fn commands() -> Vec<Command> {
         Command::StartGrant(StartGrant {
             hint: 12,
             once: hash(39),
-            memory: Span(40_000),
+            memory: DurationMs(40_000),
             authorization: authorization(),
             new_token: NewToken::Opaque(access(41)),
             refresh: Some(refresh(42)),
@@ -487,33 +492,33 @@ fn commands() -> Vec<Command> {
             token: hash(43),
             realm: RealmPath::from("/a"),
             client: ClientId::from("c"),
-            next: Some((hash(44), Some(Span(45_000)))),
-            grace: Span(46_000),
-            new_token: NewToken::ClientBased { jti: hash(47), ttl: Span(48_000) },
+            next: Some((hash(44), Some(DurationMs(45_000)))),
+            grace: DurationMs(46_000),
+            new_token: NewToken::ClientBased { jti: hash(47), ttl: DurationMs(48_000) },
         }),
         Command::Device(Device { hint: 12, hash: hash(49), step: DeviceStep::Open(hash(50), device()) }),
-        Command::Suspend(Suspend { hash: hash(51), state: vec![52, 53].into(), life: Span(54_000) }),
+        Command::Suspend(Suspend { hash: hash(51), state: vec![52, 53].into(), life: DurationMs(54_000) }),
         Command::Resume(Resume(hash(51))),
         Command::Stream(StreamCommand { realm: "/a".into(), id: StreamId(55), step: stream_steps().remove(0).1 }),
         Command::Announce(Box::new(Announce {
-            revocation: Revocation::Jti(BlacklistJti { jti: hash(56), until: Stamp(57_000) }),
+            revocation: Revocation::Jti(BlacklistJti { jti: hash(56), until: Timestamp(57_000) }),
             event: Event { realm: "/a".into(), fact: Fact::TokensRevoked(Whose::Realm) },
         })),
         Command::IssueOnce(
-            Spend { hash: hash(25), until: Stamp(26_000) },
+            Spend { hash: hash(25), until: Timestamp(26_000) },
             IssueAccess { hint: 12, grant: GrantId([14; 20]), access: access(15) },
         ),
         Command::RaiseLevel(FormatLevel::L3),
         Command::ComputeDigest,
         Command::Redeem(Box::new(Redeem {
             redemption: Redemption::Code(redeem(NewToken::Opaque(access(70))), Some(refresh(71))),
-            revoke_for: Span(72_000),
+            revoke_for: DurationMs(72_000),
         })),
     ]
 }
 
 fn stream_steps() -> Vec<(&'static str, StreamStep)> {
-    let change = |status| StreamStep::Change { revision: Seq(58), status, settings: "{}".into() };
+    let change = |status| StreamStep::Change { revision: LogPosition(58), status, settings: "{}".into() };
     vec![
         ("open", StreamStep::Open { receiver: key(), settings: "{}".into() }),
         ("enable", change(Status::Enabled)),
@@ -538,7 +543,7 @@ fn facts() -> Vec<(&'static str, Fact)> {
         ("replaced", ended(Ending::Replaced)),
         ("sessions", Fact::SessionsEnded { whose: Whose::Realm, except: Some(hash(65)) }),
         ("password", Fact::PasswordChanged("u".into())),
-        ("policy", Fact::PolicyChanged { set: "s".into(), policy: Some("p".into()), revision: Seq(66) }),
+        ("policy", Fact::PolicyChanged { set: "s".into(), policy: Some("p".into()), revision: LogPosition(66) }),
         ("verification", Fact::Verification { stream: StreamId(67), state: Some("s".into()) }),
     ]
 }
@@ -547,27 +552,27 @@ fn facts() -> Vec<(&'static str, Fact)> {
 fn streaming() -> Replica {
     let ours = commands().into_iter().filter(|command| matches!(command, Command::Stream(_) | Command::Announce(_)));
     let proposals =
-        (1..).zip(ours).map(|(id, command)| Proposal { id: ProposalId(id), deadline: Stamp(60_000), command });
+        (1..).zip(ours).map(|(id, command)| Proposal { id: ProposalId(id), deadline: Timestamp(60_000), command });
     let mut replica = Replica::default();
     assert_eq!(
-        replica.apply(Batch { at: Stamp(1000), proposals: proposals.collect() }),
+        replica.apply(Batch { at: Timestamp(1000), proposals: proposals.collect() }),
         [Outcome::Done, Outcome::Done]
     );
     replica
 }
 
 fn refresh(n: u8) -> NewRefresh {
-    NewRefresh { handle: hash(n), token: hash(n + 1), ttl: Some(Span(600_000)) }
+    NewRefresh { handle: hash(n), token: hash(n + 1), ttl: Some(DurationMs(600_000)) }
 }
 
 fn device() -> Arc<DeviceRequest> {
     Arc::new(DeviceRequest {
         realm: RealmPath::from("/a"),
         client: ClientId::from("c"),
-        client_fence: Seq::new(1, 2),
+        client_generation: LogPosition::new(1, 2),
         details: "{}".into(),
-        interval: Span(5000),
-        ttl: Span(300_000),
+        interval: DurationMs(5000),
+        ttl: DurationMs(300_000),
     })
 }
 
@@ -583,7 +588,7 @@ fn device_steps() -> Vec<(&'static str, DeviceStep)> {
 fn new_tokens() -> Vec<(&'static str, NewToken)> {
     vec![
         ("opaque", NewToken::Opaque(access(16))),
-        ("client_based", NewToken::ClientBased { jti: hash(22), ttl: Span(23_000) }),
+        ("client_based", NewToken::ClientBased { jti: hash(22), ttl: DurationMs(23_000) }),
     ]
 }
 
@@ -594,7 +599,7 @@ fn writes() -> Vec<(&'static str, Write)> {
         ("delete any", when(Precondition::Any)),
         ("delete absent", when(Precondition::Absent)),
         ("delete present", when(Precondition::Present)),
-        ("delete revision", when(Precondition::Revision(Seq::new(300, 2)))),
+        ("delete revision", when(Precondition::Revision(LogPosition::new(300, 2)))),
         ("keep", Write { key: key(), when: Precondition::Absent, change: Change::Keep }),
         ("unpack", Write { key: key(), when: Precondition::Absent, change: Change::Unpack }),
     ]
@@ -654,40 +659,40 @@ fn kinds() -> Vec<Kind> {
 fn outcomes() -> Vec<Outcome> {
     vec![
         Outcome::Done,
-        Outcome::Issued { issued: Stamp(1), expires: Stamp(1_700_000_000_000) },
-        Outcome::Written(vec![Seq::new(1, 0), Seq::new(2, 3)]),
-        Outcome::Refused(Refusal::UnknownCode),
+        Outcome::Issued { issued: Timestamp(1), expires: Timestamp(1_700_000_000_000) },
+        Outcome::Written(vec![LogPosition::new(1, 0), LogPosition::new(2, 3)]),
+        Outcome::Rejected(Rejection::UnknownCode),
     ]
 }
 
-fn refusals() -> Vec<Refusal> {
+fn rejections() -> Vec<Rejection> {
     vec![
-        Refusal::UnknownCode,
-        Refusal::OtherClient,
-        Refusal::Expired,
-        Refusal::Replayed,
-        Refusal::OtherRedirect,
-        Refusal::MissingVerifier,
-        Refusal::WrongVerifier,
-        Refusal::UnknownToken,
-        Refusal::UnknownSession,
-        Refusal::Full,
-        Refusal::Exists(key()),
-        Refusal::Missing(key()),
-        Refusal::Stale { key: key(), found: Seq::new(1, 2) },
-        Refusal::Referenced { key: key(), by: realm_key() },
-        Refusal::Dangling(realm_key()),
-        Refusal::Untimely,
-        Refusal::Protected(realm_key()),
-        Refusal::Quota,
-        Refusal::Paused,
+        Rejection::UnknownCode,
+        Rejection::OtherClient,
+        Rejection::Expired,
+        Rejection::Replayed,
+        Rejection::OtherRedirect,
+        Rejection::MissingVerifier,
+        Rejection::WrongVerifier,
+        Rejection::UnknownToken,
+        Rejection::UnknownSession,
+        Rejection::Full,
+        Rejection::Exists(key()),
+        Rejection::Missing(key()),
+        Rejection::Stale { key: key(), found: LogPosition::new(1, 2) },
+        Rejection::Referenced { key: key(), by: realm_key() },
+        Rejection::Dangling(realm_key()),
+        Rejection::Untimely,
+        Rejection::Protected(realm_key()),
+        Rejection::Quota,
+        Rejection::Paused,
     ]
 }
 
 fn batch() -> Batch {
-    let proposal = |id, command| Proposal { id: ProposalId(id), deadline: Stamp(1_700_000_060_000), command };
+    let proposal = |id, command| Proposal { id: ProposalId(id), deadline: Timestamp(1_700_000_060_000), command };
     Batch {
-        at: Stamp(1_700_000_000_000),
+        at: Timestamp(1_700_000_000_000),
         proposals: vec![proposal(u128::MAX - 1, Command::Tick), proposal(1, Command::DeleteRealm(RealmPath::root()))],
     }
 }
@@ -720,14 +725,14 @@ fn populated() -> Replica {
                 | Command::Redeem(_)
         )
     });
-    let revoked = RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Stamp(700_000) };
+    let revoked = RevokeGrant { hint: 12, grant: GrantId([17; 20]), until: Timestamp(700_000) };
     commands.push(Command::RevokeGrant(revoked));
     commands.push(Command::CreateSession(CreateSession { hash: hash(24), data: session() }));
     let proposals = (1..).map(ProposalId).zip(commands);
-    let proposals = proposals.map(|(id, command)| Proposal { id, deadline: Stamp(60_000), command }).collect();
+    let proposals = proposals.map(|(id, command)| Proposal { id, deadline: Timestamp(60_000), command }).collect();
     let mut replica = Replica::default();
-    let outcomes = replica.apply(Batch { at: Stamp(1000), proposals });
-    assert!(!outcomes.iter().any(|outcome| matches!(outcome, Outcome::Refused(_))), "{outcomes:?}");
+    let outcomes = replica.apply(Batch { at: Timestamp(1000), proposals });
+    assert!(!outcomes.iter().any(|outcome| matches!(outcome, Outcome::Rejected(_))), "{outcomes:?}");
     replica
 }
 
@@ -735,8 +740,8 @@ fn populated() -> Replica {
 fn refreshed() -> Replica {
     let mut replica = Replica::default();
     let mut apply = |id, command| {
-        let proposal = Proposal { id: ProposalId(id), deadline: Stamp(60_000), command };
-        replica.apply(Batch { at: Stamp(1000), proposals: vec![proposal] }).remove(0)
+        let proposal = Proposal { id: ProposalId(id), deadline: Timestamp(60_000), command };
+        replica.apply(Batch { at: Timestamp(1000), proposals: vec![proposal] }).remove(0)
     };
     for (id, command) in (1..).zip(commands()) {
         if matches!(command, Command::StartGrant(_) | Command::Refresh(_) | Command::Device(_)) {
@@ -751,8 +756,8 @@ fn refreshed() -> Replica {
 fn suspended() -> Replica {
     let mut replica = Replica::default();
     let suspend = commands().into_iter().find(|command| matches!(command, Command::Suspend(_))).expect("is listed");
-    let proposal = Proposal { id: ProposalId(1), deadline: Stamp(60_000), command: suspend };
-    let outcome = replica.apply(Batch { at: Stamp(1000), proposals: vec![proposal] }).remove(0);
+    let proposal = Proposal { id: ProposalId(1), deadline: Timestamp(60_000), command: suspend };
+    let outcome = replica.apply(Batch { at: Timestamp(1000), proposals: vec![proposal] }).remove(0);
     assert!(matches!(outcome, Outcome::Issued { .. }), "{outcome:?}");
     replica
 }

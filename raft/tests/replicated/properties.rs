@@ -22,8 +22,8 @@ use crate::support::{
 };
 use proptest::{collection::vec, prelude::*, sample::select};
 use quorate_raft::{
-    Batch, Command, DocumentKey, FormatLevel, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal, Span, Stamp,
-    State, TokenHash,
+    Batch, Command, DocumentKey, DurationMs, FormatLevel, Kind, Outcome, Proposal, ProposalId, RealmPath, Rejection,
+    State, Timestamp, TokenHash,
     attempts::Counter,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
     formats::Leveled,
@@ -47,8 +47,8 @@ fn realm() -> impl Strategy<Value = RealmPath> {
 }
 
 /// Lifetimes up to two minutes.
-fn span() -> impl Strategy<Value = Span> {
-    (0..120_000u64).prop_map(Span)
+fn duration() -> impl Strategy<Value = DurationMs> {
+    (0..120_000u64).prop_map(DurationMs)
 }
 
 fn redirect() -> impl Strategy<Value = Option<&'static str>> {
@@ -65,14 +65,14 @@ fn grant_command() -> impl Strategy<Value = Command> {
     let token =
         || prop_oneof![(0..4u8).prop_map(|n| format!("a{n}")), (0..3u8, 0..4u8).prop_map(|(c, n)| issued_token(c, n))];
     prop_oneof![
-        3 => (0..4u8, realm(), client(), span())
+        3 => (0..4u8, realm(), client(), duration())
             .prop_map(|(n, realm, client, ttl)| words::issue(&format!("a{n}"), &realm, client, ttl)),
-        3 => (0..3u8, realm(), client(), redirect(), pkce(), span()).prop_map(|(n, realm, client, redirect, pkce, ttl)| {
+        3 => (0..3u8, realm(), client(), redirect(), pkce(), duration()).prop_map(|(n, realm, client, redirect, pkce, ttl)| {
             let family = format!("g{}", n % 2);
-            let ttl = Span(8 * ttl.0); // some exceed the limit
+            let ttl = DurationMs(8 * ttl.0); // some exceed the limit
             words::code(&format!("c{n}"), words::authorization(&family, &realm, client, redirect, pkce), ttl)
         }),
-        6 => (0..3u8, 0..4u8, realm(), client(), redirect(), pkce(), span()).prop_map(
+        6 => (0..3u8, 0..4u8, realm(), client(), redirect(), pkce(), duration()).prop_map(
             |(code, redeemer, realm, client, redirect, pkce, ttl)| {
                 let name = issued_token(code, redeemer);
                 let new_token = match redeemer {
@@ -84,7 +84,7 @@ fn grant_command() -> impl Strategy<Value = Command> {
         ),
         3 => (token(), realm(), client()).prop_map(|(name, realm, client)| words::revoke(&name, &realm, client)),
         1 => (select(vec!["g0", "g1", "a0", "a1"]), 0..2_000_000u64)
-            .prop_map(|(grant, until)| words::revoke_grant(grant, Stamp(until))),
+            .prop_map(|(grant, until)| words::revoke_grant(grant, Timestamp(until))),
         1 => Just(Command::Tick),
     ]
 }
@@ -92,29 +92,29 @@ fn grant_command() -> impl Strategy<Value = Command> {
 /// Commands about refresh tokens and devices: two grants, whose tokens are replaced up to three times.
 fn refresh_command() -> impl Strategy<Value = Command> {
     let new_token = |name: String, client: &str, ttl| match ttl {
-        Span(0..30_000) => NewToken::ClientBased { jti: words::hash(&name), ttl },
+        DurationMs(0..30_000) => NewToken::ClientBased { jti: words::hash(&name), ttl },
         _ => NewToken::Opaque(words::new_access(&name, &words::alpha(), client, "demo", ttl)),
     };
     let token = (0..2u8, 0..3u8).prop_map(|(family, count)| format!("r{family}.{count}"));
     prop_oneof![
-        2 => (0..2u8, 0..4u8, span()).prop_map(move |(n, redeemer, ttl)| {
+        2 => (0..2u8, 0..4u8, duration()).prop_map(move |(n, redeemer, ttl)| {
             let redeem = words::redeem(&format!("c{n}"), &words::alpha(), "web", None, None,
                 new_token(format!("c{n} with refresh {redeemer}"), "web", ttl));
             words::with_refresh(redeem, words::new_refresh(&format!("r{n}"), Some(ttl)))
         }),
-        6 => (token, client(), any::<u32>(), span(), any::<bool>()).prop_map(move |(token, client, n, ttl, keeps)| {
-            let next = (!keeps).then_some(Some(Span(2 * ttl.0)));
-            words::refresh(&token, &words::alpha(), client, next, Span(ttl.0 / 8), new_token(format!("n{n}"), client, ttl))
+        6 => (token, client(), any::<u32>(), duration(), any::<bool>()).prop_map(move |(token, client, n, ttl, keeps)| {
+            let next = (!keeps).then_some(Some(DurationMs(2 * ttl.0)));
+            words::refresh(&token, &words::alpha(), client, next, DurationMs(ttl.0 / 8), new_token(format!("n{n}"), client, ttl))
         }),
-        1 => (0..2u8, span()).prop_map(move |(n, ttl)| {
+        1 => (0..2u8, duration()).prop_map(move |(n, ttl)| {
             let authorization = words::authorization(&format!("g{n}"), &words::alpha(), "web", None, None);
             let refresh = words::new_refresh(&format!("r{n}"), Some(ttl));
             words::start_grant(&format!("d{n}"), authorization, new_token(format!("d{n}"), "web", ttl), Some(refresh))
         }),
-        3 => (0..3u8, 0..5u8, span()).prop_map(|(n, step, ttl)| {
+        3 => (0..3u8, 0..5u8, duration()).prop_map(|(n, step, ttl)| {
             let authorization = || words::authorization("g0", &words::alpha(), "web", None, None);
             match step {
-                0 | 1 => words::open_device(&format!("d{n}"), &format!("u{}", n % 2), "web", Span(5000), ttl),
+                0 | 1 => words::open_device(&format!("d{n}"), &format!("u{}", n % 2), "web", DurationMs(5000), ttl),
                 2 => words::device(&format!("d{n}"), DeviceStep::Decide(Some(authorization()))),
                 3 => words::device(&format!("d{n}"), DeviceStep::Decide(None)),
                 _ => words::device(&format!("d{n}"), DeviceStep::Poll),
@@ -130,8 +130,8 @@ fn issued_token(code: u8, redeemer: u8) -> String {
 
 fn other_command() -> impl Strategy<Value = Command> {
     prop_oneof![
-        2 => (0..3u8, 0..600_000u64).prop_map(|(n, until)| words::spend(&format!("k{n}"), Stamp(until))),
-        2 => (0..3u8, 0..600_000u64).prop_map(|(n, until)| words::blacklist(&format!("j{n}"), Stamp(until))),
+        2 => (0..3u8, 0..600_000u64).prop_map(|(n, until)| words::spend(&format!("k{n}"), Timestamp(until))),
+        2 => (0..3u8, 0..600_000u64).prop_map(|(n, until)| words::blacklist(&format!("j{n}"), Timestamp(until))),
         6 => session_command(),
         2 => attempt_command(),
         4 => transaction_command(),
@@ -156,9 +156,9 @@ fn session_command() -> impl Strategy<Value = Command> {
     ];
     let replaces = prop_oneof![3 => Just(None), 1 => session().prop_map(Some)];
     prop_oneof![
-        2 => (session(), user(), span(), span())
+        2 => (session(), user(), duration(), duration())
             .prop_map(|(name, user, max, idle)| words::login(&name, &words::alpha(), user, max, idle)),
-        6 => (session(), user(), span(), span(), quota, replaces).prop_map(|(name, user, max, idle, quota, replaces)| {
+        6 => (session(), user(), duration(), duration(), quota, replaces).prop_map(|(name, user, max, idle, quota, replaces)| {
             words::start(&name, words::session(&words::alpha(), user, max, idle), quota, replaces.as_deref())
         }),
         2 => session().prop_map(|name| Command::TouchSession(TouchSession(words::hash(&name)))),
@@ -172,7 +172,7 @@ fn session_command() -> impl Strategy<Value = Command> {
 fn attempt_command() -> impl Strategy<Value = Command> {
     let key = || (0..3u8).prop_map(|n| format!("k{n}"));
     prop_oneof![
-        4 => (key(), 0..4u32, span(), span())
+        4 => (key(), 0..4u32, duration(), duration())
             .prop_map(|(key, limit, window, pause)| words::fail(&key, limit, window, pause)),
         1 => (key(), key()).prop_map(|(key, other)| words::pass(&key, Some(&other))),
     ]
@@ -180,7 +180,7 @@ fn attempt_command() -> impl Strategy<Value = Command> {
 
 /// Any command about transactions: three transactions, two sessions, two actions to confirm.
 fn transaction_command() -> impl Strategy<Value = Command> {
-    let step = (0..4u8, select(vec!["s0", "s0", "s0", "s1"]), select(vec!["w0", "w0", "w0", "w1"]), span());
+    let step = (0..4u8, select(vec!["s0", "s0", "s0", "s1"]), select(vec!["w0", "w0", "w0", "w1"]), duration());
     (0..3u8, step).prop_map(|(n, (step, by, what, life))| {
         let name = format!("t{n}");
         match step {
@@ -194,7 +194,7 @@ fn transaction_command() -> impl Strategy<Value = Command> {
 
 /// Any command about three suspended journeys.
 fn journey_command() -> impl Strategy<Value = Command> {
-    (0..3u8, 0..3u8, span()).prop_map(|(n, step, life)| match step {
+    (0..3u8, 0..3u8, duration()).prop_map(|(n, step, life)| match step {
         0 => words::suspend(&format!("l{n}"), usize::from(n), life),
         _ => Command::Resume(Resume(words::hash(&format!("l{n}")))),
     })
@@ -216,7 +216,7 @@ fn precondition() -> impl Strategy<Value = Precondition> {
         5 => Just(Precondition::Any),
         1 => Just(Precondition::Absent),
         1 => Just(Precondition::Present),
-        1 => (1..30u64).prop_map(|index| Precondition::Revision(quorate_raft::Seq::new(index, 0))),
+        1 => (1..30u64).prop_map(|index| Precondition::Revision(quorate_raft::LogPosition::new(index, 0))),
     ]
 }
 
@@ -255,10 +255,10 @@ fn log(command: impl Strategy<Value = Command> + 'static, most: i64) -> impl Str
             latest = now.max(latest);
             let proposals = proposals.into_iter().map(|(command, time_limit, id)| {
                 let proposal =
-                    Proposal { id: ProposalId(id), deadline: Stamp(latest.unsigned_abs() + time_limit), command };
+                    Proposal { id: ProposalId(id), deadline: Timestamp(latest.unsigned_abs() + time_limit), command };
                 said.entry(proposal.id).or_insert(proposal).clone()
             });
-            Batch { at: Stamp(now.unsigned_abs()), proposals: proposals.collect() }
+            Batch { at: Timestamp(now.unsigned_abs()), proposals: proposals.collect() }
         });
         entries.collect()
     })
@@ -298,7 +298,7 @@ fn only_copies(mut log: Log) -> Log {
     log
 }
 
-fn tick(at: Stamp) -> Batch {
+fn tick(at: Timestamp) -> Batch {
     Batch { at, proposals: vec![Proposal { id: ProposalId(u128::MAX), deadline: at, command: Command::Tick }] }
 }
 
@@ -344,7 +344,7 @@ proptest! {
     #[test]
     fn time_never_runs_backwards(log in log(everything(), 30_000)) {
         let (mut told, mut straight) = (Replica::default(), Replica::default());
-        let mut latest = Stamp::default();
+        let mut latest = Timestamp::default();
         for batch in log {
             latest = latest.max(batch.at);
             prop_assert_eq!(told.apply(batch.clone()), straight.apply(Batch { at: latest, ..batch }));
@@ -389,16 +389,16 @@ proptest! {
         let mut attempts = 0..;
         let mut once = |replica: &mut Replica, at, command| {
             let id = ProposalId(attempts.next().unwrap_or_default());
-            replica.apply(Batch { at, proposals: vec![Proposal { id, deadline: at + Span(1), command }] }).remove(0)
+            replica.apply(Batch { at, proposals: vec![Proposal { id, deadline: at + DurationMs(1), command }] }).remove(0)
         };
         let authorization = words::authorization("g", &words::alpha(), "web", None, pkce);
-        once(&mut replica, Stamp(0), words::code("c", authorization, Span::from_secs(60)));
+        once(&mut replica, Timestamp(0), words::code("c", authorization, DurationMs::from_secs(60)));
         let mut redeemed = None;
-        let mut now = Stamp(0);
+        let mut now = Timestamp(0);
         for (redeemer, client, verifier, later) in redeemers {
-            now = now + Span(later);
+            now = now + DurationMs(later);
             let name = issued_token(0, redeemer);
-            let access = words::new_access(&name, &words::alpha(), client, "demo", Span::from_secs(3600));
+            let access = words::new_access(&name, &words::alpha(), client, "demo", DurationMs::from_secs(3600));
             let redeem = words::redeem("c", &words::alpha(), client, None, verifier, NewToken::Opaque(access));
             let outcome = once(&mut replica, now, redeem);
             if let Outcome::Issued { issued, .. } = outcome {
@@ -406,7 +406,7 @@ proptest! {
                 let first = *redeemed.get_or_insert((redeemer, issued));
                 prop_assert_eq!((redeemer, issued), first, "the code was redeemed twice");
             }
-            if outcome == Outcome::Refused(Refusal::Replayed) {
+            if outcome == Outcome::Rejected(Rejection::Replayed) {
                 prop_assert_eq!(live(&replica.state).count(), 0);
             }
             prop_assert!(live(&replica.state).count() <= 1);
@@ -421,29 +421,29 @@ proptest! {
         grace in 0..30_000u64,
         cut in 0..30usize,
     ) {
-        let (day, hour) = (Some(Span::from_secs(86_400)), Span::from_secs(3600));
+        let (day, hour) = (Some(DurationMs::from_secs(86_400)), DurationMs::from_secs(3600));
         let mut replica = Replica::default();
-        let once = |replica: &mut Replica, at: Stamp, id, command| {
-            replica.apply(Batch { at, proposals: vec![Proposal { id: ProposalId(id), deadline: at + Span(1), command }] }).remove(0)
+        let once = |replica: &mut Replica, at: Timestamp, id, command| {
+            replica.apply(Batch { at, proposals: vec![Proposal { id: ProposalId(id), deadline: at + DurationMs(1), command }] }).remove(0)
         };
         let access = |name: String| NewToken::Opaque(words::new_access(&name, &words::alpha(), "web", "demo", hour));
         let authorization = words::authorization("g", &words::alpha(), "web", None, None);
         let start = words::start_grant("k", authorization, access("a".into()), Some(words::new_refresh("r", day)));
-        once(&mut replica, Stamp(0), 0, start);
+        once(&mut replica, Timestamp(0), 0, start);
         // Number of the current token, and when it replaced the former one.
-        let (mut current, mut replaced, mut now, mut issued) = (0, None, Stamp(0), 1);
+        let (mut current, mut replaced, mut now, mut issued) = (0, None, Timestamp(0), 1);
         for (n, (age, client, later)) in uses.into_iter().enumerate() {
             if n == cut {
                 replica = replica.through_a_snapshot();
             }
-            now = now + Span(later);
+            now = now + DurationMs(later);
             let Some(used) = u32::checked_sub(current, age) else { continue };
             let token = format!("r.{used}");
-            let refresh = words::refresh(&token, &words::alpha(), client, Some(day), Span(grace), access(format!("a{n}")));
+            let refresh = words::refresh(&token, &words::alpha(), client, Some(day), DurationMs(grace), access(format!("a{n}")));
             let outcome = once(&mut replica, now, n as u128 + 1, refresh);
-            let in_grace = age == 1 && replaced.is_some_and(|at: Stamp| now < at + Span(grace));
+            let in_grace = age == 1 && replaced.is_some_and(|at: Timestamp| now < at + DurationMs(grace));
             if client != "web" {
-                prop_assert_eq!(outcome, Outcome::Refused(Refusal::OtherClient));
+                prop_assert_eq!(outcome, Outcome::Rejected(Rejection::OtherClient));
             } else if age == 0 || in_grace {
                 prop_assert_eq!(outcome, Outcome::Issued { issued: now, expires: now + hour });
                 issued += 1;
@@ -451,11 +451,11 @@ proptest! {
                     (current, replaced) = (current + 1, Some(now));
                 }
             } else {
-                prop_assert_eq!(outcome, Outcome::Refused(Refusal::Replayed));
+                prop_assert_eq!(outcome, Outcome::Rejected(Rejection::Replayed));
                 prop_assert_eq!(live(&replica.state).count(), 0);
                 let last = format!("r.{current}");
-                let again = words::refresh(&last, &words::alpha(), "web", Some(day), Span(grace), access("b".into()));
-                prop_assert_eq!(once(&mut replica, now, 1000, again), Outcome::Refused(Refusal::UnknownToken));
+                let again = words::refresh(&last, &words::alpha(), "web", Some(day), DurationMs(grace), access("b".into()));
+                prop_assert_eq!(once(&mut replica, now, 1000, again), Outcome::Rejected(Rejection::UnknownToken));
                 return Ok(());
             }
             prop_assert_eq!(live(&replica.state).count(), issued);
@@ -469,7 +469,7 @@ proptest! {
         let mut replica = Replica::default();
         let mut dead: BTreeSet<TokenHash> = BTreeSet::new();
         let mut seen: BTreeSet<TokenHash> = BTreeSet::new();
-        let mut listed: BTreeMap<TokenHash, Stamp> = BTreeMap::new();
+        let mut listed: BTreeMap<TokenHash, Timestamp> = BTreeMap::new();
         for (n, batch) in only_copies(log).into_iter().enumerate() {
             if n == cut {
                 replica = replica.through_a_snapshot();
@@ -531,14 +531,14 @@ proptest! {
     /// and a success does not end it.
     #[test]
     fn failed_attempts_never_exceed_the_limit(limit in 1..6u32, guesses in vec((any::<bool>(), 0..20_000u64), 1..60)) {
-        let (window, pause) = (Span(30_000), Span(60_000));
-        let (mut replica, mut now) = (Replica::default(), Stamp(1));
+        let (window, pause) = (DurationMs(30_000), DurationMs(60_000));
+        let (mut replica, mut now) = (Replica::default(), Timestamp(1));
         let mut plain: Option<Counter> = None;
         for (n, (right, later)) in (0..).zip(guesses) {
-            now = now + Span(later);
+            now = now + DurationMs(later);
             plain = plain.filter(|counter| counter.until > now);
             let expected = match (right, plain) {
-                (true, Some(Counter { paused: true, .. })) => Outcome::Refused(Refusal::Paused),
+                (true, Some(Counter { paused: true, .. })) => Outcome::Rejected(Rejection::Paused),
                 _ => Outcome::Done,
             };
             plain = match (right, plain) {
@@ -552,7 +552,7 @@ proptest! {
                 }
             };
             let command = if right { words::pass("k", None) } else { words::fail("k", limit, window, pause) };
-            let proposal = Proposal { id: ProposalId(n), deadline: now + Span(1), command };
+            let proposal = Proposal { id: ProposalId(n), deadline: now + DurationMs(1), command };
             prop_assert_eq!(replica.apply(Batch { at: now, proposals: vec![proposal] }).remove(0), expected);
             prop_assert_eq!(replica.state.attempts.counters().get(&words::hash("k")).copied(), plain);
         }
@@ -564,12 +564,12 @@ proptest! {
     fn a_transaction_is_used_once(said in vec((transaction_command(), 0..20_000u64), 1..80)) {
         #[derive(Default)]
         struct Seen { begun: u32, completed: bool, used: u32 }
-        let (mut replica, mut now) = (Replica::default(), Stamp(1));
+        let (mut replica, mut now) = (Replica::default(), Timestamp(1));
         let mut seen: BTreeMap<TokenHash, Seen> = BTreeMap::new();
         for (n, (command, later)) in (0..).zip(said) {
-            now = now + Span(later);
+            now = now + DurationMs(later);
             let Command::Transact(Transact { hash, step }) = command.clone() else { unreachable!() };
-            let proposal = Proposal { id: ProposalId(n), deadline: now + Span(1), command };
+            let proposal = Proposal { id: ProposalId(n), deadline: now + DurationMs(1), command };
             replica.apply(tick(now));
             let before = replica.state.transactions.all().get(&hash).cloned();
             let outcome = replica.apply(Batch { at: now, proposals: vec![proposal] }).remove(0);
@@ -603,12 +603,12 @@ proptest! {
     /// G4: a suspended journey goes on at most once, and only while its link is valid.
     #[test]
     fn a_journey_goes_on_once(said in vec((journey_command(), 0..20_000u64), 1..80)) {
-        let (mut replica, mut now) = (Replica::default(), Stamp(1));
-        let mut waiting: BTreeMap<TokenHash, Stamp> = BTreeMap::new();
+        let (mut replica, mut now) = (Replica::default(), Timestamp(1));
+        let mut waiting: BTreeMap<TokenHash, Timestamp> = BTreeMap::new();
         for (n, (command, later)) in (0..).zip(said) {
-            now = now + Span(later);
+            now = now + DurationMs(later);
             replica.apply(tick(now));
-            let proposal = Proposal { id: ProposalId(n), deadline: now + Span(1), command: command.clone() };
+            let proposal = Proposal { id: ProposalId(n), deadline: now + DurationMs(1), command: command.clone() };
             let is_known = |hash| replica.state.journeys.all().get(hash).is_some();
             match command {
                 Command::Suspend(Suspend { hash, life, .. }) => {
@@ -647,22 +647,22 @@ proptest! {
 /// G8: the number of counters is limited, and the one with the most failures is kept.
 #[test]
 fn at_capacity_the_counter_that_matters_least_is_given_up() {
-    let hour = Span::from_secs(3600);
+    let hour = DurationMs::from_secs(3600);
     let proposals = |names: std::ops::Range<usize>| {
         let fail = move |n: usize| Proposal {
             id: ProposalId(n as u128),
-            deadline: Stamp(1),
+            deadline: Timestamp(1),
             command: words::fail(&format!("k{n}"), 5, hour, hour),
         };
         names.map(fail).collect::<Vec<_>>()
     };
     let mut replica = Replica::default();
     let target = || words::fail("target", 5, hour, hour);
-    let twice = (0..2).map(|n| Proposal { id: ProposalId(1 << 70 | n), deadline: Stamp(1), command: target() });
-    replica.apply(Batch { at: Stamp(0), proposals: twice.collect() });
+    let twice = (0..2).map(|n| Proposal { id: ProposalId(1 << 70 | n), deadline: Timestamp(1), command: target() });
+    replica.apply(Batch { at: Timestamp(0), proposals: twice.collect() });
     for first in (0..MAX_ATTEMPTS + 100).step_by(1000) {
         let proposals = proposals(first..(first + 1000).min(MAX_ATTEMPTS + 100));
-        replica.apply(Batch { at: Stamp(0), proposals });
+        replica.apply(Batch { at: Timestamp(0), proposals });
     }
     let counters = replica.state.attempts.counters();
     assert_eq!(counters.len(), MAX_ATTEMPTS);
@@ -675,9 +675,9 @@ fn at_capacity_the_counter_that_matters_least_is_given_up() {
 fn a_subject_has_a_bounded_number_of_transactions() {
     let mut replica = Replica::default();
     let mut open = |name: &str, user: &str, at: u64| {
-        let command = words::open(name, user, "s", "w", Span::from_secs(180));
-        let proposal = Proposal { id: ProposalId(u128::from(at)), deadline: Stamp(at + 1), command };
-        let outcome = replica.apply(Batch { at: Stamp(at), proposals: vec![proposal] }).remove(0);
+        let command = words::open(name, user, "s", "w", DurationMs::from_secs(180));
+        let proposal = Proposal { id: ProposalId(u128::from(at)), deadline: Timestamp(at + 1), command };
+        let outcome = replica.apply(Batch { at: Timestamp(at), proposals: vec![proposal] }).remove(0);
         assert!(matches!(outcome, Outcome::Issued { .. }), "{outcome:?}");
         replica.state.transactions.clone()
     };
@@ -696,11 +696,11 @@ fn a_subject_has_a_bounded_number_of_transactions() {
 fn suspended_journeys_have_a_bounded_size() {
     let mut replica = Replica::default();
     let mut apply = |n: usize, command| {
-        let proposal = Proposal { id: ProposalId(n as u128), deadline: Stamp(2), command };
-        replica.apply(Batch { at: Stamp(1), proposals: vec![proposal] }).remove(0)
+        let proposal = Proposal { id: ProposalId(n as u128), deadline: Timestamp(2), command };
+        replica.apply(Batch { at: Timestamp(1), proposals: vec![proposal] }).remove(0)
     };
-    let suspend = |n: usize, bytes| words::suspend(&format!("l{n}"), bytes, Span::from_secs(60));
-    let full = Outcome::Refused(Refusal::Full);
+    let suspend = |n: usize, bytes| words::suspend(&format!("l{n}"), bytes, DurationMs::from_secs(60));
+    let full = Outcome::Rejected(Rejection::Full);
     assert_eq!(apply(0, suspend(0, MAX_JOURNEY_BYTES + 1)), full);
     let most = MAX_JOURNEYS_BYTES / MAX_JOURNEY_BYTES;
     for n in 1..=most {
@@ -716,12 +716,12 @@ fn suspended_journeys_have_a_bounded_size() {
 fn templates_go_with_their_tokens() {
     let issue = |n: u128| {
         let client = format!("client{n}");
-        let command = words::issue(&format!("a{n}"), &words::alpha(), &client, Span::from_secs(10));
-        Proposal { id: ProposalId(n), deadline: Stamp(1), command }
+        let command = words::issue(&format!("a{n}"), &words::alpha(), &client, DurationMs::from_secs(10));
+        Proposal { id: ProposalId(n), deadline: Timestamp(1), command }
     };
     let (mut replica, mut fresh) = (Replica::default(), Replica::default());
-    replica.apply(Batch { at: Stamp(0), proposals: (0..1000).map(issue).collect() });
-    let end = Stamp(PROPOSAL_WINDOW_MS);
+    replica.apply(Batch { at: Timestamp(0), proposals: (0..1000).map(issue).collect() });
+    let end = Timestamp(PROPOSAL_WINDOW_MS);
     replica.apply(tick(end));
     fresh.apply(tick(end));
     assert_eq!(replica.state, fresh.state);
@@ -734,17 +734,17 @@ fn outcomes_are_kept_while_a_retry_can_arrive() {
     let put = |n: u128| {
         let write = words::put(realm.clone(), Precondition::Any, "{}", Vec::new(), false);
         let command = Command::WriteDocuments(WriteDocuments(vec![write]));
-        Proposal { id: ProposalId(n), deadline: Stamp(PROPOSAL_WINDOW_MS), command }
+        Proposal { id: ProposalId(n), deadline: Timestamp(PROPOSAL_WINDOW_MS), command }
     };
     let mut replica = Replica::default();
     let written =
-        |replica: &mut Replica, at, n| replica.apply(Batch { at: Stamp(at), proposals: vec![put(n)] }).remove(0);
+        |replica: &mut Replica, at, n| replica.apply(Batch { at: Timestamp(at), proposals: vec![put(n)] }).remove(0);
     let first: Vec<Outcome> = (0..5000).map(|n| written(&mut replica, 0, n)).collect();
     let mut replica = replica.through_a_snapshot();
     let last = PROPOSAL_WINDOW_MS - 1;
     let again: Vec<Outcome> = (0..5000).map(|n| written(&mut replica, last, n)).collect();
     assert!(first == again, "every one of them");
-    assert_eq!(written(&mut replica, PROPOSAL_WINDOW_MS, 0), Outcome::Refused(Refusal::Untimely));
-    replica.apply(tick(Stamp(PROPOSAL_WINDOW_MS)));
+    assert_eq!(written(&mut replica, PROPOSAL_WINDOW_MS, 0), Outcome::Rejected(Rejection::Untimely));
+    replica.apply(tick(Timestamp(PROPOSAL_WINDOW_MS)));
     assert!(replica.state.documents.outcomes().is_empty());
 }

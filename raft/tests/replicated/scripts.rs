@@ -27,7 +27,7 @@
 //! | `login s1 demo [max=7200] [idle=1800]`, `touch`, `logout` | a session                                           |
 //! | `open t1 demo with=s1 for=w1 [life=180]`, `begin t1 s1`, `complete t1 s1`, `use t1 w1` | a transaction          |
 //! | `suspend l1 100 [life=300]`, `resume l1`                | a journey with a state of 100 bytes waits for a link  |
-//! | `put Kind:id [if=absent|present|rN] [refs=Kind:id,…] [fence] [{json}]`, `delete Kind:id [if=…]`, `keep Kind:id if=…` | documents; `+` joins writes that go all or none |
+//! | `put Kind:id [if=absent|present|rN] [refs=Kind:id,…] [generation] [{json}]`, `delete Kind:id [if=…]`, `keep Kind:id if=…` | documents; `+` joins writes that go all or none |
 //! | `delete-realm /alpha [if=…]`, `tick`                    |                                                       |
 //! | `active a1`, `refreshes r1`, `session s1`, `stage t1`, `waits l1`, `blacklisted j1`, `revoked c1`, `get Kind:id`, `held`, `clock` | ask                 |
 //!
@@ -35,7 +35,8 @@
 
 use crate::support::{replica::Replica, words};
 use quorate_raft::{
-    Batch, Command, DocumentKey, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal, Seq, Span, Stamp, State,
+    Batch, Command, DocumentKey, DurationMs, Kind, LogPosition, Outcome, Proposal, ProposalId, RealmPath, Rejection,
+    State, Timestamp,
     documents::{Change, Precondition, RemoveRealm, Write, WriteDocuments},
     grant_sets::{NewToken, devices::DeviceStep},
     journeys::Resume,
@@ -101,7 +102,7 @@ struct Story {
     restarted: Replica,
     attempts: u128,
     /// Deadlines of named attempts: a copy has the same deadline as the first proposal.
-    deadlines: BTreeMap<ProposalId, Stamp>,
+    deadlines: BTreeMap<ProposalId, Timestamp>,
 }
 
 impl Story {
@@ -148,7 +149,7 @@ impl Story {
     }
 
     /// Returns whether the line is a question. If so, writes the result to `result`.
-    fn ask(&mut self, at: Stamp, words: &[&str], result: &mut String) -> bool {
+    fn ask(&mut self, at: Timestamp, words: &[&str], result: &mut String) -> bool {
         let [verb, rest @ ..] = words else { return false };
         if ![
             "active",
@@ -224,7 +225,7 @@ impl Story {
             "get" => match documents.get(&key(&realm(rest), what)) {
                 Some(found) => {
                     let body = String::from_utf8_lossy(&found.body);
-                    format!("{body}, revision {}, fence {}", place(found.revision), place(found.fence))
+                    format!("{body}, revision {}, generation {}", place(found.revision), place(found.generation))
                 }
                 None => "nothing".into(),
             },
@@ -251,10 +252,10 @@ impl Story {
         })
     }
 
-    fn proposal(&mut self, story: &str, at: Stamp, words: &[&str]) -> Proposal {
+    fn proposal(&mut self, story: &str, at: Timestamp, words: &[&str]) -> Proposal {
         let id = self.attempt(words.iter().find_map(|word| word.strip_prefix('#')));
         let command = command(words).unwrap_or_else(|| panic!("{story}: nobody understands {words:?}"));
-        let latest = at.max(self.steady.clock.now()) + Span(PROPOSAL_WINDOW_MS);
+        let latest = at.max(self.steady.clock.now()) + DurationMs(PROPOSAL_WINDOW_MS);
         let deadline = option(words, "by").map_or(latest, timestamp);
         let deadline = *self.deadlines.entry(id).or_insert(deadline);
         Proposal { id, deadline, command }
@@ -266,10 +267,11 @@ fn command(words: &[&str]) -> Option<Command> {
     let what = rest.first().copied().unwrap_or_default();
     let whose = rest.get(1).copied().unwrap_or_default();
     let realm = realm(rest);
-    let span = |name, default| option(rest, name).map_or(Span::from_secs(default), |text| Span(timestamp(text).0));
+    let duration =
+        |name, default| option(rest, name).map_or(DurationMs::from_secs(default), |text| DurationMs(timestamp(text).0));
     let until = || option(rest, "until").map(timestamp);
     let new_token = || {
-        let (issued_token, ttl) = (rest.iter().skip_while(|word| **word != "->").nth(1)?, span("ttl", 3600));
+        let (issued_token, ttl) = (rest.iter().skip_while(|word| **word != "->").nth(1)?, duration("ttl", 3600));
         Some(match issued_token.strip_prefix("jwt:") {
             Some(jti) => NewToken::ClientBased { jti: words::hash(jti), ttl },
             None => NewToken::Opaque(words::new_access(issued_token, &realm, whose, "demo", ttl)),
@@ -278,7 +280,8 @@ fn command(words: &[&str]) -> Option<Command> {
     Some(match *verb {
         "tick" => Command::Tick,
         "issue" => {
-            let issue = words::issue_of(option(rest, "grant").unwrap_or(what), what, &realm, whose, span("ttl", 3600));
+            let issue =
+                words::issue_of(option(rest, "grant").unwrap_or(what), what, &realm, whose, duration("ttl", 3600));
             match option(rest, "once") {
                 Some(once) => words::once(once, until()?, issue),
                 None => issue,
@@ -287,7 +290,7 @@ fn command(words: &[&str]) -> Option<Command> {
         "code" => {
             let grant = option(rest, "grant").unwrap_or(what);
             let (redirect, pkce) = (option(rest, "redirect"), option(rest, "pkce"));
-            words::code(what, words::authorization(grant, &realm, whose, redirect, pkce), span("ttl", 60))
+            words::code(what, words::authorization(grant, &realm, whose, redirect, pkce), duration("ttl", 60))
         }
         "redeem" => {
             let (redirect, verifier) = (option(rest, "redirect"), option(rest, "verifier"));
@@ -299,14 +302,14 @@ fn command(words: &[&str]) -> Option<Command> {
         }
         "refresh" => {
             let next = (!rest.contains(&"keep")).then(|| life(rest));
-            words::refresh(what, &realm, whose, next, span("grace", 0), new_token()?)
+            words::refresh(what, &realm, whose, next, duration("grace", 0), new_token()?)
         }
         "start" if rest.contains(&"->") => {
             let authorization = words::authorization(option(rest, "grant").unwrap_or(what), &realm, whose, None, None);
             let refresh = option(rest, "refresh").map(|name| words::new_refresh(name, life(rest)));
             words::start_grant(what, authorization, new_token()?, refresh)
         }
-        "device" => words::open_device(what, option(rest, "user")?, whose, span("every", 5), span("ttl", 300)),
+        "device" => words::open_device(what, option(rest, "user")?, whose, duration("every", 5), duration("ttl", 300)),
         "allow" => {
             let authorization = words::authorization(what, &realm, "tv", None, None);
             words::device(what, DeviceStep::Decide(Some(authorization)))
@@ -317,11 +320,11 @@ fn command(words: &[&str]) -> Option<Command> {
         "revoke-grant" => words::revoke_grant(what, until()?),
         "blacklist" => words::blacklist(what, until()?),
         "spend" => words::spend(what, until()?),
-        "login" => words::login(what, &realm, whose, span("max", 7200), span("idle", 1800)),
+        "login" => words::login(what, &realm, whose, duration("max", 7200), duration("idle", 1800)),
         "touch" => Command::TouchSession(TouchSession(words::hash(what))),
         "logout" => Command::DestroySession(DestroySession(words::hash(what))),
         "start" => {
-            let data = words::session(&realm, whose, span("max", 7200), span("idle", 1800));
+            let data = words::session(&realm, whose, duration("max", 7200), duration("idle", 1800));
             let quota = match option(rest, "quota") {
                 Some(quota) => Some(self::quota(quota)?),
                 None => None,
@@ -335,14 +338,14 @@ fn command(words: &[&str]) -> Option<Command> {
         "logout-all" => Command::DestroySessionsOf(DestroySessionsOf(words::user(&realm, what))),
         "fail" => {
             let limit = option(rest, "limit").map_or(Some(3), |limit| limit.parse().ok())?;
-            words::fail(what, limit, span("window", 60), span("pause", 300))
+            words::fail(what, limit, duration("window", 60), duration("pause", 300))
         }
         "pass" => words::pass(what, option(rest, "unless")),
-        "open" => words::open(what, whose, option(rest, "with")?, option(rest, "for")?, span("life", 180)),
+        "open" => words::open(what, whose, option(rest, "with")?, option(rest, "for")?, duration("life", 180)),
         "begin" => words::transact(what, Next::Begin(words::hash(whose))),
         "complete" => words::transact(what, Next::Complete(words::hash(whose))),
         "use" => words::transact(what, Next::Use(words::hash(whose))),
-        "suspend" => words::suspend(what, whose.parse().ok()?, span("life", 300)),
+        "suspend" => words::suspend(what, whose.parse().ok()?, duration("life", 300)),
         "resume" => Command::Resume(Resume(words::hash(what))),
         "put" | "delete" | "keep" => {
             let writes = words.split(|word| *word == "+").map(write).collect::<Option<_>>()?;
@@ -357,10 +360,10 @@ fn command(words: &[&str]) -> Option<Command> {
 }
 
 /// Parses the lifetime of a refresh token: a day, unless `life` says otherwise.
-fn life(rest: &[&str]) -> Option<Span> {
+fn life(rest: &[&str]) -> Option<DurationMs> {
     match option(rest, "life") {
         Some("never") => None,
-        life => Some(life.map_or(Span::from_secs(86_400), |text| Span(timestamp(text).0))),
+        life => Some(life.map_or(DurationMs::from_secs(86_400), |text| DurationMs(timestamp(text).0))),
     }
 }
 
@@ -383,7 +386,7 @@ fn condition(rest: &[&str]) -> Option<Precondition> {
         None => Precondition::Any,
         Some("absent") => Precondition::Absent,
         Some("present") => Precondition::Present,
-        Some(revision) => Precondition::Revision(Seq::new(revision.strip_prefix('r')?.parse().ok()?, 0)),
+        Some(revision) => Precondition::Revision(LogPosition::new(revision.strip_prefix('r')?.parse().ok()?, 0)),
     })
 }
 
@@ -396,7 +399,7 @@ fn write(words: &[&str]) -> Option<Write> {
     let references = references.map(|text| self::key(&realm, text)).collect();
     let body = rest.iter().find(|word| word.starts_with('{')).copied().unwrap_or("{}");
     match *verb {
-        "put" => Some(words::put(key, when, body, references, rest.contains(&"fence"))),
+        "put" => Some(words::put(key, when, body, references, rest.contains(&"generation"))),
         "delete" => Some(words::delete(key, when)),
         "keep" => Some(Write { key, when, change: Change::Keep }),
         _ => None,
@@ -426,23 +429,23 @@ fn key(realm: &RealmPath, text: &str) -> DocumentKey {
 }
 
 /// Parses seconds with up to three decimals.
-fn timestamp(text: &str) -> Stamp {
+fn timestamp(text: &str) -> Timestamp {
     let (whole, thousandths) = text.split_once('.').unwrap_or((text, "0"));
     let number = |text: &str| text.parse::<u64>().unwrap_or_else(|_| panic!("{text} is not a time"));
-    Stamp(number(whole) * 1000 + number(&format!("{thousandths:0<3}")))
+    Timestamp(number(whole) * 1000 + number(&format!("{thousandths:0<3}")))
 }
 
-fn second(at: Stamp) -> String {
+fn second(at: Timestamp) -> String {
     match at.0 % 1000 {
         0 => format!("@{}", at.secs()),
         rest => format!("@{}.{rest:03}", at.secs()),
     }
 }
 
-fn place(Seq(seq): Seq) -> String {
-    match seq & 0xffff {
-        0 => format!("r{}", seq >> 16),
-        position => format!("r{}.{position}", seq >> 16),
+fn place(LogPosition(log_position): LogPosition) -> String {
+    match log_position & 0xffff {
+        0 => format!("r{}", log_position >> 16),
+        position => format!("r{}.{position}", log_position >> 16),
     }
 }
 
@@ -455,28 +458,31 @@ fn tell(outcome: &Outcome) -> String {
         Outcome::Done => "done".into(),
         Outcome::Issued { issued, expires } => format!("issued {}, until {}", second(*issued), second(*expires)),
         Outcome::Written(revisions) => {
-            format!("written, {}", revisions.iter().map(|&seq| place(seq)).collect::<Vec<_>>().join(" "))
+            format!(
+                "written, {}",
+                revisions.iter().map(|&log_position| place(log_position)).collect::<Vec<_>>().join(" ")
+            )
         }
-        Outcome::Refused(refusal) => match refusal {
-            Refusal::UnknownCode => "code is unknown".into(),
-            Refusal::OtherClient => "belongs to another client".into(),
-            Refusal::Expired => "code has expired".into(),
-            Refusal::Replayed => "used before, or revoked; so are its tokens".into(),
-            Refusal::OtherRedirect => "redirect_uri differs; the code is spent".into(),
-            Refusal::MissingVerifier => "code_verifier is missing".into(),
-            Refusal::WrongVerifier => "code_verifier does not match; the code is spent".into(),
-            Refusal::UnknownToken => "token is unknown".into(),
-            Refusal::UnknownSession => "session is unknown".into(),
-            Refusal::Full => "full".into(),
-            Refusal::Exists(key) => format!("{} exists", named(key)),
-            Refusal::Missing(key) => format!("{} does not exist", named(key)),
-            Refusal::Stale { key, found } => format!("{} has revision {}", named(key), place(*found)),
-            Refusal::Referenced { key, by } => format!("{} is needed by {}", named(key), named(by)),
-            Refusal::Dangling(key) => format!("needs {}, which does not exist", named(key)),
-            Refusal::Untimely => "not at this time".into(),
-            Refusal::Quota => "has as many sessions as it may have".into(),
-            Refusal::Paused => "too many failures".into(),
-            Refusal::Protected(key) => format!("{} does not go by itself", named(key)),
+        Outcome::Rejected(rejection) => match rejection {
+            Rejection::UnknownCode => "code is unknown".into(),
+            Rejection::OtherClient => "belongs to another client".into(),
+            Rejection::Expired => "code has expired".into(),
+            Rejection::Replayed => "used before, or revoked; so are its tokens".into(),
+            Rejection::OtherRedirect => "redirect_uri differs; the code is spent".into(),
+            Rejection::MissingVerifier => "code_verifier is missing".into(),
+            Rejection::WrongVerifier => "code_verifier does not match; the code is spent".into(),
+            Rejection::UnknownToken => "token is unknown".into(),
+            Rejection::UnknownSession => "session is unknown".into(),
+            Rejection::Full => "full".into(),
+            Rejection::Exists(key) => format!("{} exists", named(key)),
+            Rejection::Missing(key) => format!("{} does not exist", named(key)),
+            Rejection::Stale { key, found } => format!("{} has revision {}", named(key), place(*found)),
+            Rejection::Referenced { key, by } => format!("{} is needed by {}", named(key), named(by)),
+            Rejection::Dangling(key) => format!("needs {}, which does not exist", named(key)),
+            Rejection::Untimely => "not at this time".into(),
+            Rejection::Quota => "has as many sessions as it may have".into(),
+            Rejection::Paused => "too many failures".into(),
+            Rejection::Protected(key) => format!("{} does not go by itself", named(key)),
         },
     }
 }

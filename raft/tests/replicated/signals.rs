@@ -3,8 +3,8 @@
 
 use crate::support::replica::Replica;
 use quorate_raft::{
-    Batch, Command, Committed, DocumentKey, GrantId, Kind, Outcome, Precondition, Proposal, ProposalId, RealmPath,
-    Refusal, Seq, SessionData, Signals, Span, Stamp, State, TokenHash, Write,
+    Batch, Command, Committed, DocumentKey, DurationMs, GrantId, Kind, LogPosition, Outcome, Precondition, Proposal,
+    ProposalId, RealmPath, Rejection, SessionData, Signals, State, Timestamp, TokenHash, Write,
     actor_set::Clock,
     actors::Reported,
     blacklist::BlacklistJti,
@@ -34,13 +34,13 @@ impl Story {
     fn proposals(&mut self, commands: Vec<Command>) -> Vec<Proposal> {
         let proposal = |command| {
             self.ids += 1;
-            Proposal { id: ProposalId(self.ids), deadline: Stamp(self.now + 60_000), command }
+            Proposal { id: ProposalId(self.ids), deadline: Timestamp(self.now + 60_000), command }
         };
         commands.into_iter().map(proposal).collect()
     }
 
     fn apply(&mut self, proposals: Vec<Proposal>) -> Vec<Outcome> {
-        let batch = Batch { at: Stamp(self.now), proposals };
+        let batch = Batch { at: Timestamp(self.now), proposals };
         let outcomes = self.steady.apply(batch.clone());
         self.restarted = self.restarted.through_a_snapshot();
         assert_eq!(self.restarted.apply(batch.clone()), outcomes);
@@ -101,16 +101,17 @@ fn issue(n: u8) -> Command {
     let template = Arc::new(Template {
         realm: root(),
         client: "shop".into(),
-        client_fence: Seq(1),
+        client_generation: LogPosition(1),
         owner: "shop".into(),
-        owner_fence: None,
+        owner_generation: None,
         scope: Vec::new(),
         grant_type: "".into(),
         issuer: "".into(),
         audit_process: 0,
         extra: "".into(),
     });
-    let access = NewAccess { hash: TokenHash([n; 32]), template, auth_time: 0, audit_counter: 0, ttl: Span(1 << 40) };
+    let access =
+        NewAccess { hash: TokenHash([n; 32]), template, auth_time: 0, audit_counter: 0, ttl: DurationMs(1 << 40) };
     Command::IssueAccess(IssueAccess { hint: n, grant: GrantId([n; 20]), access })
 }
 
@@ -124,7 +125,7 @@ fn revoked(n: u8) -> Fact {
 }
 
 fn announce(n: u8) -> Command {
-    let revocation = Revocation::Jti(BlacklistJti { jti: TokenHash([n; 32]), until: Stamp(1 << 40) });
+    let revocation = Revocation::Jti(BlacklistJti { jti: TokenHash([n; 32]), until: Timestamp(1 << 40) });
     Command::Announce(Box::new(Announce { revocation, event: Event { realm: root(), fact: revoked(n) } }))
 }
 
@@ -132,12 +133,12 @@ fn sign_in(n: u8) -> Command {
     let data = Arc::new(SessionData {
         realm: root(),
         subject: key(Kind::User, "ann"),
-        fence: Seq(1),
+        generation: LogPosition(1),
         name: "Ann".into(),
         universal_id: "".into(),
         auth_level: 0,
-        max_life: Span(9000),
-        max_idle: Span(9000),
+        max_life: DurationMs(9000),
+        max_idle: DurationMs(9000),
         properties: Default::default(),
     });
     Command::CreateSession(CreateSession { hash: TokenHash([n; 32]), data })
@@ -192,7 +193,7 @@ fn a_copy_neither_tells_twice_nor_opens_a_stream_again() {
     story.entry(vec![step(2, StreamStep::Close)]);
     assert_eq!(story.apply(proposals), [const { Outcome::Done }; 4]);
     assert_eq!((story.feed().last(), story.feed().streams().len()), (2, 1));
-    assert_eq!(story.entry(vec![step(1, StreamStep::Verify(None))]), [Outcome::Refused(Refusal::Paused)]);
+    assert_eq!(story.entry(vec![step(1, StreamStep::Verify(None))]), [Outcome::Rejected(Rejection::Paused)]);
 }
 
 #[test]
@@ -206,7 +207,7 @@ fn g8_an_event_goes_when_all_streams_have_it_or_when_it_is_old() {
     assert_eq!(streams.values().map(|stream| stream.position).collect::<Vec<_>>(), [3, 1]);
     assert_eq!(streams[&StreamId(2)].acknowledged, [3].into());
     story.wait(EVENT_AGE_MS - 1);
-    assert_eq!((story.feed().held(), story.steady.state.next_expiration()), (2, Some(Stamp(EVENT_AGE_MS))));
+    assert_eq!((story.feed().held(), story.steady.state.next_expiration()), (2, Some(Timestamp(EVENT_AGE_MS))));
     story.wait(1);
     assert_eq!((story.feed().held(), story.feed().dropped()), (0, 3));
     assert_eq!(story.feed().streams()[&StreamId(2)].position, 1, "so it can be told that it is behind");
@@ -217,7 +218,7 @@ fn g8_at_the_limit_the_busiest_realm_loses_its_oldest_events() {
     let mut story = Story::default();
     story.entry(vec![open(1), open_in("/busy", 2), announce(1)]);
     let busy = Event { realm: "/busy".into(), fact: Fact::TokensRevoked(Whose::Realm) };
-    let report = Reported { place: 0, at: Stamp(1), report: Report::Event(busy) };
+    let report = Reported { place: 0, at: Timestamp(1), report: Report::Event(busy) };
     let signals = &mut story.steady.state.signals;
     signals.apply(Vec::new(), vec![report; MAX_EVENTS as usize + 600], &mut []);
     let busy = &signals.feeds()[&RealmPath::from("/busy")];
@@ -235,7 +236,7 @@ fn a_paused_stream_keeps_events_and_a_disabled_one_does_not() {
         step(1, StreamStep::Change { revision, status, settings: "".into() })
     };
     let outcomes = story.entry(vec![set(&story, Status::Paused), announce(1), set(&story, Status::Disabled)]);
-    assert!(matches!(outcomes[2], Outcome::Refused(Refusal::Stale { .. })), "{outcomes:?}");
+    assert!(matches!(outcomes[2], Outcome::Rejected(Rejection::Stale { .. })), "{outcomes:?}");
     assert_eq!(story.facts(), [revoked(1)]);
     story.entry(vec![set(&story, Status::Disabled), announce(2)]);
     story.entry(vec![set(&story, Status::Enabled), announce(3)]);
@@ -266,7 +267,8 @@ fn a_new_generation_is_reported_and_a_rejected_write_is_not() {
         write([put(ann, r#"{"username":"Ann","userpassword":"2"}"#, &[], true)]),
         write([put(group.clone(), "{}", &[], true)]),
     ]);
-    let moved = |set: &str| Fact::PolicyChanged { set: set.into(), policy: Some("p".into()), revision: Seq::new(2, 1) };
+    let moved =
+        |set: &str| Fact::PolicyChanged { set: set.into(), policy: Some("p".into()), revision: LogPosition::new(2, 1) };
     let expected = [
         moved("a"),
         moved("b"),
@@ -284,7 +286,7 @@ fn streams_are_limited_and_end_with_their_receiver_or_realm() {
     let (api, realm) = (key(Kind::OAuth2Client, "api"), key(Kind::Realm, "/a"));
     story.entry(vec![write([put(api.clone(), "{}", &[], false), put(realm, "{}", &[], false)]), open_in("/a", 99)]);
     let outcomes = story.entry((0..=MAX_STREAMS_OF as u128).map(open).collect());
-    assert_eq!(outcomes[MAX_STREAMS_OF - 1..], [Outcome::Done, Outcome::Refused(Refusal::Quota)]);
+    assert_eq!(outcomes[MAX_STREAMS_OF - 1..], [Outcome::Done, Outcome::Rejected(Rejection::Quota)]);
     story.entry(vec![write([delete(api)])]);
     assert_eq!(story.steady.state.signals.feeds().keys().collect::<Vec<_>>(), [&RealmPath::from("/a")]);
     story.entry(vec![Command::DeleteRealm("/a".into())]);

@@ -5,7 +5,7 @@ use crate::server::config::backups::Schedule;
 use quorate_app::app::{AppState, WriteError, put};
 use quorate_base::host;
 use quorate_cluster::ClusterId;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -24,7 +24,7 @@ pub struct Ledger {
     /// Last backup that passed its check.
     pub latest: Option<Latest>,
     #[serde(skip)]
-    revision: Seq,
+    revision: LogPosition,
 }
 
 /// Backup that passed its check.
@@ -63,7 +63,8 @@ impl Ledger {
         let former = app.views().entry(&key());
         let when = former.map_or(Precondition::Absent, |former| Precondition::Revision(former.document.revision));
         let series = u64::from_be_bytes(host::random());
-        let ledger = Self { cluster: cluster.to_string(), series, since: now, latest: None, revision: Seq::default() };
+        let ledger =
+            Self { cluster: cluster.to_string(), series, since: now, latest: None, revision: LogPosition::default() };
         Ok(Self { revision: ledger.write(app, when).await?, ..ledger })
     }
 
@@ -73,7 +74,7 @@ impl Ledger {
         Self { latest: Some(latest), ..self }.write(app, when).await.map(drop)
     }
 
-    async fn write(&self, app: &AppState, when: Precondition) -> Result<Seq, WriteError> {
+    async fn write(&self, app: &AppState, when: Precondition) -> Result<LogPosition, WriteError> {
         let revisions = app.write(vec![put(key(), when, &json!(self), Vec::new(), false)]).await?;
         Ok(revisions.first().copied().unwrap_or_default())
     }

@@ -32,7 +32,7 @@ pub(super) const CHECKSUM: &str = ".sha256";
 pub(super) type Pieces<'p> = LocalBoxStream<'p, io::Result<Bytes>>;
 
 /// Place of backups.
-pub struct Place(Store);
+pub struct BackupTarget(Store);
 
 enum Store {
     Folder(Folder),
@@ -67,7 +67,7 @@ impl Tally {
     }
 }
 
-impl Place {
+impl BackupTarget {
     /// Prepares the place that the settings name. Does not reach it yet.
     ///
     /// # Errors
@@ -169,7 +169,7 @@ impl Place {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for BackupTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Store::Folder(Folder(path)) => path.display().fmt(f),

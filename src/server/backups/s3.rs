@@ -18,8 +18,8 @@ use quorate_app::app::{tls::roots, web_client::WebClient};
 use quorate_base::{
     host,
     text::{
+        egress::EgressPolicy,
         hex,
-        reach::Reach,
         xml::{Xml, XmlElement},
     },
 };
@@ -95,7 +95,7 @@ fn refusal(method: &str, answer: &Response<Bytes>) -> io::Error {
 impl Bucket {
     /// Prepares a client.
     pub fn new(settings: &BucketSettings) -> io::Result<Self> {
-        let client = WebClient::new(roots::system_and(settings.ca.as_deref())?, Reach::Anywhere, "no address");
+        let client = WebClient::new(roots::system_and(settings.ca.as_deref())?, EgressPolicy::Anywhere, "no address");
         Ok(Self { settings: settings.clone(), client })
     }
 

@@ -5,7 +5,7 @@ use crate::server::{
     backups::{
         drill,
         name::Name,
-        place::{Found, Place},
+        place::{BackupTarget, Found},
     },
     config::Config,
     operate::failed,
@@ -91,9 +91,9 @@ pub fn run(command: &Backups) -> Exit {
     done.map_or_else(|error| failed(&*error), |()| Exit::Done)
 }
 
-fn place(config: &Config) -> Outcome<Place> {
+fn place(config: &Config) -> Outcome<BackupTarget> {
     let unset = "`backups.place` is not set: pass a node's settings with --config or as variables";
-    Ok(Place::open(config.backups.as_ref().ok_or(unset)?)?)
+    Ok(BackupTarget::open(config.backups.as_ref().ok_or(unset)?)?)
 }
 
 fn age(name: Name) -> String {
@@ -104,7 +104,7 @@ fn age(name: Name) -> String {
     }
 }
 
-async fn list(place: &Place, check: bool) -> Outcome {
+async fn list(place: &BackupTarget, check: bool) -> Outcome {
     let (all, mut damaged) = (place.list().await?, 0);
     if all.is_empty() {
         println!("no backups in {place}");
@@ -126,7 +126,7 @@ async fn list(place: &Place, check: bool) -> Outcome {
     if damaged == 0 { Ok(()) } else { Err(format!("damaged backups: {damaged}").into()) }
 }
 
-async fn fetch(place: &Place, name: Option<Name>, file: &Path) -> Outcome {
+async fn fetch(place: &BackupTarget, name: Option<Name>, file: &Path) -> Outcome {
     let about = |error: &dyn Error| format!("{}: {error}", file.display());
     if file.symlink_metadata().is_ok() {
         return Err(format!("{} exists already", file.display()).into());

@@ -1,7 +1,7 @@
 //! Settings for scheduled backups.
 
 use super::{reader::Reader, tls::check_certificates};
-use quorate_base::{secret::Secret, text::reach};
+use quorate_base::{secret::Secret, text::egress};
 use std::{
     net::IpAddr,
     path::{self, Path, PathBuf},
@@ -165,7 +165,7 @@ fn bucket(reader: &mut Reader<'_>, name: &str, prefix: String) -> Option<BucketS
 }
 
 fn is_loopback(url: &Url) -> bool {
-    let host = reach::name(url).unwrap_or_default().trim_matches(['[', ']']);
+    let host = egress::name(url).unwrap_or_default().trim_matches(['[', ']']);
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 

@@ -2,7 +2,7 @@
 
 use super::reader::Reader;
 use quorate_app::app::login_limits::AttemptLimits;
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use std::{num::NonZeroUsize, time::Duration};
 
 /// Timing of Raft. Validated: `election_min` is at least three times `heartbeat`, and `election_max` is greater than
@@ -86,7 +86,7 @@ pub(super) fn attempt_limits(reader: &mut Reader<'_>) -> Option<AttemptLimits> {
     let pair = count("attempts.per_account_and_address");
     let address = count("attempts.per_address");
     let account = count("attempts.per_account");
-    let mut seconds = |key| reader.number(key, 1..=86_400).map(Span::from_secs);
+    let mut seconds = |key| reader.number(key, 1..=86_400).map(DurationMs::from_secs);
     let window = seconds("attempts.window_seconds");
     let account_window = seconds("attempts.account_window_seconds");
     let pause = seconds("attempts.pause_seconds");
@@ -113,8 +113,8 @@ mod tests {
         assert_eq!(u64::from(per_account_and_address), said("attempts.per_account_and_address"));
         assert_eq!(u64::from(per_address), said("attempts.per_address"));
         assert_eq!(u64::from(per_account), said("attempts.per_account"));
-        assert_eq!(window, Span::from_secs(said("attempts.window_seconds")));
-        assert_eq!(account_window, Span::from_secs(said("attempts.account_window_seconds")));
-        assert_eq!(pause, Span::from_secs(said("attempts.pause_seconds")));
+        assert_eq!(window, DurationMs::from_secs(said("attempts.window_seconds")));
+        assert_eq!(account_window, DurationMs::from_secs(said("attempts.account_window_seconds")));
+        assert_eq!(pause, DurationMs::from_secs(said("attempts.pause_seconds")));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{reader::Reader, tls::check_certificates};
 use quorate_app::scripts::http::outgoing;
-use quorate_base::text::reach::AllowedHost;
+use quorate_base::text::egress::AllowedHost;
 use std::path::PathBuf;
 use url::Url;
 

@@ -123,7 +123,7 @@ async fn session(call: &Call<'_>) -> Option<Session> {
             drop(request.reply.send(answered.unwrap_or(refused)));
         }
     });
-    let (front, token) = (call.app.front(), call.consistent?.presented_token(call.request)?);
+    let (front, token) = (call.app.site(), call.consistent?.presented_token(call.request)?);
     let url = BaseUrl::in_realm(call.app, call.realm, call.request).deployment();
     let base = url.strip_suffix(front.context_path.as_str()).unwrap_or(url.as_str());
     Some(Session::borrowed(Transport::Local(sender), base, &front.context_path, &front.cookie_name, token))

@@ -15,7 +15,7 @@ use quorate_pages::{
     moment,
     sharing::{RequestRow, ResourceCard, ShareRow, SharingSections},
 };
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 
 /// Number of resources on one page, and of requests.
 const PAGE: usize = 20;
@@ -72,7 +72,7 @@ impl AccountVisit<'_> {
                 resource: resource.name().to_owned(),
                 party: request.party.clone(),
                 scopes: request.scopes.iter().cloned().collect(),
-                when: moment(Stamp(request.at)),
+                when: moment(Timestamp(request.at)),
             })
         });
         let link = |from: usize| format!("{}?from={from}#sharing", self.path());

@@ -119,7 +119,7 @@ pub async fn receive(
     let next = found.into_iter().find(|found| found.name == name);
     let next = next.map(|found| found.provider.settings.after_form_post.clone());
     let next = next.filter(|next| !next.is_empty());
-    let next = next.unwrap_or_else(|| format!("{}/UI/Login", app.front().context_path));
+    let next = next.unwrap_or_else(|| format!("{}/UI/Login", app.site().context_path));
     response::redirect(StatusCode::SEE_OTHER, &response::with_query(next, [("state", &*state), (POSTED, &*entry)]))
 }
 
@@ -165,7 +165,7 @@ impl Login<'_> {
 
     fn cookie(&self, name: String, value: String, life: Duration) -> Cookie<'static> {
         let crate::web::Visit { app, http, .. } = &self.visit;
-        let path = Some(app.front().context_path.as_str()).filter(|path| !path.is_empty()).unwrap_or("/").to_owned();
+        let path = Some(app.site().context_path.as_str()).filter(|path| !path.is_empty()).unwrap_or("/").to_owned();
         let cookie = Cookie::build(name, value).path(path).http_only(true).max_age(life);
         let mut cookie = cookie.same_site(SameSite::Lax).secure(cookies::is_secure(app, http)).finish();
         if life.is_zero() {

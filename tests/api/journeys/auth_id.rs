@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use quorate_app::{app::put, testing};
 use quorate_authn::journey::auth_id::{MAX_AUTH_ID_BYTES, MAX_STATE_BYTES, open};
 use quorate_crypto::keys::RING;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Stamp};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Timestamp};
 use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
 
@@ -178,7 +178,7 @@ async fn a_step_of_another_cluster_is_refused() {
     let ring = DocumentKey::new(&RealmPath::root(), Kind::Keys, RING);
     stranger.write(vec![put(ring, Precondition::Present, &keys, Vec::new(), false)]).await.expect("is written");
     let step = auth_id(&server.start_journey("Example").await);
-    let now = Stamp(0);
+    let now = Timestamp(0);
     let refused = open(&stranger, &RealmPath::root(), &step, now).err().expect("not ours");
     assert_eq!(refused.message, "AuthId JWT Signature not valid");
     assert!(open(&server.app, &RealmPath::root(), &step, now).is_ok());

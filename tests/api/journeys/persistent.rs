@@ -144,7 +144,7 @@ async fn any_other_cookie_is_none() {
     assert!(!is_known(&with(&server, &good).await));
     plant(&server, &RealmPath::root(), json!({}), json!({})).await;
     assert!(is_known(&with(&server, &good).await));
-    // A cookie of a user who is inactive, or whose fence has changed.
+    // A cookie of a user who is inactive, or whose generation has changed.
     let demo = server.profile("demo");
     let mut inactive = demo.clone();
     inactive["inetUserStatus"] = json!(["Inactive"]);

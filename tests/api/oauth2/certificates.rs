@@ -75,14 +75,14 @@ pub(super) async fn setup() -> (TestServer, Authority) {
     let mut roots = RootCertStore::empty();
     roots.add(authority.1.der().clone()).expect("a CA");
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::new(default_provider()));
-    let guard = Guard {
+    let guard = LoginLimits {
         trusted_proxies: vec!["10.0.0.0/8".parse().expect("a network")],
         certificates: ClientCertificates {
             authorities: Some(verifier.build().expect("a verifier")),
             hosts: vec!["mtls.example.com".into()],
             revoked: Arc::default(),
         },
-        ..Guard::default()
+        ..LoginLimits::default()
     };
     let server = TestServer::for_oauth2_with(Options { login_limits: guard, ..Options::default() }).await;
     let settings = json!({"advancedOAuth2Config": {"tlsClientCertificateTrustedHeader": "X-Client-Cert"}});
@@ -260,7 +260,7 @@ async fn a_realm_can_insist_that_certificates_are_known_not_to_be_revoked() {
     let [good, lost] = [1, 2].map(|serial| authority.issue_to("app", serial));
     let parse = |pem: &str| RevocationLists::parse(pem.as_bytes(), std::slice::from_ref(authority.1.der()));
     let with = async |pem: Option<&str>| {
-        server.app.guard().certificates.revoked.store(pem.map(|pem| Arc::new(parse(pem).expect("lists"))));
+        server.app.login_limits().certificates.revoked.store(pem.map(|pem| Arc::new(parse(pem).expect("lists"))));
         let asked = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "app")];
         [
             server.post_with_certificate(Some(&good), &asked).await.status,

@@ -22,7 +22,7 @@ pub(super) async fn sign_in(server: &TestServer, upgraded: Option<Caller>) -> (S
         auth_level: 0,
         properties: BTreeMap::new(),
         from: None,
-        max_life: Some(Span::from_secs(600)),
+        max_life: Some(DurationMs::from_secs(600)),
         max_idle: None,
         upgraded,
     };

@@ -134,7 +134,7 @@ async fn a_client_signs_its_requests_with_its_secret() {
 async fn a_former_secret_counts_until_its_time() {
     let server = TestServer::for_oauth2().await;
     let former = server.app.passwords().hash("former").await.expect("hashes");
-    let until = server.app.views().now() + Span::from_secs(600);
+    let until = server.app.views().now() + DurationMs::from_secs(600);
     server.client("/alpha", "c", json!({ "_former": { "verifier": former, "until": until } })).await;
     let ask = async |secret: &str| {
         let pairs = [("grant_type", "client_credentials"), ("scope", "read"), ("client_id", "c")];

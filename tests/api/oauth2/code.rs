@@ -210,7 +210,7 @@ async fn owner_and_client_are_checked_when_the_code_is_redeemed() {
     server.write("/alpha", Kind::User, "demo", active.clone()).await;
     assert_eq!(server.redeem("c", &code, &[]).await.status, 200, "an edit that does not fence lets grants stand");
 
-    // The user's fence has changed, for example with a new password.
+    // The user's generation has changed, for example with a new password.
     let code = server.code(&session, "c", "read", &[]).await;
     server.app.write(vec![put(user, Precondition::Any, &active, vec![], true)]).await.expect("writes");
     assert_eq!(server.redeem("c", &code, &[]).await.oauth2_error(), refused);

@@ -37,7 +37,8 @@ const BY_CERTIFICATE: &str = "self_signed_tls_client_auth";
 
 impl Bank {
     async fn new(method: &str, advanced: Value) -> Self {
-        let guard = Guard { trusted_proxies: vec!["10.0.0.0/8".parse().expect("a network")], ..Guard::default() };
+        let guard =
+            LoginLimits { trusted_proxies: vec!["10.0.0.0/8".parse().expect("a network")], ..LoginLimits::default() };
         let server =
             TestServer::for_oauth2_with(Options { login_limits: guard, site: trial_front(), ..Options::default() })
                 .await;

@@ -7,7 +7,7 @@ use super::{
 use crate::support::{Options, Response, TestServer};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::{site::Compat, web_client::WebClient};
-use quorate_base::text::reach::Reach;
+use quorate_base::text::egress::EgressPolicy;
 use quorate_crypto::{
     jose::{KeySet, UnverifiedJwt},
     keys::Algorithm,
@@ -217,7 +217,7 @@ async fn keys_are_not_fetched_from_this_machine_however_it_is_spelled() {
     let (url, asked) = publish(vec![json!({ "keys": [jwk(&server, Algorithm::ES256)] }).to_string()]).await;
     assert_eq!(with_keys_at(&server, &url).await, 400, "without TLS");
     // The client of a real node: that of these tests reaches everything.
-    let client = WebClient::new(rustls::RootCertStore::empty(), Reach::Outside, "out of reach");
+    let client = WebClient::new(rustls::RootCertStore::empty(), EgressPolicy::Outside, "out of reach");
     for host in ["127.0.0.1", "127.1", "2130706433", "0x7f.0.0.1", "0177.0.0.1", "[::ffff:127.0.0.1]"] {
         let url: reqwest::Url = url.replace("127.0.0.1", host).parse().expect("a URL");
         assert_eq!(client.fetch(url.as_str(), "*/*", 4096).await.err().as_deref(), Some("out of reach"), "{host}");

@@ -3,7 +3,7 @@
 use super::*;
 use quorate_app::app::delete;
 use quorate_crypto::keys::ring::Label;
-use quorate_raft::Seq;
+use quorate_raft::LogPosition;
 use quorate_rest::agents::OAUTH2_CLIENT;
 
 fn group_key() -> DocumentKey {
@@ -78,7 +78,7 @@ async fn a_group_gives_and_takes_scopes_and_status() {
     let twice =
         [(); 2].map(|()| quorate_oauth2::settings::client::Client::of(server.app.views(), &"/alpha".into(), &entry));
     assert!(Arc::ptr_eq(&twice[0].0, &twice[1].0), "compiled once per revision of client and group");
-    assert!(twice[0].1 > Seq(0));
+    assert!(twice[0].1 > LogPosition(0));
 }
 
 /// Key rotation: new tokens use the new key. Old tokens stay valid until the old alias is removed.

@@ -79,7 +79,7 @@ async fn going_back_revives_nothing() {
     assert_eq!(back.json[CORE]["status"]["value"], "Inactive");
     let after = server.app.views().entry(&key).expect("a client");
     assert_eq!(after.json()["_verifier"].as_str(), Some(before.json()["_verifier"].as_str().expect("a verifier")));
-    assert_eq!(after.document.fence, before.document.fence);
+    assert_eq!(after.document.generation, before.document.generation);
 }
 
 #[actix_web::test]

@@ -8,7 +8,7 @@ use quorate_app::{
     app::site::{Compat, SiteSettings},
     testing,
 };
-use quorate_raft::{Kind, RealmPath, Seq};
+use quorate_raft::{Kind, LogPosition, RealmPath};
 use serde_json::{Value, json};
 
 const CLIENTS: &str = "/realms/root/realms/alpha/realm-config/agents/OAuth2Client";
@@ -46,9 +46,9 @@ fn consumer() -> Value {
     })
 }
 
-fn stored(server: &TestServer, kind: Kind, id: &str) -> (Value, Seq) {
+fn stored(server: &TestServer, kind: Kind, id: &str) -> (Value, LogPosition) {
     let entry = server.app.document(&RealmPath::from("/alpha"), kind, id).expect("stored");
-    (entry.json().clone(), entry.document.fence)
+    (entry.json().clone(), entry.document.generation)
 }
 
 async fn put(server: &TestServer, id: &str, body: Value) -> Response {
@@ -207,40 +207,40 @@ async fn a_secret_is_never_shown() {
     assert_eq!(probe.json["resultCount"], 0, "nobody can probe for verifiers");
 }
 
-/// G3: moving the fence invalidates what was issued before. Changes of other attributes do not move it.
+/// G3: advancing the generation invalidates what was issued before. Changes of other attributes do not move it.
 #[actix_web::test]
-async fn the_fence_moves_with_status_and_secret_only() {
+async fn the_generation_moves_with_status_and_secret_only() {
     let server = setup().await;
     put(&server, "api1", consumer()).await;
-    let fence = || stored(&server, Kind::OAuth2Client, "api1").1;
+    let generation = || stored(&server, Kind::OAuth2Client, "api1").1;
     let verifier = || stored(&server, Kind::OAuth2Client, "api1").0["_verifier"].clone();
-    let (first, known) = (fence(), verifier());
+    let (first, known) = (generation(), verifier());
 
     put(&server, "api1", consumer()).await;
-    assert_eq!((fence(), verifier()), (first, known.clone()), "the same secret is no change");
+    assert_eq!((generation(), verifier()), (first, known.clone()), "the same secret is no change");
     let mut body = consumer();
     body["coreOAuth2ClientConfig"]["userpassword"] = Value::Null;
     body["coreOAuth2ClientConfig"]["scopes"] = json!(["write"]);
     put(&server, "api1", body.clone()).await;
-    assert_eq!((fence(), verifier()), (first, known.clone()), "no secret keeps the stored one");
+    assert_eq!((generation(), verifier()), (first, known.clone()), "no secret keeps the stored one");
 
     body["coreOAuth2ClientConfig"]["status"] = set(json!("inactive"));
     put(&server, "api1", body.clone()).await;
-    let disabled = fence();
+    let disabled = generation();
     assert!(disabled > first);
     body["coreOAuth2ClientConfig"]["status"] = Value::Null;
     put(&server, "api1", body.clone()).await;
-    let enabled = fence();
+    let enabled = generation();
     assert!(enabled > disabled);
 
     body["coreOAuth2ClientConfig"]["userpassword"] = json!("another-secret");
     put(&server, "api1", body).await;
-    assert!(fence() > enabled);
+    assert!(generation() > enabled);
     assert_ne!(verifier(), known);
-    let renewed = fence();
+    let renewed = generation();
     server.admin("DELETE", &format!("{CLIENTS}/api1")).send().await;
     put(&server, "api1", consumer()).await;
-    assert!(fence() > renewed, "a namesake is another client");
+    assert!(generation() > renewed, "a namesake is another client");
 }
 
 #[actix_web::test]
@@ -469,7 +469,7 @@ async fn a_gateway_agent_lives_and_dies() {
     assert_eq!(created.json, expected);
     let other_path = "/realms/root/realms/alpha/realm-config/agents/IdentityGatewayAgent/ig";
     assert_eq!(server.admin_get(other_path).await.json, expected, "under the name of its type, too");
-    let (body, fence) = stored(&server, Kind::IdentityGateway, "ig");
+    let (body, generation) = stored(&server, Kind::IdentityGateway, "ig");
     assert_eq!((&body["status"], body["_verifier"].is_string()), (&json!("Active"), true));
 
     let session = server.session(&RealmPath::from("/alpha"), Kind::IdentityGateway, "ig").await;
@@ -479,7 +479,7 @@ async fn a_gateway_agent_lives_and_dies() {
     assert_eq!(agent.error(), (403, "The user has insufficient privileges"));
     let disabled = server.admin_send("PUT", &format!("{GATEWAYS}/ig"), json!({"status": "Inactive"})).await;
     assert_eq!(disabled.json["status"], set(json!("Inactive")));
-    assert!(stored(&server, Kind::IdentityGateway, "ig").1 > fence);
+    assert!(stored(&server, Kind::IdentityGateway, "ig").1 > generation);
     assert_eq!(version().await.status, 401);
     let invalid =
         server.admin_send("PUT", &format!("{GATEWAYS}/ig"), json!({"igTokenIntrospection": "Everything"})).await;
@@ -526,11 +526,11 @@ async fn a_former_secret_can_go_on_counting() {
     let server = setup().await;
     let with = |secret: &str, lifetime: Value| json!({"coreOAuth2ClientConfig": {"userpassword": secret}, "advancedOAuth2ClientConfig": {"formerSecretLifetime": lifetime}});
     put(&server, "api1", with("first-secret", json!(600))).await;
-    let (first, fence) = stored(&server, Kind::OAuth2Client, "api1");
+    let (first, generation) = stored(&server, Kind::OAuth2Client, "api1");
     assert!(first.get("_former").is_none());
     put(&server, "api1", with("second-secret", json!(600))).await;
     let (second, same) = stored(&server, Kind::OAuth2Client, "api1");
-    assert_eq!((&second["_former"]["verifier"], same), (&first["_verifier"], fence));
+    assert_eq!((&second["_former"]["verifier"], same), (&first["_verifier"], generation));
     let shown = server.admin_get(&format!("{CLIENTS}/api1")).await.text;
     assert!(!shown.contains("_former") && !shown.contains("argon2"), "{shown}");
     put(&server, "api1", with("second-secret", json!(600))).await;
@@ -542,7 +542,7 @@ async fn a_former_secret_can_go_on_counting() {
     put(&server, "api1", with("second-secret", json!(0))).await;
     assert!(stored(&server, Kind::OAuth2Client, "api1").0.get("_former").is_none(), "its time can be ended");
     put(&server, "api1", with("third-secret", json!(0))).await;
-    assert!(stored(&server, Kind::OAuth2Client, "api1").1 > fence);
+    assert!(stored(&server, Kind::OAuth2Client, "api1").1 > generation);
 }
 
 /// G5: the secret itself is stored only for clients that use it as a key, and encrypted.

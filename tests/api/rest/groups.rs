@@ -1,7 +1,7 @@
 use crate::support::TestServer;
 use quorate_app::app::{WriteError, delete, put};
 use quorate_crest::Object;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 
 const ALPHA: &str = "/realms/root/realms/alpha";
@@ -274,7 +274,7 @@ async fn a_member_exists_as_long_as_it_is_one() {
     server.create_group(ALPHA, "a", &["ann"], &[]).await;
     let user = DocumentKey::new(&"/alpha".into(), Kind::User, "ann");
     let refused = server.app.write(vec![delete(user.clone(), Precondition::Present)]).await;
-    assert!(matches!(refused, Err(WriteError::Refused(Refusal::Referenced { .. }))));
+    assert!(matches!(refused, Err(WriteError::Refused(Rejection::Referenced { .. }))));
     // Deleting a realm deletes its users and groups.
     assert_eq!(server.admin("DELETE", "/global-config/realms/L2FscGhh").send().await.status, 200);
     assert_eq!(groups_of(&server, "ann"), "");

@@ -471,7 +471,7 @@ async fn nobody_serves_himself() {
 async fn applications_of_a_user_are_listed_and_revoked_for_good() {
     use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
     use quorate_raft::{
-        ClientId, Command, Outcome, OwnerId, Span,
+        ClientId, Command, DurationMs, Outcome, OwnerId,
         grant_sets::{Authorization, IssueAccess, IssueCode, NewAccess, NewToken, RedeemCode, Template},
     };
     use std::sync::Arc;
@@ -484,14 +484,14 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         let reply = server.admin_send("PUT", &path, body).await;
         assert_eq!(reply.status, 201, "{}", reply.text);
     }
-    let fence = |kind, id: &str| server.app.document(&alpha(), kind, id).expect("stored").document.fence;
+    let generation = |kind, id: &str| server.app.document(&alpha(), kind, id).expect("stored").document.generation;
     let issue = |client: &'static str, owner: &'static str, scope: &'static str| {
         let (client, owner) = (ClientId::from(client), OwnerId::from(owner));
-        let client_fence = fence(Kind::OAuth2Client, client.as_str());
+        let client_generation = generation(Kind::OAuth2Client, client.as_str());
         let template = Template {
             realm: alpha(),
-            client_fence,
-            owner_fence: Some(fence(Kind::User, &owner.as_str().to_lowercase())),
+            client_generation,
+            owner_generation: Some(generation(Kind::User, &owner.as_str().to_lowercase())),
             scope: vec![scope.into()],
             grant_type: "password".into(),
             issuer: "x".into(),
@@ -502,9 +502,9 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         };
         let hint = grant_set_hint(&alpha(), &client, &owner);
         let minted = Minted::new(HandleKind::Access, hint);
-        let (hash, ttl) = (minted.hash(), Span::from_secs(3600));
+        let (hash, ttl) = (minted.hash(), DurationMs::from_secs(3600));
         let access = NewAccess { hash, template: Arc::new(template), auth_time: 0, audit_counter: 0, ttl };
-        let issue = IssueAccess { hint, grant: new_grant_id(client_fence), access };
+        let issue = IssueAccess { hint, grant: new_grant_id(client_generation), access };
         let app = server.app.clone();
         async move {
             let outcome = app.propose(Command::IssueAccess(issue)).await.expect("decided");
@@ -521,13 +521,13 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
     let hint = grant_set_hint(&alpha(), &client, &owner);
     let code = Minted::new(HandleKind::Code, hint);
     let jti = Minted::new(HandleKind::Jti, hint).hash();
-    let grant = new_grant_id(fence(Kind::OAuth2Client, "shop-app"));
+    let grant = new_grant_id(generation(Kind::OAuth2Client, "shop-app"));
     let authorization = Authorization {
         realm: alpha(),
         client: client.clone(),
-        client_fence: fence(Kind::OAuth2Client, "shop-app"),
+        client_generation: generation(Kind::OAuth2Client, "shop-app"),
         owner,
-        owner_fence: fence(Kind::User, "demo"),
+        owner_generation: generation(Kind::User, "demo"),
         scope: vec!["openid".into()],
         issuer: "x".into(),
         grant,
@@ -542,7 +542,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
     };
     let hash = code.hash();
     let authorization = Arc::new(authorization);
-    let issue_code = IssueCode { hint, hash, authorization, ttl: Span::from_secs(60) };
+    let issue_code = IssueCode { hint, hash, authorization, ttl: DurationMs::from_secs(60) };
     let redeem = RedeemCode {
         hint,
         code: hash,
@@ -550,7 +550,7 @@ async fn applications_of_a_user_are_listed_and_revoked_for_good() {
         client,
         redirect_uri: None,
         verifier: None,
-        new_token: NewToken::ClientBased { jti, ttl: Span::from_secs(7200) },
+        new_token: NewToken::ClientBased { jti, ttl: DurationMs::from_secs(7200) },
     };
     for command in [Command::IssueCode(issue_code), Command::RedeemCode(redeem)] {
         assert!(matches!(server.app.propose(command).await, Ok(Outcome::Issued { .. })));

@@ -7,7 +7,7 @@ use super::{
 };
 use quorate_app::testing;
 use quorate_raft::{
-    Command, DocumentKey, Kind, Span,
+    Command, DocumentKey, DurationMs, Kind,
     sessions::{CreateSession, SessionData},
 };
 use serde_json::{Value, json};
@@ -119,17 +119,17 @@ impl TestServer {
 
     pub async fn session_with(&self, realm: &str, kind: Kind, name: &str, properties: &[(&str, &str)]) -> String {
         let subject = DocumentKey::new(&realm.into(), kind, &name.to_lowercase());
-        let fence = self.app.views().entry(&subject).expect("exists").document.fence;
+        let generation = self.app.views().entry(&subject).expect("exists").document.generation;
         let minted = quorate_crypto::secrets::Minted::new(quorate_crypto::secrets::HandleKind::Session, 0);
         let data = SessionData {
             realm: realm.into(),
             subject,
-            fence,
+            generation,
             name: name.into(),
             universal_id: format!("id={name},ou=user,o=alpha,ou=services,ou=am-config").into(),
             auth_level: 5,
-            max_life: Span::from_secs(7200),
-            max_idle: Span::from_secs(1800),
+            max_life: DurationMs::from_secs(7200),
+            max_idle: DurationMs::from_secs(1800),
             properties: properties.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
         };
         let create = CreateSession { hash: minted.hash(), data: Arc::new(data) };

@@ -7,7 +7,7 @@ use actix_web::{
 };
 use quorate::server::http::{self, Status};
 use quorate_app::{
-    app::{AppState, login_limits::Guard, put, rules::RuleSettings, site::SiteSettings},
+    app::{AppState, login_limits::LoginLimits, put, rules::RuleSettings, site::SiteSettings},
     audit::{Audit, TopicSettings},
     scripts::http::HttpClient,
     state::principal::ADMINISTRATOR_ID,
@@ -27,7 +27,7 @@ use std::{
 /// Settings in which a server differs from the default.
 pub(crate) struct Options {
     pub site: SiteSettings,
-    pub login_limits: Guard,
+    pub login_limits: LoginLimits,
     pub rules: RuleSettings,
     pub audit: Option<Audit>,
     /// Serves `/metrics`.
@@ -42,7 +42,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             site: testing::site_settings(),
-            login_limits: Guard::default(),
+            login_limits: LoginLimits::default(),
             rules: RuleSettings::default(),
             audit: None,
             metrics: None,

@@ -24,7 +24,7 @@ pub use verdict::{Notice, Refusal, Verdict};
 
 use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry, SearchOptions, exop::PasswordModify, ldap_escape};
 use pool::Pool;
-use quorate_base::text::reach::{AllowedHost, Reach};
+use quorate_base::text::egress::{AllowedHost, EgressPolicy};
 use rustls::{ClientConfig, RootCertStore};
 use std::{borrow::Cow, io, sync::Arc, time::Duration};
 use tokio::runtime::Handle;
@@ -62,10 +62,10 @@ impl Default for DirectorySettings {
 
 impl DirectorySettings {
     /// Returns the addresses that a server may have; `None` if it may not be used.
-    fn reach(&self, server: &Server, security: Security) -> Option<Reach> {
+    fn reach(&self, server: &Server, security: Security) -> Option<EgressPolicy> {
         match self.allowed_hosts.iter().any(|allowed| allowed.includes(&server.host, server.port)) {
-            true => Some(Reach::Anywhere),
-            false => (self.public_hosts && security != Security::Plain).then_some(Reach::Public),
+            true => Some(EgressPolicy::Anywhere),
+            false => (self.public_hosts && security != Security::Plain).then_some(EgressPolicy::Public),
         }
     }
 }

@@ -3,13 +3,13 @@
 use arc_swap::ArcSwapOption;
 use quorate_base::text::network::Network;
 use quorate_crypto::revocation::RevocationLists;
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use rustls::server::danger::ClientCertVerifier;
 use std::{net::IpAddr, sync::Arc};
 
 /// Limits for failed attempts, the proxies trusted to report on clients, and client certificates.
 #[derive(Clone, Debug, Default)]
-pub struct Guard {
+pub struct LoginLimits {
     /// Limits for failed attempts.
     pub limits: AttemptLimits,
     /// Proxies whose `X-Forwarded-…` and `Forwarded` headers are trusted.
@@ -29,7 +29,7 @@ pub struct ClientCertificates {
     pub hosts: Vec<String>,
 }
 
-impl Guard {
+impl LoginLimits {
     /// Whether `address` is a trusted proxy.
     pub fn trusts(&self, address: IpAddr) -> bool {
         self.trusted_proxies.iter().any(|network| network.contains(address))
@@ -52,11 +52,11 @@ pub struct AttemptLimits {
     /// Limit for one account from all addresses; 0 disables it.
     pub per_account: u32,
     /// Period over which failures from one address are counted.
-    pub window: Span,
+    pub window: DurationMs,
     /// Period over which failures from all addresses are counted.
-    pub account_window: Span,
+    pub account_window: DurationMs,
     /// Duration of the lockout when a limit is reached.
-    pub pause: Span,
+    pub pause: DurationMs,
 }
 
 /// Defaults for missing settings.
@@ -66,9 +66,9 @@ impl Default for AttemptLimits {
             per_account_and_address: 5,
             per_address: 100,
             per_account: 100,
-            window: Span::from_secs(300),
-            account_window: Span::from_secs(3600),
-            pause: Span::from_secs(300),
+            window: DurationMs::from_secs(300),
+            account_window: DurationMs::from_secs(3600),
+            pause: DurationMs::from_secs(300),
         }
     }
 }

@@ -15,14 +15,14 @@ pub mod mock_smtp;
 pub mod server;
 mod wire;
 
-pub use message::{Content, Letter};
+pub use message::{Content, MailMessage};
 pub use server::{Login, Security, Server};
 
 use lettre::transport::smtp;
 use metrics::counter;
 use quorate_base::{
     telemetry::{MAILS, label, trace},
-    text::reach::{AllowedHost, Reach},
+    text::egress::{AllowedHost, EgressPolicy},
 };
 use rustls::{ClientConfig, RootCertStore};
 use std::{error::Error, io, sync::Arc, time::Duration};
@@ -162,7 +162,7 @@ impl Mailer {
     ///
     /// # Errors
     /// [`Failure`], after 10 seconds at the latest.
-    pub async fn send(&self, server: &Server, letter: &Letter) -> Result<(), Failure> {
+    pub async fn send(&self, server: &Server, letter: &MailMessage) -> Result<(), Failure> {
         self.send_claimed(server, letter, async { true }).await
     }
 
@@ -173,7 +173,7 @@ impl Mailer {
     pub async fn send_claimed(
         &self,
         server: &Server,
-        letter: &Letter,
+        letter: &MailMessage,
         claim: impl Future<Output = bool>,
     ) -> Result<(), Failure> {
         let Some(shared) = &self.0 else { return Ok(()) };
@@ -213,7 +213,7 @@ impl Shared {
     async fn deliver(
         &self,
         server: &Server,
-        letter: &Letter,
+        letter: &MailMessage,
         claim: impl Future<Output = bool>,
     ) -> Result<(), Failure> {
         let end = Instant::now() + self.settings.time;
@@ -239,11 +239,11 @@ impl Shared {
     }
 
     /// Returns the addresses that a server may have; `None` if it may not be used.
-    fn reach(&self, server: &Server) -> Option<Reach> {
+    fn reach(&self, server: &Server) -> Option<EgressPolicy> {
         let MailerSettings { allowed_hosts, public_hosts, .. } = &self.settings;
         match allowed_hosts.iter().any(|allowed| allowed.includes(&server.host, server.port)) {
-            true => Some(Reach::Anywhere),
-            false => public_hosts.then_some(Reach::Public),
+            true => Some(EgressPolicy::Anywhere),
+            false => public_hosts.then_some(EgressPolicy::Public),
         }
     }
 }

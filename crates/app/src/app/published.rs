@@ -101,7 +101,7 @@ impl<T> Published<T> {
     }
 
     async fn fetch(&self, app: &AppState) -> Result<T, String> {
-        if !app.front().may_call(self.url.as_str()) {
+        if !app.site().may_call(self.url.as_str()) {
             return Err("only https is allowed".into());
         }
         let text = app.web_client().fetch(self.url.as_str(), self.format.accept, MAX_BYTES).await?;

@@ -20,7 +20,7 @@ const TURN: Duration = Duration::from_secs(1);
 
 /// Queues of waiting changes, selected by what they change.
 #[derive(Default)]
-pub struct Lines {
+pub struct RetryQueues {
     lines: [Mutex<()>; 32],
     hasher: RandomState,
 }
@@ -34,7 +34,7 @@ pub struct Retries<'d> {
     until: Option<Instant>,
 }
 
-impl Lines {
+impl RetryQueues {
     /// Returns the attempts for a change of `what`.
     pub fn retries<'d>(&'d self, app: &'d AppState, what: &(impl Hash + ?Sized)) -> Retries<'d> {
         let [first, ..] = &self.lines;

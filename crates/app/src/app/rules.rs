@@ -7,7 +7,7 @@ pub use dry_runs::{DryRuns, TooMany};
 /// Configured rules for policy evaluation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RuleSettings {
-    /// See [`Rules::strict`].
+    /// See [`EvaluationState::strict`].
     pub strict: bool,
     /// Number of `explain` and `whatif` requests per caller, node and minute.
     pub dry_runs_per_minute: u32,
@@ -21,7 +21,7 @@ impl Default for RuleSettings {
 
 /// Rules for policy evaluation.
 #[derive(Debug)]
-pub struct Rules {
+pub struct EvaluationState {
     /// Whether `evaluate`, `evaluateTree` and AuthZEN return an error if a policy cannot be evaluated, as AM does.
     /// Otherwise that policy grants nothing, its denials hold, and the others decide.
     pub strict: bool,
@@ -29,7 +29,7 @@ pub struct Rules {
     pub dry_runs: DryRuns,
 }
 
-impl Rules {
+impl EvaluationState {
     /// Creates the rules from the configuration.
     pub fn new(settings: &RuleSettings) -> Self {
         Self { strict: settings.strict, dry_runs: DryRuns::new(settings.dry_runs_per_minute) }

@@ -25,7 +25,7 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::NewSecrets;
 use quorate_raft::{
-    ActorSet, ActorState, Command, Outcome, Seq, SessionData, State, TokenHash, actor_set::Clock, codec,
+    ActorSet, ActorState, Command, LogPosition, Outcome, SessionData, State, TokenHash, actor_set::Clock, codec,
     limits::MAX_PROPOSAL_BYTES, sessions::CreateSession,
 };
 use std::{
@@ -35,7 +35,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use writes::TrialWrites;
+use writes::StagingWrites;
 
 /// Maximum number of concurrent trials on a node. Each copies the node's index of documents, but not their content.
 pub const MOST: usize = 2;
@@ -45,10 +45,10 @@ const IDLE: Duration = Duration::from_secs(120);
 
 /// Trials of a node.
 #[derive(Clone)]
-pub struct Trials(Arc<Shared>);
+pub struct StagingCopies(Arc<Shared>);
 
 struct Shared {
-    running: Mutex<HashMap<String, Trial>>,
+    running: Mutex<HashMap<String, StagingCopy>>,
     room: Arc<Semaphore>,
 }
 
@@ -76,17 +76,17 @@ impl Purpose {
 
 /// State of a trial.
 #[derive(Clone)]
-pub struct TrialState {
+pub struct StagingState {
     /// Application state on the copy.
     pub app: AppState,
     /// Use of the trial.
     pub purpose: Purpose,
     /// Writes so far; a dry run keeps none.
-    pub writes: Option<Arc<TrialWrites>>,
+    pub writes: Option<Arc<StagingWrites>>,
 }
 
-struct Trial {
-    state: TrialState,
+struct StagingCopy {
+    state: StagingState,
     /// Session that began the trial.
     owner: TokenHash,
     used: Instant,
@@ -107,14 +107,14 @@ pub enum NotBegun {
     System(#[from] io::Error),
 }
 
-impl Default for Trials {
+impl Default for StagingCopies {
     fn default() -> Self {
         Self(Arc::new(Shared { running: Mutex::default(), room: Arc::new(Semaphore::new(MOST)) }))
     }
 }
 
-impl Trials {
-    fn running(&self) -> MutexGuard<'_, HashMap<String, Trial>> {
+impl StagingCopies {
+    fn running(&self) -> MutexGuard<'_, HashMap<String, StagingCopy>> {
         self.0.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -136,7 +136,7 @@ impl Trials {
             state.app.propose(Command::CreateSession(CreateSession { hash: owner, data })).await?;
         }
         let id = format!("{:032x}", host::random_id());
-        self.running().insert(id.clone(), Trial { state, owner, used: Instant::now(), _room: room });
+        self.running().insert(id.clone(), StagingCopy { state, owner, used: Instant::now(), _room: room });
         let trials = self.clone();
         rt::spawn(async move {
             while trials.has_some() {
@@ -147,7 +147,7 @@ impl Trials {
     }
 
     /// Returns the state of a trial that `owner` began.
-    pub fn find(&self, id: &str, owner: &TokenHash) -> Option<TrialState> {
+    pub fn find(&self, id: &str, owner: &TokenHash) -> Option<StagingState> {
         let mut running = self.running();
         let trial = running.get_mut(id).filter(|trial| trial.owner == *owner)?;
         trial.used = Instant::now();
@@ -170,15 +170,15 @@ impl Trials {
 }
 
 /// Creates a state on a copy of the documents.
-async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> {
+async fn copy(app: &AppState, purpose: Purpose) -> Result<StagingState, NotBegun> {
     let documents = app.actors().copy_of_documents().await;
-    let writes = (purpose != Purpose::DryRun).then(|| Arc::new(TrialWrites::on(documents.frozen())));
+    let writes = (purpose != Purpose::DryRun).then(|| Arc::new(StagingWrites::on(documents.frozen())));
     let passwords = match purpose {
         Purpose::DryRun => app.passwords().for_dry_run()?,
         Purpose::Plan => app.passwords().for_files(NewSecrets::Dropped)?,
         Purpose::Apply => app.passwords().for_files(NewSecrets::Hashed)?,
     };
-    let last = documents.iter().filter_map(|(_, document)| Some(document?.revision)).max().unwrap_or(Seq(0));
+    let last = documents.iter().filter_map(|(_, document)| Some(document?.revision)).max().unwrap_or(LogPosition(0));
     let clock = Clock::at(documents.now());
     // Uses its own thread: publishing all documents takes a while, and must not delay the node's actors.
     let arbiter = Arbiter::new();
@@ -187,14 +187,14 @@ async fn copy(app: &AppState, purpose: Purpose) -> Result<TrialState, NotBegun> 
     let actors = Arc::new(actors);
     actors.install(State { documents, ..State::default() }).await;
     let log = Log { solo: Solo::new(actors.clone(), last, clock), arbiter, writes: writes.clone() };
-    Ok(TrialState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
+    Ok(StagingState { app: app.over(Arc::new(log), actors, views, passwords)?, purpose, writes })
 }
 
 /// Log of a trial. When it is dropped, the thread of the actors ends.
 struct Log {
     solo: Solo,
     arbiter: Arbiter,
-    writes: Option<Arc<TrialWrites>>,
+    writes: Option<Arc<StagingWrites>>,
 }
 
 impl Consensus for Log {

@@ -21,7 +21,7 @@ use hyper_util::{
 };
 use quorate_base::{
     telemetry::trace::{self, TRACEPARENT},
-    text::reach::Reach,
+    text::egress::EgressPolicy,
 };
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, client::WantsClientCert};
 use std::{error::Error, sync::Arc, time::Duration};
@@ -90,7 +90,7 @@ pub struct Options {
     /// Trusted CAs and the client certificate; see [`tls_builder`].
     pub tls: ClientConfig,
     /// IP addresses that the client may connect to.
-    pub reach: Reach,
+    pub reach: EgressPolicy,
     /// Error message for a host that has no such address.
     pub blocked_message: &'static str,
     /// Timeout for name resolution, connecting and the TLS handshake together.
@@ -104,7 +104,7 @@ impl Options {
     pub fn trusting(roots: RootCertStore) -> Self {
         Self {
             tls: tls_builder(roots).with_no_client_auth(),
-            reach: Reach::Anywhere,
+            reach: EgressPolicy::Anywhere,
             blocked_message: "the host name has no IP address",
             connect_timeout: CONNECT_TIMEOUT,
             title_case_headers: false,
@@ -126,7 +126,7 @@ pub struct WebClient(Client<Connector, Full<Bytes>>);
 impl WebClient {
     /// Creates a client that trusts the CAs in `roots`. Requests to a host that has no address within `reach` fail with
     /// `blocked_message`.
-    pub fn new(roots: RootCertStore, reach: Reach, blocked_message: &'static str) -> Self {
+    pub fn new(roots: RootCertStore, reach: EgressPolicy, blocked_message: &'static str) -> Self {
         Self::with_options(Options { reach, blocked_message, ..Options::trusting(roots) })
     }
 
@@ -287,7 +287,7 @@ mod tests {
         Request::get(url).body(Full::default()).expect("a request")
     }
 
-    fn client(reach: Reach) -> WebClient {
+    fn client(reach: EgressPolicy) -> WebClient {
         WebClient::new(RootCertStore::empty(), reach, "blocked")
     }
 
@@ -296,27 +296,27 @@ mod tests {
         let length = MAX_NOTIFY_RESPONSE + 1;
         let long: &str = format!("HTTP/1.1 200 OK\r\nContent-Length: {length}\r\n\r\n{}", "x".repeat(length)).leak();
         let (url, _) = scripted_server(vec![vec![long], vec![long]]).expect("a server");
-        let sent = client(Reach::Anywhere).send(get(&url), MAX_NOTIFY_RESPONSE).await;
+        let sent = client(EgressPolicy::Anywhere).send(get(&url), MAX_NOTIFY_RESPONSE).await;
         assert_eq!(sent.err(), Some(NoResponse::TooLarge));
-        assert_eq!(client(Reach::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await, Ok(StatusCode::OK));
+        assert_eq!(client(EgressPolicy::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await, Ok(StatusCode::OK));
     }
 
     #[tokio::test]
     async fn a_silent_server_times_out() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("an address"));
-        let sent = client(Reach::Anywhere).send_for_status(Duration::from_secs(1), get(&url)).await;
+        let sent = client(EgressPolicy::Anywhere).send_for_status(Duration::from_secs(1), get(&url)).await;
         assert_eq!(sent, Err(NoResponse::Broken("no response within 1 s".into())));
     }
 
     #[tokio::test]
     async fn loopback_is_blocked_where_others_choose_the_host() {
         let (url, _) = scripted_server(vec![vec!["HTTP/1.1 204 No Content\r\n\r\n"]]).expect("a server");
-        for reach in [Reach::Routable, Reach::Outside, Reach::Public] {
+        for reach in [EgressPolicy::Routable, EgressPolicy::Outside, EgressPolicy::Public] {
             let sent = client(reach).send_for_status(NOTIFY_TIMEOUT, get(&url)).await;
             assert_eq!(sent, Err(NoResponse::Broken("blocked".into())), "{reach:?}");
         }
-        let sent = client(Reach::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await;
+        let sent = client(EgressPolicy::Anywhere).send_for_status(NOTIFY_TIMEOUT, get(&url)).await;
         assert_eq!(sent, Ok(StatusCode::NO_CONTENT));
     }
 }

@@ -336,8 +336,8 @@ impl Pending<'_> {
     /// Records the events after the log's answer.
     pub fn record(self, outcome: &Outcome) {
         let revision = match outcome {
-            Outcome::Refused(_) => return,
-            Outcome::Written(revisions) => revisions.first().map_or(0, |seq| seq.0),
+            Outcome::Rejected(_) => return,
+            Outcome::Written(revisions) => revisions.first().map_or(0, |log_position| log_position.0),
             Outcome::Done | Outcome::Issued { .. } => 0,
         };
         let at = i64::try_from(host::now().0).unwrap_or(i64::MAX);

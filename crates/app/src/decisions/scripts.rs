@@ -24,7 +24,7 @@ use quorate_policy::{
     condition::{Outcome, TTL_MAX, ValueSets},
     fault::Fault,
 };
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::{
@@ -63,7 +63,7 @@ struct Results {
     inputs: BTreeSet<Arc<str>>,
     deadline: Instant,
     /// Time of the first call. All scripts see it, so that their input stays the same when a decision is made again.
-    now: Stamp,
+    now: Timestamp,
 }
 
 /// Result of a script, as the library for scripts returns it.

@@ -171,7 +171,7 @@ impl BaseUrl {
             Some(Source::Fixed) => {
                 return Self::fixed(app, realm).unwrap_or_else(|| cluster.with(None, said.text("contextPath")));
             }
-            Some(source) if app.front().base_url_from_request => {
+            Some(source) if app.site().base_url_from_request => {
                 let named = source.read(app, request);
                 named.filter(|named| named.is_ours(app, &cluster)).map(|named| named.origin())
             }
@@ -193,10 +193,10 @@ impl BaseUrl {
             Self::fixed(app, realm).filter(|base| Named::parse(base.origin()).is_some_and(|own| own.is_at(&named)));
         let rest = fixed.and_then(|base| below(&base.0.context_path)).or_else(|| {
             let is_ours = named.is_ours(app, &Self::of(app));
-            is_ours.then(|| below(&app.front().context_path)).flatten()
+            is_ours.then(|| below(&app.site().context_path)).flatten()
         })?;
         let query = url.query().map(|query| format!("?{query}")).unwrap_or_default();
-        Some(format!("{}{rest}{query}", app.front().context_path))
+        Some(format!("{}{rest}{query}", app.site().context_path))
     }
 
     /// Whether pages of `origin` are those of `realm` on this server: the realm's or the cluster's base URL leads there,
@@ -229,7 +229,7 @@ impl BaseUrl {
         let below = cluster.clone().with(Some(String::new()), said.text("contextPath")).issuer(realm, form);
         let Some(origin) = issuer.strip_suffix(below.as_str()) else { return false };
         match Source::of(&said) {
-            Some(source) if source != Source::Fixed && app.front().base_url_from_request => {
+            Some(source) if source != Source::Fixed && app.site().base_url_from_request => {
                 let named = Named::parse(origin);
                 origin == cluster.origin() || named.is_some_and(|named| named.is_ours(app, &cluster))
             }
@@ -246,7 +246,7 @@ impl BaseUrl {
         let is_known = |named: Named| {
             let is_own_alias =
                 || app.views().realms.alias(realms::bare_host(&named.authority)).as_ref() == Some(asking);
-            named.is_ours(app, &cluster) && (app.front().base_url_from_request || !is_own_alias())
+            named.is_ours(app, &cluster) && (app.site().base_url_from_request || !is_own_alias())
         };
         let own_path = cluster.clone().with(None, BaseUrlSource::of(app, realm).text("contextPath"));
         Self::fixed(app, realm).is_some_and(|fixed| is_same(&fixed))

@@ -1,8 +1,8 @@
 //! The authenticated caller of a request, proved by an SSO token in the session cookie or in the header of the same
 //! name.
 //!
-//! A session is valid while it has not expired in log time, its subject's document exists with the same fence as at
-//! login, and that subject is active (G3). Only [`Consistent`] can validate one, so no caller is authenticated from
+//! A session is valid while it has not expired in log time, its subject's document exists with the same generation as
+//! at login, and that subject is active (G3). Only [`Consistent`] can validate one, so no caller is authenticated from
 //! stale views (G2):
 //!
 //! ```text
@@ -27,11 +27,11 @@ use crate::{
 };
 use actix_web::HttpRequest;
 use quorate_crypto::secrets::{HandleKind, Presented};
-use quorate_raft::{Command, DocumentKey, Kind, RealmPath, Session, Span, TokenHash, sessions::TouchSession};
+use quorate_raft::{Command, DocumentKey, DurationMs, Kind, RealmPath, Session, TokenHash, sessions::TouchSession};
 use std::{ops::Deref, sync::Arc};
 
 /// Minimum time between two recorded uses of a session, whatever the realm configures.
-const TOUCH_AT_MOST: Span = Span::from_secs(1);
+const TOUCH_AT_MOST: DurationMs = DurationMs::from_secs(1);
 
 /// Maximum number of tokens checked per request.
 const MAX_TOKENS: usize = 8;
@@ -158,11 +158,11 @@ pub fn is_active(kind: Kind, entry: &Entry) -> bool {
     user_profile::STATUS.get(entry.json()) == Status::Active
 }
 
-/// Returns whether the user or agent at `key` is active, and its fence. Both combine its own document, its group and
-/// its realm.
+/// Returns whether the user or agent at `key` is active, and its generation. Both combine its own document, its group
+/// and its realm.
 pub fn account_state(views: &Views, key: &DocumentKey, entry: &Entry) -> AccountState {
     let own = match key.kind {
-        Kind::User => AccountState { active: is_active(key.kind, entry), fence: entry.document.fence },
+        Kind::User => AccountState { active: is_active(key.kind, entry), generation: entry.document.generation },
         _ => inheritance::account_state(entry, inheritance::group(views, entry).as_deref()),
     };
     own.with(realms::state(views, &key.realm))
@@ -170,7 +170,7 @@ pub fn account_state(views: &Views, key: &DocumentKey, entry: &Entry) -> Account
 
 /// Returns the tokens of a request: from headers with the name of the session cookie, or else from cookies.
 fn presented(app: &AppState, request: &HttpRequest) -> Vec<String> {
-    let name = app.front().cookie_name.as_str();
+    let name = app.site().cookie_name.as_str();
     let tokens: Vec<String> = match request.headers().contains_key(name) {
         true => request.headers().get_all(name).filter_map(|value| value.to_str().ok().map(str::to_owned)).collect(),
         false => match request.cookies() {
@@ -241,7 +241,9 @@ impl Consistent<'_> {
         };
         let data = &session.data;
         let entry = app.views().entry(&data.subject)?;
-        if account_state(app.views(), &data.subject, &entry) != (AccountState { active: true, fence: data.fence }) {
+        if account_state(app.views(), &data.subject, &entry)
+            != (AccountState { active: true, generation: data.generation })
+        {
             return None;
         }
         let role = match data.subject.kind {

@@ -161,7 +161,7 @@ fn is_own(app: &AppState, host: &str) -> bool {
 /// Whether `host` is a known name of this server: the host of the base URL, one of `valid_hosts`, or the alias of a
 /// realm.
 pub fn knows(app: &AppState, host: &str) -> bool {
-    app.front().valid_hosts.iter().any(|valid| valid.eq_ignore_ascii_case(host))
+    app.site().valid_hosts.iter().any(|valid| valid.eq_ignore_ascii_case(host))
         || is_own(app, host)
         || app.views().realms.alias(host).is_some()
         || is_top_level(app, host)
@@ -179,7 +179,7 @@ fn is_top_level(app: &AppState, host: &str) -> bool {
 /// # Errors
 /// [`NoRealm::Host`] for an unknown host, if `valid_hosts` is configured.
 pub fn check_host(app: &AppState, request: &HttpRequest) -> Result<(), NoRealm> {
-    if app.front().valid_hosts.is_empty() {
+    if app.site().valid_hosts.is_empty() {
         return Ok(());
     }
     let host = host(request);
@@ -240,21 +240,21 @@ pub fn find(
     }
 }
 
-/// Returns whether a realm is active, and its fence. Deactivating a realm permanently invalidates the sessions, codes
-/// and tokens issued in it.
+/// Returns whether a realm is active, and its generation. Deactivating a realm permanently invalidates the sessions,
+/// codes and tokens issued in it.
 pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
     if *realm == RealmPath::root() {
         return AccountState::ALWAYS;
     }
     views.document(&RealmPath::root(), Kind::Realm, realm.as_str()).map_or(AccountState::ALWAYS, |entry| AccountState {
         active: entry.json().get("active") != Some(&Value::Bool(false)),
-        fence: entry.document.fence,
+        generation: entry.document.generation,
     })
 }
 
 /// Whether the realm is certain without a read barrier: the top-level realm always exists.
 pub fn is_certain(app: &AppState, request: &HttpRequest, in_path: &InPath, parameter: Option<&str>) -> bool {
-    app.front().valid_hosts.is_empty()
+    app.site().valid_hosts.is_empty()
         && match (in_path, parameter) {
             (InPath::Absolute(realm), _) => *realm == RealmPath::root(),
             (InPath::Nothing, None) => {

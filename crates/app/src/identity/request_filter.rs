@@ -79,7 +79,7 @@ impl<'f> RequestFilter<'f> {
 
     /// Whether the realm may read a query or form parameter.
     pub fn allows_parameter(self, name: &str, value: &str) -> bool {
-        let is_session = name.eq_ignore_ascii_case(&self.app.front().cookie_name);
+        let is_session = name.eq_ignore_ascii_case(&self.app.site().cookie_name);
         let allowed = (!is_session || self.is_own_token(value)) && self.allows(name) && self.allows(value);
         if !allowed {
             tracing::debug!(realm = %self.realm, "a credential in the request is withheld from scripts and nodes");

@@ -33,11 +33,10 @@ use crate::{
         views::Entry,
     },
 };
-use jiff::Timestamp;
 use quorate_base::host;
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, RealmPath, Refusal, SessionData, Span, Stamp, TokenHash,
+    Command, DocumentKey, DurationMs, Kind, Outcome, RealmPath, Rejection, SessionData, Timestamp, TokenHash,
     blacklist::BlacklistJti,
     events::{Ending, Event, Fact, Revocation, Whose},
     limits::MAX_PROPERTY_BYTES,
@@ -52,7 +51,7 @@ pub struct New {
     pub realm: RealmPath,
     /// Document of the user or agent.
     pub subject: DocumentKey,
-    /// That document as it was during authentication. Its fence is stored in the session.
+    /// That document as it was during authentication. Its generation is stored in the session.
     pub entry: Arc<Entry>,
     /// Journey, tree or chain (session property `Service`).
     pub service: String,
@@ -63,9 +62,9 @@ pub struct New {
     /// Client address.
     pub from: Option<IpAddr>,
     /// Maximum lifetime; `None`: as the realm configures.
-    pub max_life: Option<Span>,
+    pub max_life: Option<DurationMs>,
     /// Idle timeout; `None`: as the realm configures.
-    pub max_idle: Option<Span>,
+    pub max_idle: Option<DurationMs>,
     /// Session that this one replaces. It ends when the new one starts.
     pub upgraded: Option<Caller>,
 }
@@ -151,10 +150,10 @@ pub async fn start(app: &AppState, new: New) -> Result<Started, NotStarted> {
     };
     match app.propose(Command::StartSession(command)).await? {
         Outcome::Issued { .. } => {}
-        Outcome::Refused(Refusal::Quota) => return Err(NotStarted::Quota),
-        Outcome::Refused(Refusal::UnknownSession) => return Err(NotStarted::Ended),
-        Outcome::Refused(Refusal::Full) => return Err(Unavailable::Overloaded.into()),
-        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+        Outcome::Rejected(Rejection::Quota) => return Err(NotStarted::Quota),
+        Outcome::Rejected(Rejection::UnknownSession) => return Err(NotStarted::Ended),
+        Outcome::Rejected(Rejection::Full) => return Err(Unavailable::Overloaded.into()),
+        Outcome::Rejected(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
     if let Some(former) = kept(SessionStorage::ByClient) {
         end(app, former).await?;
@@ -210,7 +209,7 @@ pub async fn end_by_key(app: &AppState, hash: TokenHash) -> Result<bool, Unavail
 pub async fn end_kept_by_client(
     app: &AppState,
     hash: TokenHash,
-    until: Stamp,
+    until: Timestamp,
     (realm, whose): (&RealmPath, Whose),
 ) -> Result<bool, Unavailable> {
     let fact = Fact::SessionEnded { whose, session: hash, cause: Ending::Destroyed };
@@ -229,9 +228,9 @@ async fn commit(app: &AppState, command: Command) -> Result<bool, Unavailable> {
 
 fn is_done(outcome: Outcome) -> Result<bool, Unavailable> {
     match outcome {
-        Outcome::Refused(Refusal::UnknownSession) => Ok(false),
-        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded),
-        Outcome::Refused(_) => Err(Unavailable::Unknown),
+        Outcome::Rejected(Rejection::UnknownSession) => Ok(false),
+        Outcome::Rejected(Rejection::Full) => Err(Unavailable::Overloaded),
+        Outcome::Rejected(_) => Err(Unavailable::Unknown),
         Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(true),
     }
 }
@@ -287,7 +286,7 @@ pub async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Unavailabl
 
 /// Returns the current time for checks outside of the log: the later of log time, which stands still while the log is
 /// idle, and this node's clock. A clock that is ahead ends a client-based session early, never late.
-pub fn now(app: &AppState) -> Stamp {
+pub fn now(app: &AppState) -> Timestamp {
     app.views().now()
 }
 
@@ -328,7 +327,7 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
     }
     SessionData {
         realm: new.realm.clone(),
-        fence: caller::account_state(app.views(), key, &new.entry).fence,
+        generation: caller::account_state(app.views(), key, &new.entry).generation,
         name: name.into(),
         universal_id: universal_id(&new.realm, key).into(),
         subject: key.clone(),
@@ -340,9 +339,9 @@ fn describe(app: &AppState, new: &New, settings: &SessionSettings) -> SessionDat
 }
 
 /// Formats a time in UTC with whole seconds, like AM's session times.
-pub fn instant(stamp: Stamp) -> String {
+pub fn instant(stamp: Timestamp) -> String {
     let instant =
-        Timestamp::from_millisecond(i64::try_from(stamp.unix_millis()).unwrap_or(i64::MAX)).unwrap_or_default();
+        jiff::Timestamp::from_millisecond(i64::try_from(stamp.unix_millis()).unwrap_or(i64::MAX)).unwrap_or_default();
     instant.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 

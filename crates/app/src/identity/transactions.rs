@@ -16,14 +16,14 @@ use crate::{app::AppState, identity::caller::Caller, state::consensus::Unavailab
 use quorate_crypto::secrets::{HandleKind, hash, sha256};
 use quorate_policy::circumstances::TransactionAsk;
 use quorate_raft::{
-    Command, Outcome, RealmPath, Refusal, Span, TokenHash,
+    Command, DurationMs, Outcome, RealmPath, Rejection, TokenHash,
     limits::MAX_STRATEGY_BYTES,
     transactions::{Stage, Step, Transact, Transaction, TransactionData},
 };
 use std::sync::Arc;
 
 /// Lifetime of a transaction. AM has no setting for it.
-pub const LIFE: Span = Span::from_secs(180);
+pub const LIFE: DurationMs = DurationMs::from_secs(180);
 
 /// Creates a new id.
 pub fn new_id() -> String {
@@ -42,8 +42,8 @@ pub struct Ask<'a> {
 }
 
 impl Ask<'_> {
-    /// Returns a digest of what the user confirms. It includes the user's fence: when the fence moves, earlier
-    /// confirmations become invalid (G3).
+    /// Returns a digest of what the user confirms. It includes the user's generation: when the generation advances,
+    /// earlier confirmations become invalid (G3).
     pub fn what(&self) -> TokenHash {
         let TransactionAsk { resource, user, strategy, specifier, .. } = *self.condition;
         let mut message = Vec::new();
@@ -51,7 +51,7 @@ impl Ask<'_> {
             message.extend((part.len() as u64).to_be_bytes());
             message.extend(part.as_bytes());
         }
-        message.extend(self.owner.session.data.fence.0.to_be_bytes());
+        message.extend(self.owner.session.data.generation.0.to_be_bytes());
         TokenHash(sha256(&message))
     }
 
@@ -94,9 +94,9 @@ async fn done(app: &AppState, id: &str, step: Step) -> Result<bool, Unavailable>
     let transact = Transact { hash: hash(HandleKind::Transaction, id), step };
     match app.propose(Command::Transact(transact)).await? {
         Outcome::Done | Outcome::Issued { .. } => Ok(true),
-        Outcome::Refused(Refusal::UnknownToken) => Ok(false),
-        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded),
-        Outcome::Refused(_) | Outcome::Written(_) => Err(Unavailable::Unknown),
+        Outcome::Rejected(Rejection::UnknownToken) => Ok(false),
+        Outcome::Rejected(Rejection::Full) => Err(Unavailable::Overloaded),
+        Outcome::Rejected(_) | Outcome::Written(_) => Err(Unavailable::Unknown),
     }
 }
 

@@ -193,7 +193,7 @@ impl Services<'_> {
         json!({
             "script": {"id": self.id, "name": self.script.name, "levels": levels()},
             "realm": realm.as_str(),
-            "cookieName": app.front().cookie_name.as_str(),
+            "cookieName": app.site().cookie_name.as_str(),
             "classes": {"allowed": allowed, "forbidden": forbidden},
         })
     }

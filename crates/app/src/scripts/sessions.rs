@@ -1,14 +1,14 @@
 //! Sessions as scripts see them: AM's `SSOToken`.
 
 use crate::identity::{caller::Caller, sessions::properties};
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde_json::{Value, json};
 
 /// Milliseconds in a minute.
 const MINUTE: u64 = 60_000;
 
 /// Returns what a script gets as `session`. Its id is the one in audit events, which opens nothing.
-pub fn session(caller: &Caller, now: Stamp) -> Value {
+pub fn session(caller: &Caller, now: Timestamp) -> Value {
     let (session, data) = (&caller.session, &caller.session.data);
     json!({
         "id": properties::get(session, "AMCtxId"),

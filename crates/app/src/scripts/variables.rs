@@ -25,7 +25,7 @@ use crate::{
     app::{AppState, put},
     state::views::Entry,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Write};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -166,13 +166,13 @@ fn parsed(entry: &Entry) -> Option<Arc<Stored>> {
 }
 
 /// Returns the variable or secret `name` of a realm, with its revision.
-pub fn find(app: &AppState, realm: &RealmPath, name: &str) -> Option<(Seq, Arc<Stored>)> {
+pub fn find(app: &AppState, realm: &RealmPath, name: &str) -> Option<(LogPosition, Arc<Stored>)> {
     let entry = app.views().entry(&key(realm, name))?;
     Some((entry.document.revision, parsed(&entry)?))
 }
 
 /// Returns the variables and secrets of a realm, sorted by name.
-pub fn all(app: &AppState, realm: &RealmPath) -> Vec<(String, Seq, Arc<Stored>)> {
+pub fn all(app: &AppState, realm: &RealmPath) -> Vec<(String, LogPosition, Arc<Stored>)> {
     let rows = app.rows(realm, Kind::Settings);
     let own = rows.since(FOLDER).map_while(|row| Some((row.id.strip_prefix(FOLDER)?, &row.entry)));
     own.filter_map(|(name, entry)| Some((name.to_owned(), entry.document.revision, parsed(entry)?))).collect()

@@ -26,7 +26,7 @@ use actix::{Actor, Addr, ArbiterHandle, Context, Handler, Message, dev::ToEnvelo
 use futures_util::future::join_all;
 use quorate_raft::{
     ActorSet, ActorState, Attempts, Blacklist, Command, Committed, Documents, FormatLevel, Frozen, GrantSets, Journeys,
-    Outcome, Sessions, Signals, Stamp, State, Transactions,
+    Outcome, Sessions, Signals, State, Timestamp, Transactions,
     actors::{Decided, Reported, Task},
     apply::{Executor, apply},
     attempts::AttemptCommand,
@@ -67,12 +67,12 @@ pub struct Install<S>(pub S);
 pub struct NextExpiration(Arc<AtomicU64>);
 
 impl NextExpiration {
-    fn set(&self, next: Option<Stamp>) {
+    fn set(&self, next: Option<Timestamp>) {
         self.0.store(next.map_or(u64::MAX, |timestamp| timestamp.0), Ordering::Release);
     }
 
-    fn get(&self) -> Option<Stamp> {
-        Some(self.0.load(Ordering::Acquire)).filter(|&next| next != u64::MAX).map(Stamp)
+    fn get(&self) -> Option<Timestamp> {
+        Some(self.0.load(Ordering::Acquire)).filter(|&next| next != u64::MAX).map(Timestamp)
     }
 }
 
@@ -179,7 +179,7 @@ impl Actors {
     }
 
     /// Returns the time of the next expiry, at which the leader has to tick.
-    pub fn next_expiration(&self) -> Option<Stamp> {
+    pub fn next_expiration(&self) -> Option<Timestamp> {
         self.expirations.iter().filter_map(NextExpiration::get).min()
     }
 }
@@ -238,11 +238,11 @@ impl Executor for Actors {
 
 impl ActorSet for Actors {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
-        let reached = batch.last().map(|committed| (committed.at, committed.seq));
+        let reached = batch.last().map(|committed| (committed.at, committed.log_position));
         let outcomes = apply(self, batch).await;
-        if let Some((at, seq)) = reached {
+        if let Some((at, log_position)) = reached {
             self.views.reach(at);
-            self.views.has_applied(seq);
+            self.views.has_applied(log_position);
             self.views.tell_ended(at);
         }
         outcomes

@@ -6,8 +6,8 @@ use futures_util::{FutureExt, future::BoxFuture};
 use quorate_base::host;
 use quorate_crypto::passwords::Overloaded;
 use quorate_raft::{
-    ActorSet, Batch, Command, FormatLevel, Outcome, Proposal, ProposalId, Seq, Span, Stamp, actor_set::Clock,
-    limits::PROPOSAL_WINDOW_MS,
+    ActorSet, Batch, Command, DurationMs, FormatLevel, LogPosition, Outcome, Proposal, ProposalId, Timestamp,
+    actor_set::Clock, limits::PROPOSAL_WINDOW_MS,
 };
 use serde_json::Value;
 use std::sync::Arc;
@@ -105,7 +105,7 @@ pub struct Solo {
 
 impl Solo {
     /// Creates a log that continues after `last`, at `clock`.
-    pub fn new(actors: Arc<Actors>, last: Seq, clock: Clock) -> Self {
+    pub fn new(actors: Arc<Actors>, last: LogPosition, clock: Clock) -> Self {
         Self { actors, log: Mutex::new((last.0 >> 16, clock)) }
     }
 
@@ -113,11 +113,11 @@ impl Solo {
     ///
     /// # Errors
     /// [`Unavailable::Unknown`] if the actors return no outcome.
-    pub async fn decide(&self, command: Command, at: Stamp) -> Result<Outcome, Unavailable> {
+    pub async fn decide(&self, command: Command, at: Timestamp) -> Result<Outcome, Unavailable> {
         let mut log = self.log.lock().await;
         let (index, clock) = &mut *log;
         *index += 1;
-        let deadline = at.max(clock.now()) + Span(PROPOSAL_WINDOW_MS / 2);
+        let deadline = at.max(clock.now()) + DurationMs(PROPOSAL_WINDOW_MS / 2);
         let batch = Batch { at, proposals: vec![Proposal { id: ProposalId(host::random_id()), deadline, command }] };
         let committed = clock.commit(*index, batch).collect();
         self.actors.apply(committed).await.pop().ok_or(Unavailable::Unknown)

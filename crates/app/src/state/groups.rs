@@ -112,13 +112,18 @@ impl Memberships {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_raft::{Document, Kind, Seq};
+    use quorate_raft::{Document, Kind, LogPosition};
     use serde_json::json;
 
     fn group(members: &[&str]) -> Entry {
         let body = json!({"uniqueMember": members, "privileges": ["PolicyAdmin", "NoSuch"]}).to_string();
         let body = Arc::from(body.into_bytes());
-        Entry::new(Arc::new(Document { body, revision: Seq(1), fence: Seq(1), references: vec![] }))
+        Entry::new(Arc::new(Document {
+            body,
+            revision: LogPosition(1),
+            generation: LogPosition(1),
+            references: vec![],
+        }))
     }
 
     #[test]

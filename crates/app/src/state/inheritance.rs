@@ -10,12 +10,13 @@
 //! A document names its group by its only reference to a [`Kind::AgentGroup`]. The member [`INHERITED`] lists the
 //! inherited attributes by section. Own values of inherited attributes are not stored.
 //!
-//! A client that inherits its status has the newer of two fences: its own and its group's. The group's fence moves when
-//! the group's status changes. The client's own fence moves when it stops inheriting the status from that group. So the
-//! effective fence never moves backwards, and every change of the status invalidates everything that was issued before.
+//! A client that inherits its status has the newer of two generations: its own and its group's. The group's generation
+//! advances when the group's status changes. The client's own generation advances when it stops inheriting the status
+//! from that group. So the effective generation never moves backwards, and every change of the status invalidates
+//! everything that was issued before.
 
 use crate::state::views::{Entry, Views};
-use quorate_raft::{Document, DocumentKey, Kind, Seq};
+use quorate_raft::{Document, DocumentKey, Kind, LogPosition};
 use serde_json::Value;
 use std::{
     any::Any,
@@ -33,23 +34,23 @@ pub const CLIENT_STATUS: (&str, &str) = ("coreOAuth2ClientConfig", "status");
 const STATUS: [(&str, &str); 4] =
     [CLIENT_STATUS, ("", "status"), ("globalWebAgentConfig", "status"), ("globalJ2EEAgentConfig", "status")];
 
-/// Whether a subject is active, and its fence. Sessions and tokens with another fence are invalid.
+/// Whether a subject is active, and its generation. Sessions and tokens with another generation are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AccountState {
     /// Whether the subject is active.
     pub active: bool,
-    /// Effective fence.
-    pub fence: Seq,
+    /// Effective generation.
+    pub generation: LogPosition,
 }
 
 impl AccountState {
     /// State of something that cannot be deactivated.
-    pub const ALWAYS: Self = Self { active: true, fence: Seq(0) };
+    pub const ALWAYS: Self = Self { active: true, generation: LogPosition(0) };
 
-    /// Combines this with `other`, on which it depends: active only if both are, with the newer fence.
+    /// Combines this with `other`, on which it depends: active only if both are, with the newer generation.
     #[must_use]
     pub fn with(self, other: Self) -> Self {
-        Self { active: self.active && other.active, fence: self.fence.max(other.fence) }
+        Self { active: self.active && other.active, generation: self.generation.max(other.generation) }
     }
 }
 
@@ -116,7 +117,7 @@ pub fn compiled<T: Any + Send + Sync>(
 }
 
 /// Compiled form, with the revision of the group that was used.
-struct Grouped<T>(RwLock<Option<(Option<Seq>, Arc<T>)>>);
+struct Grouped<T>(RwLock<Option<(Option<LogPosition>, Arc<T>)>>);
 
 /// Whether the status is active, taken from the group if the body inherits it. Active by default.
 pub fn is_active(body: &Value, group: Option<&Value>) -> bool {
@@ -137,12 +138,12 @@ pub fn inherits_status(body: &Value) -> bool {
 
 /// Returns the state of a client or agent, with the attributes it inherits from `group`.
 pub fn account_state(entry: &Entry, group: Option<&Entry>) -> AccountState {
-    let own = entry.document.fence;
+    let own = entry.document.generation;
     let body = entry.json();
     let active = body.is_object() && is_active(body, group.map(Entry::json));
     match group.filter(|_| inherits_status(body)) {
-        Some(group) => AccountState { active, fence: own.max(group.document.fence) },
-        None => AccountState { active, fence: own },
+        Some(group) => AccountState { active, generation: own.max(group.document.generation) },
+        None => AccountState { active, generation: own },
     }
 }
 
@@ -151,9 +152,14 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn entry(body: &Value, fence: u64) -> Entry {
+    fn entry(body: &Value, generation: u64) -> Entry {
         let body = Arc::from(body.to_string().into_bytes());
-        Entry::new(Arc::new(Document { body, revision: Seq(99), fence: Seq(fence), references: Vec::new() }))
+        Entry::new(Arc::new(Document {
+            body,
+            revision: LogPosition(99),
+            generation: LogPosition(generation),
+            references: Vec::new(),
+        }))
     }
 
     #[test]
@@ -171,13 +177,14 @@ mod tests {
     }
 
     #[test]
-    fn a_status_stands_under_the_younger_fence_where_it_comes_from() {
+    fn a_status_stands_under_the_younger_generation_where_it_comes_from() {
         let client = |inherits: bool| {
             let inherited = if inherits { json!({"coreOAuth2ClientConfig": ["status"]}) } else { json!({}) };
             entry(&json!({"coreOAuth2ClientConfig": {}, "_inherited": inherited}), 5)
         };
-        let group = |status: &str, fence| entry(&json!({"coreOAuth2ClientConfig": {"status": status}}), fence);
-        let stands = |active, fence| AccountState { active, fence: Seq(fence) };
+        let group =
+            |status: &str, generation| entry(&json!({"coreOAuth2ClientConfig": {"status": status}}), generation);
+        let stands = |active, generation| AccountState { active, generation: LogPosition(generation) };
         assert_eq!(account_state(&client(true), Some(&group("Inactive", 7))), stands(false, 7));
         assert_eq!(account_state(&client(true), Some(&group("Active", 3))), stands(true, 5));
         assert_eq!(account_state(&client(false), Some(&group("Inactive", 7))), stands(true, 5));

@@ -4,9 +4,9 @@
 //! | topic                                                         | here               |
 //! |---------------------------------------------------------------|--------------------|
 //! | the realm's document, over the cluster's                      | [`Layers`]         |
-//! | `defaults` of the cluster, over other members of its document | [`said`], [`over`] |
-//! | an attribute inside or outside of its group                   | [`said`]           |
-//! | `null` counts as missing                                      | [`said`], [`over`] |
+//! | `defaults` of the cluster, over other members of its document | [`lookup`], [`merge`] |
+//! | an attribute inside or outside of its group                   | [`lookup`]           |
+//! | `null` counts as missing                                      | [`lookup`], [`merge`] |
 //!
 //! All precedence rules are here. Sessions, authentication and the services of `rest` use them.
 
@@ -65,7 +65,7 @@ impl Layers {
     /// Returns the value of attribute `name` in `group`, or `None` if there is none. An empty `group` means a top-level
     /// attribute.
     pub fn value(&self, group: &str, name: &str) -> Option<&Value> {
-        self.first(|entry| said(entry.json(), group, name))
+        self.first(|entry| lookup(entry.json(), group, name))
     }
 
     /// Returns the value of a declared attribute.
@@ -76,7 +76,7 @@ impl Layers {
     /// Returns all settings, merged group by group.
     pub fn merged(&self) -> Object {
         let object = |entry: &Option<Arc<Entry>>| entry.as_ref().and_then(|entry| entry.json().as_object().cloned());
-        over(&object(&self.cluster).unwrap_or_default(), &object(&self.own).unwrap_or_default())
+        merge(&object(&self.cluster).unwrap_or_default(), &object(&self.own).unwrap_or_default())
     }
 }
 
@@ -90,7 +90,7 @@ pub fn said<'b>(body: &'b Value, group: &str, name: &str) -> Option<&'b Value> {
 }
 
 /// Merges a realm's document over the cluster's.
-pub fn over(cluster: &Object, own: &Object) -> Object {
+pub fn merge(cluster: &Object, own: &Object) -> Object {
     let mut all = Object::new();
     let defaults = cluster.get(DEFAULTS).and_then(Value::as_object);
     let beside = cluster.iter().filter(|(name, _)| *name != DEFAULTS);
@@ -137,7 +137,7 @@ mod tests {
             "defaults": { "g": { "b": 2, "c": null }, "top": 2 },
         });
         let own = json!({ "g": { "a": 3, "b": null }, "top": null });
-        let merged = over(&object(cluster.clone()), &object(own.clone()));
+        let merged = merge(&object(cluster.clone()), &object(own.clone()));
         assert_eq!(Value::Object(merged), json!({ "g": { "a": 3, "b": 2, "c": 1 }, "top": 2, "beside": 1 }));
         for (group, name, value) in [
             ("g", "a", Some(1)),
@@ -147,8 +147,8 @@ mod tests {
             ("g", "beside", Some(1)),
             ("g", "nosuch", None),
         ] {
-            assert_eq!(said(&cluster, group, name), value.map(Value::from).as_ref(), "{group}/{name}");
+            assert_eq!(lookup(&cluster, group, name), value.map(Value::from).as_ref(), "{group}/{name}");
         }
-        assert_eq!((said(&own, "g", "a"), said(&own, "g", "b")), (Some(&json!(3)), None));
+        assert_eq!((lookup(&own, "g", "a"), lookup(&own, "g", "b")), (Some(&json!(3)), None));
     }
 }

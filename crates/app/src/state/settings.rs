@@ -7,7 +7,7 @@ mod attribute;
 mod group;
 mod types;
 
-pub use attribute::{Attribute, Default, Effect, Form, Place, Section, any};
+pub use attribute::{Attribute, AttributePath, Default, Effect, Form, Section, any};
 pub use group::{Key, SettingsGroup, concat};
 pub use types::{AttributeType, EMPTY, EmptyMap, Literal, Pairs, text};
 

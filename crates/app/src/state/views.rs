@@ -22,7 +22,8 @@ use papaya::HashMap;
 use quorate_base::host;
 use quorate_policy::PolicySetIndex;
 use quorate_raft::{
-    AccessToken, Document, DocumentKey, FormatLevel, GrantId, Kind, RealmPath, Seq, Session, Span, Stamp, TokenHash,
+    AccessToken, Document, DocumentKey, DurationMs, FormatLevel, GrantId, Kind, LogPosition, RealmPath, Session,
+    Timestamp, TokenHash,
     attempts::Counter,
     formats,
     grant_sets::{StoredCode, refresh::StoredRefresh},
@@ -136,7 +137,7 @@ pub struct EndedSession {
     /// The session as it was.
     pub session: Arc<Session>,
     /// Log time at which it had ended.
-    pub at: Stamp,
+    pub at: Timestamp,
 }
 
 impl EndedSession {
@@ -157,13 +158,13 @@ pub struct Views {
     /// Authorization codes, valid or used.
     pub codes: HashView<Arc<StoredCode>>,
     /// Revoked grants.
-    pub revoked: HashMap<GrantId, Stamp>,
+    pub revoked: HashMap<GrantId, Timestamp>,
     /// Refresh tokens, by the hash of their handle.
     pub refresh: HashView<Arc<StoredRefresh>>,
     /// Requests of devices.
     pub devices: Devices,
     /// Revoked client-based tokens.
-    pub blacklist: HashView<Stamp>,
+    pub blacklist: HashView<Timestamp>,
     /// Valid sessions.
     pub sessions: HashView<Arc<Session>>,
     /// Counters of failed attempts.
@@ -215,20 +216,20 @@ struct Ended {
 
 impl Views {
     /// Returns the log time that the views have reached.
-    pub fn log_time(&self) -> Stamp {
-        Stamp(self.log_time.load(Ordering::Acquire))
+    pub fn log_time(&self) -> Timestamp {
+        Timestamp(self.log_time.load(Ordering::Acquire))
     }
 
     /// Returns the current time for checks outside of the log: log time continued by the monotonic clock, or the host's
     /// clock if that is later. Anything that has expired in log time has also expired here.
-    pub fn now(&self) -> Stamp {
+    pub fn now(&self) -> Timestamp {
         let at = self.log_time();
         let since = uptime().saturating_sub(self.reached.load(Ordering::Acquire));
-        host::now().in_era_of(at).max(at + Span(since))
+        host::now().in_era_of(at).max(at + DurationMs(since))
     }
 
     /// Publishes log time. Called after the changes of that time.
-    pub(crate) fn reach(&self, at: Stamp) {
+    pub(crate) fn reach(&self, at: Timestamp) {
         if at > self.log_time() {
             self.reached.store(uptime(), Ordering::Release); // first: `now` is rather early than late
         }
@@ -237,13 +238,13 @@ impl Views {
 
     /// Returns the last applied log entry that the views show. After the installation of a snapshot, the value may lag
     /// behind until the next entry.
-    pub fn applied(&self) -> Seq {
-        Seq(self.applied.load(Ordering::Acquire))
+    pub fn applied(&self) -> LogPosition {
+        LogPosition(self.applied.load(Ordering::Acquire))
     }
 
     /// Publishes the last applied entry. Called after its changes.
-    pub(crate) fn has_applied(&self, seq: Seq) {
-        self.applied.fetch_max(seq.0, Ordering::AcqRel);
+    pub(crate) fn has_applied(&self, log_position: LogPosition) {
+        self.applied.fetch_max(log_position.0, Ordering::AcqRel);
     }
 
     /// Returns a version that changes with every change of documents or compiled policy sets, and with every new
@@ -291,7 +292,7 @@ impl Views {
     }
 
     /// Calls the callback for sessions that ended until `at`.
-    pub(crate) fn tell_ended(&self, at: Stamp) {
+    pub(crate) fn tell_ended(&self, at: Timestamp) {
         let Some(watch) = self.ended.watch.get() else {
             return;
         };

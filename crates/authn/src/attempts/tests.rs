@@ -4,7 +4,7 @@ use super::*;
 use crate::{self as authn, Identities, Verdict};
 use actix_web::test::TestRequest;
 use quorate_app::{
-    app::{self, login_limits::Guard},
+    app::{self, login_limits::LoginLimits},
     identity::origin::{self, client::Visitor},
     testing::{self, TestConsensus},
 };
@@ -31,7 +31,7 @@ async fn login(app: &AppState, name: &str, password: &str, from: &str) -> &'stat
         Ok(Verdict::Right(_)) => "ok",
         Ok(Verdict::Wrong | Verdict::Locked) => "denied",
         Err(AttemptError::Paused(pause)) => {
-            assert!(pause <= app.guard().limits.pause, "{pause:?}");
+            assert!(pause <= app.login_limits().limits.pause, "{pause:?}");
             "paused"
         }
         Err(other) => panic!("{other}"),
@@ -47,7 +47,7 @@ fn visitor(client: &str, agent: &'static str) -> Arc<Visitor> {
     let request =
         TestRequest::default().insert_header(("X-Forwarded-For", client)).insert_header(("User-Agent", agent));
     let peer = SocketAddr::new("192.0.2.1".parse().expect("an address"), 50_000);
-    Arc::new(Visitor::of(&Guard::default(), peer, request.to_http_request().headers()))
+    Arc::new(Visitor::of(&LoginLimits::default(), peer, request.to_http_request().headers()))
 }
 
 async fn later(app: &AppState, consensus: &TestConsensus, seconds: u64) {
@@ -222,7 +222,7 @@ async fn many_wrong_passwords_from_everywhere_pause_users_but_not_the_administra
     assert_eq!(login(&app, "demo", "secret", "192.0.2.1").await, "ok");
     for kind in [Kind::OAuth2Client, Kind::IdentityGateway] {
         let attempt = Attempt::new(DocumentKey::new(&RealmPath::root(), kind, "x"), None);
-        assert_eq!(attempt.counts(&app.guard().limits).all().count(), 0, "{kind:?}");
+        assert_eq!(attempt.counts(&app.login_limits().limits).all().count(), 0, "{kind:?}");
     }
 }
 

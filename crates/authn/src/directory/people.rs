@@ -26,7 +26,7 @@ use quorate_app::{
         views::{Entry, Views},
     },
 };
-use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal};
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// Splits a distinguished name into its levels, in a form that can be compared.
@@ -125,7 +125,7 @@ pub async fn user(
     match app.write(writes).await {
         Ok(_) => Ok(key),
         // The same person has signed in twice at once, or somebody else was faster with this name.
-        Err(WriteError::Refused(Refusal::Exists(taken))) if taken == key => match may_be(app, &key, person) {
+        Err(WriteError::Refused(Rejection::Exists(taken))) if taken == key => match may_be(app, &key, person) {
             true => Ok(key),
             false => Err(is_taken()),
         },

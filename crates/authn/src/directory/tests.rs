@@ -5,14 +5,14 @@ use crate::directory::source::NODE;
 use quorate_app::{
     app::{
         directory::mock_ldap::{Entry, MockLdapServer, PASSWORD, PEOPLE},
-        login_limits::{AttemptLimits, Guard},
+        login_limits::{AttemptLimits, LoginLimits},
     },
     testing,
 };
 use serde_json::json;
 
 async fn asked(limits: AttemptLimits, people: &[Entry]) -> (AppState, MockLdapServer, Source) {
-    let (app, _) = testing::app_with_limits(Guard { limits, ..Guard::default() }).await;
+    let (app, _) = testing::app_with_limits(LoginLimits { limits, ..LoginLimits::default() }).await;
     let server = MockLdapServer::start(people).await;
     let settings = json!({"primaryServers": [format!("127.0.0.1:{}", server.port)], "accountSearchBaseDn": [PEOPLE],
         "searchFilterAttributes": ["uid", "mail"]});

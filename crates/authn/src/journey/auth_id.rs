@@ -21,7 +21,7 @@ use quorate_crypto::{
     keys::{self, KeyError},
     secrets::{HandleKind, hash},
 };
-use quorate_raft::{RealmPath, Stamp};
+use quorate_raft::{RealmPath, Timestamp};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
@@ -120,7 +120,7 @@ pub(super) fn seal_as(
 ///
 /// # Errors
 /// 400 if the `authId` is invalid; the timeout error if it has expired.
-pub fn open(app: &AppState, realm: &RealmPath, auth_id: &str, now: Stamp) -> Result<Opened, Failure> {
+pub fn open(app: &AppState, realm: &RealmPath, auth_id: &str, now: Timestamp) -> Result<Opened, Failure> {
     let unreadable = |what: &str| Failure::bad_request(format!("Failed to parse JWT, {what}"));
     let invalid = || Failure::bad_request("AuthId JWT Signature not valid");
     if auth_id.len() > MAX_AUTH_ID_BYTES {
@@ -152,7 +152,7 @@ impl Opened {
     /// # Errors
     /// The timeout error if the step was submitted before, or has expired in log time; 503 if no decision was made.
     pub async fn spend(self, app: &AppState) -> Result<Journey, Failure> {
-        let until = Stamp(self.expires.saturating_mul(1000));
+        let until = Timestamp(self.expires.saturating_mul(1000));
         match app.use_up(hash(HandleKind::Step, &self.otk), until).await? {
             true => Ok(self.journey),
             false => Err(Failure::timed_out(self.journey.service.is_chain())),

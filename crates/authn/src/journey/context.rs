@@ -13,7 +13,7 @@ use quorate_app::{
 };
 use quorate_base::text::locales::Locales;
 use quorate_crest::Params;
-use quorate_raft::{RealmPath, Stamp, TokenHash};
+use quorate_raft::{RealmPath, Timestamp, TokenHash};
 use serde_json::{Map, Value};
 use std::net::IpAddr;
 
@@ -94,7 +94,7 @@ pub struct JourneyContext<'s> {
     /// Authentication settings of the realm.
     pub settings: AuthenticationSettings,
     /// Current time. It never precedes log time, so a slow clock cannot make expired data valid again.
-    pub now: Stamp,
+    pub now: Timestamp,
 }
 
 impl JourneyContext<'_> {
@@ -152,7 +152,7 @@ pub struct Unattended {
     /// Entry that the blacklist has once the user has approved on the account page.
     pub approval: TokenHash,
     /// Time at which the journey expires.
-    pub expires: Stamp,
+    pub expires: Timestamp,
 }
 
 impl Unattended {

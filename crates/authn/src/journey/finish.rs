@@ -31,7 +31,7 @@ use quorate_app::{
     },
     state::{principal::universal_id, user_profile, views::Entry},
 };
-use quorate_raft::{DocumentKey, Kind, Span};
+use quorate_raft::{DocumentKey, DurationMs, Kind};
 use serde_json::{Map, Value};
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -70,7 +70,7 @@ pub fn success_url(context: &JourneyContext<'_>, journey: &Journey, profile: Opt
 
 /// Returns the default URL of the server.
 pub fn default_url(context: &JourneyContext<'_>) -> String {
-    format!("{}/console", context.app.front().context_path)
+    format!("{}/console", context.app.site().context_path)
 }
 
 /// Returns the first URL that is configured. The URL in a profile is used only after the user has authenticated, not if
@@ -187,7 +187,7 @@ async fn start(
 ) -> Result<Started, Failure> {
     let told = |refused: NotStarted| reject(context, journey, refused.into());
     let former = upgraded(context, journey).map_err(told)?;
-    let minutes = |minutes: u64| Span::from_secs(minutes.saturating_mul(60));
+    let minutes = |minutes: u64| DurationMs::from_secs(minutes.saturating_mul(60));
     let new = New {
         realm: context.realm.clone(),
         subject: key.clone(),

@@ -8,9 +8,9 @@
 //! | the cookie is valid only for its realm, name and signing key          | `Keys::of`                         |
 //! | it is set for the authenticated user, after the journey has succeeded | [`cookies`]                        |
 //!
-//! The cookie is not a session and stays valid when sessions end. It contains the fence of its user. So deactivating
-//! the account or changing the password invalidates it on all nodes at once (G3). A new signing key invalidates it as
-//! well. Administrators of the cluster never get one.
+//! The cookie is not a session and stays valid when sessions end. It contains the generation of its user. So
+//! deactivating the account or changing the password invalidates it on all nodes at once (G3). A new signing key
+//! invalidates it as well. Administrators of the cluster never get one.
 //!
 //! Keys are derived from the cluster's key ring, the realm, the cookie's name and `hmacSigningKey`. Administrators
 //! enter the latter; knowing it is not enough to forge a cookie.
@@ -30,7 +30,7 @@ use quorate_crypto::{
     keys::{self, KeyError},
     secrets::sha256,
 };
-use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use zeroize::Zeroizing;
@@ -46,7 +46,8 @@ struct Claims {
     typ: String,
     sub: String,
     realm: String,
-    fence: u64,
+    #[serde(rename = "fence")]
+    generation: u64,
     ip: Option<IpAddr>,
     exp: u64,
     end: u64,
@@ -103,7 +104,7 @@ fn mint(
         typ: TYP.to_owned(),
         sub: user.id.to_string(),
         realm: context.realm.to_string(),
-        fence: account_state(context.app.views(), user, entry).fence.0,
+        generation: account_state(context.app.views(), user, entry).generation.0,
         ip: context.request.from,
         exp: wish.until(context.now.secs()),
         end: wish.end,
@@ -132,7 +133,8 @@ fn read(context: &JourneyContext<'_>, keys: &Keys, cookie: &str) -> Option<Opene
     let counts = claims.typ == TYP
         && claims.realm == context.realm.as_str()
         && context.now.secs() < claims.exp.min(claims.end)
-        && account_state(context.app.views(), &key, &entry) == AccountState { active: true, fence: Seq(claims.fence) }
+        && account_state(context.app.views(), &key, &entry)
+            == AccountState { active: true, generation: LogPosition(claims.generation) }
         && !is_administrator(&key);
     counts.then_some(Opened { user: claims.sub, from: claims.ip, end: claims.end })
 }

@@ -37,7 +37,7 @@ use quorate_crypto::{
     secrets::{HandleKind, Minted, Presented},
 };
 use quorate_raft::{
-    Command, FormatLevel, Outcome, RealmPath, Refusal, Span, TokenHash,
+    Command, DurationMs, FormatLevel, Outcome, RealmPath, Rejection, TokenHash,
     journeys::{Resume, Suspend},
 };
 use zeroize::Zeroizing;
@@ -100,9 +100,9 @@ pub fn key(app: &AppState, realm: &RealmPath, id: &str) -> Result<Zeroizing<[u8;
 }
 
 /// Returns the time for which a link is valid.
-fn life(context: &JourneyContext<'_>, minutes: Option<u64>) -> Span {
+fn life(context: &JourneyContext<'_>, minutes: Option<u64>) -> DurationMs {
     let minutes = minutes.unwrap_or(context.settings.trees.suspended_authentication_timeout);
-    Span::from_secs(minutes.clamp(1, MAX_JOURNEY_MINUTES) * 60)
+    DurationMs::from_secs(minutes.clamp(1, MAX_JOURNEY_MINUTES) * 60)
 }
 
 /// Stores the journey and sends its link. If there is nobody to get it, or the person got too many already, everything
@@ -158,10 +158,10 @@ pub async fn suspend(
     match app.propose(Command::Suspend(suspend)).await? {
         Outcome::Issued { .. } => mail::outbox::enqueue_expiring(app, realm, to, text, life).await?,
         // An error would tell that there is an account.
-        Outcome::Refused(Refusal::Full) => {
+        Outcome::Rejected(Rejection::Full) => {
             tracing::error!(%realm, "a link was not sent: too many journeys are suspended")
         }
-        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+        Outcome::Rejected(_) | Outcome::Done | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
     Ok(prompt)
 }
@@ -174,8 +174,8 @@ async fn store_for_script(context: &JourneyContext<'_>, suspend: Suspend) -> Res
     }
     match context.app.propose(Command::Suspend(suspend)).await? {
         Outcome::Issued { .. } => Ok(()),
-        Outcome::Refused(Refusal::Full) => Err(Unavailable::Overloaded.into()),
-        Outcome::Refused(_) | Outcome::Done | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
+        Outcome::Rejected(Rejection::Full) => Err(Unavailable::Overloaded.into()),
+        Outcome::Rejected(_) | Outcome::Done | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
     }
 }
 
@@ -195,8 +195,8 @@ pub async fn resume(context: &JourneyContext<'_>, id: &str) -> Result<Journey, F
     let mut journey = opened().ok_or_else(over)?;
     match app.propose(Command::Resume(Resume(hash))).await? {
         Outcome::Done => {}
-        Outcome::Refused(Refusal::UnknownToken | Refusal::Replayed) => return Err(over()),
-        Outcome::Refused(_) | Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
+        Outcome::Rejected(Rejection::UnknownToken | Rejection::Replayed) => return Err(over()),
+        Outcome::Rejected(_) | Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
     }
     // The time in which the user has read the mail does not count.
     journey.started = context.now.secs();

@@ -22,13 +22,13 @@ use crate::settings::AuthenticationSettings;
 use actix_web::HttpRequest;
 use quorate_app::app::{AppState, consistent::Consistent};
 use quorate_crest::Params;
-use quorate_raft::{RealmPath, Span};
+use quorate_raft::{DurationMs, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// Shortest time between two steps.
-const MIN_WAIT: Span = Span::from_secs(1);
+const MIN_WAIT: DurationMs = DurationMs::from_secs(1);
 
 /// Way in which a journey reaches its user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ impl UserChannel {
 /// Result of a step.
 pub enum Progress {
     /// The journey goes on with this state after this time.
-    Waits(Box<Journey>, Span),
+    Waits(Box<Journey>, DurationMs),
     /// It asks something that only the user can answer.
     Asks,
     /// It has succeeded.
@@ -132,6 +132,6 @@ impl Unattended {
         let wait = callbacks.iter().find_map(|it| it.output("waitTime")?.as_str()?.parse().ok());
         let Some(wait) = wait.filter(|_| only_waits) else { return Ok(Progress::Asks) };
         let journey = auth_id::open(context.app, context.realm, &auth_id, context.now)?.journey;
-        Ok(Progress::Waits(Box::new(journey), Span(wait).max(MIN_WAIT)))
+        Ok(Progress::Waits(Box::new(journey), DurationMs(wait).max(MIN_WAIT)))
     }
 }

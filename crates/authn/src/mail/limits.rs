@@ -12,7 +12,7 @@ use crate::attempts::network;
 use quorate_app::{app::AppState, state::consensus::Unavailable};
 use quorate_crypto::secrets::sha256;
 use quorate_raft::{
-    Command, RealmPath, Span, TokenHash,
+    Command, DurationMs, RealmPath, TokenHash,
     attempts::{Count, NoteFailure},
 };
 use serde_json::{Value, json};
@@ -45,7 +45,7 @@ impl Kind {
     }
 }
 
-const HOUR: Span = Span::from_secs(3600);
+const HOUR: DurationMs = DurationMs::from_secs(3600);
 
 fn count(parts: &Value, most: u32) -> Count {
     // The counter's pause begins with the first mail too many.

@@ -17,7 +17,7 @@ use quorate_app::{
 };
 use quorate_crypto::secrets::{HandleKind, Minted};
 use quorate_raft::{
-    Command, FormatLevel, Outcome, RealmPath, Span, Stamp, TokenHash,
+    Command, DurationMs, FormatLevel, Outcome, RealmPath, Timestamp, TokenHash,
     journeys::{Resume, Suspend},
     limits::MAX_JOURNEY_BYTES,
 };
@@ -28,10 +28,10 @@ use std::{cell::RefCell, collections::BTreeSet, time::Duration};
 const PREFIX: &str = "mail:";
 
 /// Time between two rounds of the leader, and least time before a second attempt.
-const ROUND: Span = Span::from_secs(5);
+const ROUND: DurationMs = DurationMs::from_secs(5);
 
 /// Time after which a mail is dropped.
-const GIVE_UP_AFTER: Span = Span::from_secs(15 * 60);
+const GIVE_UP_AFTER: DurationMs = DurationMs::from_secs(15 * 60);
 
 /// Maximum number of attempts that the leader makes at the same time.
 const MAX_ATTEMPTS: usize = 8;
@@ -45,9 +45,9 @@ struct Mail {
     realm: RealmPath,
     to: String,
     text: Text,
-    posted: Stamp,
+    posted: Timestamp,
     /// Time at which it is given up.
-    expires: Stamp,
+    expires: Timestamp,
 }
 
 /// Stores a mail, with one entry of the log, and sends it in the background. A mail that cannot be stored gets one
@@ -68,7 +68,7 @@ pub async fn enqueue_expiring(
     realm: &RealmPath,
     to: String,
     text: Text,
-    life: Span,
+    life: DurationMs,
 ) -> Result<(), Unavailable> {
     let posted = app.views().now();
     let mail = Mail { realm: realm.clone(), to, text, posted, expires: posted + life.min(GIVE_UP_AFTER) };
@@ -90,7 +90,7 @@ pub async fn run(app: AppState, leads: impl Fn() -> bool) {
 }
 
 /// Makes one attempt for each mail that is due at `now`. Skips the other mails of a realm whose server is away.
-async fn retry(app: &AppState, now: Stamp) {
+async fn retry(app: &AppState, now: Timestamp) {
     let stored: Vec<_> = {
         let all = app.views().journeys.pin();
         let mails = all.iter().filter(|(_, record)| record.state.starts_with(PREFIX.as_bytes()));
@@ -102,7 +102,7 @@ async fn retry(app: &AppState, now: Stamp) {
         tokio::task::yield_now().await;
         let Some(mail) = Mail::open(app, &record.state) else { return };
         // A busy server makes a node store the mail again, so the pause doubles with each refusal.
-        let pause = Span(record.suspended.0.saturating_sub(mail.posted.0).max(ROUND.0));
+        let pause = DurationMs(record.suspended.0.saturating_sub(mail.posted.0).max(ROUND.0));
         let is_due = record.suspended + pause <= now && !away.borrow().contains(&mail.realm);
         if mail.expires <= now {
             if take(app, Some(hash)).await {
@@ -142,7 +142,7 @@ impl Mail {
         }
         let hash = Minted::new(HandleKind::Journey, 0).hash();
         // The record outlasts the mail, so that the leader can report the loss.
-        let life = Span((self.expires + Span::from_secs(60)).0.saturating_sub(app.views().now().0));
+        let life = DurationMs((self.expires + DurationMs::from_secs(60)).0.saturating_sub(app.views().now().0));
         // One entry in any case: callers hide whether there is a mail by writing one, too.
         let command = state.map(|state| Command::Suspend(Suspend { hash, state: state.into_bytes().into(), life }));
         Ok(matches!(app.propose(command.unwrap_or(Command::Tick)).await?, Outcome::Issued { .. }).then_some(hash))

@@ -15,11 +15,11 @@ use quorate_app::{
 };
 use quorate_crest::scan;
 use quorate_crypto::secrets::{HandleKind, hash};
-use quorate_raft::{DocumentKey, Kind, RealmPath, Span};
+use quorate_raft::{DocumentKey, DurationMs, Kind, RealmPath};
 use std::sync::Arc;
 
 /// Time in which only one journey can link an account. No write takes longer.
-const LINKING: Span = Span::from_secs(60);
+const LINKING: DurationMs = DurationMs::from_secs(60);
 
 /// Returns the name of an account; `None` if another provider could have one with the same name: because the providers have
 /// the same name, or because `a-b` with `c` gives the same as `a` with `b-c`. Then the longer name of a provider goes first.

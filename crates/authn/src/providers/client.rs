@@ -35,7 +35,7 @@ async fn send(
     let told = |cause: &dyn std::fmt::Display| {
         ProviderError::of(format!("its {what} at {} does not answer: {cause}", url.host_str().unwrap_or_default()))
     };
-    if !app.front().may_call(url.as_str()) {
+    if !app.site().may_call(url.as_str()) {
         return Err(told(&"only https is allowed"));
     }
     let request = request.map_err(|error| told(&error))?;

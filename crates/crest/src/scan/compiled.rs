@@ -3,14 +3,14 @@
 //!
 //! | rule                                                     | implemented in                       |
 //! |----------------------------------------------------------|--------------------------------------|
-//! | a missing member matches nothing                         | [`Test::Stored`], [`Place::Nowhere`] |
+//! | a missing member matches nothing                         | [`Test::Stored`], [`FieldLocation::Nowhere`] |
 //! | of several values, one must match                        | [`ComparedValue::fits`]                     |
 //! | strings are case-insensitive, types are not converted    | [`ComparedValue::fits`]                     |
 //! | undefined: wins in `or`, loses in `and`, selects nothing | [`Test::of`], independent of rows    |
 //!
 //! [`Filter::selects`] is a simpler implementation of the same rules; tests compare the two.
 
-use super::{Place, Rows, find};
+use super::{FieldLocation, Rows, find};
 use crate::{
     filter::{Assertion, Filter, Operator, fits},
     pointer::Pointer,
@@ -52,17 +52,17 @@ impl<'f> Test<'f> {
         Some(match filter {
             Filter::Literal(literal) => Self::Always(*literal),
             Filter::Present(pointer) => match place(pointer, of) {
-                Some(Place::Stored(name)) => Self::Present(name),
-                Some(Place::Nowhere) => Self::Always(false),
-                Some(Place::Made) => Self::PresentMade(pointer),
+                Some(FieldLocation::Stored(name)) => Self::Present(name),
+                Some(FieldLocation::Nowhere) => Self::Always(false),
+                Some(FieldLocation::Made) => Self::PresentMade(pointer),
                 None => Self::Always(true), // `/`, the whole
             },
             Filter::Compare(_, Operator::Extended(_), _) => return None,
             Filter::Compare(pointer, operator, assertion) => match place(pointer, of) {
-                Some(Place::Stored(name)) => Self::Stored(name, ComparedValue::of(operator, assertion)),
-                Some(Place::Made) => Self::Made(pointer, operator, assertion),
+                Some(FieldLocation::Stored(name)) => Self::Stored(name, ComparedValue::of(operator, assertion)),
+                Some(FieldLocation::Made) => Self::Made(pointer, operator, assertion),
                 // The whole is an object, and objects cannot be compared.
-                Some(Place::Nowhere) | None => Self::Always(false),
+                Some(FieldLocation::Nowhere) | None => Self::Always(false),
             },
             Filter::Not(inner) => Self::Not(Box::new(Self::defined(inner, of)?)),
             // Undefined ranks above true, so it only matters if all parts are undefined.
@@ -116,10 +116,10 @@ fn cheapest_first(mut parts: Vec<Test<'_>>) -> Vec<Test<'_>> {
 }
 
 /// Returns the location of the member to which a pointer leads; `None` for the whole document.
-pub(super) fn place<'p>(pointer: &'p Pointer, of: &impl Rows) -> Option<Place<'p>> {
+pub(super) fn place<'p>(pointer: &'p Pointer, of: &impl Rows) -> Option<FieldLocation<'p>> {
     let (member, rest) = pointer.elements().split_first()?;
     Some(match of.place(member) {
-        Place::Stored(_) if !rest.is_empty() => Place::Made,
+        FieldLocation::Stored(_) if !rest.is_empty() => FieldLocation::Made,
         place => place,
     })
 }

@@ -2,7 +2,7 @@ use super::*;
 use crate::Params;
 use proptest::prelude::*;
 use quorate_app::state::views::{Entry, Views};
-use quorate_raft::{Document, Seq};
+use quorate_raft::{Document, LogPosition};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -23,12 +23,12 @@ impl Rows for People {
         &*row.id != "hidden"
     }
 
-    fn place<'m>(&self, member: &'m str) -> Place<'m> {
+    fn place<'m>(&self, member: &'m str) -> FieldLocation<'m> {
         match member {
-            id if id == "_id" || self.is_id(id) => Place::Stored("name"),
-            "_rev" => Place::Made,
-            secret if secret.eq_ignore_ascii_case("secret") => Place::Nowhere,
-            other => Place::Stored(other),
+            id if id == "_id" || self.is_id(id) => FieldLocation::Stored("name"),
+            "_rev" => FieldLocation::Made,
+            secret if secret.eq_ignore_ascii_case("secret") => FieldLocation::Nowhere,
+            other => FieldLocation::Stored(other),
         }
     }
 
@@ -91,7 +91,8 @@ fn documents(bodies: impl IntoIterator<Item = Value>) -> Ordered {
     for (n, body) in bodies.into_iter().enumerate() {
         let name = body["name"].as_str().unwrap_or_default().to_owned();
         let body = Arc::from(body.to_string().into_bytes());
-        let document = Document { body, revision: Seq(n as u64), fence: Seq(0), references: vec![] };
+        let document =
+            Document { body, revision: LogPosition(n as u64), generation: LogPosition(0), references: vec![] };
         rows.set(&Arc::from(name.to_lowercase()), Some(Arc::new(Entry::new(Arc::new(document)))));
     }
     rows

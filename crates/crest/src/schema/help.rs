@@ -1,12 +1,12 @@
 //! Help texts and effects of attributes, in JSON schemas.
 
-use super::{Place, Schema};
+use super::{AttributePath, Schema};
 use serde_json::{Value, json};
 
 impl Schema {
     /// Returns the JSON schema with help texts. Attributes without effect have the reason in `noEffect`: the one from
     /// their declaration, else the one that `without_effect` returns.
-    pub fn explained(&self, without_effect: impl Fn(Place) -> Option<&'static str>) -> Value {
+    pub fn explained(&self, without_effect: impl Fn(AttributePath) -> Option<&'static str>) -> Value {
         let mut schema = self.json_schema();
         for section in self.sections {
             for attribute in section.attributes {
@@ -27,7 +27,7 @@ impl Schema {
     }
 
     /// Returns the declared reason why `value` has no effect in an attribute; `None` if it has one.
-    pub fn ineffective(&self, (section, name): Place, value: &Value) -> Option<&'static str> {
+    pub fn ineffective(&self, (section, name): AttributePath, value: &Value) -> Option<&'static str> {
         let mut attributes = self.sections.iter().filter(|own| own.name == section).flat_map(|own| own.attributes);
         attributes.find(|attribute| attribute.name == name)?.ineffective(value)
     }

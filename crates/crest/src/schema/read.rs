@@ -1,6 +1,6 @@
 //! Reading of client input according to a schema.
 
-use super::{Attribute, Form, Place, Schema, Section, attribute::coerce};
+use super::{Attribute, AttributePath, Form, Schema, Section, attribute::coerce};
 use crate::error::Error;
 use quorate_app::state::views::Object;
 use quorate_crypto::passwords::is_secret;
@@ -56,7 +56,7 @@ pub struct InheritingContent {
     /// Its own values.
     pub own: Read,
     /// Attributes that it inherits.
-    pub inherited: Vec<Place>,
+    pub inherited: Vec<AttributePath>,
 }
 
 impl Schema {
@@ -143,12 +143,12 @@ impl Schema {
     /// Same as [`read`](Self::read).
     pub fn read_heir(&self, content: &Object) -> Result<InheritingContent, Error> {
         let own = self.read(content, LeftOut::Default)?;
-        let wants = |(section, name): &Place| inherits(Self::given(content, (section, name)));
+        let wants = |(section, name): &AttributePath| inherits(Self::given(content, (section, name)));
         Ok(InheritingContent { own, inherited: self.heritable().filter(wants).collect() })
     }
 
     /// Returns the attributes that can be inherited.
-    pub fn heritable(&self) -> impl Iterator<Item = Place> {
+    pub fn heritable(&self) -> impl Iterator<Item = AttributePath> {
         self.sections.iter().filter(|section| !section.bare).flat_map(|section| {
             let can = |attribute: &&Attribute| {
                 attribute.is_shared() && !matches!(attribute.form, Form::Dropped | Form::Others)
@@ -158,7 +158,7 @@ impl Schema {
     }
 
     /// Returns an attribute's value exactly as the client sent it.
-    pub fn given(content: &Object, (section, name): Place) -> Option<&Value> {
+    pub fn given(content: &Object, (section, name): AttributePath) -> Option<&Value> {
         let group = if section.is_empty() { Some(content) } else { content.get(section).and_then(Value::as_object) };
         group?.get(name)
     }

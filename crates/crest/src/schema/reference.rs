@@ -1,11 +1,15 @@
 //! Reference tables in Markdown, generated from a schema.
 
-use quorate_app::state::settings::{Attribute, Default, Effect, Form, Place, Section};
+use quorate_app::state::settings::{Attribute, AttributePath, Default, Effect, Form, Section};
 use std::fmt::Write as _;
 
 /// Returns a heading and a table for each section: name, type, default and effect of each attribute. `level` is the
 /// level of the headings. `without_effect` has the same purpose as in [`Schema::explained`](super::Schema::explained).
-pub fn tables(sections: &[Section], level: usize, without_effect: impl Fn(Place) -> Option<&'static str>) -> String {
+pub fn tables(
+    sections: &[Section],
+    level: usize,
+    without_effect: impl Fn(AttributePath) -> Option<&'static str>,
+) -> String {
     let mut text = String::new();
     for section in sections {
         let heading = match section.name {

@@ -20,7 +20,7 @@ use crate::{
     key_error::KeyError,
 };
 use aws_lc_rs::hmac;
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, ops::Deref};
 
@@ -209,7 +209,7 @@ impl Ring {
 
     /// Returns the age of the oldest key that signs, in seconds, for each algorithm. Keys whose age is unknown do not
     /// count.
-    pub fn ages(&self, now: Stamp) -> BTreeMap<&'static str, u64> {
+    pub fn ages(&self, now: Timestamp) -> BTreeMap<&'static str, u64> {
         let mut ages = BTreeMap::new();
         for key in LABELS.iter().filter_map(|label| self.keys_of(label).next()) {
             if let Some(created) = key.created {
@@ -306,7 +306,7 @@ mod tests {
                 _ => json!(1000),
             };
         }
-        let age = |stored: &Value, now: u64| master.load(stored).expect("loads").ages(Stamp(now * 1000));
+        let age = |stored: &Value, now: u64| master.load(stored).expect("loads").ages(Timestamp(now * 1000));
         assert_eq!(age(&stored, 1600), BTreeMap::from([("ES256", 600), ("RS256", 600)]));
         for name in ["stateless.signing.RSA", "oidc.signing.RSA"] {
             let label = Label::find(&format!("am.services.oauth2.{name}")).expect("a label");

@@ -5,7 +5,7 @@
 //! all nodes always have the same active key.
 
 use super::ring::Label;
-use quorate_raft::{Span, Stamp};
+use quorate_raft::{DurationMs, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -18,7 +18,7 @@ pub struct Step {
     /// Name of the label.
     pub label: String,
     /// Log time of the change.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Aliases from then on, the active one first.
     pub aliases: Vec<String>,
 }
@@ -40,7 +40,7 @@ pub struct Rotation {
 impl Rotation {
     /// Plans the rotation of a label with these aliases. The new key is published for some time before it signs, and the
     /// old ones stay valid for some time after that.
-    pub fn new(label: &Label, aliases: &[String], now: Stamp, [publish, keep]: [Span; 2]) -> Self {
+    pub fn new(label: &Label, aliases: &[String], now: Timestamp, [publish, keep]: [DurationMs; 2]) -> Self {
         let new = format!("{}-{}", label.algorithm.name().to_lowercase(), now.unix_secs());
         let step = |at, aliases| Step { label: label.name.to_owned(), at, aliases };
         let first = std::slice::from_ref(&new);

@@ -4,7 +4,7 @@
 //! the report.
 
 use crate::transfer::{
-    self, Contents, Item, Kind, Place, Realm, SkippedObject, Unreadable, amster, microservices, placeholders,
+    self, Contents, DefaultRealm, Item, Kind, Realm, SkippedObject, Unreadable, amster, microservices, placeholders,
     realm_of_key, references, scripts,
 };
 use clap::Args;
@@ -198,7 +198,7 @@ fn is_hidden(path: &Path) -> bool {
 fn has_export(path: &Path, depth: usize) -> bool {
     if path.is_file() {
         let object = file::read(path, MAX_FILE).ok().and_then(|text| parsed(&text).ok());
-        return object.is_some_and(|object| transfer::read(&object, &Place::Realm("/".into()), &[]).is_ok());
+        return object.is_some_and(|object| transfer::read(&object, &DefaultRealm::Realm("/".into()), &[]).is_ok());
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if depth > MAX_DEPTH || name == ".git" || name.starts_with("..") {
@@ -246,16 +246,16 @@ fn has_mistyped_realm(file: &Path, root: &Path) -> bool {
 
 /// Returns the realm of a file from frodo's directory structure: `realm/root-alpha/policy/x.policy.json`,
 /// `global/service/x.service.json`.
-fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> Place {
+fn place_of(path: &Path, object: &Object, realm: &str, known: &[Realm]) -> DefaultRealm {
     let parts: Vec<&str> = path.iter().filter_map(|part| part.to_str()).collect();
     if let [.., "global", member, _] = parts[..]
         && object.contains_key(member)
     {
-        return Place::Global;
+        return DefaultRealm::Global;
     }
     let mut pairs = parts.iter().zip(parts.iter().skip(1)).rev();
     let named = pairs.find_map(|(part, key)| realm_of_key(key, known).filter(|_| *part == "realm"));
-    Place::Realm(named.unwrap_or_else(|| realm.to_owned()))
+    DefaultRealm::Realm(named.unwrap_or_else(|| realm.to_owned()))
 }
 
 /// Creates the entry for an object with a mistake.
@@ -374,9 +374,13 @@ mod tests {
             ("realm/x.json", "/given"),
             ("global/x.json", "/given"),
         ] {
-            assert_eq!(place_of(Path::new(path), &policy, "/given", &known), Place::Realm(realm.into()), "{path}");
+            assert_eq!(
+                place_of(Path::new(path), &policy, "/given", &known),
+                DefaultRealm::Realm(realm.into()),
+                "{path}"
+            );
         }
-        assert_eq!(place_of(Path::new("out/global/policy/x.json"), &policy, "/given", &known), Place::Global);
+        assert_eq!(place_of(Path::new("out/global/policy/x.json"), &policy, "/given", &known), DefaultRealm::Global);
     }
 
     #[test]

@@ -38,7 +38,7 @@ use quorate_crypto::{
     thumbprint::Thumbprint,
 };
 use quorate_raft::{
-    ClientId, Command, OwnerId, Stamp,
+    ClientId, Command, OwnerId, Timestamp,
     grant_sets::{Authorization, IssueCode},
 };
 use serde_json::{Map, Value};
@@ -79,8 +79,12 @@ pub async fn issue(
 ) -> Result<Artifacts> {
     let app = asked.request.app;
     let authorization = Arc::new(authorization(asked, checked, &granted)?);
-    let client =
-        AuthenticatedClient::at_redirection(asked.client_id, asked.client.clone(), asked.client_fence, &asked.target);
+    let client = AuthenticatedClient::at_redirection(
+        asked.client_id,
+        asked.client.clone(),
+        asked.client_generation,
+        &asked.target,
+    );
     let signer = checked.signer.as_ref().filter(|_| checked.types.id_token);
     let claims = match signer {
         Some(_) => {
@@ -166,12 +170,12 @@ fn authorization(
     Ok(Authorization {
         realm: asked.request.realm.clone(),
         client: ClientId::from(asked.client_id),
-        client_fence: asked.client_fence,
+        client_generation: asked.client_generation,
         owner: OwnerId::from(owner.name()),
-        owner_fence: owner.session.data.fence,
+        owner_generation: owner.session.data.generation,
         scope: granted.scope.clone(),
         issuer: asked.issuer.as_str().into(),
-        grant: secrets::new_grant_id(asked.client_fence),
+        grant: secrets::new_grant_id(asked.client_generation),
         redirect_uri: asked.target.uri.as_str().into(),
         redirect_uri_sent: asked.target.sent,
         challenge: checked.challenge,
@@ -184,7 +188,7 @@ fn authorization(
 }
 
 /// Issues the code. Returns it with the time of issue.
-async fn code(asked: &AuthorizeRequest<'_>, authorization: &Arc<Authorization>) -> Result<(String, Stamp)> {
+async fn code(asked: &AuthorizeRequest<'_>, authorization: &Arc<Authorization>) -> Result<(String, Timestamp)> {
     let Authorization { realm, client, owner, .. } = &**authorization;
     let minted = Minted::new(HandleKind::Code, secrets::grant_set_hint(realm, client, owner));
     let issue = IssueCode {
@@ -202,7 +206,7 @@ async fn access_token(
     asked: &AuthorizeRequest<'_>,
     client: &AuthenticatedClient,
     authorization: &Authorization,
-) -> Result<(TokenResponse, Stamp)> {
+) -> Result<(TokenResponse, Timestamp)> {
     let (app, realm, settings) = (asked.request.app, &asked.request.realm, &asked.settings);
     let admitted = TokenRequest::admit(asked.request, client.clone(), GrantType::Implicit).await?;
     let details = Details::of(authorization);
@@ -225,7 +229,7 @@ async fn access_token(
         provider: &asked.provider,
         client,
         settings,
-        owner: Owner::User(authorization.owner.clone(), authorization.owner_fence),
+        owner: Owner::User(authorization.owner.clone(), authorization.owner_generation),
         admission: admitted.admission(),
         id: authorization.grant,
         content,

@@ -18,7 +18,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::Method};
 use quorate_pages::form_post::form_post;
-use quorate_raft::Seq;
+use quorate_raft::LogPosition;
 use std::sync::Arc;
 
 /// Longest `state`, bytes. It is sent in a header, percent-encoded.
@@ -32,8 +32,8 @@ pub struct AuthorizeRequest<'r> {
     pub client_id: &'r str,
     /// The client, which is not authenticated.
     pub client: Arc<Client>,
-    /// Fence of the client.
-    pub client_fence: Seq,
+    /// Generation of the client.
+    pub client_generation: LogPosition,
     /// The realm's provider.
     pub provider: Arc<Provider>,
     /// Settings that apply to the client.
@@ -61,9 +61,9 @@ impl<'r> AuthorizeRequest<'r> {
         if params.get("state").is_some_and(|state| state.len() > MAX_STATE_BYTES) {
             return Err(Error::invalid_request("Invalid parameter: state"));
         }
-        let (client, client_fence) = Client::find(request.app, &request.realm, client_id)
+        let (client, client_generation) = Client::find(request.app, &request.realm, client_id)
             .ok_or_else(|| Error::unauthenticated(&request.realm, false))?;
-        let compat = request.app.front().compat;
+        let compat = request.app.site().compat;
         let target = redirect::choose(&client, params.get("redirect_uri"), compat)?;
         let provider = Provider::of(request.app, &request.realm);
         let usual = response_type::usual_mode(response_type);
@@ -84,7 +84,7 @@ impl<'r> AuthorizeRequest<'r> {
         Ok(Self {
             request,
             client_id,
-            client_fence,
+            client_generation,
             settings: provider.settings(&client),
             provider,
             client,

@@ -169,7 +169,7 @@ fn other_owner(request: &Request<'_>) -> Option<String> {
     let sent = sent.iter().map(|(name, value)| (&**name, &**value));
     let goto = response::with_query(format!("{}/authorize", request.issuer()), sent);
     let session = [("realm", request.realm.as_str()), ("arg", "newsession"), ("goto", &goto)];
-    let link = response::with_query(format!("{}/UI/Login", request.app.front().context_path), session);
+    let link = response::with_query(format!("{}/UI/Login", request.app.site().context_path), session);
     (link.len() <= MAX_LINK_BYTES).then_some(link)
 }
 

@@ -5,7 +5,7 @@ use crate::error::{Result, unexpected};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::AppState;
 use quorate_raft::{
-    Challenge, Command, Outcome, Refusal, TokenHash,
+    Challenge, Command, Outcome, Rejection, TokenHash,
     grant_sets::{
         Authorization,
         devices::{Device, DeviceRequest, DeviceStep, StoredDevice},
@@ -55,8 +55,8 @@ pub async fn decide(
     let step = DeviceStep::Decide(authorization.map(Arc::new));
     match app.propose(Command::Device(Device { hint: hint(&stored.user_code), hash, step })).await? {
         Outcome::Done => Ok(true),
-        Outcome::Refused(Refusal::Replayed | Refusal::Expired | Refusal::UnknownCode) => Ok(false),
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Rejected(Rejection::Replayed | Rejection::Expired | Rejection::UnknownCode) => Ok(false),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
     }
 }

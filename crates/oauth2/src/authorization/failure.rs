@@ -2,7 +2,7 @@
 
 use crate::error::{Code, Error};
 use quorate_app::state::consensus::Unavailable;
-use quorate_raft::Refusal;
+use quorate_raft::Rejection;
 
 /// Error in a request whose client and redirection URI are valid.
 pub enum Failure {
@@ -25,9 +25,9 @@ impl From<Unavailable> for Failure {
     }
 }
 
-impl From<Refusal> for Failure {
-    fn from(refusal: Refusal) -> Self {
-        Error::from(refusal).into()
+impl From<Rejection> for Failure {
+    fn from(rejection: Rejection) -> Self {
+        Error::from(rejection).into()
     }
 }
 

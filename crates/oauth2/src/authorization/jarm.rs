@@ -9,7 +9,7 @@
 
 use super::redirect::ResponseMode;
 use crate::{error::Result, oidc::signer::Signer};
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde_json::{Map, Value};
 
 /// Lifetime of a signed response, seconds.
@@ -51,7 +51,7 @@ pub fn sign(
     signer: &Signer,
     issuer: &str,
     client_id: &str,
-    now: Stamp,
+    now: Timestamp,
     parameters: &[(&str, Option<&str>)],
 ) -> Result<String> {
     let named = parameters.iter().filter_map(|(name, value)| Some(((*name).to_owned(), Value::from((*value)?))));

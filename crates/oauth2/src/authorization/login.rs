@@ -30,7 +30,7 @@ use quorate_app::{
 };
 use quorate_base::text::percent;
 use quorate_crypto::keys::{self, Algorithm};
-use quorate_raft::{Session, Stamp};
+use quorate_raft::{Session, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -57,16 +57,16 @@ impl Marker<'_> {
     }
 
     /// Returns the log time of the login request, if this request is the return from the login page.
-    pub fn read(request: &Request<'_>) -> Option<Stamp> {
+    pub fn read(request: &Request<'_>) -> Option<Timestamp> {
         Self::open(request.app, request.params.get(MARKER)?)
     }
 
     /// Returns the log time in a marker, after which a session must have been created.
-    pub fn open(app: &AppState, jws: &str) -> Option<Stamp> {
+    pub fn open(app: &AppState, jws: &str) -> Option<Timestamp> {
         let claims = keys::verify(&app.ring().ok()?, jws)?;
         let marker = Marker::deserialize(&claims).ok()?;
         let fits = marker.token_name == TOKEN_NAME && marker.exp > app.views().now().secs();
-        fits.then_some(Stamp(marker.after))
+        fits.then_some(Timestamp(marker.after))
     }
 }
 
@@ -84,7 +84,7 @@ pub enum Freshness {
 impl Freshness {
     /// Whether `session` is recent enough. `after` is the time in the [`Marker`]; a session created later comes from
     /// the login that this request asked for, and is always accepted.
-    pub fn accepts(self, session: &Session, after: Option<Stamp>, now: Stamp) -> bool {
+    pub fn accepts(self, session: &Session, after: Option<Timestamp>, now: Timestamp) -> bool {
         let returned = after.is_some_and(|after| session.created > after);
         match self {
             Self::Any => true,

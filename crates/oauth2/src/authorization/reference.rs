@@ -22,7 +22,7 @@ use quorate_crypto::{
     keys::aead,
     secrets::{self, HandleKind},
 };
-use quorate_raft::{RealmPath, Span, Stamp};
+use quorate_raft::{DurationMs, RealmPath, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -33,7 +33,7 @@ pub(crate) const PREFIX: &str = "urn:ietf:params:oauth:request_uri:";
 const LABEL: &str = "authorization requests";
 
 /// Time for login and consent, from the end of the lifetime that the client was told.
-const PATIENCE: Span = Span::from_secs(1200);
+const PATIENCE: DurationMs = DurationMs::from_secs(1200);
 
 /// Longest `request_uri`, bytes. Proxies usually accept request lines of 8 KiB.
 const MAX_BYTES: usize = 7 << 10;
@@ -47,13 +47,13 @@ pub struct Reference {
     /// Id under which the log records the response; `None` if there may be several.
     once: Option<String>,
     /// Time after which the request can no longer be answered.
-    pub(super) end: Stamp,
+    pub(super) end: Timestamp,
     is_signed: bool,
 }
 
 impl Reference {
     /// Creates the reference to a pushed request, which the client may have signed. It gets one response.
-    pub fn pushed(app: &AppState, lifetime: Span, is_signed: bool) -> Self {
+    pub fn pushed(app: &AppState, lifetime: DurationMs, is_signed: bool) -> Self {
         let once = URL_SAFE_NO_PAD.encode(host::random::<16>());
         Self { once: Some(once), end: app.views().now() + lifetime + PATIENCE, is_signed }
     }
@@ -83,7 +83,7 @@ impl Reference {
         app: &AppState,
         realm: &RealmPath,
         client: &str,
-        until: Stamp,
+        until: Timestamp,
         params: impl Iterator<Item = (&'p str, &'p str)>,
     ) -> Result<String> {
         let sealed = Sealed {
@@ -125,8 +125,8 @@ struct Sealed<'s> {
     #[serde(default)]
     signed: bool,
     /// Time until which the browser may present it.
-    until: Stamp,
-    end: Stamp,
+    until: Timestamp,
+    end: Timestamp,
     params: Pairs<'s>,
 }
 

@@ -35,13 +35,13 @@ use quorate_crypto::{
     secrets::{self, HandleKind},
 };
 use quorate_pages::{csrf, form_post::form_post};
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use serde_json::{Map, Value, json};
 use service::ConsentService;
 use std::sync::Arc;
 
 /// Time for which a response is remembered: well beyond the life of its proof.
-const MEMORY: Span = Span::from_secs(2 * csrf::PATIENCE);
+const MEMORY: DurationMs = DurationMs::from_secs(2 * csrf::PATIENCE);
 
 /// Returns the text to which the claim `csrf` is bound, beside the session. `id` tells consent requests apart.
 fn about(asked: &AuthorizeRequest<'_>, id: &str) -> String {

@@ -104,7 +104,7 @@ async fn fetch(app: &AppState, client: &Client, uri: &str) -> Result<String> {
     // A fragment can contain a hash of the object, so that a browser does not cache it (OpenID Connect Core §6.2).
     let document = |uri: &str| uri.split('#').next().unwrap_or_default().to_owned();
     let is_registered = client.request_uris.iter().any(|known| document(known) == document(uri));
-    let is_secure = app.front().may_call(uri);
+    let is_secure = app.site().may_call(uri);
     if !is_registered || !is_secure {
         return Err(Error::new(Code::InvalidRequestUri, "The client has not registered this request_uri."));
     }

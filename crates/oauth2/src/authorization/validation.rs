@@ -79,7 +79,7 @@ pub(crate) async fn check<'r>(asked: &AuthorizeRequest<'r>) -> std::result::Resu
         return Err(Error::invalid_request("Invalid parameter: nonce").into());
     }
     let challenge = match types.code {
-        true => pkce::challenge(params, asked.provider.pkce, &asked.client, asked.request.app.front().compat)?,
+        true => pkce::challenge(params, asked.provider.pkce, &asked.client, asked.request.app.site().compat)?,
         false => None,
     };
     let profile = (asked.client_id, &*asked.client);

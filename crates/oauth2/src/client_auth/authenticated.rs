@@ -5,7 +5,7 @@ use crate::{
     tokens::active_token::ActiveToken,
 };
 use quorate_app::{app::AppState, identity::caller::Caller};
-use quorate_raft::{ClientId, RealmPath, Seq};
+use quorate_raft::{ClientId, LogPosition, RealmPath};
 use std::{ops::Deref, sync::Arc};
 
 /// Client that has authenticated in this request, or a public client that has sent its id. Only
@@ -28,31 +28,31 @@ impl AuthenticatedClient {
         Self(data)
     }
 
-    /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches
-    /// no other client; this takes the place of a secret (RFC 6749 §4.2).
-    pub fn at_redirection(id: &str, client: Arc<Client>, fence: Seq, _registered: &Target) -> Self {
-        Self(ClientData { id: id.into(), client, fence })
+    /// Returns the client that gets an authorization response. What is sent to its registered redirection URI reaches no
+    /// other client; this takes the place of a secret (RFC 6749 §4.2).
+    pub fn at_redirection(id: &str, client: Arc<Client>, generation: LogPosition, _registered: &Target) -> Self {
+        Self(ClientData { id: id.into(), client, generation })
     }
 
     /// Returns the client that gets the result of a backchannel request. It has authenticated to make the request.
     pub fn of_backchannel(app: &AppState, request: &BackchannelRequest) -> Option<Self> {
-        let (client, fence) = (request.client(app)?, request.record.request.client_fence);
-        Some(Self(ClientData { id: request.client_id().into(), client, fence }))
+        let (client, generation) = (request.client(app)?, request.record.request.client_generation);
+        Some(Self(ClientData { id: request.client_id().into(), client, generation }))
     }
 
     /// Returns the client that gets the tokens of things. The thing has signed in, and its realm has chosen the client.
     pub fn of_things(app: &AppState, realm: &RealmPath, id: &str, _thing: &Caller) -> Option<Self> {
-        let (client, fence) = Client::find(app, realm, id)?;
-        Some(Self(ClientData { id: id.into(), client, fence }))
+        let (client, generation) = Client::find(app, realm, id)?;
+        Some(Self(ClientData { id: id.into(), client, generation }))
     }
 
     /// Returns the client that calls with a valid token of its own: only the client has got to see it. `None` for the
     /// token of a user.
     pub fn by_token(app: &AppState, token: &ActiveToken) -> Option<Self> {
         let facts = token.metadata();
-        let (client, fence) = Client::find(app, &facts.realm.into(), facts.client)?;
+        let (client, generation) = Client::find(app, &facts.realm.into(), facts.client)?;
         (!facts.is_user && facts.owner == facts.client)
-            .then(|| Self(ClientData { id: facts.client.into(), client, fence }))
+            .then(|| Self(ClientData { id: facts.client.into(), client, generation }))
     }
 }
 
@@ -63,6 +63,6 @@ pub struct ClientData {
     pub id: ClientId,
     /// Client configuration.
     pub client: Arc<Client>,
-    /// Fence that is stored in everything issued to the client.
-    pub fence: Seq,
+    /// Generation that is stored in everything issued to the client.
+    pub generation: LogPosition,
 }

@@ -50,7 +50,7 @@ impl Alternative {
 
 /// Returns the names of the methods for which certificates can reach this server.
 pub fn methods(app: &AppState, provider: &Provider) -> Vec<&'static str> {
-    let certificates = &app.guard().certificates;
+    let certificates = &app.login_limits().certificates;
     let any = !certificates.hosts.is_empty() || provider.forwarding.is_some();
     let all = [("tls_client_auth", certificates.authorities.is_some()), ("self_signed_tls_client_auth", any)];
     all.into_iter().filter(|(_, works)| *works).map(|(name, _)| name).collect()
@@ -82,12 +82,13 @@ pub(super) async fn verify(
             false => Err(RejectionReason::UntrustedCertificate),
         };
     }
-    let authorities = app.guard().certificates.authorities.as_ref().ok_or(RejectionReason::UntrustedCertificate)?;
+    let authorities =
+        app.login_limits().certificates.authorities.as_ref().ok_or(RejectionReason::UntrustedCertificate)?;
     let (leaf, intermediates) = presented.chain().split_first().ok_or(RejectionReason::NoCertificate)?;
     let now = UnixTime::since_unix_epoch(Duration::from_secs(now));
     authorities.verify_client_cert(leaf, intermediates, now).map_err(|_| RejectionReason::UntrustedCertificate)?;
     if Provider::of(app, realm).checks_revocation {
-        match app.guard().certificates.revoked.load_full().map(|lists| lists.status(leaf, intermediates, now)) {
+        match app.login_limits().certificates.revoked.load_full().map(|lists| lists.status(leaf, intermediates, now)) {
             Some(RevocationStatus::Good) => {}
             Some(RevocationStatus::Revoked) => return Err(RejectionReason::RevokedCertificate),
             Some(RevocationStatus::Unknown) | None => return Err(RejectionReason::UnknownRevocation),

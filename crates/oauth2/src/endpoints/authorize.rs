@@ -66,7 +66,7 @@ use quorate_app::identity::{
     origin,
     sessions::browser_state,
 };
-use quorate_raft::{Kind, Stamp};
+use quorate_raft::{Kind, Timestamp};
 use std::sync::Arc;
 
 /// The owner's decision on consent.
@@ -306,7 +306,7 @@ fn freshness(asked: &AuthorizeRequest<'_>, prompt: Prompt) -> Result<Freshness> 
 }
 
 /// Returns the resource owner: a user of this realm whose session is valid and recent enough.
-fn session(asked: &AuthorizeRequest<'_>, freshness: Freshness, returned_after: Option<Stamp>) -> Option<Caller> {
+fn session(asked: &AuthorizeRequest<'_>, freshness: Freshness, returned_after: Option<Timestamp>) -> Option<Caller> {
     let Request { app, http, realm, reads, .. } = asked.request;
     let is_owner = |caller: &Caller| {
         let subject = &caller.session.data.subject;

@@ -46,7 +46,7 @@ use crate::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::identity::caller;
 use quorate_authn::journey::unattended::UserChannel;
-use quorate_raft::{FormatLevel, Span};
+use quorate_raft::{DurationMs, FormatLevel};
 use serde_json::json;
 use stored::{BackchannelRequest, Contents};
 
@@ -89,7 +89,7 @@ async fn admit(request: &Request<'_>, provider: &Provider) -> Result<Authenticat
     if let Some(profile) = profile {
         profile.check_client(client)?;
     }
-    crate::settings::backchannel::check(client, profile, app.front())
+    crate::settings::backchannel::check(client, profile, app.site())
         .map_err(|description| Error::new(Code::UnauthorizedClient, description))?;
     Signer::of_id_tokens(app, &request.realm, provider, client).await?;
     client.subject(provider, "")?;
@@ -113,7 +113,9 @@ async fn contents(request: &Request<'_>, provider: &Provider, asker: &Authentica
     let (acr, journey) = class(params, client, provider);
     Ok(Contents {
         user: user.id.to_string(),
-        user_fence: account_state.filter(|account_state| account_state.active).map(|account_state| account_state.fence),
+        user_generation: account_state
+            .filter(|account_state| account_state.active)
+            .map(|account_state| account_state.generation),
         scope,
         details: authorization_details::requested(params, provider, client)?,
         audience: resources::named(params, client, &settings, &[Parameter::Resource])?,
@@ -141,10 +143,10 @@ fn class(params: &Params<'_>, client: &Client, provider: &Provider) -> (Option<S
 }
 
 /// Returns the lifetime of the request. Clients can only shorten it.
-fn lifetime(params: &Params<'_>, longest: Span) -> Result<Span> {
+fn lifetime(params: &Params<'_>, longest: DurationMs) -> Result<DurationMs> {
     match params.get("requested_expiry").map(str::parse::<u64>) {
         None => Ok(longest),
-        Some(Ok(seconds @ 1..)) => Ok(Span(seconds.saturating_mul(1000)).min(longest)),
+        Some(Ok(seconds @ 1..)) => Ok(DurationMs(seconds.saturating_mul(1000)).min(longest)),
         Some(_) => Err(Error::invalid_request("requested_expiry must be a positive number of seconds")),
     }
 }

@@ -26,7 +26,7 @@ use actix_web::{HttpResponse, http::StatusCode};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_crypto::secrets::{self, HandleKind, Minted};
 use quorate_raft::{
-    Command, FormatLevel, Outcome, Refusal,
+    Command, FormatLevel, Outcome, Rejection,
     grant_sets::devices::{Device, DeviceRequest, DeviceStep},
 };
 use serde::Serialize;
@@ -66,7 +66,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         return Err(Error::invalid_request("Invalid parameter: nonce"));
     }
     let challenge = match params.get("code_challenge") {
-        Some(_) => pkce::challenge(params, provider.pkce, &client.client, app.front().compat)?,
+        Some(_) => pkce::challenge(params, provider.pkce, &client.client, app.site().compat)?,
         None => None,
     };
     let (profile, settings) = ((client.id.as_str(), &*client.client), provider.settings(&client.client));
@@ -80,7 +80,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     let stored = Arc::new(DeviceRequest {
         realm: realm.clone(),
         client: client.id.clone(),
-        client_fence: client.fence,
+        client_generation: client.generation,
         details: serde_json::to_string(&wishes).map_err(|_| Error::of(Code::ServerError))?.into(),
         interval: rules.interval,
         ttl: rules.ttl,
@@ -105,8 +105,8 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
                 };
                 return Ok(response::json(StatusCode::OK, &answer));
             }
-            Outcome::Refused(Refusal::Replayed) => {} // another device shows this code
-            Outcome::Refused(refusal) => return Err(refusal.into()),
+            Outcome::Rejected(Rejection::Replayed) => {} // another device shows this code
+            Outcome::Rejected(rejection) => return Err(rejection.into()),
             Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
         }
     }

@@ -90,7 +90,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
     };
     let client_id = device.request.client.as_str();
     let client = Client::find(app, &request.realm, client_id);
-    let Some((client, _)) = client.filter(|(_, fence)| *fence == device.request.client_fence) else {
+    let Some((client, _)) = client.filter(|(_, generation)| *generation == device.request.client_generation) else {
         return Ok(page::enter(&frame, &action, typed, Some(Problem::Unknown)));
     };
     let wishes = DeviceParameters::of(&device.request);
@@ -193,8 +193,8 @@ fn authorize(
         ..without_redirect(
             &request.realm,
             wishes.issuer,
-            (request.client.clone(), request.client_fence),
-            (OwnerId::from(caller.name()), caller.session.data.fence),
+            (request.client.clone(), request.client_generation),
+            (OwnerId::from(caller.name()), caller.session.data.generation),
             scope,
             (caller.session.data.auth_level, caller.session.created.unix_secs()),
         )

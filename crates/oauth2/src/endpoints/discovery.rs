@@ -55,7 +55,7 @@ pub fn document(request: &Request<'_>) -> Value {
         .chain(by_certificate.iter().copied())
         .collect();
     let with_public: Vec<_> = proofs.iter().copied().chain(["none"]).collect();
-    let challenges: &[&str] = if request.app.front().compat.pkce_plain { &["S256", "plain"] } else { &["S256"] };
+    let challenges: &[&str] = if request.app.site().compat.pkce_plain { &["S256", "plain"] } else { &["S256"] };
     let by_key: Vec<_> = Algorithm::ASYMMETRIC.into_iter().map(Algorithm::name).collect();
     let algorithms: Vec<_> = SignatureAlgorithm::all().map(SignatureAlgorithm::name).collect();
     let for_clients: Vec<_> = provider.assertion_algorithms.iter().map(|algorithm| algorithm.name()).collect();
@@ -142,7 +142,7 @@ pub fn document(request: &Request<'_>) -> Value {
 
 /// Returns the URLs under which clients are asked for their certificate, if these have a host name of their own.
 fn mtls_aliases(request: &Request<'_>, issuer: &str) -> Option<Value> {
-    let host = request.app.guard().certificates.hosts.iter().find(|host| *host != "*")?;
+    let host = request.app.login_limits().certificates.hosts.iter().find(|host| *host != "*")?;
     let mut issuer = Url::parse(issuer).ok()?;
     issuer.set_host(Some(host)).ok()?;
     let alias = |(name, endpoint): (&str, Endpoint)| (name.to_owned(), format!("{issuer}/{}", endpoint.path()).into());

@@ -88,7 +88,7 @@ fn frame(request: &Request<'_>) -> Frame {
 }
 
 fn login(request: &Request<'_>) -> String {
-    let address = format!("{}/UI/Login", request.app.front().context_path);
+    let address = format!("{}/UI/Login", request.app.site().context_path);
     response::with_query(address, [("realm", request.realm.as_str())])
 }
 
@@ -108,7 +108,7 @@ fn destination(request: &Request<'_>, client: Option<&str>) -> Result<Option<Str
     }
     let client = client.and_then(|id| Client::find(request.app, &request.realm, id));
     let is_registered = client.is_some_and(|(client, _)| client.openid.logout_uris.iter().any(|known| **known == *uri));
-    if !is_registered || !can_redirect_to(uri, request.app.front().compat) {
+    if !is_registered || !can_redirect_to(uri, request.app.site().compat) {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
     let target = Target { uri: uri.to_owned(), sent: true };

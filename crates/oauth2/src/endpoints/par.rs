@@ -25,7 +25,7 @@ use crate::{
 };
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::audit::redact;
-use quorate_raft::{FormatLevel, Span};
+use quorate_raft::{DurationMs, FormatLevel};
 use serde_json::json;
 
 /// Credentials of the client, which are not part of the authorization request.
@@ -57,7 +57,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         return Err(Error::invalid_request(format!("Invalid parameter {}", redact::bounded(name))));
     }
     let lifetime = provider.pushed.lifetime;
-    let reference = Reference::pushed(app, Span::from_secs(lifetime), pushed.get("request").is_some());
+    let reference = Reference::pushed(app, DurationMs::from_secs(lifetime), pushed.get("request").is_some());
     let signed = request_object::resolve(&request.with(&pushed, &reference)).await?;
     let mut asked = signed.unwrap_or(pushed);
     // A proof binds the code to its key (RFC 9449 §10.1).
@@ -70,7 +70,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         }
     }
     authorize::validate(&request.with(&asked, &reference)).await?;
-    let until = app.views().now() + Span::from_secs(lifetime);
+    let until = app.views().now() + DurationMs::from_secs(lifetime);
     let request_uri = reference.seal(request.app, &request.realm, client.id.as_str(), until, asked.iter())?;
     Ok(response::json(StatusCode::CREATED, &json!({ "request_uri": request_uri, "expires_in": lifetime })))
 }

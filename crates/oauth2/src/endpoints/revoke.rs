@@ -32,7 +32,7 @@ use quorate_crypto::{
     secrets::{HandleKind, Presented, grant_set_hint},
 };
 use quorate_raft::{
-    ClientId, Command, Outcome, OwnerId, Refusal, Span,
+    ClientId, Command, DurationMs, Outcome, OwnerId, Rejection,
     blacklist::BlacklistJti,
     events::{Fact, Revocation, TokenName},
     grant_sets::RevokeAccess,
@@ -40,7 +40,7 @@ use quorate_raft::{
 use serde::Serialize;
 
 /// Time that a revoked JWT stays on the blacklist after its expiry: AM's `blacklistPurgeDelay`, one minute.
-const PURGE_DELAY: Span = Span::from_secs(60);
+const PURGE_DELAY: DurationMs = DurationMs::from_secs(60);
 
 #[derive(Serialize)]
 struct Empty {}
@@ -90,9 +90,9 @@ async fn opaque(request: &Request<'_>, client: &AuthenticatedClient, token: &str
     }
     let revoke = RevokeAccess { hint, hash, client: client.id.clone(), realm: request.realm.clone() };
     match request.app.propose(Command::RevokeAccess(revoke)).await? {
-        Outcome::Done | Outcome::Refused(Refusal::UnknownToken) => Ok(()),
-        Outcome::Refused(Refusal::OtherClient) => Err(of_another_client()),
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Done | Outcome::Rejected(Rejection::UnknownToken) => Ok(()),
+        Outcome::Rejected(Rejection::OtherClient) => Err(of_another_client()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
     }
 }
@@ -130,7 +130,7 @@ async fn jws(request: &Request<'_>, client: &AuthenticatedClient, token: &str) -
     let Some(id) = claims.grant().filter(|_| claims.expires() > request.app.views().now()) else { return Ok(()) };
     let until = claims.expires() + PURGE_DELAY;
     let client = ClientId::from(&*claims.client_id);
-    if claims.owner_fence().is_some() {
+    if claims.owner_generation().is_some() {
         let owner = OwnerId::from(&*claims.sub);
         let hint = grant_set_hint(&request.realm, &client, &owner);
         return grant(request, (&client, &owner), (hint, id), until).await;

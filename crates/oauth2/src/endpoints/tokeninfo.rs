@@ -50,7 +50,7 @@ pub async fn handle(request: &Request<'_>) -> Result<HttpResponse> {
         return Err(Error::invalid_request("Access Token cannot be provided in both query and header"));
     }
     let invalid = || Error::bearer(Code::InvalidToken, &request.realm);
-    if in_query.is_some() && !app.front().compat.tokeninfo_query_token {
+    if in_query.is_some() && !app.site().compat.tokeninfo_query_token {
         return Err(Error::bearer_in_query(&request.realm));
     }
     let presented = presented.or(in_query).ok_or_else(|| Error::no_bearer(&request.realm))?;

@@ -2,7 +2,7 @@
 
 use super::origin::Origin;
 use crate::tokens::{audience_claim::Audience, modification::Content};
-use quorate_raft::{Span, Stamp};
+use quorate_raft::{DurationMs, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub struct Exchanged {
     pub origins: Vec<Origin>,
     /// Time at which the first of them expires.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub until: Option<Stamp>,
+    pub until: Option<Timestamp>,
     /// Audiences beside the client.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub audience: Vec<Arc<str>>,
@@ -32,10 +32,10 @@ impl Exchanged {
     }
 
     /// Returns the content of an access token for `client` that is issued `now`.
-    pub fn apply_to(self, content: Content, client: &str, now: Stamp) -> Content {
+    pub fn apply_to(self, content: Content, client: &str, now: Timestamp) -> Content {
         let Content { mut modification, mut ttl, .. } = content;
         if let Some(until) = self.until {
-            ttl = ttl.min(Span(until.0.saturating_sub(now.0)));
+            ttl = ttl.min(DurationMs(until.0.saturating_sub(now.0)));
         }
         if !self.audience.is_empty() {
             let named = modification.aud.unwrap_or_else(|| Audience::one(client));

@@ -13,7 +13,7 @@ use quorate_crypto::{
     keys::{KeyError, Ring, aead},
     secrets::{grant_text, parse_grant},
 };
-use quorate_raft::{GrantId, OwnerId, RealmPath, Seq, Span, Stamp, grant_sets::Authorization};
+use quorate_raft::{DurationMs, GrantId, LogPosition, OwnerId, RealmPath, Timestamp, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -32,8 +32,9 @@ pub struct IdTokenGrant {
     grant: String,
     /// The user.
     pub owner: OwnerId,
-    /// Fence of the user's document.
-    pub owner_fence: Seq,
+    /// Generation of the user's document.
+    #[serde(rename = "owner_fence")]
+    pub owner_generation: LogPosition,
     /// Authorized scope.
     pub scope: Vec<Arc<str>>,
     /// Authentication level of the user's session.
@@ -66,13 +67,13 @@ fn memory(app: &AppState, realm: &RealmPath, client: &str) -> u64 {
 }
 
 /// Returns for how long a client's grant must stay revoked: as long as one of its ID tokens could be exchanged.
-pub fn retention(app: &AppState, realm: &RealmPath, client: &str) -> Span {
-    Span::from_secs(memory(app, realm, client))
+pub fn retention(app: &AppState, realm: &RealmPath, client: &str) -> DurationMs {
+    DurationMs::from_secs(memory(app, realm, client))
 }
 
-/// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of
-/// it could be exchanged.
-pub fn retained_until(app: &AppState, realm: &RealmPath, client: &str, until: Stamp) -> Stamp {
+/// Returns until when the end of a client's grant is remembered, which is at least `until`: as long as an ID token of it
+/// could be exchanged.
+pub fn retained_until(app: &AppState, realm: &RealmPath, client: &str, until: Timestamp) -> Timestamp {
     until.max(app.views().now() + retention(app, realm, client))
 }
 
@@ -91,7 +92,7 @@ pub fn seal(ring: &Ring, authorization: &Authorization, details: &Details) -> Re
     let behind = IdTokenGrant {
         grant: grant_text(&authorization.grant),
         owner: authorization.owner.clone(),
-        owner_fence: authorization.owner_fence,
+        owner_generation: authorization.owner_generation,
         scope: authorization.scope.clone(),
         auth_level: authorization.auth_level,
         session: details.ends_with,

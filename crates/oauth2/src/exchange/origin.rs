@@ -8,7 +8,7 @@ use quorate_crypto::{
     keys::{KeyError, Ring, aead},
     secrets::{grant_text, parse_grant},
 };
-use quorate_raft::{ClientId, GrantId, OwnerId, RealmPath, Seq, TokenHash};
+use quorate_raft::{ClientId, GrantId, LogPosition, OwnerId, RealmPath, TokenHash};
 use serde::{Deserialize, Serialize};
 
 /// Label of the key that hides origins in tokens.
@@ -19,12 +19,12 @@ const LABEL: &str = "origins of tokens";
 pub struct Origin {
     /// Id under which it is revoked.
     pub token: Revocable,
-    /// Client to which it was issued, with the client's fence; `None` for a session.
+    /// Client to which it was issued, with the client's generation; `None` for a session.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub client: Option<(ClientId, Seq)>,
-    /// The user it is about, with the user's fence; `None` for a client's own token.
+    pub client: Option<(ClientId, LogPosition)>,
+    /// The user it is about, with the user's generation; `None` for a client's own token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub owner: Option<(OwnerId, Seq)>,
+    pub owner: Option<(OwnerId, LogPosition)>,
     /// Session whose end ends it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session: Option<SessionReference>,
@@ -51,9 +51,9 @@ impl Origin {
     /// Whether the token is not revoked, and client and owner are still the ones of that time. Whoever came from it does
     /// not live longer, so its expiry needs no check.
     pub fn is_live(&self, app: &AppState, realm: &RealmPath) -> bool {
-        let owner = self.owner.as_ref().map(|(name, fence)| (name.as_str(), *fence));
+        let owner = self.owner.as_ref().map(|(name, generation)| (name.as_str(), *generation));
         let stand = match &self.client {
-            Some((id, fence)) => principals::are_current(app, realm, (id.as_str(), *fence), owner),
+            Some((id, generation)) => principals::are_current(app, realm, (id.as_str(), *generation), owner),
             None => owner.is_some_and(|owner| principals::is_user_current(app, realm, owner)),
         };
         stand && !self.is_revoked(app)

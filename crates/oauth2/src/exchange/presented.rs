@@ -17,7 +17,7 @@ use crate::{
 };
 use quorate_app::{app::AppState, decisions::tokens::Login, identity::caller::Caller};
 use quorate_crypto::{jose::RegisteredClaims, secrets::grant_generation};
-use quorate_raft::{ClientId, RealmPath, Stamp};
+use quorate_raft::{ClientId, RealmPath, Timestamp};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ pub struct Presented {
     /// Audiences.
     pub aud: Audience,
     /// Time at which it expires.
-    pub expires: Stamp,
+    pub expires: Timestamp,
     /// Time of the owner's login, seconds since the epoch.
     pub auth_time: u64,
     /// Authentication level of the owner's session.
@@ -101,7 +101,7 @@ impl Presented {
         };
         Ok(Self {
             owner: match own.owner {
-                Some((name, fence)) => Owner::User(name, fence),
+                Some((name, generation)) => Owner::User(name, generation),
                 None => Owner::OtherClient(facts.owner.into()),
             },
             sub: facts.owner.to_owned(),
@@ -123,9 +123,9 @@ impl Presented {
     pub fn of_session(caller: &Caller) -> Self {
         let data = &caller.session.data;
         let client = Audience::one(data.realm.as_str());
-        let (owner, session) = (Some((caller.name().into(), data.fence)), Some(SessionReference::of(caller)));
+        let (owner, session) = (Some((caller.name().into(), data.generation)), Some(SessionReference::of(caller)));
         Self {
-            owner: Owner::User(caller.name().into(), data.fence),
+            owner: Owner::User(caller.name().into(), data.generation),
             sub: caller.name().to_owned(),
             scope: Vec::new(),
             aud: client,
@@ -163,7 +163,7 @@ impl Presented {
         let own = Origin {
             token: Revocable::Id(grant),
             client: Some((client.clone(), grant_generation(&grant))),
-            owner: Some((id_token_grant.owner.clone(), id_token_grant.owner_fence)),
+            owner: Some((id_token_grant.owner.clone(), id_token_grant.owner_generation)),
             session: id_token_grant.session,
             is_of_actor: false,
         };
@@ -176,10 +176,10 @@ impl Presented {
             sub: id_token_grant.owner.as_str().to_owned(),
             auth_time: number("auth_time").unwrap_or_else(|| now.unix_secs()),
             acr: text("acr").map(Into::into),
-            owner: Owner::User(id_token_grant.owner, id_token_grant.owner_fence),
+            owner: Owner::User(id_token_grant.owner, id_token_grant.owner_generation),
             scope: id_token_grant.scope,
             aud: Audience::one(client.as_str()),
-            expires: Stamp::from_unix_secs(expires, now.era()),
+            expires: Timestamp::from_unix_secs(expires, now.era()),
             auth_level: id_token_grant.auth_level,
             may_act: claims.remove(super::may_act::CLAIM),
             act: claims.remove("act"),
@@ -224,11 +224,11 @@ impl Presented {
     #[cfg(test)]
     pub(super) fn user(name: &str) -> Self {
         Self {
-            owner: Owner::User(name.into(), quorate_raft::Seq(1)),
+            owner: Owner::User(name.into(), quorate_raft::LogPosition(1)),
             sub: name.to_owned(),
             scope: Vec::new(),
             aud: Audience::one("app"),
-            expires: Stamp(1),
+            expires: Timestamp(1),
             auth_time: 0,
             auth_level: 0,
             acr: None,

@@ -30,7 +30,7 @@ use crate::{
 use quorate_app::audit::authentication::FailureReason;
 use quorate_crypto::secrets::{HandleKind, Presented};
 use quorate_raft::{
-    Outcome, RealmPath, Refusal, TokenHash,
+    Outcome, RealmPath, Rejection, TokenHash,
     grant_sets::{Authorization, RedeemCode, redemption::Redemption},
 };
 use std::sync::Arc;
@@ -51,7 +51,7 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let code = params.get("code").ok_or_else(|| Error::invalid_request("Missing parameter, 'code'"))?;
     let redirect_uri =
         params.get("redirect_uri").ok_or_else(|| Error::invalid_request("Missing parameter, 'redirect_uri'"))?;
-    if !redirect::is_registered(&client.client, redirect_uri, app.front().compat) {
+    if !redirect::is_registered(&client.client, redirect_uri, app.site().compat) {
         return Err(Error::of(Code::RedirectUriMismatch));
     }
     let presented = Presented::parse(HandleKind::Code, code).ok_or_else(|| refused(asked, UNKNOWN))?;
@@ -76,15 +76,15 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let refresh = refresh_token.as_ref().map(|token| refresh::stored(token, &asked.settings));
     let issued = match redeem::propose(request, &authorization, Redemption::Code(redeem, refresh)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),
-        Outcome::Refused(refusal) => {
-            if let Some(cause) = cause(&refusal) {
+        Outcome::Rejected(rejection) => {
+            if let Some(cause) = cause(&rejection) {
                 refused(asked, cause);
             }
             // AM tells a missing verifier from a wrong one, FAPI 2.0 does not (RFC 7636 §4.6).
-            if refusal == Refusal::MissingVerifier && Profile::of(&asked.provider, &client.client).is_some() {
+            if rejection == Rejection::MissingVerifier && Profile::of(&asked.provider, &client.client).is_some() {
                 return Err(Error::of(Code::InvalidGrant));
             }
-            return Err(refusal.into());
+            return Err(rejection.into());
         }
         Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
     };
@@ -108,15 +108,15 @@ const UNKNOWN: &str = "it sent a code that does not exist or has expired";
 const OF_OTHERS: &str = "it sent a code that was issued to another client";
 
 /// Returns the reason for a refusal, for audit and log; `None` if the client did nothing wrong.
-const fn cause(refusal: &Refusal) -> Option<&'static str> {
-    Some(match refusal {
-        Refusal::UnknownCode | Refusal::Expired => UNKNOWN,
-        Refusal::OtherClient => OF_OTHERS,
-        Refusal::Replayed => {
+const fn cause(rejection: &Rejection) -> Option<&'static str> {
+    Some(match rejection {
+        Rejection::UnknownCode | Rejection::Expired => UNKNOWN,
+        Rejection::OtherClient => OF_OTHERS,
+        Rejection::Replayed => {
             "it sent a code a second time, or one that is revoked: what the code bought is revoked, too"
         }
-        Refusal::OtherRedirect => "it sent a code with another redirect_uri than it was issued for",
-        Refusal::MissingVerifier | Refusal::WrongVerifier => {
+        Rejection::OtherRedirect => "it sent a code with another redirect_uri than it was issued for",
+        Rejection::MissingVerifier | Rejection::WrongVerifier => {
             "it sent a code without the code_verifier that belongs to it"
         }
         _ => return None,

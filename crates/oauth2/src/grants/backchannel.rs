@@ -20,13 +20,13 @@ use crate::{
 use quorate_authn::lockout;
 use quorate_crypto::secrets::{HandleKind, Presented};
 use quorate_raft::{
-    Command, Outcome, Refusal, Span,
+    Command, DurationMs, Outcome, Rejection,
     grant_sets::devices::{Decision, Device, DeviceStep},
     limits::{MAX_CODE_SECS, PROPOSAL_WINDOW_MS},
 };
 
 /// Time for which a used `auth_req_id` is remembered: longer than its request is stored.
-const MEMORY: Span = Span(MAX_CODE_SECS * 1000 + PROPOSAL_WINDOW_MS);
+const MEMORY: DurationMs = DurationMs(MAX_CODE_SECS * 1000 + PROPOSAL_WINDOW_MS);
 
 /// Answers a client that asks whether the user has decided.
 ///
@@ -48,11 +48,11 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     if stored.is_pending(app) {
         // The log knows the last poll, whichever node it reached.
         match app.propose(Command::Device(Device { hint, hash, step: DeviceStep::Poll })).await? {
-            Outcome::Done | Outcome::Refused(Refusal::Expired) => {}
-            Outcome::Refused(Refusal::Paused) => {
+            Outcome::Done | Outcome::Rejected(Rejection::Expired) => {}
+            Outcome::Rejected(Rejection::Paused) => {
                 return Err(Error::new(Code::SlowDown, "The polling interval has not elapsed since the last request"));
             }
-            Outcome::Refused(refusal) => return Err(refusal.into()),
+            Outcome::Rejected(rejection) => return Err(rejection.into()),
             Outcome::Issued { .. } | Outcome::Written(_) => return Err(unexpected()),
         }
     }

@@ -3,7 +3,7 @@
 
 use crate::settings::{client::Client, plugins::Plugin, provider::TokenSettings};
 use quorate_app::{app::AppState, decisions::tokens::Login};
-use quorate_raft::{Kind, RealmPath, Seq, grant_sets::Authorization};
+use quorate_raft::{Kind, LogPosition, RealmPath, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use std::{net::IpAddr, sync::Arc};
 
@@ -46,7 +46,7 @@ pub struct Basis {
     by_script: Option<Vec<Arc<str>>>,
     /// Policy set that decided on the scope with the user's session, and the log position at that time.
     #[serde(skip_serializing_if = "Option::is_none")]
-    decided_by: Option<(Box<str>, Seq)>,
+    decided_by: Option<(Box<str>, LogPosition)>,
 }
 
 impl Basis {

@@ -69,7 +69,7 @@ pub async fn prepare<'g>(
     let is_open = settings.scope_policy_set.is_none() || !settings.asks_consent;
     let granted = details.allowed.into_iter().filter(|detail| is_open || !details.to_ask.contains(detail)).collect();
     let audience = resources::named(request.params, &client.client, settings, &[Parameter::Resource])?;
-    let id = secrets::new_grant_id(client.fence);
+    let id = secrets::new_grant_id(client.generation);
     let draft = AccessTokenDraft {
         request,
         client: profile,

@@ -19,7 +19,7 @@ use crate::{
 };
 use quorate_crypto::secrets::{HandleKind, Presented};
 use quorate_raft::{
-    Command, Outcome, Refusal, Span,
+    Command, DurationMs, Outcome, Rejection,
     grant_sets::devices::{Decision, Device, DeviceStep},
     limits::MAX_CODE_SECS,
 };
@@ -45,10 +45,10 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         // The log knows the last poll, whichever node it reached.
         match app.propose(Command::Device(Device { hint, hash, step: DeviceStep::Poll })).await? {
             Outcome::Done => stored = find()?,
-            Outcome::Refused(Refusal::Paused) => return Err(Error::of(Code::SlowDown)),
-            Outcome::Refused(Refusal::Expired) => return Err(Error::of(Code::ExpiredToken)),
-            Outcome::Refused(Refusal::UnknownCode) => return Err(declined()),
-            Outcome::Refused(refusal) => return Err(refusal.into()),
+            Outcome::Rejected(Rejection::Paused) => return Err(Error::of(Code::SlowDown)),
+            Outcome::Rejected(Rejection::Expired) => return Err(Error::of(Code::ExpiredToken)),
+            Outcome::Rejected(Rejection::UnknownCode) => return Err(declined()),
+            Outcome::Rejected(rejection) => return Err(rejection.into()),
             Outcome::Issued { .. } | Outcome::Written(_) => return Err(unexpected()),
         }
     }
@@ -65,5 +65,5 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
     let user = user_tokens::owner(asked, &authorization).map_err(|_| declined())?;
     let scope = authorization.scope.clone();
     let tokens = UserTokens::prepare(asked, authorization.clone(), user, scope).await?;
-    tokens.start(hash, Span::from_secs(MAX_CODE_SECS)).await
+    tokens.start(hash, DurationMs::from_secs(MAX_CODE_SECS)).await
 }

@@ -62,8 +62,8 @@ pub async fn issue(
     let authorization = Arc::new(without_redirect(
         &request.realm,
         request.issuer().into(),
-        (client.id.clone(), client.fence),
-        (OwnerId::from(name), caller::account_state(app.views(), key, &entry).fence),
+        (client.id.clone(), client.generation),
+        (OwnerId::from(name), caller::account_state(app.views(), key, &entry).generation),
         scope.clone(),
         (login.level, login.time),
     ));

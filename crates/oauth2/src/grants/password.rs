@@ -25,7 +25,7 @@ use quorate_authn::{
     settings::AuthenticationSettings,
 };
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint};
-use quorate_raft::{FormatLevel, OwnerId, Span, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
+use quorate_raft::{DurationMs, FormatLevel, OwnerId, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
 use std::sync::Arc;
 
 /// Issues tokens for a user's name and password.
@@ -61,14 +61,14 @@ pub async fn grant(asked: &TokenRequest<'_>) -> Result<TokenResponse> {
         ..without_redirect(
             realm,
             request.issuer().into(),
-            (client.id.clone(), client.fence),
-            (owner, caller::account_state(app.views(), &key, &entry).fence),
+            (client.id.clone(), client.generation),
+            (owner, caller::account_state(app.views(), &key, &entry).generation),
             scope.clone(),
             (level, login.time),
         )
     });
     let tokens = UserTokens::prepare(asked, authorization.clone(), entry, scope).await?;
-    tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(PROPOSAL_WINDOW_MS)).await
+    tokens.start(Minted::new(HandleKind::Code, hint).hash(), DurationMs(PROPOSAL_WINDOW_MS)).await
 }
 
 /// Returns the tree or chain that authenticates; `None` for the realm's default. Clients do not choose another one,
@@ -80,7 +80,7 @@ fn service<'r>(asked: &'r TokenRequest<'_>) -> Result<Option<&'r str>> {
         Some(configured) => named == configured,
         None => *named == *AuthenticationSettings::of(app, &asked.http.realm).core.org_config,
     };
-    if is_usual || app.front().compat.auth_chain_any {
+    if is_usual || app.site().compat.auth_chain_any {
         return Ok(Some(named));
     }
     Err(Error::invalid_request(

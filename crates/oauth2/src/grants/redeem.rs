@@ -5,7 +5,7 @@
 use crate::{error::Result, exchange::id_token_grant, request::Request, tokens::revocation};
 use quorate_crypto::secrets::grant_set_hint;
 use quorate_raft::{
-    Command, FormatLevel, Outcome, Refusal,
+    Command, FormatLevel, Outcome, Rejection,
     grant_sets::{
         Authorization,
         redemption::{Redeem, Redemption},
@@ -28,7 +28,7 @@ pub async fn propose(request: &Request<'_>, authorization: &Authorization, redem
     // Until an upgrade is finalized, a second entry has to extend the revocation.
     let outcome = app.propose(redemption.into()).await?;
     let revoked_until = app.views().revoked.pin().get(grant).copied();
-    if let (Outcome::Refused(Refusal::Replayed), Some(until)) = (&outcome, revoked_until) {
+    if let (Outcome::Rejected(Rejection::Replayed), Some(until)) = (&outcome, revoked_until) {
         let hint = grant_set_hint(realm, client, owner);
         Box::pin(revocation::grant(request, (client, owner), (hint, *grant), until)).await?;
     }

@@ -30,7 +30,7 @@ use crate::{
 };
 use quorate_app::audit::authentication::FailureReason;
 use quorate_raft::{
-    Outcome, Refusal,
+    Outcome, Rejection,
     grant_sets::{redemption::Redemption, refresh::Refresh},
 };
 use std::sync::Arc;
@@ -84,10 +84,10 @@ pub async fn grant(asked: &mut TokenRequest<'_>) -> Result<TokenResponse> {
     };
     let issued = match redeem::propose(request, authorization, Redemption::Refresh(command)).await? {
         Outcome::Issued { issued, expires } => (issued, expires),
-        Outcome::Refused(Refusal::Replayed) => return Err(refused(asked, REUSED)),
-        Outcome::Refused(Refusal::UnknownToken | Refusal::Expired) => return Err(refused(asked, UNKNOWN)),
-        Outcome::Refused(Refusal::OtherClient) => return Err(of_another_client()),
-        Outcome::Refused(refusal) => return Err(refusal.into()),
+        Outcome::Rejected(Rejection::Replayed) => return Err(refused(asked, REUSED)),
+        Outcome::Rejected(Rejection::UnknownToken | Rejection::Expired) => return Err(refused(asked, UNKNOWN)),
+        Outcome::Rejected(Rejection::OtherClient) => return Err(of_another_client()),
+        Outcome::Rejected(rejection) => return Err(rejection.into()),
         Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
     };
     let refresh_token = next.map(|next| refresh::text(app, settings, next)).transpose()?;

@@ -36,7 +36,9 @@ use crate::{
     },
 };
 use quorate_crypto::secrets::{HandleKind, Minted, grant_set_hint, new_grant_id};
-use quorate_raft::{FormatLevel, GrantId, OwnerId, Seq, Span, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS};
+use quorate_raft::{
+    DurationMs, FormatLevel, GrantId, LogPosition, OwnerId, grant_sets::Authorization, limits::PROPOSAL_WINDOW_MS,
+};
 use serde_json::Map;
 use std::sync::Arc;
 
@@ -111,17 +113,17 @@ impl Exchange<'_> {
         let client = &self.asked.client;
         let gets_id_token = self.wanted == TokenType::Id || scope.iter().any(|scope| **scope == *"openid");
         match &self.subject.owner {
-            Owner::User(name, fence) if gets_id_token || client.client.exchange.outlives_subject => {
-                Box::pin(self.with_authorization((name, *fence), scope, exchanged)).await
+            Owner::User(name, generation) if gets_id_token || client.client.exchange.outlives_subject => {
+                Box::pin(self.with_authorization((name, *generation), scope, exchanged)).await
             }
-            _ => self.access_token_alone(new_grant_id(client.fence), scope, exchanged).await,
+            _ => self.access_token_alone(new_grant_id(client.generation), scope, exchanged).await,
         }
     }
 
     /// Issues tokens among which is an ID token or a refresh token: these refer to an authorization.
     async fn with_authorization(
         &self,
-        (owner, owner_fence): (&OwnerId, Seq),
+        (owner, owner_generation): (&OwnerId, LogPosition),
         scope: Vec<Arc<str>>,
         exchanged: Exchanged,
     ) -> Result<TokenResponse> {
@@ -145,8 +147,8 @@ impl Exchange<'_> {
             ..without_redirect(
                 &request.realm,
                 request.issuer().into(),
-                (client.id.clone(), client.fence),
-                (owner.clone(), owner_fence),
+                (client.id.clone(), client.generation),
+                (owner.clone(), owner_generation),
                 scope.clone(),
                 (self.auth_level(), subject.auth_time),
             )
@@ -160,7 +162,7 @@ impl Exchange<'_> {
             return tokens.issue().await;
         }
         let hint = grant_set_hint(&request.realm, &client.id, &authorization.owner);
-        tokens.start(Minted::new(HandleKind::Code, hint).hash(), Span(PROPOSAL_WINDOW_MS)).await
+        tokens.start(Minted::new(HandleKind::Code, hint).hash(), DurationMs(PROPOSAL_WINDOW_MS)).await
     }
 
     async fn access_token_alone(

@@ -18,7 +18,7 @@ use crate::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_crypto::keys::Algorithm;
 use quorate_policy::protected_claims::is_protected_from_scripts;
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ pub async fn handle(request: &Request<'_>, settings: &MicroserviceSettings) -> R
     }
     let client = authenticate(app, realm, request.http, request.params, request.reads).await?;
     let mut asked = TokenRequest::admit(request, client, GrantType::ClientCredentials).await?;
-    let access_ttl = asked.client.client.access_lifetime.map_or(settings.lifetime, Span::from_secs);
+    let access_ttl = asked.client.client.access_lifetime.map_or(settings.lifetime, DurationMs::from_secs);
     asked.settings = provider::TokenSettings { access_ttl, ..signed(&asked.provider, asked.settings) };
     let (id, client) = (asked.client.id.as_str(), &*asked.client.client);
     let (profile, purpose) = ((id, client), Purpose::AccessToken);

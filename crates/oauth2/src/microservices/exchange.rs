@@ -55,7 +55,7 @@ use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::decisions::{DecisionSubject, exchange::Exchange};
 use quorate_crypto::secrets;
 use quorate_policy::exchange::{self as policy, RequestedExchange};
-use quorate_raft::{FormatLevel, Kind, Span};
+use quorate_raft::{DurationMs, FormatLevel, Kind};
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
 
@@ -248,7 +248,7 @@ impl Exchanger<'_> {
         let scope = self.restricted(scope).await?;
         let mut audiences = terms.audiences().iter().map(|name| Arc::from(&**name));
         let aud = audiences.next().map(|first| Audience::one(first).and(&audiences.collect::<Vec<_>>()));
-        let lifetime = terms.lifetime().map_or(settings.lifetime, |seconds| Span::from_secs(seconds.into()));
+        let lifetime = terms.lifetime().map_or(settings.lifetime, |seconds| DurationMs::from_secs(seconds.into()));
         Ok(self.content(scope, aud, lifetime, terms.claims().clone()))
     }
 
@@ -320,7 +320,7 @@ impl Exchanger<'_> {
         &self,
         scope: Vec<Arc<str>>,
         aud: Option<Audience>,
-        ttl: Span,
+        ttl: DurationMs,
         mut fields: Map<String, Value>,
     ) -> Content {
         fields.extend(spellings(self.client, &scope));
@@ -341,7 +341,7 @@ impl AllowedToken {
             settings: &asked.settings,
             owner: token.owner,
             admission: asked.admission(),
-            id: secrets::new_grant_id(client.fence),
+            id: secrets::new_grant_id(client.generation),
             content: self.content,
             issuer: settings.exchange_issuer.clone().unwrap_or_else(|| request.issuer().into()),
             auth_time: Some(token.auth_time),

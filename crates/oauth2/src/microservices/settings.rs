@@ -11,9 +11,9 @@ use quorate_js::Failure;
 use quorate_policy::exchange::{
     attributes::Names,
     opa::{Api, Input},
-    rules::Rules,
+    rules::ExchangeRules,
 };
-use quorate_raft::{Kind, RealmPath, Span};
+use quorate_raft::{DurationMs, Kind, RealmPath};
 use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 
@@ -72,9 +72,9 @@ fn is_agent(url: &str) -> bool {
     Api::of(url).is_some()
 }
 
-fn compiled_rules(text: &str) -> Result<Rules, String> {
+fn compiled_rules(text: &str) -> Result<ExchangeRules, String> {
     let document = serde_json::from_str(text).map_err(|error| format!("the rules are no JSON: {error}"))?;
-    Rules::compile(&document).map_err(|wrong| wrong.to_string())
+    ExchangeRules::compile(&document).map_err(|wrong| wrong.to_string())
 }
 
 fn patience(own: Attributes<'_>, name: &str) -> Duration {
@@ -160,7 +160,7 @@ pub struct MicroserviceSettings {
     /// Audiences of tokens that clients get for themselves, before the client itself.
     pub audience: Vec<Arc<str>>,
     /// Lifetime of tokens, unless a client or a policy sets another one.
-    pub lifetime: Span,
+    pub lifetime: DurationMs,
     /// Properties of clients that become claims.
     pub additional_claims: Vec<Box<str>>,
     /// Scope that allows to ask what a token says.
@@ -179,7 +179,7 @@ impl MicroserviceSettings {
             issuer: own.text("issuer").map(Into::into),
             exchange_issuer: own.text("exchangeIssuer").or(own.text("issuer")).map(Into::into),
             audience: names("audience").into_iter().map(Into::into).collect(),
-            lifetime: Span::from_secs(own.number("tokenLifetime").unwrap_or(LIFETIME)),
+            lifetime: DurationMs::from_secs(own.number("tokenLifetime").unwrap_or(LIFETIME)),
             additional_claims: names("additionalClaims").into_iter().map(Into::into).collect(),
             introspect_scope: own.text("introspectScope").unwrap_or("introspect").into(),
             exchange_scope: own.text("exchangeScope").unwrap_or("exchange").into(),

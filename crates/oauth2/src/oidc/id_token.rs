@@ -34,7 +34,7 @@ use crate::{
 };
 use quorate_app::{app::AppState, identity::base_url::BaseUrl, state::principal::user_id};
 use quorate_crypto::jose::RegisteredClaims;
-use quorate_raft::{RealmPath, Stamp, events::Whose, grant_sets::Authorization};
+use quorate_raft::{RealmPath, Timestamp, events::Whose, grant_sets::Authorization};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -124,7 +124,7 @@ pub struct IdToken<'t> {
     /// Access token that is issued with the ID token; empty if there is none.
     pub access_token: &'t str,
     /// Time of issue, log time.
-    pub issued: Stamp,
+    pub issued: Timestamp,
 }
 
 #[derive(Serialize)]
@@ -229,7 +229,7 @@ impl IdToken<'_> {
     fn expires_by(&self, details: &Details) -> u64 {
         let until = details.exchanged.as_ref().and_then(|exchanged| exchanged.until);
         let exp = self.issued.unix_secs().saturating_add(self.settings.id_token_secs);
-        exp.min(until.map_or(u64::MAX, Stamp::unix_secs))
+        exp.min(until.map_or(u64::MAX, Timestamp::unix_secs))
     }
 
     /// Builds and signs the token.

@@ -25,7 +25,7 @@ use quorate_app::{
     state::{actors::sessions::SessionSelection, consensus::Unavailable, views::EndedSession},
 };
 use quorate_crypto::secrets;
-use quorate_raft::{Command, Outcome, RealmPath, Refusal, Session, sessions::UpdateSession};
+use quorate_raft::{Command, Outcome, RealmPath, Rejection, Session, sessions::UpdateSession};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
@@ -64,12 +64,12 @@ pub async fn remember(
     }
     let changes = BTreeMap::from([(Arc::from(name), Some(Arc::from(known)))]);
     match app.propose(Command::UpdateSession(UpdateSession { hash: owner.hash, changes })).await? {
-        Outcome::Issued { .. } | Outcome::Done | Outcome::Refused(Refusal::UnknownSession) => Ok(()),
-        Outcome::Refused(Refusal::Full) => {
+        Outcome::Issued { .. } | Outcome::Done | Outcome::Rejected(Rejection::UnknownSession) => Ok(()),
+        Outcome::Rejected(Rejection::Full) => {
             tracing::warn!(client, "a session has too many clients: this one will not receive a logout token");
             Ok(())
         }
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Written(_) => Err(unexpected()),
     }
 }

@@ -22,7 +22,7 @@ use quorate_crypto::{
     keys::{KeyError, Ring, aead},
     secrets,
 };
-use quorate_raft::{RealmPath, Stamp, TokenHash, events::Whose};
+use quorate_raft::{RealmPath, Timestamp, TokenHash, events::Whose};
 use serde::{Deserialize, Serialize};
 
 /// Label of the key that seals references.
@@ -63,7 +63,7 @@ impl SessionReference {
 
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (hash, rest) = bytes.split_first_chunk::<32>()?;
-        let stamp = |at: usize| rest.get(at..)?.first_chunk::<8>().map(|bytes| Stamp(u64::from_be_bytes(*bytes)));
+        let stamp = |at: usize| rest.get(at..)?.first_chunk::<8>().map(|bytes| Timestamp(u64::from_be_bytes(*bytes)));
         let life = match rest.len() {
             0 => None,
             // References of earlier builds have only the end.
@@ -144,7 +144,9 @@ mod tests {
     async fn a_reference_is_readable_for_the_cluster_alone() {
         let (app, _) = testing::app().await;
         let ring = app.ring().expect("keys");
-        for life in [None, Some(SessionLife { created: Stamp(3), expires: Stamp(7), subject: TokenHash([9; 32]) })] {
+        for life in
+            [None, Some(SessionLife { created: Timestamp(3), expires: Timestamp(7), subject: TokenHash([9; 32]) })]
+        {
             let reference = SessionReference { hash: TokenHash([5; 32]), life };
             let text = reference.seal(&ring).expect("seals");
             assert_eq!(SessionReference::open(&ring, &text), Some(reference));

@@ -19,7 +19,7 @@ use crate::{
         modification::{Content, Modification},
     },
 };
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use serde_json::{Map, Value, json};
 
 /// Contexts of scripts for this purpose.
@@ -91,7 +91,7 @@ pub async fn modify(draft: &AccessTokenDraft<'_>, id: &str) -> Result<Content> {
     }
     let ttl = match result["expires"].as_f64() {
         Some(wanted) if wanted < expires as f64 => {
-            Span::from_secs(((wanted / 1000.0).max(0.0) as u64).saturating_sub(now.unix_secs()))
+            DurationMs::from_secs(((wanted / 1000.0).max(0.0) as u64).saturating_sub(now.unix_secs()))
         }
         Some(_) => {
             ignored.push("setExpiryTime, which can only shorten".to_owned());

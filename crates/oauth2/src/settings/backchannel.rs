@@ -7,7 +7,7 @@ use super::{
 };
 use quorate_app::app::site::SiteSettings;
 use quorate_crypto::jose::SignatureAlgorithm;
-use quorate_raft::{Span, limits::MAX_CODE_SECS};
+use quorate_raft::{DurationMs, limits::MAX_CODE_SECS};
 
 pub use super::config::values::DeliveryMode;
 
@@ -15,9 +15,9 @@ pub use super::config::values::DeliveryMode;
 #[derive(Clone, Debug)]
 pub struct BackchannelSettings {
     /// Longest lifetime of a request.
-    pub ttl: Span,
+    pub ttl: DurationMs,
     /// Shortest time between two polls.
-    pub interval: Span,
+    pub interval: DurationMs,
     /// Algorithms with which clients may sign requests. All are asymmetric (CIBA Core §7.1.1).
     pub algorithms: Vec<SignatureAlgorithm>,
 }
@@ -27,8 +27,8 @@ impl BackchannelSettings {
         let algorithms =
             config.supported_ciba_signing_algorithms.iter().filter_map(|name| SignatureAlgorithm::parse(name));
         Self {
-            ttl: Span::from_secs(config.ciba_auth_req_id_lifetime.clamp(1, MAX_CODE_SECS)),
-            interval: Span::from_secs(config.ciba_minimum_polling_interval.clamp(1, 60)),
+            ttl: DurationMs::from_secs(config.ciba_auth_req_id_lifetime.clamp(1, MAX_CODE_SECS)),
+            interval: DurationMs::from_secs(config.ciba_minimum_polling_interval.clamp(1, 60)),
             algorithms: algorithms.filter(|algorithm| algorithm.asymmetric().is_some()).collect(),
         }
     }

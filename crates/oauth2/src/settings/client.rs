@@ -42,7 +42,7 @@ use quorate_app::{
 };
 use quorate_base::text::{locales::Locales, uri::redirect_uri};
 use quorate_crypto::jose::{SignatureAlgorithm, UnverifiedJwt, jwe::Encryption};
-use quorate_raft::{Kind, RealmPath, Seq};
+use quorate_raft::{Kind, LogPosition, RealmPath};
 use serde_json::{Map, Value};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -191,11 +191,11 @@ pub struct Client {
 }
 
 impl Client {
-    /// Returns an active client and its fence. The client is not authenticated.
-    pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Self>, Seq)> {
+    /// Returns an active client and its generation. The client is not authenticated.
+    pub fn find(app: &AppState, realm: &RealmPath, id: &str) -> Option<(Arc<Self>, LogPosition)> {
         let entry = app.document(realm, Kind::OAuth2Client, id)?;
-        let (client, fence) = Self::of(app.views(), realm, &entry);
-        client.active.then_some((client, fence))
+        let (client, generation) = Self::of(app.views(), realm, &entry);
+        client.active.then_some((client, generation))
     }
 
     /// Returns the name that people see; without one, the client's `id`.
@@ -283,28 +283,28 @@ impl Client {
         }
     }
 
-    /// Returns a stored client of `realm` with inherited settings, and the fence that applies to it: the newest of its
-    /// own, its group's, its realm's and its provider's.
-    pub fn of(views: &Views, realm: &RealmPath, entry: &Entry) -> (Arc<Self>, Seq) {
-        let (client, fence) = Self::compiled(views, entry);
+    /// Returns a stored client of `realm` with inherited settings, and the generation that applies to it: the newest of
+    /// its own, its group's, its realm's and its provider's.
+    pub fn of(views: &Views, realm: &RealmPath, entry: &Entry) -> (Arc<Self>, LogPosition) {
+        let (client, generation) = Self::compiled(views, entry);
         let outer = realms::state(views, realm).with(provider::state(views, realm));
-        (client, fence.max(outer.fence))
+        (client, generation.max(outer.generation))
     }
 
-    /// Returns the client and its fence or its group's. All callers use this function to get the compiled form, which
-    /// is cached per revision of the client and of its group.
-    fn compiled(views: &Views, entry: &Entry) -> (Arc<Self>, Seq) {
+    /// Returns the client and its generation or its group's. All callers use this function to get the compiled form,
+    /// which is cached per revision of the client and of its group.
+    fn compiled(views: &Views, entry: &Entry) -> (Arc<Self>, LogPosition) {
         let group = inheritance::group(views, entry);
         let client = inheritance::compiled(entry, group.as_deref(), |whole, has_group| {
             let client = Self::compile(whole);
             // If the group is missing, its settings are unknown: deny.
             Self { active: client.active && has_group, ..client }
         });
-        let fence = match &group {
-            Some(group) => inheritance::account_state(entry, Some(group)).fence,
-            None => entry.document.fence,
+        let generation = match &group {
+            Some(group) => inheritance::account_state(entry, Some(group)).generation,
+            None => entry.document.generation,
         };
-        (client, fence)
+        (client, generation)
     }
 
     /// Returns the subject by which the client knows `owner`, in ID tokens and userinfo.

@@ -28,7 +28,7 @@ use quorate_crypto::jose::{
     SignatureAlgorithm,
     jwe::{self, Encryption},
 };
-use quorate_raft::{DocumentKey, Seq, Span, Stamp};
+use quorate_raft::{DocumentKey, DurationMs, LogPosition, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::LazyLock;
@@ -49,7 +49,7 @@ pub struct FormerSecret {
     #[serde(flatten)]
     pub secret: StoredSecret,
     /// Log time until which it counts.
-    pub until: Stamp,
+    pub until: Timestamp,
 }
 
 /// Secrets of a client.
@@ -87,8 +87,8 @@ fn algorithms(document: &Value) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the time for which a replaced secret still counts.
-pub fn lifetime_of_former(document: &Value) -> Span {
-    Span::from_secs(AdvancedClientConfig::former_secret_lifetime().of_document(document).min(MAX_LIFETIME))
+pub fn lifetime_of_former(document: &Value) -> DurationMs {
+    DurationMs::from_secs(AdvancedClientConfig::former_secret_lifetime().of_document(document).min(MAX_LIFETIME))
 }
 
 impl Secrets {
@@ -127,7 +127,7 @@ impl Secrets {
         &self,
         app: &AppState,
         key: &DocumentKey,
-        revision: Seq,
+        revision: LogPosition,
         sent: &str,
     ) -> Result<bool, Unavailable> {
         let verifier = self.current.as_ref().map(|current| &*current.verifier);

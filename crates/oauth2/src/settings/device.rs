@@ -2,7 +2,7 @@
 
 use super::config::provider::DeviceConfig;
 use quorate_base::host;
-use quorate_raft::{Span, limits::MAX_CODE_SECS};
+use quorate_raft::{DurationMs, limits::MAX_CODE_SECS};
 
 /// Shortest and longest user code, in characters.
 const LENGTHS: std::ops::RangeInclusive<usize> = 6..=64;
@@ -15,9 +15,9 @@ pub struct DeviceSettings {
     /// Characters of user codes.
     characters: Box<[char]>,
     /// Lifetime of both codes.
-    pub(crate) ttl: Span,
+    pub(crate) ttl: DurationMs,
     /// Shortest time between two polls.
-    pub(crate) interval: Span,
+    pub(crate) interval: DurationMs,
     /// Address that the device shows; `None` for this server's own.
     pub(crate) verification_url: Option<Box<str>>,
     /// Address to which people are sent at the end.
@@ -37,8 +37,8 @@ impl DeviceSettings {
         Self {
             length: config.device_user_code_length.clamp(*LENGTHS.start(), *LENGTHS.end()),
             characters: characters.into(),
-            ttl: Span::from_secs(config.device_code_lifetime.clamp(1, MAX_CODE_SECS)),
-            interval: Span::from_secs(config.device_poll_interval.min(60)),
+            ttl: DurationMs::from_secs(config.device_code_lifetime.clamp(1, MAX_CODE_SECS)),
+            interval: DurationMs::from_secs(config.device_poll_interval.min(60)),
             verification_url: config.verification_url.clone(),
             completion_url: config.completion_url.clone(),
         }

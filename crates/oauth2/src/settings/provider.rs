@@ -39,7 +39,7 @@ use quorate_app::{
     state::{inheritance::AccountState, views::Views},
 };
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Write, limits::MAX_CODE_SECS};
+use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Write, limits::MAX_CODE_SECS};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
@@ -51,14 +51,14 @@ pub use super::config::values::PkceRule;
 /// Id of the provider's document.
 pub use quorate_app::state::layers::PROVIDER;
 
-/// Id of the document whose fence records when the provider of a realm was last deleted.
+/// Id of the document whose generation records when the provider of a realm was last deleted.
 const DELETED: &str = quorate_raft::documents::PROVIDER_DELETED;
 
-/// Returns whether the realm has a provider, and its fence. The state of the realm itself is not included.
+/// Returns whether the realm has a provider, and its generation. The state of the realm itself is not included.
 pub fn state(views: &Views, realm: &RealmPath) -> AccountState {
     views.document(realm, Kind::Settings, DELETED).map_or(AccountState::ALWAYS, |deleted| AccountState {
         active: views.document(realm, Kind::Service, PROVIDER).is_some(),
-        fence: deleted.document.fence,
+        generation: deleted.document.generation,
     })
 }
 
@@ -263,9 +263,9 @@ impl Provider {
             encrypted: overrides.map_or(self.encrypted, |overrides| overrides.encrypted),
             has_standard_tokens: self.has_standard_tokens || client.has_standard_tokens,
             compressed: self.compressed,
-            access_ttl: Span::from_secs(seconds(client.access_lifetime, self.access_lifetime)),
+            access_ttl: DurationMs::from_secs(seconds(client.access_lifetime, self.access_lifetime)),
             macaroons: self.macaroons.clone(),
-            code_ttl: Span::from_secs(seconds(client.code_lifetime, self.code_lifetime).min(MAX_CODE_SECS)),
+            code_ttl: DurationMs::from_secs(seconds(client.code_lifetime, self.code_lifetime).min(MAX_CODE_SECS)),
             id_token_secs: seconds(client.id_token_lifetime, self.id_token_lifetime),
             refresh: RefreshSettings {
                 issued: overrides.map_or(self.refresh.issued, |overrides| overrides.issue_refresh),
@@ -317,13 +317,13 @@ pub struct TokenSettings {
     /// Whether client-based tokens are compressed, unless they are encrypted or have the form of RFC 9068.
     pub compressed: bool,
     /// Lifetime of access tokens.
-    pub access_ttl: Span,
+    pub access_ttl: DurationMs,
     /// Form of macaroons, if tokens are issued as such.
     pub macaroons: Option<MacaroonTemplate>,
     /// Whether audiences that the client names in an exchange are ignored.
     pub ignores_audience: bool,
     /// Lifetime of authorization codes.
-    pub code_ttl: Span,
+    pub code_ttl: DurationMs,
     /// Lifetime of ID tokens, seconds.
     pub id_token_secs: u64,
     /// Settings for refresh tokens.
@@ -360,7 +360,7 @@ mod tests {
         let provider = Provider::compile(&Value::Null);
         let settings = provider.settings(&Client::compile(&json!({})));
         assert_eq!(settings.format, Format::Opaque);
-        assert_eq!((settings.access_ttl, settings.code_ttl), (Span::from_secs(3600), Span::from_secs(120)));
+        assert_eq!((settings.access_ttl, settings.code_ttl), (DurationMs::from_secs(3600), DurationMs::from_secs(120)));
         assert!(settings.asks_consent);
         assert_eq!((provider.pkce, provider.signing), (PkceRule::Public, Some(Algorithm::ES256)));
         assert_eq!((settings.validate_scope, settings.modify_access), (Plugin::BuiltIn, Plugin::BuiltIn));
@@ -380,9 +380,9 @@ mod tests {
         let settings = provider.settings(&client(json!({ "statelessTokensEnabled": false })));
         assert_eq!(settings.format, Format::ClientBased(Some(Algorithm::ES256)));
         assert!(!settings.asks_consent);
-        assert_eq!(settings.code_ttl, Span::from_secs(MAX_CODE_SECS));
+        assert_eq!(settings.code_ttl, DurationMs::from_secs(MAX_CODE_SECS));
         let settings = provider.settings(&client(json!({ "providerOverridesEnabled": true })));
         assert_eq!((settings.format, settings.asks_consent), (Format::Opaque, true));
-        assert_eq!(settings.access_ttl, Span::from_secs(600));
+        assert_eq!(settings.access_ttl, DurationMs::from_secs(600));
     }
 }

@@ -1,7 +1,7 @@
 //! Settings for refresh tokens.
 
 use super::config::{provider::ProviderConfig, values::Lifetime};
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 
 /// Settings for refresh tokens that result from provider and client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,9 +11,9 @@ pub struct RefreshSettings {
     /// Whether each use replaces the token.
     pub replaced: bool,
     /// Lifetime. `None`: the token does not expire.
-    pub ttl: Option<Span>,
+    pub ttl: Option<DurationMs>,
     /// Time for which the former token still works after it was replaced.
-    pub grace: Span,
+    pub grace: DurationMs,
 }
 
 /// Longest grace period for replaced refresh tokens, seconds.
@@ -31,14 +31,14 @@ impl RefreshSettings {
 }
 
 /// Converts a configured lifetime; `None` if tokens do not expire.
-pub(super) fn ttl(lifetime: Lifetime) -> Option<Span> {
+pub(super) fn ttl(lifetime: Lifetime) -> Option<DurationMs> {
     match lifetime {
         Lifetime::Forever => None,
-        Lifetime::Seconds(seconds) => Some(Span::from_secs(seconds)),
+        Lifetime::Seconds(seconds) => Some(DurationMs::from_secs(seconds)),
     }
 }
 
 /// Converts and caps a configured grace period.
-pub(super) fn grace(seconds: u64) -> Span {
-    Span::from_secs(seconds.min(MAX_GRACE))
+pub(super) fn grace(seconds: u64) -> DurationMs {
+    DurationMs::from_secs(seconds.min(MAX_GRACE))
 }

@@ -26,12 +26,12 @@ use super::{
 };
 use crate::error::{Code, Error, Result};
 use quorate_crypto::{jose::SignatureAlgorithm, keys::Algorithm};
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 
 pub use super::config::values::Profile;
 
 /// Longest lifetime of a code.
-const CODE: Span = Span::from_secs(60);
+const CODE: DurationMs = DurationMs::from_secs(60);
 
 /// Algorithms with which everybody signs.
 const ALGORITHMS: [Algorithm; 3] = [Algorithm::PS256, Algorithm::ES256, Algorithm::EdDSA];

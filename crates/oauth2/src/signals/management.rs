@@ -22,7 +22,7 @@ use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::{app::AppState, state::consensus::Unavailable};
 use quorate_base::host;
 use quorate_raft::{
-    Command, FormatLevel, Outcome, RealmPath, Refusal,
+    Command, FormatLevel, Outcome, RealmPath, Rejection,
     events::StreamId,
     limits::{MAX_STREAMS, MAX_STREAMS_OF, VERIFICATION_PAUSE_MS},
     signals::{Feed, Status, Stream, StreamCommand, StreamStep},
@@ -56,8 +56,8 @@ pub async fn propose(
 pub fn done(outcome: Outcome) -> Result<()> {
     match outcome {
         Outcome::Done => Ok(()),
-        Outcome::Refused(Refusal::UnknownToken) => Err(no_stream()),
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Rejected(Rejection::UnknownToken) => Err(no_stream()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
     }
 }
@@ -77,10 +77,10 @@ pub async fn create(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
     let open = StreamStep::Open { receiver: receiver.key.clone(), settings: settings.stored() };
     let too_many = |description: String| Err(Error::new(Code::InsufficientScope, description));
     match propose(app, realm, id, open).await? {
-        Outcome::Refused(Refusal::Quota) => {
+        Outcome::Rejected(Rejection::Quota) => {
             return too_many(format!("A receiver has at most {MAX_STREAMS_OF} streams: delete one."));
         }
-        Outcome::Refused(Refusal::Full) => {
+        Outcome::Rejected(Rejection::Full) => {
             return too_many(format!("The cluster has at most {MAX_STREAMS} streams: ask its administrator."));
         }
         outcome => done(outcome)?,
@@ -118,7 +118,7 @@ async fn change(
         let body = change(id, &mut settings, &mut status)?;
         let step = StreamStep::Change { revision: stream.revision, status, settings: settings.stored() };
         match propose(request.app, &request.realm, id, step).await? {
-            Outcome::Refused(Refusal::Stale { .. }) => {}
+            Outcome::Rejected(Rejection::Stale { .. }) => {}
             outcome => return done(outcome).map(|()| response::json(StatusCode::OK, &body)),
         }
     }
@@ -151,7 +151,7 @@ pub async fn delete(request: &Request<'_>, receiver: &Receiver) -> Result<HttpRe
 pub async fn close(app: &AppState, realm: &RealmPath, id: StreamId) -> std::result::Result<(), Unavailable> {
     match propose(app, realm, id, StreamStep::Close).await? {
         Outcome::Done => tracing::info!(%realm, stream = %id, "a stream of events was deleted"),
-        Outcome::Refused(Refusal::UnknownToken) => {}
+        Outcome::Rejected(Rejection::UnknownToken) => {}
         _ => return Err(Unavailable::Overloaded),
     }
     Ok(())
@@ -187,7 +187,7 @@ pub async fn verify(request: &Request<'_>, receiver: &Receiver, sent: Object) ->
     let (id, _) = receiver.stream(request.app, id_in(&sent))?;
     let state = settings::text("state", sent.get("state").unwrap_or(&Value::Null))?;
     match propose(request.app, &request.realm, id, StreamStep::Verify(state.map(Into::into))).await? {
-        Outcome::Refused(Refusal::Paused) => {
+        Outcome::Rejected(Rejection::Paused) => {
             let seconds = u32::try_from(VERIFICATION_PAUSE_MS / 1000).unwrap_or(u32::MAX);
             Err(Error::too_many(seconds, "Wait for min_verification_interval before you ask again."))
         }

@@ -17,7 +17,7 @@ use futures_util::{StreamExt, stream};
 use quorate_app::{app::AppState, state::principal::user_id};
 use quorate_base::telemetry::{SIGNALS, label};
 use quorate_raft::{
-    RealmPath, Seq,
+    LogPosition, RealmPath,
     events::{Fact, StreamId, Whose},
     signals::Status,
 };
@@ -76,7 +76,7 @@ pub(super) fn note_loss(reader: &Reader) {
 pub async fn run(app: AppState, leads: impl Fn() -> bool) {
     let mut feeds = app.views().feeds.subscribe();
     // One job for each revision of a stream.
-    let (mut jobs, mut started) = (JoinSet::new(), BTreeMap::<(StreamId, Seq), AbortHandle>::new());
+    let (mut jobs, mut started) = (JoinSet::new(), BTreeMap::<(StreamId, LogPosition), AbortHandle>::new());
     loop {
         if started.is_empty() && feeds.wait_for(|feeds| !feeds.is_empty()).await.is_err() {
             return;
@@ -247,7 +247,7 @@ impl Sender<'_> {
             Ok(tokens) => tokens.concat(),
             Err(error) => return (Delivery::Failed, format!("it cannot be signed: {}", error.description())),
         };
-        if !self.app.front().may_call(&self.destination.url) {
+        if !self.app.site().may_call(&self.destination.url) {
             return (Delivery::Failed, "its address does not begin with https".into());
         }
         let (url, authorization) = (&self.destination.url, self.authorization.as_deref());

@@ -80,7 +80,7 @@ impl Receiver {
     /// See RFC 6750 §3.1.
     pub async fn authenticate(request: &Request<'_>, access: Access) -> Result<Self> {
         let Request { app, http, realm, .. } = request;
-        let key = match http.headers().get(app.front().cookie_name.as_str()) {
+        let key = match http.headers().get(app.site().cookie_name.as_str()) {
             Some(session) => {
                 let token = session.to_str().ok().map(Accept::Token);
                 let caller = token.and_then(|token| request.reads.consistent()?.authenticate(http, token));

@@ -86,7 +86,7 @@ impl Destination {
 fn is_endpoint(app: &AppState, url: &str) -> bool {
     let Ok(uri) = url.parse::<Uri>() else { return false };
     let has_host = uri.authority().is_some_and(|it| !it.host().is_empty() && !it.as_str().contains('@'));
-    has_host && matches!(uri.scheme_str(), Some("http" | "https")) && app.front().may_call(url)
+    has_host && matches!(uri.scheme_str(), Some("http" | "https")) && app.site().may_call(url)
 }
 
 /// Reads a member that is a text or null.

@@ -74,8 +74,8 @@ pub fn is_valid(app: &AppState, token: &AccessToken) -> bool {
     let stand = are_current(
         app,
         &template.realm,
-        (template.client.as_str(), template.client_fence),
-        template.owner_fence.map(|fence| (template.owner.as_str(), fence)),
+        (template.client.as_str(), template.client_generation),
+        template.owner_generation.map(|generation| (template.owner.as_str(), generation)),
     );
     // Few tokens have such fields, and even fewer depend on a session or on other tokens.
     let depends = ["\"session\"", "\"origins\""].iter().any(|member| template.extra.contains(member));
@@ -101,14 +101,14 @@ fn is_active(app: &AppState, claims: &AccessClaims<'_>) -> bool {
             app,
             &RealmPath::from(&*claims.realm),
             (&claims.client_id, secrets::grant_generation(&grant)),
-            claims.owner_fence().map(|fence| (&*claims.sub, fence)),
+            claims.owner_generation().map(|generation| (&*claims.sub, generation)),
         )
 }
 
 /// Whether client and owner of an authorization are active, and still the ones of that time (G3).
 pub fn is_authorized(app: &AppState, authorization: &Authorization) -> bool {
-    let client = (authorization.client.as_str(), authorization.client_fence);
-    let owner = (authorization.owner.as_str(), authorization.owner_fence);
+    let client = (authorization.client.as_str(), authorization.client_generation);
+    let owner = (authorization.owner.as_str(), authorization.owner_generation);
     are_current(app, &authorization.realm, client, Some(owner))
         && !Details::of(authorization).has_ended(app, &authorization.realm)
 }

@@ -11,7 +11,7 @@ use crate::{
 };
 use quorate_app::app::AppState;
 use quorate_crypto::secrets;
-use quorate_raft::{AccessToken, Stamp};
+use quorate_raft::{AccessToken, Timestamp};
 use std::sync::Arc;
 
 /// Access token that is active now.
@@ -30,7 +30,7 @@ impl ActiveToken {
                 realm: token.template.realm.as_str(),
                 client: token.template.client.as_str(),
                 owner: token.template.owner.as_str(),
-                is_user: token.template.owner_fence.is_some(),
+                is_user: token.template.owner_generation.is_some(),
                 scope: &token.template.scope,
                 grant_type: &token.template.grant_type,
                 issuer: &token.template.issuer,
@@ -40,7 +40,7 @@ impl ActiveToken {
                 realm: &claims.realm,
                 client: &claims.client_id,
                 owner: &claims.sub,
-                is_user: claims.sub_fence.is_some(),
+                is_user: claims.sub_generation.is_some(),
                 scope: &claims.scope,
                 grant_type: &claims.grant_type,
                 issuer: &claims.iss,
@@ -60,8 +60,8 @@ impl ActiveToken {
                 let template = &token.template;
                 Origin {
                     token: Revocable::Opaque(token.id.hash),
-                    client: Some((template.client.clone(), template.client_fence)),
-                    owner: template.owner_fence.map(|fence| (template.owner.clone(), fence)),
+                    client: Some((template.client.clone(), template.client_generation)),
+                    owner: template.owner_generation.map(|generation| (template.owner.clone(), generation)),
                     session: None,
                     is_of_actor: false,
                 }
@@ -71,7 +71,7 @@ impl ActiveToken {
                 Origin {
                     token: Revocable::ClientBased(claims.jti_hash(), grant),
                     client: Some(((&*claims.client_id).into(), grant_generation(&grant))),
-                    owner: claims.owner_fence().map(|fence| ((&*claims.sub).into(), fence)),
+                    owner: claims.owner_generation().map(|generation| ((&*claims.sub).into(), generation)),
                     session: None,
                     is_of_actor: false,
                 }
@@ -154,5 +154,5 @@ pub struct TokenMetadata<'t> {
     /// Issuer.
     pub issuer: &'t str,
     /// Time at which the token expires.
-    pub expires: Stamp,
+    pub expires: Timestamp,
 }

@@ -11,7 +11,7 @@
 use super::{
     active_token::ActiveToken, audience_claim::Audience, confirmation::Confirmation, modification::Modification,
 };
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde::Deserialize;
 use std::sync::Arc;
 
@@ -68,9 +68,9 @@ impl Caveats {
     }
 
     /// Returns the end of a token that was issued to end at `issued`.
-    pub fn expires(&self, issued: Stamp) -> Stamp {
+    pub fn expires(&self, issued: Timestamp) -> Timestamp {
         let sooner = self.exp.filter(|exp| *exp <= issued.unix_secs());
-        sooner.map_or(issued, |exp| Stamp::from_unix_secs(exp, issued.era()))
+        sooner.map_or(issued, |exp| Timestamp::from_unix_secs(exp, issued.era()))
     }
 
     fn audience(&self, issued: &Audience) -> Option<Audience> {

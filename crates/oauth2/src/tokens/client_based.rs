@@ -1,12 +1,12 @@
 //! Client-based access tokens: signed JWTs, compressed or encrypted if the realm is configured so.
 //!
-//! | source         | requirement                                            | implemented in                             |
-//! |----------------|--------------------------------------------------------|--------------------------------------------|
-//! | AM             | the claims                                             | [`AccessClaims`]                           |
-//! | AM             | algorithm by key; `cts`, `tokenName`, `iss`, `realm`   | [`read`]                                   |
-//! | RFC 9068       | the standard form, for realms and clients that want it | [`AccessClaims::standard`]                 |
-//! | RFC 8725 §3.12 | no other JWT of this server is an access token         | [`Read`]                                   |
-//! | G3             | tokens contain fences of client and owner              | [`AccessClaims::sub_fence`], `authGrantId` |
+//! | source         | requirement                                            | implemented in                                  |
+//! |----------------|--------------------------------------------------------|-------------------------------------------------|
+//! | AM             | the claims                                             | [`AccessClaims`]                                |
+//! | AM             | algorithm by key; `cts`, `tokenName`, `iss`, `realm`   | [`read`]                                        |
+//! | RFC 9068       | the standard form, for realms and clients that want it | [`AccessClaims::standard`]                      |
+//! | RFC 8725 §3.12 | no other JWT of this server is an access token         | [`Read`]                                        |
+//! | G3             | tokens contain generations of client and owner         | [`AccessClaims::sub_generation`], `authGrantId` |
 //!
 //! `aud` names the audience, and a policy may set it to the name of an API. So a separate claim, which newer AM
 //! releases also have, holds the client to which the token was issued. The token becomes invalid when that client is
@@ -30,7 +30,7 @@ use quorate_crypto::{
     secrets::{self, HandleKind},
 };
 use quorate_policy::protected_claims::is_protected_from_scripts;
-use quorate_raft::{GrantId, RealmPath, Seq, Stamp, TokenHash};
+use quorate_raft::{GrantId, LogPosition, RealmPath, Timestamp, TokenHash};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, sync::Arc};
@@ -98,9 +98,10 @@ pub struct AccessClaims<'a> {
     pub jti: Cow<'a, str>,
     /// Client to which the token was issued.
     pub client_id: Cow<'a, str>,
-    /// Fence of the owner's document; absent if the owner is the client.
+    /// Generation of the owner's document; absent if the owner is the client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sub_fence: Option<u64>,
+    #[serde(rename = "sub_fence")]
+    pub sub_generation: Option<u64>,
     /// Decision of the policy on audience scopes.
     #[serde(rename = "policyResult", default, skip_serializing_if = "Option::is_none")]
     pub policy_result: Option<bool>,
@@ -132,7 +133,7 @@ impl AccessClaims<'_> {
         claims
     }
 
-    /// Returns the grant id, which contains the client's fence.
+    /// Returns the grant id, which contains the client's generation.
     pub fn grant(&self) -> Option<GrantId> {
         secrets::parse_grant(&self.auth_grant_id)
     }
@@ -142,14 +143,14 @@ impl AccessClaims<'_> {
         secrets::hash(HandleKind::Jti, &self.jti)
     }
 
-    /// Returns the fence of the owner's document.
-    pub fn owner_fence(&self) -> Option<Seq> {
-        self.sub_fence.map(Seq)
+    /// Returns the generation of the owner's document.
+    pub fn owner_generation(&self) -> Option<LogPosition> {
+        self.sub_generation.map(LogPosition)
     }
 
     /// Returns the time at which the token expires.
-    pub fn expires(&self) -> Stamp {
-        Stamp::from_unix_secs(self.exp, self.era)
+    pub fn expires(&self) -> Timestamp {
+        Timestamp::from_unix_secs(self.exp, self.era)
     }
 
     /// Returns what only this cluster can read: the session and the tokens whose end ends this one. `None` if it cannot

@@ -15,7 +15,7 @@ use quorate_app::{
     identity::{caller::Caller, sessions::properties::AUTH_TYPE},
 };
 use quorate_crypto::thumbprint::Thumbprint;
-use quorate_raft::{RealmPath, Stamp, grant_sets::Authorization};
+use quorate_raft::{RealmPath, Timestamp, grant_sets::Authorization};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::Arc;
@@ -110,7 +110,7 @@ pub fn for_access_token(
     details: Details,
     audience: Option<Vec<Arc<str>>>,
     mut content: Content,
-    now: Stamp,
+    now: Timestamp,
 ) -> Content {
     let Details { userinfo, ends_with, mut exchanged, authorized, .. } = details;
     authorization_details::add(&mut content, authorized);

@@ -20,7 +20,7 @@ use quorate_crypto::{
     secrets::{self, HandleKind, hash},
     thumbprint::Thumbprint,
 };
-use quorate_raft::{RealmPath, Span};
+use quorate_raft::{DurationMs, RealmPath};
 
 /// Header with the proof.
 const HEADER: &str = "DPoP";
@@ -75,7 +75,7 @@ impl Proof {
         }
         let id = signed.registered_claims().jti.value().unwrap_or_default();
         let hash = hash(HandleKind::ForeignJwt, &format!("dpop {} {id}", String::from(key.thumbprint)));
-        let until = app.views().now() + Span::from_secs(LIFETIME + 2 * SKEW);
+        let until = app.views().now() + DurationMs::from_secs(LIFETIME + 2 * SKEW);
         if !single_use::consume(app, http, hash, until).await? {
             return Err(invalid("The proof was used before."));
         }

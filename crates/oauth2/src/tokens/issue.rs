@@ -31,7 +31,7 @@ use quorate_crypto::{
     secrets::{self, HandleKind, Minted},
 };
 use quorate_raft::{
-    Command, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Span, Stamp,
+    Command, DurationMs, FormatLevel, GrantId, Outcome, OwnerId, RealmPath, Timestamp,
     blacklist::Spend,
     grant_sets::{IssueAccess, NewAccess, NewToken, Template},
 };
@@ -77,7 +77,7 @@ pub enum Prepared {
 
 impl Prepared {
     /// Returns the token data for the command that redeems an authorization code.
-    pub fn new_token(&self, ttl: Span) -> NewToken {
+    pub fn new_token(&self, ttl: DurationMs) -> NewToken {
         match self {
             Self::Opaque(_, access) => NewToken::Opaque(access.clone()),
             Self::ClientBased(jti, ..) => NewToken::ClientBased { jti: jti.hash(), ttl },
@@ -89,10 +89,10 @@ impl Prepared {
 ///
 /// # Errors
 /// The log's refusal, or `server_error` if the cluster does not answer.
-pub async fn commit(app: &AppState, command: Command) -> Result<(Stamp, Stamp)> {
+pub async fn commit(app: &AppState, command: Command) -> Result<(Timestamp, Timestamp)> {
     match app.propose(command).await? {
         Outcome::Issued { issued, expires } => Ok((issued, expires)),
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Done | Outcome::Written(_) => Err(unexpected()),
     }
 }
@@ -102,7 +102,7 @@ impl Grant<'_> {
     ///
     /// # Errors
     /// `server_error` if no token can be issued in the configured format, or as [`commit`].
-    pub async fn issue(&self, reads: Reads<'_>) -> Result<(TokenResponse, Stamp)> {
+    pub async fn issue(&self, reads: Reads<'_>) -> Result<(TokenResponse, Timestamp)> {
         let prepared = self.prepare()?;
         let (issued, expires) = self.store(&prepared, reads).await?;
         Ok((self.finish(prepared, issued, expires)?, issued))
@@ -138,7 +138,7 @@ impl Grant<'_> {
     ///
     /// # Errors
     /// As [`commit`].
-    pub async fn store(&self, prepared: &Prepared, reads: Reads<'_>) -> Result<(Stamp, Stamp)> {
+    pub async fn store(&self, prepared: &Prepared, reads: Reads<'_>) -> Result<(Timestamp, Timestamp)> {
         match prepared {
             Prepared::Opaque(minted, access) => {
                 commit(self.app, Command::IssueAccess(self.command(minted, access))).await
@@ -198,11 +198,11 @@ impl Grant<'_> {
         Template {
             realm: self.realm.clone(),
             client: self.client.id.clone(),
-            client_fence: self.client.fence,
+            client_generation: self.client.generation,
             owner: self.owner_id(),
-            owner_fence: match self.owner {
+            owner_generation: match self.owner {
                 Owner::Client | Owner::OtherClient(_) => None,
-                Owner::User(_, fence) => Some(fence),
+                Owner::User(_, generation) => Some(generation),
             },
             scope: self.content.scope.clone(),
             grant_type: self.admission.grant_type().name().into(),
@@ -220,7 +220,7 @@ impl Grant<'_> {
     ///
     /// # Errors
     /// `server_error` if signing fails.
-    pub fn finish(&self, prepared: Prepared, issued: Stamp, expires: Stamp) -> Result<TokenResponse> {
+    pub fn finish(&self, prepared: Prepared, issued: Timestamp, expires: Timestamp) -> Result<TokenResponse> {
         let access_token = match prepared {
             Prepared::Opaque(minted, _) => minted.reveal(),
             Prepared::ClientBased(jti, ring, algorithm) => {
@@ -248,7 +248,7 @@ impl Grant<'_> {
         })
     }
 
-    fn claims(&self, jti: Minted, issued: Stamp, expires: Stamp) -> AccessClaims<'_> {
+    fn claims(&self, jti: Minted, issued: Timestamp, expires: Timestamp) -> AccessClaims<'_> {
         let (iat, exp) = (issued.unix_secs(), expires.unix_secs());
         let sub = match &self.owner {
             Owner::Client => self.client.id.as_str(),
@@ -278,9 +278,9 @@ impl Grant<'_> {
             expires_in: exp.saturating_sub(iat),
             jti: jti.reveal().into(),
             client_id: self.client.id.as_str().into(),
-            sub_fence: match self.owner {
+            sub_generation: match self.owner {
                 Owner::Client | Owner::OtherClient(_) => None,
-                Owner::User(_, fence) => Some(fence.0),
+                Owner::User(_, generation) => Some(generation.0),
             },
             policy_result: self.content.modification.policy_result,
             session: None,

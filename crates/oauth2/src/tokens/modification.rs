@@ -5,7 +5,7 @@ use crate::{
     exchange::origin::Origin,
     oidc::{claims::Requested, session_reference::SessionReference},
 };
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -62,7 +62,7 @@ pub struct Content {
     /// Fields that differ from the usual ones.
     pub modification: Modification,
     /// Lifetime.
-    pub ttl: Span,
+    pub ttl: DurationMs,
     /// Further members of the token response.
     pub response: Map<String, Value>,
 }

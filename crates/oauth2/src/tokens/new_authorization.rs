@@ -1,28 +1,28 @@
 //! Authorizations that are granted without a redirect to the client.
 
 use quorate_crypto::secrets::new_grant_id;
-use quorate_raft::{ClientId, OwnerId, RealmPath, Seq, grant_sets::Authorization};
+use quorate_raft::{ClientId, LogPosition, OwnerId, RealmPath, grant_sets::Authorization};
 use std::sync::Arc;
 
 /// Returns the authorization of a new grant that has no authorization request behind it, and so no redirect URI. Client
-/// and owner come with their fences. The optional fields are unset.
+/// and owner come with their generations. The optional fields are unset.
 pub(crate) fn without_redirect(
     realm: &RealmPath,
     issuer: Arc<str>,
-    (client, client_fence): (ClientId, Seq),
-    (owner, owner_fence): (OwnerId, Seq),
+    (client, client_generation): (ClientId, LogPosition),
+    (owner, owner_generation): (OwnerId, LogPosition),
     scope: Vec<Arc<str>>,
     (auth_level, auth_time): (i32, u64),
 ) -> Authorization {
     Authorization {
         realm: realm.clone(),
         client,
-        client_fence,
+        client_generation,
         owner,
-        owner_fence,
+        owner_generation,
         scope,
         issuer,
-        grant: new_grant_id(client_fence),
+        grant: new_grant_id(client_generation),
         redirect_uri: "".into(),
         redirect_uri_sent: false,
         challenge: None,

@@ -1,6 +1,6 @@
 //! The resource owner of a token.
 
-use quorate_raft::{OwnerId, Seq};
+use quorate_raft::{LogPosition, OwnerId};
 
 /// Resource owner of a token.
 #[derive(Clone, Debug)]
@@ -9,6 +9,6 @@ pub enum Owner {
     Client,
     /// Another client, whose token was exchanged.
     OtherClient(OwnerId),
-    /// A user: canonical name and fence of the user's document.
-    User(OwnerId, Seq),
+    /// A user: canonical name and generation of the user's document.
+    User(OwnerId, LogPosition),
 }

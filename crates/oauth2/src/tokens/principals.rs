@@ -6,21 +6,30 @@ use quorate_app::{
     identity::caller,
     state::{inheritance::AccountState, principal::user_key},
 };
-use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
 
 /// Whether client and owner are active, and still the ones for which the token was issued (G3).
-pub fn are_current(app: &AppState, realm: &RealmPath, client: (&str, Seq), owner: Option<(&str, Seq)>) -> bool {
-    let (id, fence) = client;
-    has_fence(app, &DocumentKey::new(realm, Kind::OAuth2Client, id), fence, provider::state(app.views(), realm))
-        && owner.is_none_or(|owner| is_user_current(app, realm, owner))
+pub fn are_current(
+    app: &AppState,
+    realm: &RealmPath,
+    client: (&str, LogPosition),
+    owner: Option<(&str, LogPosition)>,
+) -> bool {
+    let (id, generation) = client;
+    has_generation(
+        app,
+        &DocumentKey::new(realm, Kind::OAuth2Client, id),
+        generation,
+        provider::state(app.views(), realm),
+    ) && owner.is_none_or(|owner| is_user_current(app, realm, owner))
 }
 
-/// Whether a user is active, and still the one with this fence (G3).
-pub fn is_user_current(app: &AppState, realm: &RealmPath, (name, fence): (&str, Seq)) -> bool {
-    has_fence(app, &user_key(app.views(), realm, name), fence, AccountState::ALWAYS)
+/// Whether a user is active, and still the one with this generation (G3).
+pub fn is_user_current(app: &AppState, realm: &RealmPath, (name, generation): (&str, LogPosition)) -> bool {
+    has_generation(app, &user_key(app.views(), realm, name), generation, AccountState::ALWAYS)
 }
 
-fn has_fence(app: &AppState, key: &DocumentKey, fence: Seq, outer: AccountState) -> bool {
+fn has_generation(app: &AppState, key: &DocumentKey, generation: LogPosition, outer: AccountState) -> bool {
     let account_state = app.views().entry(key).map(|entry| caller::account_state(app.views(), key, &entry).with(outer));
-    account_state == Some(AccountState { active: true, fence })
+    account_state == Some(AccountState { active: true, generation })
 }

@@ -6,7 +6,7 @@ use crate::{
     request::Request,
 };
 use quorate_raft::{
-    ClientId, GrantId, Outcome, OwnerId, Stamp,
+    ClientId, GrantId, Outcome, OwnerId, Timestamp,
     events::{Event, Fact, Revocation},
     grant_sets::RevokeGrant,
 };
@@ -17,7 +17,7 @@ pub(crate) async fn grant(
     request: &Request<'_>,
     (client, user): (&ClientId, &OwnerId),
     (hint, grant): (u8, GrantId),
-    until: Stamp,
+    until: Timestamp,
 ) -> Result<()> {
     let until = id_token_grant::retained_until(request.app, &request.realm, client.as_str(), until);
     let fact = Fact::TokenRevoked { client: client.clone(), user: Some(user.clone()), grant, token: None };
@@ -27,7 +27,7 @@ pub(crate) async fn grant(
 pub(crate) async fn decide(request: &Request<'_>, revocation: Revocation, fact: Fact) -> Result<()> {
     match request.app.revoke(revocation, Event { realm: request.realm.clone(), fact }).await? {
         Outcome::Done => Ok(()),
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(unexpected()),
     }
 }

@@ -34,7 +34,7 @@ use quorate_app::{
 };
 use quorate_crypto::{refresh::RefreshToken, secrets::grant_set_hint};
 use quorate_raft::{
-    Command, Span, Stamp, TokenHash,
+    Command, DurationMs, Timestamp, TokenHash,
     grant_sets::{Authorization, NewToken, StartGrant},
 };
 use serde_json::{Map, Value};
@@ -45,7 +45,7 @@ use std::sync::Arc;
 /// # Errors
 /// The reason why the authorization is no longer valid, for audit and log.
 pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::result::Result<Arc<Entry>, &'static str> {
-    if authorization.client_fence != asked.client.fence {
+    if authorization.client_generation != asked.client.generation {
         return Err("the client was changed after the user authorized it");
     }
     let app = asked.http.app;
@@ -54,7 +54,7 @@ pub fn owner(asked: &TokenRequest<'_>, authorization: &Authorization) -> std::re
         return Err("the user has signed out, and the tokens of the realm end with the session");
     }
     let key = user_key(views, &authorization.realm, authorization.owner.as_str());
-    let expected = AccountState { active: true, fence: authorization.owner_fence };
+    let expected = AccountState { active: true, generation: authorization.owner_generation };
     let user = views.entry(&key).filter(|user| caller::account_state(views, &key, user) == expected);
     user.ok_or("the user who authorized the client is gone, inactive or has a new password")
 }
@@ -141,7 +141,7 @@ impl<'t> UserTokens<'t> {
             provider,
             client,
             settings,
-            owner: Owner::User(authorization.owner.clone(), authorization.owner_fence),
+            owner: Owner::User(authorization.owner.clone(), authorization.owner_generation),
             admission: asked.admission(),
             id: authorization.grant,
             content,
@@ -201,7 +201,7 @@ impl<'t> UserTokens<'t> {
     ///
     /// # Errors
     /// As [`issue::commit`] and [`Self::finish`].
-    pub async fn start(self, once: TokenHash, memory: Span) -> Result<TokenResponse> {
+    pub async fn start(self, once: TokenHash, memory: DurationMs) -> Result<TokenResponse> {
         let (asked, authorization) = (self.asked, &self.stored);
         let (app, settings) = (asked.http.app, &asked.settings);
         let hint = grant_set_hint(&authorization.realm, &authorization.client, &authorization.owner);
@@ -225,7 +225,7 @@ impl<'t> UserTokens<'t> {
     /// `server_error` if signing fails.
     pub fn finish(
         self,
-        (issued, expires): (Stamp, Stamp),
+        (issued, expires): (Timestamp, Timestamp),
         code: Option<&str>,
         refresh_token: Option<String>,
     ) -> Result<TokenResponse> {

@@ -22,11 +22,11 @@ use actix_web::{
 use quorate_app::identity::caller::{Accept, Caller};
 use quorate_base::text::locales::Locales;
 use quorate_pages::{Frame, consent::Consent, csrf, i18n::Text, redirect_page::onward};
-use quorate_raft::{Kind, Span};
+use quorate_raft::{DurationMs, Kind};
 use url::Url;
 
 /// Time for which gathered claims count. Without an end, a client could keep them from ticket to ticket.
-const CLAIMS_TTL: Span = Span::from_secs(3600);
+const CLAIMS_TTL: DurationMs = DurationMs::from_secs(3600);
 
 /// Parameters that the browser carries through login and consent, beside the ticket.
 const CARRIED: [&str; 6] =
@@ -76,7 +76,7 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
         if is_post { onward(&frame, &location) } else { redirect(StatusCode::FOUND, &location) }
     };
     let provider = Provider::of(app, realm);
-    let challenge = pkce::challenge(params, provider.pkce, &client, app.front().compat);
+    let challenge = pkce::challenge(params, provider.pkce, &client, app.site().compat);
     let (Ok(mut ticket), Ok(challenge)) = (Ticket::presented(request, settings, id), challenge) else {
         return Ok(back("error", "invalid_request"));
     };
@@ -112,8 +112,12 @@ pub(super) async fn handle(request: &Request<'_>, settings: &UmaSettings) -> Res
         return Ok(back("error", "access_denied"));
     }
     let session = provider.tokens_end_with_session.then(|| SessionReference::of(&caller));
-    let party =
-        RequestingParty { name: caller.name().into(), fence: caller.session.data.fence, session, exchanged: None };
+    let party = RequestingParty {
+        name: caller.name().into(),
+        generation: caller.session.data.generation,
+        session,
+        exchanged: None,
+    };
     let until = app.views().now() + CLAIMS_TTL;
     ticket.gathered =
         Some(GatheredClaims { party, challenge, persists: params.get("save_consent") == Some("on"), until });

@@ -25,7 +25,7 @@ use crate::{
     },
 };
 use quorate_crypto::secrets;
-use quorate_raft::{OwnerId, Seq, Span};
+use quorate_raft::{DurationMs, LogPosition, OwnerId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -40,8 +40,9 @@ pub const PCT: &str = "pct";
 pub struct RequestingParty {
     /// Name.
     pub name: OwnerId,
-    /// Fence of the user's document.
-    pub fence: Seq,
+    /// Generation of the user's document.
+    #[serde(rename = "fence")]
+    pub generation: LogPosition,
     /// Session whose end ends the tokens, if the realm says so.
     pub session: Option<SessionReference>,
     /// Tokens that were exchanged for the ID token, if any. The RPT ends with them (G3).
@@ -52,14 +53,14 @@ pub struct RequestingParty {
 impl RequestingParty {
     /// Returns the party of a token request; `None` without a valid proof.
     pub(super) fn of(asked: &TokenRequest<'_>, settings: &UmaSettings, ticket: &Ticket) -> Result<Option<Self>> {
-        let (request, client) = (asked.http, (asked.client.id.as_str(), asked.client.fence));
+        let (request, client) = (asked.http, (asked.client.id.as_str(), asked.client.generation));
         if let Some(gathered) = &ticket.gathered {
             if gathered.challenge != request.params.get("code_verifier").map(pkce::verifier) {
                 return Err(Error::of(Code::InvalidGrant));
             }
-            let Self { name, fence, session, .. } = &gathered.party;
+            let Self { name, generation, session, .. } = &gathered.party;
             let stands = gathered.until > request.app.views().now()
-                && principals::are_current(request.app, &request.realm, client, Some((name.as_str(), *fence)))
+                && principals::are_current(request.app, &request.realm, client, Some((name.as_str(), *generation)))
                 && session.is_none_or(|session| session.is_live(request.app));
             return Ok(stands.then(|| gathered.party.clone()));
         }
@@ -71,7 +72,7 @@ impl RequestingParty {
         let is_exchanged = proof.exchanges() > 1 || proof.act.is_some();
         let exchanged = if is_exchanged { Some(chain::extend(&proof, None)?) } else { None };
         match proof.owner {
-            Owner::User(name, fence) => Some(Self { name, fence, session: proof.session, exchanged }),
+            Owner::User(name, generation) => Some(Self { name, generation, session: proof.session, exchanged }),
             Owner::Client | Owner::OtherClient(_) => None,
         }
     }
@@ -81,7 +82,7 @@ impl RequestingParty {
     pub(super) async fn issue(
         &self,
         asked: &TokenRequest<'_>,
-        ttl: Span,
+        ttl: DurationMs,
         (field, value): (&str, Value),
     ) -> Result<TokenResponse> {
         let TokenRequest { http: request, client, provider, .. } = asked;
@@ -97,9 +98,9 @@ impl RequestingParty {
             provider,
             client,
             settings: &TokenSettings { format: Format::Opaque, macaroons, ..asked.settings.clone() },
-            owner: Owner::User(self.name.clone(), self.fence),
+            owner: Owner::User(self.name.clone(), self.generation),
             admission: asked.admission(),
-            id: secrets::new_grant_id(client.fence),
+            id: secrets::new_grant_id(client.generation),
             content,
             issuer: request.issuer().into(),
             auth_time: None,

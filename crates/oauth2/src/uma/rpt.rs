@@ -12,7 +12,9 @@ use crate::{
 use actix_web::{HttpResponse, http::StatusCode};
 use quorate_app::state::principal::user_key;
 use quorate_crypto::secrets::{self, HandleKind};
-use quorate_raft::{Command, Outcome, Seq, Span, TokenHash, blacklist::BlacklistJti, limits::PROPOSAL_WINDOW_MS};
+use quorate_raft::{
+    Command, DurationMs, LogPosition, Outcome, TokenHash, blacklist::BlacklistJti, limits::PROPOSAL_WINDOW_MS,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -21,7 +23,7 @@ use uuid::Uuid;
 pub const FIELD: &str = "rpt";
 
 /// Longest life of an RPT. A revocation by its ticket is kept that long, whatever the settings are by then (G3).
-pub const MAX_LIFE: Span = Span::from_secs(24 * 3600);
+pub const MAX_LIFE: DurationMs = DurationMs::from_secs(24 * 3600);
 
 /// Scopes of one resource in an RPT.
 #[derive(Serialize, Deserialize)]
@@ -40,7 +42,7 @@ pub struct Rpt {
     /// Id of the ticket for which it was issued.
     pub ticket: Uuid,
     /// Revision of the realm's settings at the decision.
-    pub settings: Seq,
+    pub settings: LogPosition,
     /// Permissions.
     pub permissions: Vec<GrantedPermission>,
 }
@@ -52,10 +54,10 @@ fn blacklist_key(ticket: Uuid, client: &str) -> TokenHash {
 
 /// Revokes the RPT that the client got, or is about to get, for a ticket (Grant §5.5).
 pub(super) async fn revoke(asked: &TokenRequest<'_>, ticket: Uuid) -> Result<()> {
-    let until = asked.http.app.views().now() + MAX_LIFE + Span(PROPOSAL_WINDOW_MS);
+    let until = asked.http.app.views().now() + MAX_LIFE + DurationMs(PROPOSAL_WINDOW_MS);
     let jti = blacklist_key(ticket, asked.client.id.as_str());
     match asked.http.app.propose(Command::BlacklistJti(BlacklistJti { jti, until })).await? {
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         _ => Ok(()),
     }
 }

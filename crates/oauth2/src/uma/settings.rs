@@ -1,7 +1,7 @@
 //! The realm's service `uma`. A realm serves UMA if it has the service.
 
 use quorate_app::{app::AppState, state::settings::Attributes};
-use quorate_raft::{Kind, RealmPath, Seq, Span};
+use quorate_raft::{DurationMs, Kind, LogPosition, RealmPath};
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -33,11 +33,11 @@ pub const TICKET_PARTIAL: &str = "TICKET_PARTIAL";
 #[derive(Debug)]
 pub struct UmaSettings {
     /// Log position at which the service was created.
-    pub created: Seq,
+    pub created: LogPosition,
     /// Log position of its last change.
-    pub revision: Seq,
+    pub revision: LogPosition,
     /// Lifetime of tickets.
-    pub ticket_ttl: Span,
+    pub ticket_ttl: DurationMs,
     /// Whether shares are deleted with their resource server.
     pub deletes_shares: bool,
     /// Whether resources are deleted with their resource server.
@@ -61,17 +61,17 @@ pub struct UmaSettings {
     /// Journey for that; `None` if any will do.
     pub journey: Option<String>,
     /// Lifetime of persisted claims tokens.
-    pub pct_ttl: Span,
+    pub pct_ttl: DurationMs,
 }
 
 impl UmaSettings {
     /// Returns the settings; `None` if the realm does not serve UMA.
     pub fn of(app: &AppState, realm: &RealmPath) -> Option<Arc<Self>> {
         let entry = app.document(realm, Kind::Service, SERVICE)?;
-        Some(entry.typed(|json| Self::compile(json, entry.document.fence, entry.document.revision)))
+        Some(entry.typed(|json| Self::compile(json, entry.document.generation, entry.document.revision)))
     }
 
-    fn compile(document: &Value, created: Seq, revision: Seq) -> Self {
+    fn compile(document: &Value, created: LogPosition, revision: LogPosition) -> Self {
         let general = Attributes::group(document, "generalSettings");
         let claims = Attributes::group(document, "claimsGathering");
         let ticket_secs = general.number("permissionTicketLifetime").unwrap_or(TICKET_SECS.into());
@@ -79,7 +79,7 @@ impl UmaSettings {
         Self {
             created,
             revision,
-            ticket_ttl: Span::from_secs(ticket_secs.min(MAX_TICKET_SECS)),
+            ticket_ttl: DurationMs::from_secs(ticket_secs.min(MAX_TICKET_SECS)),
             deletes_shares: general.flag("deletePoliciesOnDeleteRS", true),
             deletes_resources: general.flag("deleteResourceSetsOnDeleteRS", true),
             takes_requests: general.flag("pendingRequestsEnabled", true),
@@ -91,7 +91,7 @@ impl UmaSettings {
             admits_owner: general.flag("grantResourceOwnerImplicitConsent", true),
             gathers_claims: claims.flag("interactiveClaimsGatheringEnabled", false),
             journey: claims.text("claimsGatheringService").map(str::to_owned),
-            pct_ttl: Span::from_secs(claims.number("pctLifetime").unwrap_or(PCT_SECS.into())),
+            pct_ttl: DurationMs::from_secs(claims.number("pctLifetime").unwrap_or(PCT_SECS.into())),
         }
     }
 }

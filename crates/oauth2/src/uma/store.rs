@@ -16,7 +16,7 @@ use quorate_app::{
     state::{consensus::Unavailable, views::Entry},
 };
 use quorate_crypto::secrets::sha256;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Write};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection, Write};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -144,7 +144,9 @@ impl<'s> UmaStore<'s> {
     pub async fn commit(self, writes: Vec<Write>) -> Result<bool, Unavailable> {
         match self.app.write(writes).await {
             Ok(_) => Ok(true),
-            Err(WriteError::Refused(Refusal::Stale { .. } | Refusal::Exists(_) | Refusal::Missing(_))) => Ok(false),
+            Err(WriteError::Refused(Rejection::Stale { .. } | Rejection::Exists(_) | Rejection::Missing(_))) => {
+                Ok(false)
+            }
             // Among these is a user who was just deleted: the repeated request gets the right answer.
             Err(WriteError::Refused(_)) => Err(Unavailable::Overloaded),
             Err(WriteError::Unavailable(unavailable)) => Err(unavailable),

@@ -10,7 +10,7 @@ use quorate_crypto::{
     keys::aead,
     secrets::{self, HandleKind},
 };
-use quorate_raft::{Challenge, Seq, Span, Stamp};
+use quorate_raft::{Challenge, DurationMs, LogPosition, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use uuid::Uuid;
@@ -19,7 +19,7 @@ use uuid::Uuid;
 const LABEL: &str = "UMA tickets";
 
 /// Additional time for a person to sign in and decide.
-const PATIENCE: Span = Span::from_secs(600);
+const PATIENCE: DurationMs = DurationMs::from_secs(600);
 
 /// Scopes by the id of their resource.
 pub type Permissions = BTreeMap<String, Scopes>;
@@ -34,7 +34,7 @@ pub struct GatheredClaims {
     /// Whether the user has agreed to a persisted claims token.
     pub persists: bool,
     /// End of validity.
-    pub until: Stamp,
+    pub until: Timestamp,
 }
 
 /// Content of a ticket.
@@ -43,10 +43,10 @@ pub struct Ticket {
     /// Random id.
     pub id: Uuid,
     /// Log position at which the issuing realm's service was created. No other realm has the same.
-    service: Seq,
-    expires: Stamp,
+    service: LogPosition,
+    expires: Timestamp,
     /// End of the longest-lived copy.
-    last_use: Stamp,
+    last_use: Timestamp,
     /// Client that has used a predecessor.
     client: Option<String>,
     /// Permissions that the resource server has asked for.

@@ -7,10 +7,10 @@
 //!
 //! | requirement                                          | implemented in      |
 //! |------------------------------------------------------|---------------------|
-//! | a pattern matches as a whole, or up to its first `*` | [`Rules::matching`] |
-//! | a requested audience matches without a resource      | [`Rules::matching`] |
+//! | a pattern matches as a whole, or up to its first `*` | [`ExchangeRules::matching`] |
+//! | a requested audience matches without a resource      | [`ExchangeRules::matching`] |
 //! | no prefix matches a URL that may lead elsewhere      | `is_unambiguous`    |
-//! | patterns that match more than they seem to           | [`Rules::warnings`] |
+//! | patterns that match more than they seem to           | [`ExchangeRules::warnings`] |
 
 use super::{MAX_NAME, Malformed, RequestedExchange, Rule};
 use crate::{
@@ -25,7 +25,7 @@ const MAX_ENTRIES: usize = 10_000;
 
 /// Compiled document. The time of a lookup depends on the rules that match, not on all of them.
 #[derive(Debug, Default)]
-pub struct Rules {
+pub struct ExchangeRules {
     rules: Vec<Rule>,
     /// Rules by audience.
     audiences: HashMap<String, Vec<usize>>,
@@ -36,7 +36,7 @@ pub struct Rules {
     warnings: Vec<String>,
 }
 
-impl Rules {
+impl ExchangeRules {
     /// Compiles a document.
     ///
     /// # Errors

@@ -8,7 +8,7 @@ use super::*;
 use crate::{
     explain::{Verdict, explain},
     subject::Profile,
-    trace::Answer,
+    trace::NodeResult,
 };
 use proptest::prelude::*;
 
@@ -301,7 +301,7 @@ proptest! {
                 // Policies that the decision skipped would not have contributed.
                 let passed_over = policy.condition.is_none() && policy.verdict == Verdict::SubjectDiffers;
                 let subject = policy.subject.as_ref().map(|step| &step.answer);
-                prop_assert!(!passed_over || subject != Some(&Answer::Satisfied), "{:?}", policy);
+                prop_assert!(!passed_over || subject != Some(&NodeResult::Satisfied), "{:?}", policy);
                 prop_assert_eq!(policy.change.is_none(), policy.verdict == Verdict::Applies, "{:?}", policy);
             }
             let applied = explained.policies.iter().filter(|policy| policy.actions.is_some());

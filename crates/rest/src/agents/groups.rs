@@ -140,7 +140,8 @@ impl Resource for Groups {
         let stored = self.read_body(content)?;
         self.0.check(call, content, &stored)?;
         let body = Value::Object(stored.clone());
-        // A change of the status moves the group's fence, which also applies to agents that inherit the status (G3).
+        // A change of the status advances the group's generation, which also applies to agents that inherit the status
+        // (G3).
         let turned = inheritance::is_active(former.json(), None) != inheritance::is_active(&body, None);
         let when = Precondition::Revision(former.document.revision);
         call.write(put(key, when, &body, Vec::new(), turned)).await?;

@@ -18,10 +18,10 @@ use quorate_app::{
 use quorate_crest::{
     Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals,
     scan::Rows,
-    schema::{InheritingContent, Place, Read, Schema},
+    schema::{AttributePath, InheritingContent, Read, Schema},
 };
 use quorate_oauth2::uma::removal;
-use quorate_raft::{DocumentKey, Precondition, RealmPath, Refusal, Write, documents::Change};
+use quorate_raft::{DocumentKey, Precondition, RealmPath, Rejection, Write, documents::Change};
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
@@ -137,7 +137,7 @@ fn section_mut<'o>(body: &'o mut Object, section: &str) -> Option<&'o mut Object
     if section.is_empty() { Some(body) } else { body.get_mut(section).and_then(Value::as_object_mut) }
 }
 
-fn value(body: &Value, (section, name): Place) -> Option<&Value> {
+fn value(body: &Value, (section, name): AttributePath) -> Option<&Value> {
     let group = if section.is_empty() { Some(body) } else { body.get(section) };
     group?.get(name)
 }
@@ -191,7 +191,7 @@ impl Agents {
         let body = former.entry.json();
         let had: BTreeSet<(&str, &str)> = inheritance::inherited(body).collect();
         let whole = inheritance::merged(body, former.group());
-        let kept = |place: &Place| had.contains(place) && says_no_value(Schema::given(content, *place));
+        let kept = |place: &AttributePath| had.contains(place) && says_no_value(Schema::given(content, *place));
         for place in self.0.schema.heritable().filter(kept) {
             let (section, name) = place;
             match (section_mut(stored, section), value(&whole, place)) {
@@ -262,8 +262,8 @@ impl Agents {
         let (next, renewed) = next.with_hidden(call, former.entry.json(), registration).await?;
         let was_active = inheritance::is_active(former.entry.json(), former.group());
         let turned = was_active != inheritance::is_active(&next.body, next.group());
-        // The group's fence no longer applies. Move the agent's own fence, or tokens invalidated by the group's would
-        // become valid again.
+        // The group's generation no longer applies. Advance the agent's own generation, or tokens invalidated by the
+        // group's would become valid again.
         let left = former.status_from().is_some_and(|group| Some(group) != next.status_from());
         let when = Precondition::Revision(former.entry.document.revision);
         let mut writes = vec![put(former.key.clone(), when, &next.body, next.references(), renewed || turned || left)];
@@ -300,10 +300,10 @@ impl Agents {
     /// Converts a refusal to this resource's error text, if it has one.
     fn refused(&self, error: WriteError) -> Result<WriteError, Error> {
         match (&error, self.0.unique) {
-            (WriteError::Refused(Refusal::Exists(key)), Some(unique)) if !is_name(&key.id) => {
+            (WriteError::Refused(Rejection::Exists(key)), Some(unique)) if !is_name(&key.id) => {
                 Err(Error::invalid_value(unique.label))
             }
-            (WriteError::Refused(Refusal::Dangling(key) | Refusal::Missing(key)), _)
+            (WriteError::Refused(Rejection::Dangling(key) | Rejection::Missing(key)), _)
                 if key.kind == quorate_raft::Kind::AgentGroup =>
             {
                 Err(Error::invalid_value("Group"))
@@ -314,7 +314,7 @@ impl Agents {
 }
 
 /// Records the inherited attributes and removes their own values.
-fn inherit(stored: &mut Object, inherited: &[Place]) {
+fn inherit(stored: &mut Object, inherited: &[AttributePath]) {
     let mut names: Map<String, Value> = Map::new();
     for (section, name) in inherited {
         if let Some(own) = section_mut(stored, section) {

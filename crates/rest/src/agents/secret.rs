@@ -10,7 +10,7 @@ use crate::warnings;
 use quorate_app::identity::agent_secret::{SEALED, VERIFIER};
 use quorate_crest::{Call, Error, Object};
 use quorate_oauth2::settings::client_secret::{self, FORMER, FormerSecret, Secrets};
-use quorate_raft::Span;
+use quorate_raft::DurationMs;
 use serde_json::{Value, json};
 
 /// Returns the hidden members after a write of `document`, whose secret is `sent` unless it stays as it was `before`. Also
@@ -65,7 +65,7 @@ pub async fn written(
         Some(secret) => Some(FormerSecret { secret, until: now + lifetime }),
         None => replaced,
     };
-    let counts = counts.filter(|former| lifetime != Span::from_secs(0) && now < former.until);
+    let counts = counts.filter(|former| lifetime != DurationMs::from_secs(0) && now < former.until);
     let ends = !is_same && counts.is_none();
     members.extend(counts.map(|former| (FORMER.to_owned(), json!(former))));
     Ok((members, ends))

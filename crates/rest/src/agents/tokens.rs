@@ -1,7 +1,8 @@
 //! `realm-config/agents/OAuth2Client/{client}/tokens`: GET counts the stored tokens of a client, DELETE ends all that it
 //! holds. AM has no such API.
 //!
-//! Client-based access tokens are not stored, so they are not counted. They end, too: DELETE moves the client's fence (G3).
+//! Client-based access tokens are not stored, so they are not counted. They end, too: DELETE advances the client's
+//! generation (G3).
 
 use super::client::OAUTH2_CLIENT;
 use quorate_app::{
@@ -10,7 +11,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Operation, Resource, Shape};
 use quorate_oauth2::tokens::{active::is_authorized, principals::are_current};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal};
+use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Rejection};
 use serde_json::Value;
 
 /// Tokens of the client with this id.
@@ -23,8 +24,8 @@ fn count(app: &AppState, realm: &RealmPath, client: &str) -> Object {
     for token in views.access.iter() {
         let of = &token.template;
         if of.client.as_str() == client && of.realm == *realm && token.expires > now {
-            let owner = of.owner_fence.map(|fence| (of.owner.as_str(), fence));
-            access += u64::from(are_current(app, realm, (client, of.client_fence), owner));
+            let owner = of.owner_generation.map(|generation| (of.owner.as_str(), generation));
+            access += u64::from(are_current(app, realm, (client, of.client_generation), owner));
         }
     }
     for (_, token) in views.refresh.pin().iter() {
@@ -70,7 +71,7 @@ impl Resource for ClientTokens {
             let when = Precondition::Revision(entry.document.revision);
             match call.write(put(key.clone(), when, entry.json(), entry.document.references.clone(), true)).await {
                 Ok(_) => return Ok(Item::new(self.0.as_str(), None, Object::new())),
-                Err(WriteError::Refused(Refusal::Stale { .. })) => {}
+                Err(WriteError::Refused(Rejection::Stale { .. })) => {}
                 Err(error) => return Err(error.into()),
             }
         }

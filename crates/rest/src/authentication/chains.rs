@@ -10,7 +10,7 @@ use quorate_crest::{
     Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
     schema::{Attribute as A, LeftOut, Schema, Section},
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition};
 use serde_json::{Value, json};
 
 /// Maximum number of modules of a chain.
@@ -88,7 +88,7 @@ fn module(value: &Value) -> Option<Value> {
     bounded.then(|| json!({"module": name, "criteria": criteria, "options": options}))
 }
 
-fn item(id: &str, revision: Option<Seq>, mut chain: Object) -> Item {
+fn item(id: &str, revision: Option<LogPosition>, mut chain: Object) -> Item {
     chain.insert("_type".into(), marker());
     Item::new(id, revision, chain)
 }

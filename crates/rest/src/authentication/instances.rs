@@ -26,7 +26,7 @@ use quorate_crest::{
     Call, Create, Error, Item, Listing, Match, Object, Query, Resource, Returned, Shape, Totals, Version,
     schema::LeftOut, unchanged,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde_json::{Value, json};
 
 /// Maximum size of a stored configuration, in bytes of JSON.
@@ -91,7 +91,7 @@ impl Family {
     }
 
     /// Formats an object.
-    fn item(&self, call: &Call<'_>, of_type: &str, id: &str, revision: Option<Seq>, stored: &Object) -> Item {
+    fn item(&self, call: &Call<'_>, of_type: &str, id: &str, revision: Option<LogPosition>, stored: &Object) -> Item {
         let known = self.find(of_type);
         let mut content = secrets::hidden(stored);
         for secret in known.into_iter().flat_map(ConfigType::secrets) {
@@ -159,7 +159,7 @@ pub fn outcomes(call: &Call<'_>, of_type: &str, stored: &Object) -> Vec<Outcome>
 }
 
 struct Stored {
-    revision: Seq,
+    revision: LogPosition,
     body: Object,
 }
 
@@ -187,7 +187,7 @@ impl OfType {
         self.known.ok_or_else(|| Error::no_route(&self.name))
     }
 
-    fn shown(&self, call: &Call<'_>, id: &str, revision: Seq, stored: &Object) -> Item {
+    fn to_response(&self, call: &Call<'_>, id: &str, revision: LogPosition, stored: &Object) -> Item {
         self.family.item(call, &self.name, id, Some(revision), stored)
     }
 
@@ -280,12 +280,12 @@ impl Resource for OfType {
         let stored = self.checked(call, id, create.content, None)?;
         let written = call.write(self.write(call, id, Precondition::Absent, &stored)).await;
         let revision = written.map_err(|error| create.refused(call, error, EXISTS))?;
-        Ok(self.shown(call, id, revision, &stored))
+        Ok(self.to_response(call, id, revision, &stored))
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let Stored { revision, body } = self.stored(call, id).ok_or_else(|| self.missing(id))?;
-        Ok(self.shown(call, id, revision, &body))
+        Ok(self.to_response(call, id, revision, &body))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -294,14 +294,14 @@ impl Resource for OfType {
         let when = unchanged(when, id, revision)?;
         let stored = self.checked(call, id, content, Some(&body))?;
         let revision = call.write(self.write(call, id, when, &stored)).await?;
-        Ok(self.shown(call, id, revision, &stored))
+        Ok(self.to_response(call, id, revision, &stored))
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let Stored { revision, body } = self.stored(call, id).ok_or_else(|| self.missing(id))?;
         match call.write(delete(self.key(call, id), when.precondition())).await {
-            Err(WriteError::Refused(Refusal::Missing(_))) => Err(self.missing(id)),
-            other => other.map(|_| self.shown(call, id, revision, &body)).map_err(Error::from),
+            Err(WriteError::Refused(Rejection::Missing(_))) => Err(self.missing(id)),
+            other => other.map(|_| self.to_response(call, id, revision, &body)).map_err(Error::from),
         }
     }
 

@@ -24,7 +24,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_crypto::encrypted_attribute::{EncryptedAttribute, encrypted_name};
-use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
 use serde_json::{Value, json};
 
 /// Id of the settings document, both of a realm and of the cluster.
@@ -48,7 +48,7 @@ fn marker() -> Value {
     json!({"_id": "EMPTY", "name": "Core", "collection": false})
 }
 
-fn stored(app: &AppState, key: &DocumentKey) -> (Option<Seq>, Object) {
+fn stored(app: &AppState, key: &DocumentKey) -> (Option<LogPosition>, Object) {
     match app.views().entry(key) {
         Some(entry) => (Some(entry.document.revision), entry.json().as_object().cloned().unwrap_or_default()),
         None => (None, Object::new()),
@@ -87,11 +87,11 @@ impl SettingsScope {
     }
 
     /// Formats the settings with defaults, and the secret as `null`.
-    fn shown(self, call: &Call<'_>, revision: Option<Seq>, own: &Object) -> Item {
+    fn to_response(self, call: &Call<'_>, revision: Option<LogPosition>, own: &Object) -> Item {
         let mut groups = match self {
             Self::Realm => {
                 let (_, cluster) = stored(call.app, &layers::cluster_key(SETTINGS));
-                SCHEMA.service(&layers::over(&cluster, own))
+                SCHEMA.service(&layers::merge(&cluster, own))
             }
             Self::Global => SCHEMA.service(own),
         };
@@ -104,7 +104,7 @@ impl SettingsScope {
         };
         content.insert("_type".into(), marker());
         // Settings that were never written have the revision 0.
-        Item::new("", Some(revision.unwrap_or(Seq(0))), content)
+        Item::new("", Some(revision.unwrap_or(LogPosition(0))), content)
     }
 
     /// Returns the attribute groups of a request.
@@ -141,7 +141,7 @@ impl Resource for SettingsScope {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let (revision, own) = stored(call.app, &self.key(call));
-        Ok(self.shown(call, revision, &own))
+        Ok(self.to_response(call, revision, &own))
     }
 
     async fn update(&self, call: &Call<'_>, _: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -149,7 +149,7 @@ impl Resource for SettingsScope {
         let (revision, former) = stored(call.app, &key);
         let when = match revision {
             Some(revision) => unchanged(when, SETTINGS, revision)?,
-            None => unchanged(when, SETTINGS, Seq(0)).map(|_| Precondition::Absent)?,
+            None => unchanged(when, SETTINGS, LogPosition(0)).map(|_| Precondition::Absent)?,
         };
         let mut groups = self.groups(content)?;
         let secret = secrets::taken(&mut groups, Some(SECRET.section), SECRET.name(), SECRET.attribute.label)?;
@@ -165,7 +165,7 @@ impl Resource for SettingsScope {
             );
         }
         let revision = call.write(put(key, when, &Value::Object(said.clone()), Vec::new(), false)).await?;
-        Ok(self.shown(call, Some(revision), &said))
+        Ok(self.to_response(call, Some(revision), &said))
     }
 
     async fn action(&self, _: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {

@@ -23,7 +23,7 @@ use quorate_policy::{
     self as policy,
     model::{Policy, PolicyDraft, PolicyName},
 };
-use quorate_raft::{Precondition, RealmPath, Refusal, Seq};
+use quorate_raft::{LogPosition, Precondition, RealmPath, Rejection};
 use serde_json::{Value, json};
 
 /// Maximum number of policies that one request copies.
@@ -86,7 +86,7 @@ fn arrived(call: &Call<'_>, source: &Policy, changes: Changes<'_>) -> Result<Pol
 /// Creates the copies and, for a move, deletes the originals.
 async fn carry_out(
     call: &Call<'_>,
-    leaving: &[(Policy, Option<Seq>)],
+    leaving: &[(Policy, Option<LogPosition>)],
     realm: &RealmPath,
     arriving: &[Policy],
 ) -> Result<(), Error> {
@@ -96,10 +96,10 @@ async fn carry_out(
     let new = arriving.iter().map(|policy| policies::write(realm, policy, Precondition::Absent));
     match call.write_all(gone.chain(new).collect()).await {
         Ok(_) => Ok(()),
-        Err(WriteError::Refused(Refusal::Exists(_))) => {
+        Err(WriteError::Refused(Rejection::Exists(_))) => {
             Err(Error::bad_request("policy name already exists within the realm"))
         }
-        Err(WriteError::Refused(Refusal::Missing(key))) => Err(unknown(&key.id)),
+        Err(WriteError::Refused(Rejection::Missing(key))) => Err(unknown(&key.id)),
         Err(error) => Err(raced(error, true)),
     }
 }

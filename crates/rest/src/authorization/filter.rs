@@ -57,7 +57,7 @@ pub enum Checked {
 }
 
 /// Filter rules of one collection.
-pub trait Rules {
+pub trait FilterRules {
     /// Compiles a comparison.
     ///
     /// # Errors
@@ -87,12 +87,12 @@ pub trait Rules {
 ///
 /// # Errors
 /// 400 with the collection's error text.
-pub fn checked(filter: &Filter, rules: &impl Rules) -> Result<Checked, Error> {
+pub fn checked(filter: &Filter, rules: &impl FilterRules) -> Result<Checked, Error> {
     let mut leaves = 0;
     walk(filter, rules, &mut leaves)
 }
 
-fn walk(filter: &Filter, rules: &impl Rules, leaves: &mut usize) -> Result<Checked, Error> {
+fn walk(filter: &Filter, rules: &impl FilterRules, leaves: &mut usize) -> Result<Checked, Error> {
     *leaves += 1;
     if *leaves > MAX_LEAVES {
         return Err(invalid());
@@ -116,7 +116,7 @@ fn walk(filter: &Filter, rules: &impl Rules, leaves: &mut usize) -> Result<Check
 ///
 /// # Errors
 /// Same as [`checked`].
-pub fn parsed(query: &Query, rules: &impl Rules) -> Result<Checked, Error> {
+pub fn parsed(query: &Query, rules: &impl FilterRules) -> Result<Checked, Error> {
     match &query.select {
         Select::Filter(filter) => checked(filter, rules),
         Select::Id(_) | Select::Expression(_) => Ok(Checked::Literal(true)),
@@ -313,7 +313,7 @@ impl ResourceTypes {
     }
 }
 
-impl Rules for ResourceTypes {
+impl FilterRules for ResourceTypes {
     fn leaf(&self, field: &Pointer, operator: &Operator, assertion: &Assertion) -> Result<Checked, Error> {
         let test = match operator {
             Operator::Equal => regex(assertion)?,
@@ -355,7 +355,7 @@ impl Applications {
     const DATES: [&str; 2] = ["creationDate", "lastModifiedDate"];
 }
 
-impl Rules for Applications {
+impl FilterRules for Applications {
     fn leaf(&self, field: &Pointer, operator: &Operator, assertion: &Assertion) -> Result<Checked, Error> {
         let name = single(field).ok_or_else(invalid)?;
         if let Some(date) = Self::DATES.into_iter().find(|known| *known == name) {
@@ -414,7 +414,7 @@ impl Policies {
     }
 }
 
-impl Rules for Policies {
+impl FilterRules for Policies {
     fn leaf(&self, field: &Pointer, operator: &Operator, assertion: &Assertion) -> Result<Checked, Error> {
         let named = |operator: &Operator| match operator {
             Operator::Contains => "Contains".to_owned(),
@@ -483,7 +483,7 @@ mod tests {
         Item::new("6f1d", None, content.as_object().cloned().unwrap_or_default())
     }
 
-    fn outcome(text: &str, rules: &impl Rules, item: &Item) -> Result<bool, String> {
+    fn outcome(text: &str, rules: &impl FilterRules, item: &Item) -> Result<bool, String> {
         let filter = Filter::parse(text).expect(text);
         let checked = checked(&filter, rules).map_err(|error| {
             assert_eq!(error.code(), 400);

@@ -19,14 +19,14 @@ use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
     Shape, Totals, Version,
     query::Select,
-    scan::{Place, Rows},
+    scan::{FieldLocation, Rows},
 };
 use quorate_policy::{
     self as policy,
     model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName},
     subject::UniversalId,
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde_json::{Value, json};
 use std::{borrow::Cow, cell::Cell, sync::Arc};
 
@@ -42,7 +42,7 @@ pub(super) fn unknown(name: &str) -> Error {
 }
 
 /// Returns a policy of the realm, with the revision of its document.
-pub(super) fn find(call: &Call<'_>, name: &str) -> Option<(Policy, Seq)> {
+pub(super) fn find(call: &Call<'_>, name: &str) -> Option<(Policy, LogPosition)> {
     let entry = call.app.views().entry(&key(call.realm, name))?;
     Some((Policy::from_stored(entry.json()).ok()?, entry.document.revision))
 }
@@ -98,12 +98,12 @@ impl Rows for Selected {
         }
     }
 
-    fn place<'m>(&self, member: &'m str) -> Place<'m> {
+    fn place<'m>(&self, member: &'m str) -> FieldLocation<'m> {
         match member {
-            "_id" => Place::Stored("name"),
+            "_id" => FieldLocation::Stored("name"),
             "name" | "description" | "applicationName" | "createdBy" | "creationDate" | "lastModifiedBy"
-            | "lastModifiedDate" => Place::Stored(member),
-            _ => Place::Made,
+            | "lastModifiedDate" => FieldLocation::Stored(member),
+            _ => FieldLocation::Made,
         }
     }
 
@@ -156,14 +156,14 @@ pub(super) fn checked(
 pub(super) fn raced(error: WriteError, creating: bool) -> Error {
     let missing = |error: policy::Error| if creating { error.while_creating() } else { error };
     match error {
-        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::PolicySet => {
+        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::PolicySet => {
             missing(policy::Error::PolicySetUnknown { realm: key.realm.to_string() }).into()
         }
-        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::ResourceType => {
+        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::ResourceType => {
             let (uuid, realm) = (key.id.to_string(), key.realm.to_string());
             missing(policy::Error::ResourceTypeUnknown { uuid, realm }).into()
         }
-        WriteError::Refused(Refusal::Exists(_)) => policy::Error::PolicyExists.into(),
+        WriteError::Refused(Rejection::Exists(_)) => policy::Error::PolicyExists.into(),
         other => other.into(),
     }
 }
@@ -260,7 +260,7 @@ impl Resource for Policies {
         let made = checked(call, call.realm, draft, true, created(call)?)?;
         match call.write(write(call.realm, &made, Precondition::Absent)).await {
             Ok(_) => Ok(item(&made, call.version)),
-            Err(error @ WriteError::Refused(Refusal::Exists(_))) => Err(create.refused(call, error, &taken)),
+            Err(error @ WriteError::Refused(Rejection::Exists(_))) => Err(create.refused(call, error, &taken)),
             Err(error) => Err(raced(error, true)),
         }
     }
@@ -289,7 +289,7 @@ impl Resource for Policies {
         let when = insists(given, id, &former.audit, revision)?;
         match call.write(delete(key(call.realm, id), when)).await {
             Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
-            Err(WriteError::Refused(Refusal::Missing(_))) => Err(unknown(id)),
+            Err(WriteError::Refused(Rejection::Missing(_))) => Err(unknown(id)),
             Err(error) => Err(error.into()),
         }
     }

@@ -15,7 +15,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape, Version};
 use quorate_policy::{self as policy, model::PolicySet};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde_json::Value;
 
 /// The resource `applications`.
@@ -27,13 +27,13 @@ pub(super) fn key_in(realm: &RealmPath, name: &str) -> DocumentKey {
 }
 
 /// Returns a policy set of any realm, with the revision of its document.
-pub(super) fn find_in(call: &Call<'_>, realm: &RealmPath, name: &str) -> Option<(PolicySet, Seq)> {
+pub(super) fn find_in(call: &Call<'_>, realm: &RealmPath, name: &str) -> Option<(PolicySet, LogPosition)> {
     let entry = call.app.views().entry(&key_in(realm, name))?;
     Some((PolicySet::from_stored(entry.json()).ok()?, entry.document.revision))
 }
 
 /// Returns a policy set by its name.
-pub(super) fn find(call: &Call<'_>, name: &str) -> Option<(PolicySet, Seq)> {
+pub(super) fn find(call: &Call<'_>, name: &str) -> Option<(PolicySet, LogPosition)> {
     find_in(call, call.realm, name)
 }
 
@@ -53,7 +53,7 @@ fn write(call: &Call<'_>, set: &PolicySet, when: Precondition) -> Write {
 /// Returns the error for a resource type that was deleted between check and write.
 fn dangling(error: WriteError) -> Error {
     match error {
-        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::ResourceType => {
+        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::ResourceType => {
             policy::Error::PolicySetResourceType(key.id.to_string()).into()
         }
         other => other.into(),
@@ -112,10 +112,10 @@ impl Resource for PolicySets {
         match call.write_all(writes).await {
             Ok(_) => Ok(item(call, &made)),
             // The name of the generated resource type is taken. A new attempt generates another one.
-            Err(WriteError::Refused(Refusal::Exists(key))) if key.kind != Kind::PolicySet => {
+            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind != Kind::PolicySet => {
                 Err(policy::Error::ResourceTypeExists(key.id.to_string()).into())
             }
-            Err(error @ WriteError::Refused(Refusal::Exists(_))) => Err(create.refused(call, error, &taken)),
+            Err(error @ WriteError::Refused(Rejection::Exists(_))) => Err(create.refused(call, error, &taken)),
             Err(error) => Err(dangling(error)),
         }
     }
@@ -154,8 +154,8 @@ impl Resource for PolicySets {
         writes.push(delete(key_in(call.realm, id), when));
         match call.write_all(writes).await {
             Ok(_) => Ok(Item { id: former.name, revision: Some("0".to_owned()), content: Object::new() }),
-            Err(WriteError::Refused(Refusal::Missing(_))) => Err(unknown()),
-            Err(WriteError::Refused(Refusal::Referenced { .. })) => Err(policy::Error::PolicySetNotEmpty.into()),
+            Err(WriteError::Refused(Rejection::Missing(_))) => Err(unknown()),
+            Err(WriteError::Refused(Rejection::Referenced { .. })) => Err(policy::Error::PolicySetNotEmpty.into()),
             Err(error) => Err(error.into()),
         }
     }

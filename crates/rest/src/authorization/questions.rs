@@ -8,7 +8,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Description, Error, Item, Match, Object, Resource, Shape, unchanged};
 use quorate_policy::evaluate::Evaluate;
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -43,8 +43,8 @@ pub(super) fn key(realm: &RealmPath, set: &str) -> DocumentKey {
 }
 
 /// Returns the questions of a policy set and their revision; 0 if none were ever saved.
-pub(super) fn saved(call: &Call<'_>, set: &str) -> (Vec<SavedQuestion>, Seq) {
-    let Some(entry) = call.app.views().entry(&key(call.realm, set)) else { return (Vec::new(), Seq(0)) };
+pub(super) fn saved(call: &Call<'_>, set: &str) -> (Vec<SavedQuestion>, LogPosition) {
+    let Some(entry) = call.app.views().entry(&key(call.realm, set)) else { return (Vec::new(), LogPosition(0)) };
     (serde_json::from_value(entry.json()["questions"].clone()).unwrap_or_default(), entry.document.revision)
 }
 
@@ -87,7 +87,7 @@ impl Resource for SavedQuestions {
             question.request()?;
         }
         let when = match unchanged(when, &self.0, saved(call, &self.0).1)? {
-            Precondition::Revision(Seq(0)) => Precondition::Absent,
+            Precondition::Revision(LogPosition(0)) => Precondition::Absent,
             stored => stored,
         };
         let (body, set) = (json!({"questions": questions}), policy_sets::key_in(call.realm, &self.0));

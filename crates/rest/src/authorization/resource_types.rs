@@ -14,7 +14,7 @@ use quorate_app::{
 };
 use quorate_crest::{Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Shape};
 use quorate_policy::{self as policy, model::ResourceType};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Refusal, Seq, Write};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath, Rejection, Write};
 use serde_json::{Value, json};
 
 /// The resource `resourcetypes`.
@@ -34,7 +34,7 @@ pub(super) fn find_in(call: &Call<'_>, realm: &RealmPath, uuid: &str) -> Option<
 }
 
 /// Returns a resource type of any realm, with the revision of its document.
-fn stored(call: &Call<'_>, realm: &RealmPath, uuid: &str) -> Option<(ResourceType, Seq)> {
+fn stored(call: &Call<'_>, realm: &RealmPath, uuid: &str) -> Option<(ResourceType, LogPosition)> {
     let entry = call.app.document(realm, Kind::ResourceType, uuid)?;
     Some((ResourceType::from_stored(entry.json()).ok()?, entry.document.revision))
 }
@@ -140,7 +140,7 @@ impl Resource for ResourceTypes {
         }
         match call.write_all(creating(call.realm, &made)).await {
             Ok(_) => Ok(item(&made)),
-            Err(WriteError::Refused(Refusal::Exists(key))) if key.kind == Kind::Settings => {
+            Err(WriteError::Refused(Rejection::Exists(key))) if key.kind == Kind::Settings => {
                 Err(self::taken(&key, &made))
             }
             Err(error) => Err(create.refused(call, error, &taken(&made.uuid))),
@@ -167,10 +167,12 @@ impl Resource for ResourceTypes {
         }
         match call.write_all(writes).await {
             Ok(_) => Ok(item(&made)),
-            Err(WriteError::Refused(Refusal::Exists(key))) => Err(taken(&key, &made)),
-            Err(WriteError::Refused(Refusal::Missing(key))) if key.kind == Kind::ResourceType => Err(unknown(call, id)),
+            Err(WriteError::Refused(Rejection::Exists(key))) => Err(taken(&key, &made)),
+            Err(WriteError::Refused(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
+                Err(unknown(call, id))
+            }
             // The type was renamed meanwhile: the caller has to try again.
-            Err(WriteError::Refused(Refusal::Missing(_))) => Err(Error::stale(id)),
+            Err(WriteError::Refused(Rejection::Missing(_))) => Err(Error::stale(id)),
             Err(error) => Err(error.into()),
         }
     }
@@ -188,14 +190,16 @@ impl Resource for ResourceTypes {
             }
             match call.write_all(writes).await {
                 Ok(_) => return Ok(Item { id: id.to_owned(), revision: Some("0".to_owned()), content: Object::new() }),
-                Err(WriteError::Refused(Refusal::Missing(key))) if key.kind == Kind::ResourceType => {
+                Err(WriteError::Refused(Rejection::Missing(key))) if key.kind == Kind::ResourceType => {
                     return Err(unknown(call, id));
                 }
-                Err(WriteError::Refused(Refusal::Referenced { by, .. })) if by.kind != Kind::Settings => {
+                Err(WriteError::Refused(Rejection::Referenced { by, .. })) if by.kind != Kind::Settings => {
                     return Err(policy::Error::ResourceTypeInUse(id.to_owned()).into());
                 }
                 // The type was changed or renamed meanwhile: try again.
-                Err(WriteError::Refused(Refusal::Missing(_) | Refusal::Stale { .. } | Refusal::Referenced { .. })) => {}
+                Err(WriteError::Refused(
+                    Rejection::Missing(_) | Rejection::Stale { .. } | Rejection::Referenced { .. },
+                )) => {}
                 Err(error) => return Err(error.into()),
             }
         }

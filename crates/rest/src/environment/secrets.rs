@@ -13,7 +13,7 @@ use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource,
     Returned, Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
 };
-use quorate_raft::{Precondition, Refusal, Seq};
+use quorate_raft::{LogPosition, Precondition, Rejection};
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
@@ -42,7 +42,7 @@ fn absent() -> Error {
     Error::new(404, "The secret does not exist or does not have a version")
 }
 
-fn item(name: &str, revision: Seq, secret: &Secret) -> Item {
+fn item(name: &str, revision: LogPosition, secret: &Secret) -> Item {
     let active = secret.active().map_or_else(String::new, |version| version.number.to_string());
     let mut content = described(&secret.about);
     content.insert("activeVersion".into(), active.as_str().into());
@@ -52,7 +52,7 @@ fn item(name: &str, revision: Seq, secret: &Secret) -> Item {
     Item::new(name, Some(revision), content)
 }
 
-fn find(call: &Call<'_>, name: &str) -> Result<(Seq, Secret), Error> {
+fn find(call: &Call<'_>, name: &str) -> Result<(LogPosition, Secret), Error> {
     match variables::find(call.app, call.realm, name) {
         Some((revision, stored)) => match &*stored {
             Stored::Secret(secret) => Ok((revision, secret.clone())),
@@ -118,7 +118,7 @@ impl Resource for Secrets {
         let stored = Stored::Secret(secret.clone());
         match call.write(variables::write(call.realm, name, Precondition::Absent, &stored)).await {
             Ok(revision) => Ok(item(name, revision, &secret)),
-            Err(WriteError::Refused(Refusal::Exists(_))) => Err(exists()),
+            Err(WriteError::Refused(Rejection::Exists(_))) => Err(exists()),
             Err(error) => Err(error.into()),
         }
     }
@@ -180,12 +180,12 @@ impl Versions {
             };
             let number = change(secret)?;
             (secret.about.changed_by, secret.about.changed) = (by.to_owned(), host::now().0);
-            self.shown(secret, number)
+            self.to_response(secret, number)
         })
         .await
     }
 
-    fn shown(&self, secret: &Secret, number: Option<u64>) -> Result<Item, Error> {
+    fn to_response(&self, secret: &Secret, number: Option<u64>) -> Result<Item, Error> {
         let found = secret.versions().find(|version| Some(version.number) == number);
         found.map(|found| version(secret, found)).ok_or_else(absent)
     }
@@ -221,7 +221,7 @@ impl Resource for Versions {
     }
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
-        self.shown(&find(call, &self.secret)?.1, id.parse().ok())
+        self.to_response(&find(call, &self.secret)?.1, id.parse().ok())
     }
 
     /// Deletes the value. The version stays in the list.

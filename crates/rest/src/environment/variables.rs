@@ -10,7 +10,7 @@ use quorate_crest::{
     ActionDescription, Call, Create, Description, Error, Item, Listing, Match, Object, Query, Resource, Returned,
     Shape, Totals, Version, describe::Ids, pointer::Names, unchanged,
 };
-use quorate_raft::{Precondition, Seq};
+use quorate_raft::{LogPosition, Precondition};
 use serde_json::{Value, json};
 
 /// The resource `variables`.
@@ -23,14 +23,14 @@ fn absent() -> Error {
     Error::new(404, "The variable does not exist")
 }
 
-fn item(name: &str, revision: Seq, variable: &Variable) -> Item {
+fn item(name: &str, revision: LogPosition, variable: &Variable) -> Item {
     let mut content = described(&variable.about);
     content.insert("expressionType".into(), variable.expression.name().into());
     content.insert("valueBase64".into(), STANDARD.encode(&variable.value).into());
     Item::new(name, Some(revision), content)
 }
 
-fn find(call: &Call<'_>, name: &str) -> Result<(Seq, Variable), Error> {
+fn find(call: &Call<'_>, name: &str) -> Result<(LogPosition, Variable), Error> {
     match variables::find(call.app, call.realm, name) {
         Some((revision, stored)) => match &*stored {
             Stored::Variable(variable) => Ok((revision, variable.clone())),

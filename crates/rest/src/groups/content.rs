@@ -12,7 +12,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{Error, Item, Object, Version, scan::Rows};
-use quorate_raft::{DocumentKey, Kind, RealmPath, Refusal, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath, Rejection};
 use serde_json::{Value, json};
 use std::{borrow::Cow, sync::Arc};
 
@@ -30,7 +30,7 @@ pub struct Stored {
     /// Document key.
     pub key: DocumentKey,
     /// Revision of the document.
-    pub revision: Seq,
+    pub revision: LogPosition,
     /// Privileges of the members.
     pub privileges: Privileges,
     /// Members.
@@ -106,7 +106,7 @@ fn no_user(name: &str) -> Error {
 /// The refusal itself, for the framework's error text.
 pub fn refused(error: WriteError) -> Result<Error, WriteError> {
     match error {
-        WriteError::Refused(Refusal::Dangling(key)) if key.kind == Kind::User => Ok(no_user(&key.id)),
+        WriteError::Refused(Rejection::Dangling(key)) if key.kind == Kind::User => Ok(no_user(&key.id)),
         other => Err(other),
     }
 }
@@ -210,7 +210,7 @@ fn directory_names(realm: &RealmPath, roster: &Roster) -> Value {
     roster.members().iter().map(|id| Value::from(user_dn(realm, id))).collect()
 }
 
-fn item(body: &Object, revision: Seq, content: Object) -> Item {
+fn item(body: &Object, revision: LogPosition, content: Object) -> Item {
     let name = body.get("username").and_then(Value::as_str).unwrap_or_default();
     Item::new(name, Some(revision), content)
 }
@@ -299,14 +299,14 @@ mod tests {
         let many: Vec<String> = (0..=MAX_MEMBERS).map(|n| format!("u{n}")).collect();
         let full = Stored {
             key: DocumentKey::new(&"/alpha".into(), Kind::Group, "x"),
-            revision: Seq(0),
+            revision: LogPosition(0),
             privileges: Privileges::NONE,
             roster: Roster::default(),
             body: Object::new(),
         };
-        let refusal =
+        let rejection =
             Changes::of(app.views(), &Object::from_iter([("uniqueMember".into(), json!(many))]), &Object::new(), &full)
                 .err();
-        assert_eq!(refusal, Some(Error::bad_request("A group cannot have more than 250000 members")));
+        assert_eq!(rejection, Some(Error::bad_request("A group cannot have more than 250000 members")));
     }
 }

@@ -11,7 +11,7 @@ use quorate_app::{
     },
 };
 use quorate_crest::{Call, Object};
-use quorate_raft::{DocumentKey, FormatLevel, Kind, Precondition, RealmPath, Seq, Write, documents::Change};
+use quorate_raft::{DocumentKey, FormatLevel, Kind, LogPosition, Precondition, RealmPath, Write, documents::Change};
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -128,7 +128,7 @@ impl GroupChange {
     ///
     /// # Errors
     /// The first refusal. Earlier entries stay in effect.
-    pub async fn store(self, call: &Call<'_>) -> Result<Seq, WriteError> {
+    pub async fn store(self, call: &Call<'_>) -> Result<LogPosition, WriteError> {
         let Self { mut own, segments } = self;
         let mut entries = parts(segments.into_iter().map(|write| vec![write])).into_iter().peekable();
         loop {
@@ -200,7 +200,7 @@ mod tests {
     use super::*;
     use crate::groups::key;
     use quorate_app::testing;
-    use quorate_raft::Refusal;
+    use quorate_raft::Rejection;
 
     /// Writes that do not fit into one log entry are split; others stay together.
     #[test]
@@ -224,7 +224,7 @@ mod tests {
     async fn a_member_must_exist() {
         let ((app, _), root) = (testing::app().await, RealmPath::root());
         let dangling = write(&key(&root, "b"), Precondition::Absent, Object::new(), &["nobody".into()]);
-        assert!(matches!(app.write(vec![dangling]).await, Err(WriteError::Refused(Refusal::Dangling(_)))));
+        assert!(matches!(app.write(vec![dangling]).await, Err(WriteError::Refused(Rejection::Dangling(_)))));
         assert_eq!(app.views().groups_of(&root, "nobody").join(" "), "", "a rejected write leaves no trace");
     }
 }

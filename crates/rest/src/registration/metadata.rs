@@ -18,7 +18,7 @@ use quorate_app::{
 };
 use quorate_crest::{
     Object,
-    schema::{LeftOut, Place},
+    schema::{AttributePath, LeftOut},
 };
 use quorate_crypto::{jose::KeySet, keys::Algorithm};
 use quorate_oauth2::{
@@ -40,39 +40,39 @@ use serde_json::{Value, json};
 const MAX_TAG_BYTES: usize = 35;
 
 /// Attribute with the scopes that a client may request.
-pub const SCOPES: Place = Core::scopes().place();
+pub const SCOPES: AttributePath = Core::scopes().place();
 /// Attribute with the scopes that a client gets if a request names none.
-pub const DEFAULT_SCOPES: Place = Core::default_scopes().place();
+pub const DEFAULT_SCOPES: AttributePath = Core::default_scopes().place();
 /// Attribute with the grant types that a client may use.
-pub const GRANT_TYPES: Place = Advanced::grant_types().place();
+pub const GRANT_TYPES: AttributePath = Advanced::grant_types().place();
 /// Attribute with the secret, in requests only.
-const SECRET: Place = Core::userpassword().place();
+const SECRET: AttributePath = Core::userpassword().place();
 /// Attribute that says how a client was registered.
-pub const ORIGIN: Place = Advanced::dynamic_registration().place();
+pub const ORIGIN: AttributePath = Advanced::dynamic_registration().place();
 
 /// Attribute with the document that lists the redirection URIs of clients with the same subjects.
-pub const SECTOR: Place = Advanced::sector_identifier_uri().place();
+pub const SECTOR: AttributePath = Advanced::sector_identifier_uri().place();
 /// Attribute with the redirection URIs.
-pub const REDIRECT_URIS: Place = Core::redirection_uris().place();
-const CLIENT_TYPE: Place = Core::client_type().place();
-const AUTH_METHOD: Place = Advanced::token_endpoint_auth_method().place();
-const RESPONSE_TYPES: Place = Advanced::response_types().place();
-const ASSERTION_SIGNATURE: Place = Signing::token_endpoint_auth_signing_algorithm().place();
-const KEY_LOCATION: Place = PublicKeyConfig::public_key_location().place();
-const KEYS: Place = PublicKeyConfig::jwk_set().place();
-const KEYS_URI: Place = PublicKeyConfig::jwks_uri().place();
-const CERTIFICATE: Place = PublicKeyConfig::client_jwt_public_key().place();
-const DELIVERY_MODE: Place = Advanced::backchannel_token_delivery_mode().place();
-const NOTIFICATION_ENDPOINT: Place = Advanced::backchannel_client_notification_endpoint().place();
-const BACKCHANNEL_SIGNATURE: Place = Advanced::backchannel_authentication_request_signing_alg().place();
-const BACKCHANNEL_UNSIGNED: Place = Advanced::backchannel_unsigned_requests().place();
-const MAX_AGE: Place = Oidc::default_max_age().place();
-const MAX_AGE_ENABLED: Place = Oidc::default_max_age_enabled().place();
-const USERINFO_FORMAT: Place = Signing::userinfo_response_format().place();
-const ID_TOKEN_ENCRYPTED: Place = Signing::id_token_encryption_enabled().place();
-const ID_TOKEN_ENCRYPTION: Place = Signing::id_token_encryption_algorithm().place();
-const USERINFO_ENCRYPTION: Place = Signing::userinfo_encrypted_response_alg().place();
-const USERINFO_SIGNATURE: Place = Signing::userinfo_signed_response_alg().place();
+pub const REDIRECT_URIS: AttributePath = Core::redirection_uris().place();
+const CLIENT_TYPE: AttributePath = Core::client_type().place();
+const AUTH_METHOD: AttributePath = Advanced::token_endpoint_auth_method().place();
+const RESPONSE_TYPES: AttributePath = Advanced::response_types().place();
+const ASSERTION_SIGNATURE: AttributePath = Signing::token_endpoint_auth_signing_algorithm().place();
+const KEY_LOCATION: AttributePath = PublicKeyConfig::public_key_location().place();
+const KEYS: AttributePath = PublicKeyConfig::jwk_set().place();
+const KEYS_URI: AttributePath = PublicKeyConfig::jwks_uri().place();
+const CERTIFICATE: AttributePath = PublicKeyConfig::client_jwt_public_key().place();
+const DELIVERY_MODE: AttributePath = Advanced::backchannel_token_delivery_mode().place();
+const NOTIFICATION_ENDPOINT: AttributePath = Advanced::backchannel_client_notification_endpoint().place();
+const BACKCHANNEL_SIGNATURE: AttributePath = Advanced::backchannel_authentication_request_signing_alg().place();
+const BACKCHANNEL_UNSIGNED: AttributePath = Advanced::backchannel_unsigned_requests().place();
+const MAX_AGE: AttributePath = Oidc::default_max_age().place();
+const MAX_AGE_ENABLED: AttributePath = Oidc::default_max_age_enabled().place();
+const USERINFO_FORMAT: AttributePath = Signing::userinfo_response_format().place();
+const ID_TOKEN_ENCRYPTED: AttributePath = Signing::id_token_encryption_enabled().place();
+const ID_TOKEN_ENCRYPTION: AttributePath = Signing::id_token_encryption_algorithm().place();
+const USERINFO_ENCRYPTION: AttributePath = Signing::userinfo_encrypted_response_alg().place();
+const USERINFO_SIGNATURE: AttributePath = Signing::userinfo_signed_response_alg().place();
 
 /// Form of a member, and how its attribute holds it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,20 +109,20 @@ enum Open {
 /// Member of client metadata.
 struct Member {
     name: &'static str,
-    place: Place,
+    place: AttributePath,
     form: Form,
     open: Open,
 }
 
-const fn member(name: &'static str, place: Place, form: Form) -> Member {
+const fn member(name: &'static str, place: AttributePath, form: Form) -> Member {
     Member { name, place, form, open: Open::Allowed }
 }
 
-const fn ignored(name: &'static str, place: Place, form: Form) -> Member {
+const fn ignored(name: &'static str, place: AttributePath, form: Form) -> Member {
     Member { name, place, form, open: Open::Ignored }
 }
 
-const fn refused(name: &'static str, place: Place, form: Form) -> Member {
+const fn refused(name: &'static str, place: AttributePath, form: Form) -> Member {
     Member { name, place, form, open: Open::Refused }
 }
 
@@ -439,18 +439,18 @@ impl Profile {
     }
 
     /// Returns an attribute; `None` if it has its default.
-    pub fn get(&self, (section, name): Place) -> Option<&Value> {
+    pub fn get(&self, (section, name): AttributePath) -> Option<&Value> {
         self.0.get(section)?.get(name).filter(|value| !value.is_null())
     }
 
     /// Returns a list of strings; empty if the attribute has its default.
-    pub fn list(&self, place: Place) -> Vec<String> {
+    pub fn list(&self, place: AttributePath) -> Vec<String> {
         let entries = self.get(place).and_then(Value::as_array).into_iter().flatten();
         entries.filter_map(Value::as_str).map(str::to_owned).collect()
     }
 
     /// Sets an attribute.
-    pub fn set(&mut self, (section, name): Place, value: Value) {
+    pub fn set(&mut self, (section, name): AttributePath, value: Value) {
         let section = self.0.entry(section).or_insert_with(|| json!({}));
         if let Value::Object(section) = section {
             section.insert(name.to_owned(), value);
@@ -458,7 +458,7 @@ impl Profile {
     }
 
     /// Sets an attribute that has its default.
-    pub fn set_default(&mut self, place: Place, value: Value) {
+    pub fn set_default(&mut self, place: AttributePath, value: Value) {
         if self.get(place).is_none() {
             self.set(place, value);
         }
@@ -492,7 +492,7 @@ impl Profile {
 }
 
 /// Returns an attribute of a client in a resource of the REST API, where values may be wrapped.
-pub fn attribute(content: &Object, (section, name): Place) -> Option<&Value> {
+pub fn attribute(content: &Object, (section, name): AttributePath) -> Option<&Value> {
     let value = content.get(section)?.get(name)?;
     match value {
         Value::Object(wrapped) => wrapped.get("value"),

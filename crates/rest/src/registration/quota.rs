@@ -11,7 +11,7 @@ use quorate_oauth2::{
     error::{Error, Result},
     settings::{client::Client, registration::RegistrationSettings},
 };
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Span, Write};
+use quorate_raft::{DocumentKey, DurationMs, Kind, Precondition, RealmPath, Write};
 use serde_json::{Map, Value, json};
 use std::net::IpAddr;
 
@@ -19,7 +19,7 @@ use std::net::IpAddr;
 pub const PER_ADDRESS: u64 = 20;
 
 /// Period in which the quota of an address is restored.
-pub const PERIOD: Span = Span::from_secs(3600);
+pub const PERIOD: DurationMs = DurationMs::from_secs(3600);
 
 /// Largest number of clients of a realm that nobody has vouched for.
 pub const MAX_CLIENTS: usize = 1000;

@@ -8,7 +8,7 @@ use crate::{
 use quorate_app::{scripts::NoResult, state::principal::universal_id};
 use quorate_crest::{
     Object,
-    schema::{Form, Place},
+    schema::{AttributePath, Form},
 };
 use quorate_js::Failure;
 use quorate_oauth2::{
@@ -37,7 +37,7 @@ pub struct Registration<'r> {
 }
 
 /// Returns the attributes that scripts can read and write: all but the secret.
-fn attributes() -> impl Iterator<Item = (Place, Form)> {
+fn attributes() -> impl Iterator<Item = (AttributePath, Form)> {
     let all = OAUTH2_CLIENT.schema.sections.iter().flat_map(|section| {
         section.attributes.iter().map(|attribute| ((section.name, attribute.name), attribute.form))
     });

@@ -26,7 +26,7 @@ use quorate_crest::{
     schema::{Attribute as A, LeftOut, Schema, Section},
     unchanged,
 };
-use quorate_raft::{DocumentKey, Precondition, Seq};
+use quorate_raft::{DocumentKey, LogPosition, Precondition};
 use serde_json::{Value, json};
 
 /// Path of the contexts.
@@ -58,7 +58,7 @@ const fn flat(sections: &'static [Section]) -> Schema {
     Schema { sections, opaque: &[] }
 }
 
-fn stored(app: &AppState, key: &DocumentKey) -> (Option<Seq>, Object) {
+fn stored(app: &AppState, key: &DocumentKey) -> (Option<LogPosition>, Object) {
     match app.views().entry(key) {
         Some(entry) => (Some(entry.document.revision), entry.json().as_object().cloned().unwrap_or_default()),
         None => (None, Object::new()),
@@ -70,12 +70,12 @@ async fn write(
     call: &Call<'_>,
     key: DocumentKey,
     when: &Match,
-    former: Option<Seq>,
+    former: Option<LogPosition>,
     next: &Object,
-) -> Result<Seq, Error> {
+) -> Result<LogPosition, Error> {
     let precondition = match former {
         Some(revision) => unchanged(when, &key.id, revision)?,
-        None => unchanged(when, &key.id, Seq(0)).map(|_| Precondition::Absent)?,
+        None => unchanged(when, &key.id, LogPosition(0)).map(|_| Precondition::Absent)?,
     };
     Ok(call.write(put(key, precondition, &Value::Object(next.clone()), Vec::new(), false)).await?)
 }
@@ -112,10 +112,10 @@ fn engine_key(context: &Context) -> DocumentKey {
 pub struct Scripting;
 
 impl Scripting {
-    fn shown(revision: Option<Seq>, stored: &Object) -> Item {
+    fn to_response(revision: Option<LogPosition>, stored: &Object) -> Item {
         let context = stored.get("defaultContext").cloned().unwrap_or_else(|| "POLICY_CONDITION".into());
         let content = Object::from_iter([("defaultContext".to_owned(), context), ("_type".to_owned(), Self::marker())]);
-        Item::new("", Some(revision.unwrap_or(Seq(0))), content)
+        Item::new("", Some(revision.unwrap_or(LogPosition(0))), content)
     }
 
     fn marker() -> Value {
@@ -134,7 +134,7 @@ impl Resource for Scripting {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let (revision, stored) = stored(call.app, &key(""));
-        Ok(Self::shown(revision, &stored))
+        Ok(Self::to_response(revision, &stored))
     }
 
     async fn update(&self, call: &Call<'_>, _: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -148,7 +148,7 @@ impl Resource for Scripting {
             Some(_) => return Err(Error::invalid_value("Default Script Type")),
         }
         let revision = write(call, key(""), when, revision, &next).await?;
-        Ok(Self::shown(Some(revision), &next))
+        Ok(Self::to_response(Some(revision), &next))
     }
 
     async fn action(&self, _: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
@@ -177,19 +177,19 @@ impl Contexts {
         json!({"_id": "contexts", "name": "scriptContext", "collection": true})
     }
 
-    fn shown(app: &AppState, context: &Context) -> Item {
+    fn to_response(app: &AppState, context: &Context) -> Item {
         let (revision, stored) = stored(app, &context_key(context));
         Self::item(context, revision, &stored)
     }
 
-    fn item(context: &Context, revision: Option<Seq>, stored: &Object) -> Item {
+    fn item(context: &Context, revision: Option<LogPosition>, stored: &Object) -> Item {
         let script = stored.get("defaultScript").cloned().unwrap_or_else(|| context.default_script.into());
         let content = Object::from_iter([
             ("languages".to_owned(), json!([JAVASCRIPT])),
             ("defaultScript".to_owned(), script),
             ("_type".to_owned(), Self::marker()),
         ]);
-        Item::new(context.id, Some(revision.unwrap_or(Seq(0))), content)
+        Item::new(context.id, Some(revision.unwrap_or(LogPosition(0))), content)
     }
 }
 
@@ -205,7 +205,7 @@ impl Resource for Contexts {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let context = find(id).ok_or_else(Error::not_found)?;
-        Ok(Self::shown(call.app, context))
+        Ok(Self::to_response(call.app, context))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -224,14 +224,15 @@ impl Resource for Contexts {
     }
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
-        query.answer_all(CONTEXTS.iter().map(|context| Self::shown(call.app, context)), Totals::Unpaged)
+        query.answer_all(CONTEXTS.iter().map(|context| Self::to_response(call.app, context)), Totals::Unpaged)
     }
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {
         match (id, name) {
             (_, "getType") => Ok(Self::marker().into()),
             (None, "nextdescendents") => {
-                let all = CONTEXTS.iter().map(|context| Item { revision: None, ..Self::shown(call.app, context) });
+                let all =
+                    CONTEXTS.iter().map(|context| Item { revision: None, ..Self::to_response(call.app, context) });
                 Ok(json!({"result": all.map(|item| item.whole()).collect::<Vec<Value>>()}).into())
             }
             _ => Err(Error::unsupported_action(name)),
@@ -247,10 +248,10 @@ impl Engine {
         json!({"_id": ENGINE, "name": "Scripting engine configuration", "collection": false})
     }
 
-    fn shown(revision: Option<Seq>, stored: &Object) -> Item {
+    fn to_response(revision: Option<LogPosition>, stored: &Object) -> Item {
         let mut content = ENGINE_SCHEMA.service(stored);
         content.insert("_type".into(), Self::marker());
-        Item::new(ENGINE, Some(revision.unwrap_or(Seq(0))), content)
+        Item::new(ENGINE, Some(revision.unwrap_or(LogPosition(0))), content)
     }
 }
 
@@ -265,7 +266,7 @@ impl Resource for Engine {
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let (revision, stored) = stored(call.app, &engine_key(self.0));
-        Ok(Self::shown(revision, &stored))
+        Ok(Self::to_response(revision, &stored))
     }
 
     async fn update(&self, call: &Call<'_>, _: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -273,7 +274,7 @@ impl Resource for Engine {
         let (revision, former) = stored(call.app, &key);
         let next = ENGINE_SCHEMA.read(content, LeftOut::Keep(&former))?.stored;
         let revision = write(call, key, when, revision, &next).await?;
-        Ok(Self::shown(Some(revision), &next))
+        Ok(Self::to_response(Some(revision), &next))
     }
 
     async fn action(&self, _: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {

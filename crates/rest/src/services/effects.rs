@@ -9,7 +9,7 @@ use crate::warnings;
 use Effect::{Honoured, Kept};
 use quorate_crest::{
     Call, Object,
-    schema::{Place, Schema, reference},
+    schema::{AttributePath, Schema, reference},
 };
 use quorate_oauth2::scripts::selection::provider_warnings;
 use serde_json::Value;
@@ -338,7 +338,7 @@ pub fn effect(service: &str, section: &str, name: &str) -> Option<Effect> {
 }
 
 /// Returns the reason why an attribute is only stored.
-pub fn only_kept(service: &str, (section, name): Place) -> Option<&'static str> {
+pub fn only_kept(service: &str, (section, name): AttributePath) -> Option<&'static str> {
     match effect(service, section, name) {
         Some(Kept(reason)) => Some(reason),
         Some(Honoured(_)) | None => None,
@@ -347,7 +347,8 @@ pub fn only_kept(service: &str, (section, name): Place) -> Option<&'static str> 
 
 /// Warns the caller of attributes that are only stored.
 pub fn warn(call: &Call<'_>, service: &str, schema: &Schema, content: &Object, stored: &Object) {
-    let why = |place: Place, value: &Value| schema.ineffective(place, value).or_else(|| only_kept(service, place));
+    let why =
+        |place: AttributePath, value: &Value| schema.ineffective(place, value).or_else(|| only_kept(service, place));
     warnings::of_settings(call.request, schema, content, stored, why);
     if service == PROVIDER {
         for text in provider_warnings(call.app, call.realm, &Value::Object(stored.clone())) {

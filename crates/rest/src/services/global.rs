@@ -12,7 +12,7 @@ use quorate_crest::{
     schema::{LeftOut, Read},
     unchanged,
 };
-use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
 use serde_json::{Value, json};
 
 /// Service of the cluster.
@@ -20,15 +20,15 @@ pub struct GlobalService(pub &'static Service);
 
 impl GlobalService {
     /// Returns the stored configuration; empty with revision 0 if it was never written.
-    pub(super) fn find(&self, call: &Call<'_>) -> (Seq, Object) {
+    pub(super) fn find(&self, call: &Call<'_>) -> (LogPosition, Object) {
         match call.app.views().entry(&self.0.global_key()) {
             Some(entry) => (entry.document.revision, entry.json().as_object().cloned().unwrap_or_default()),
-            None => (Seq(0), Object::new()),
+            None => (LogPosition(0), Object::new()),
         }
     }
 
     /// Formats the service for a GET.
-    pub(super) fn shown(&self, revision: Option<Seq>, stored: &Object) -> Item {
+    pub(super) fn shown(&self, revision: Option<LogPosition>, stored: &Object) -> Item {
         let mut content = self.0.global.service(stored);
         if let Some(defaults) = self.defaults(stored) {
             content.insert(DEFAULTS.into(), Value::Object(defaults));
@@ -117,7 +117,7 @@ impl Resource for GlobalService {
     async fn update(&self, call: &Call<'_>, _: &str, content: &Object, when: &Match) -> Result<Item, Error> {
         let (revision, former) = self.find(call);
         let when = match unchanged(when, self.0.id, revision)? {
-            Precondition::Revision(Seq(0)) => Precondition::Absent,
+            Precondition::Revision(LogPosition(0)) => Precondition::Absent,
             written => written,
         };
         let stored = self.merged(content, &former)?;

@@ -30,7 +30,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_oauth2::{cors, scripts::jwt_issuer};
-use quorate_raft::{DocumentKey, Kind, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, Precondition, RealmPath};
 use serde_json::{Value, json};
 use std::sync::{Arc, LazyLock};
 
@@ -189,7 +189,7 @@ impl InstanceType {
         json!({"_id": self.id, "name": self.name, "collection": true})
     }
 
-    fn shown(&self, id: &str, revision: Seq, stored: &Object) -> Item {
+    fn shown(&self, id: &str, revision: LogPosition, stored: &Object) -> Item {
         let mut content = self.schema.service(stored);
         content.insert("_type".into(), self.marker());
         Item::new(id, Some(revision), content)
@@ -205,7 +205,7 @@ impl InstanceType {
 }
 
 impl Instances {
-    fn find(&self, call: &Call<'_>, id: &str) -> Result<(Seq, Object), Error> {
+    fn find(&self, call: &Call<'_>, id: &str) -> Result<(LogPosition, Object), Error> {
         let entry = call.app.views().entry(&self.0.key(call.realm, id)).ok_or_else(Error::not_found)?;
         Ok((entry.document.revision, entry.json().as_object().cloned().unwrap_or_default()))
     }

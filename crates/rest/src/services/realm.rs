@@ -15,7 +15,7 @@ use quorate_crest::{
     unchanged,
 };
 use quorate_oauth2::{microservices, settings::provider};
-use quorate_raft::{DocumentKey, Precondition, RealmPath, Seq};
+use quorate_raft::{DocumentKey, LogPosition, Precondition, RealmPath};
 use serde_json::{Value, json};
 
 pub(super) const EXISTS: &str = "Unable to save config: Service already exists";
@@ -33,13 +33,13 @@ impl RealmService {
     }
 
     /// Returns the stored configuration; `None` if the service was not created.
-    pub(super) fn find(&self, call: &Call<'_>) -> Option<(Seq, Object)> {
+    pub(super) fn find(&self, call: &Call<'_>) -> Option<(LogPosition, Object)> {
         let entry = call.app.views().entry(&self.service.realm_key(call.realm))?;
         Some((entry.document.revision, entry.json().as_object().cloned().unwrap_or_default()))
     }
 
     /// Formats the service for a GET.
-    pub(super) fn shown(&self, revision: Option<Seq>, stored: &Object) -> Item {
+    pub(super) fn shown(&self, revision: Option<LogPosition>, stored: &Object) -> Item {
         let mut content = self.schema.service(stored);
         content.insert("_type".into(), self.service.marker());
         Item::new("", revision, content)

@@ -48,7 +48,7 @@ pub(super) async fn act(call: &Call<'_>, id: Option<&str>, name: &str, content: 
         let value = value.map_or(json!(-1), |value| json!(value));
         Ok(json!({ member: value }))
     };
-    let minutes = |span: quorate_raft::Span| span.0 / 60_000;
+    let minutes = |span: quorate_raft::DurationMs| span.0 / 60_000;
     match name {
         "validate" => validate(call, &target),
         "logout" => logout(call, &target).await,

@@ -135,10 +135,10 @@ async fn find(call: &Call<'_>, wanted: &SessionFilter, realm: &RealmPath) -> Res
         }
         None => call.app.search_sessions(SessionSelection::Realm(realm.clone()), most, fits).await?,
     };
-    Ok(found.iter().take(most).map(|(hash, session)| shown(hash, session, &settings)).collect())
+    Ok(found.iter().take(most).map(|(hash, session)| to_response(hash, session, &settings)).collect())
 }
 
-fn shown(hash: &TokenHash, session: &Session, settings: &SessionSettings) -> Item {
+fn to_response(hash: &TokenHash, session: &Session, settings: &SessionSettings) -> Item {
     let data = &session.data;
     let content = json!({
         "username": data.name,

@@ -15,7 +15,7 @@ use quorate_crypto::keys::{
     ring::{LABELS, Label, MAX_ALIASES, Mappings, Purpose, is_alias},
     rotation::{Rotation, Step, planned},
 };
-use quorate_raft::{FormatLevel, Precondition, Refusal, Span};
+use quorate_raft::{DurationMs, FormatLevel, Precondition, Rejection};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -95,7 +95,7 @@ async fn remap(
     let when = Precondition::Revision(ring.document.revision);
     match call.write(put(ring_key(), when, &body, Vec::new(), false)).await {
         Ok(_) => Ok(true),
-        Err(WriteError::Refused(Refusal::Stale { .. })) => Ok(false),
+        Err(WriteError::Refused(Rejection::Stale { .. })) => Ok(false),
         Err(error) => Err(error.into()),
     }
 }
@@ -122,11 +122,11 @@ async fn change(
 /// Begins the planned rotation of a label.
 async fn rotate(call: &Call<'_>, id: &str, content: &Object) -> Result<Value, Error> {
     let seconds = |name: &str, usual: u64| match content.get(name) {
-        None | Some(Value::Null) => Ok(Span::from_secs(usual)),
+        None | Some(Value::Null) => Ok(DurationMs::from_secs(usual)),
         Some(given) => given
             .as_u64()
             .filter(|given| *given <= MAX_SECS)
-            .map(Span::from_secs)
+            .map(DurationMs::from_secs)
             .ok_or_else(|| Error::invalid_value(name)),
     };
     let times = [seconds("publishSeconds", PUBLISH_SECS)?, seconds("keepSeconds", KEEP_SECS)?];
@@ -191,7 +191,7 @@ async fn replace(app: &AppState, ring: &Entry, body: &Value) -> Result<bool, Str
     let when = Precondition::Revision(ring.document.revision);
     match app.write(vec![put(ring_key(), when, body, Vec::new(), false)]).await {
         Ok(_) => Ok(true),
-        Err(WriteError::Refused(Refusal::Stale { .. })) => Ok(false),
+        Err(WriteError::Refused(Rejection::Stale { .. })) => Ok(false),
         Err(error) => Err(error.to_string()),
     }
 }

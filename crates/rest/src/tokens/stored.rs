@@ -4,7 +4,6 @@
 //! credential anywhere.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use jiff::Timestamp;
 use quorate_app::{
     app::AppState,
     state::{consensus::Unavailable, principal::user_key},
@@ -21,7 +20,8 @@ use quorate_oauth2::{
     tokens::{active, client_based::audit_tracking_id, refresh::REFRESH_TOKEN},
 };
 use quorate_raft::{
-    AccessToken, ClientId, Command, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Refusal, Stamp, TokenHash,
+    AccessToken, ClientId, Command, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Rejection, Timestamp,
+    TokenHash,
     events::{Event, Fact, Revocation},
     grant_sets::{RevokeAccess, RevokeGrant, refresh::StoredRefresh},
 };
@@ -113,7 +113,7 @@ impl StoredToken {
     }
 
     /// Returns the time at which the token expires, if it does.
-    fn expires(&self) -> Option<Stamp> {
+    fn expires(&self) -> Option<Timestamp> {
         match self {
             Self::Access(token) => Some(token.expires),
             Self::Refresh(_, token) => token.expires,
@@ -130,7 +130,7 @@ impl StoredToken {
 
     /// Returns the user for whom the token acts; `None` for a client's own token.
     pub fn user(&self, app: &AppState) -> Option<DocumentKey> {
-        let of_client = matches!(self, Self::Access(token) if token.template.owner_fence.is_none());
+        let of_client = matches!(self, Self::Access(token) if token.template.owner_generation.is_none());
         (!of_client).then(|| user_key(app.views(), self.realm(), self.owner().as_str()))
     }
 
@@ -167,7 +167,8 @@ impl StoredToken {
     /// Formats the token for a list: expiry (UTC), client and scope are texts for people.
     pub fn listed(&self, app: &AppState, id: &str, locales: &Locales) -> Object {
         let mut content = self.shown(id);
-        let expires = self.expires().and_then(|at| Timestamp::from_second(i64::try_from(at.unix_secs()).ok()?).ok());
+        let expires =
+            self.expires().and_then(|at| jiff::Timestamp::from_second(i64::try_from(at.unix_secs()).ok()?).ok());
         let expires = expires.map(|at| at.strftime("%b %-d, %Y %-I:%M %p").to_string());
         content.insert("expireTime".into(), expires.as_deref().unwrap_or("Indefinitely").into());
         if let Some(entry) = app.document(self.realm(), Kind::OAuth2Client, self.client().as_str()) {
@@ -208,8 +209,8 @@ impl StoredToken {
 /// Reads the outcome of a revocation. A token that has ended meanwhile is no error.
 fn revoked(outcome: Outcome) -> Result<(), Error> {
     match outcome {
-        Outcome::Done | Outcome::Refused(Refusal::UnknownToken) => Ok(()),
-        Outcome::Refused(refusal) => Err(refusal.into()),
+        Outcome::Done | Outcome::Rejected(Rejection::UnknownToken) => Ok(()),
+        Outcome::Rejected(rejection) => Err(rejection.into()),
         Outcome::Issued { .. } | Outcome::Written(_) => Err(Unavailable::Unknown.into()),
     }
 }

@@ -86,7 +86,7 @@ async fn change_password(call: &Call<'_>, id: &str, content: &Object) -> Result<
 
 /// Returns the URL of the console, the default target after a login.
 fn success_url(call: &Call<'_>) -> String {
-    format!("{}/console", call.app.front().context_path)
+    format!("{}/console", call.app.site().context_path)
 }
 
 fn id_from_session(call: &Call<'_>) -> Result<Value, Error> {

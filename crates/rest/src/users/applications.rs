@@ -14,7 +14,6 @@
 //! live, so that client-based tokens are found too.
 
 use super::{find, not_found, outranked, owner_or_administrator};
-use jiff::Timestamp;
 use quorate_app::{
     app::AppState,
     identity::caller::account_state,
@@ -26,7 +25,7 @@ use quorate_crest::{
 use quorate_crypto::secrets::grant_set_hint;
 use quorate_oauth2::{authorization::saved_consent, exchange::id_token_grant, settings::client::Client};
 use quorate_raft::{
-    ClientId, DocumentKey, GrantId, Kind, Outcome, OwnerId, RealmPath, Seq, Stamp,
+    ClientId, DocumentKey, GrantId, Kind, LogPosition, Outcome, OwnerId, RealmPath, Timestamp,
     events::{Event, Fact, Revocation},
     grant_sets::{Authorization, Code, RevokeGrant},
 };
@@ -46,7 +45,7 @@ pub struct Applications {
 struct Application {
     scopes: BTreeSet<Arc<str>>,
     /// Latest expiration time of the access tokens.
-    expires: Stamp,
+    expires: Timestamp,
     /// Whether the client can get new tokens, so that there is no end.
     refreshes: bool,
     /// Token families with the user name they were issued to, spelled as at that time.
@@ -57,23 +56,23 @@ struct Application {
 struct Issued<'i> {
     realm: &'i RealmPath,
     client: &'i ClientId,
-    client_fence: Seq,
+    client_generation: LogPosition,
     owner: &'i OwnerId,
-    owner_fence: Seq,
+    owner_generation: LogPosition,
     scope: &'i [Arc<str>],
     grant: GrantId,
-    expires: Stamp,
+    expires: Timestamp,
     refreshes: bool,
 }
 
 impl<'i> Issued<'i> {
-    fn of(authorization: &'i Authorization, expires: Stamp, refreshes: bool) -> Self {
+    fn of(authorization: &'i Authorization, expires: Timestamp, refreshes: bool) -> Self {
         Self {
             realm: &authorization.realm,
             client: &authorization.client,
-            client_fence: authorization.client_fence,
+            client_generation: authorization.client_generation,
             owner: &authorization.owner,
-            owner_fence: authorization.owner_fence,
+            owner_generation: authorization.owner_generation,
             scope: &authorization.scope,
             grant: authorization.grant,
             expires,
@@ -87,13 +86,13 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     let views = app.views();
     let now = views.log_time();
     let mut found: BTreeMap<ClientId, Application> = BTreeMap::new();
-    let Some(fence) = views.entry(key).map(|entry| account_state(views, key, &entry).fence) else {
+    let Some(generation) = views.entry(key).map(|entry| account_state(views, key, &entry).generation) else {
         return found;
     };
     let revoked = views.revoked.pin();
-    let mut stands: BTreeMap<ClientId, Option<Seq>> = BTreeMap::new();
+    let mut stands: BTreeMap<ClientId, Option<LogPosition>> = BTreeMap::new();
     let mut note = |issued: Issued<'_>| {
-        let theirs = issued.owner_fence == fence
+        let theirs = issued.owner_generation == generation
             && *issued.realm == key.realm
             && user_id(issued.owner.as_str()) == user_id(&key.id);
         if !theirs || (issued.expires <= now && !issued.refreshes) || revoked.contains_key(&issued.grant) {
@@ -102,10 +101,10 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
         let client = stands.entry(issued.client.clone()).or_insert_with(|| {
             let client = DocumentKey::new(&key.realm, Kind::OAuth2Client, issued.client.as_str());
             let entry = views.entry(&client)?;
-            let (client, fence) = Client::of(views, &key.realm, &entry);
-            client.active.then_some(fence)
+            let (client, generation) = Client::of(views, &key.realm, &entry);
+            client.active.then_some(generation)
         });
-        if *client != Some(issued.client_fence) {
+        if *client != Some(issued.client_generation) {
             return;
         }
         let application = found.entry(issued.client.clone()).or_insert_with(|| Application {
@@ -121,13 +120,13 @@ fn held(app: &AppState, key: &DocumentKey) -> BTreeMap<ClientId, Application> {
     };
     for token in views.access.iter() {
         let template = &token.template;
-        if let Some(owner_fence) = template.owner_fence {
+        if let Some(owner_generation) = template.owner_generation {
             note(Issued {
                 realm: &template.realm,
                 client: &template.client,
-                client_fence: template.client_fence,
+                client_generation: template.client_generation,
                 owner: &template.owner,
-                owner_fence,
+                owner_generation,
                 scope: &template.scope,
                 grant: token.id.grant,
                 expires: token.expires,
@@ -164,7 +163,7 @@ async fn revoke(app: &AppState, realm: &RealmPath, client: &ClientId, held: &App
         let fact = Fact::TokenRevoked { client: client.clone(), user: Some(owner.clone()), grant: *grant, token: None };
         match app.revoke(revocation, Event { realm: realm.clone(), fact }).await? {
             Outcome::Done => {}
-            Outcome::Refused(refusal) => return Err(refusal.into()),
+            Outcome::Rejected(rejection) => return Err(rejection.into()),
             Outcome::Issued { .. } | Outcome::Written(_) => return Err(Unavailable::Unknown.into()),
         }
     }
@@ -191,7 +190,8 @@ fn item(call: &Call<'_>, client: &ClientId, held: &Application) -> Item {
     let entry = call.app.document(call.realm, Kind::OAuth2Client, client.as_str());
     let told = entry.as_ref().and_then(|entry| entry.json().pointer("/coreOAuth2ClientConfig/scopes")?.as_array());
     let scopes: Object = held.scopes.iter().map(|scope| (scope.to_string(), description(told, scope).into())).collect();
-    let expires = Timestamp::from_millisecond(i64::try_from(held.expires.0).unwrap_or(i64::MAX)).unwrap_or_default();
+    let expires =
+        jiff::Timestamp::from_millisecond(i64::try_from(held.expires.0).unwrap_or(i64::MAX)).unwrap_or_default();
     let content = json!({
         "name": null,
         "scopes": scopes,

@@ -18,7 +18,7 @@ use quorate_crest::{
     ActionDescription, Call, Description, Error, Item, Listing, Match, Object, Operation, Query, Resource, Returned,
     Shape, Totals, Verb, pointer::Names, unchanged,
 };
-use quorate_raft::Seq;
+use quorate_raft::LogPosition;
 use serde_json::{Value, json};
 
 /// Paths of devices below a user, with the member of the user's document that stores them; `None` if there cannot be
@@ -60,7 +60,7 @@ fn members(member: &str, id: &str) -> (Value, &'static [&'static str]) {
 
 impl Devices {
     /// Formats a device.
-    fn shown(&self, device: &Value, revision: Seq) -> Option<Item> {
+    fn to_response(&self, device: &Value, revision: LogPosition) -> Option<Item> {
         let id = device_id(device)?;
         let (always, names) = members(self.member?, id);
         let mut content = always.as_object().cloned()?;
@@ -114,13 +114,14 @@ impl Resource for Devices {
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let Stored { body, revision, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
         let device = self.of(&body).iter().find(|device| device_id(device) == Some(id));
-        device.and_then(|device| self.shown(device, revision)).ok_or_else(Error::not_found)
+        device.and_then(|device| self.to_response(device, revision)).ok_or_else(Error::not_found)
     }
 
     async fn delete(&self, call: &Call<'_>, id: &str, when: &Match) -> Result<Item, Error> {
         let (gone, _) = change(call, &self.name(call), |stored| {
             let device = self.of(&stored.body).iter().find(|device| device_id(device) == Some(id));
-            let gone = device.and_then(|device| self.shown(device, stored.revision)).ok_or_else(Error::not_found)?;
+            let gone =
+                device.and_then(|device| self.to_response(device, stored.revision)).ok_or_else(Error::not_found)?;
             unchanged(when, id, stored.revision)?;
             self.take(&mut stored.body, |device| device_id(device) == Some(id));
             Ok(gone)
@@ -131,7 +132,7 @@ impl Resource for Devices {
 
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         let Stored { body, revision, .. } = find(call, &self.name(call)).ok_or_else(not_found)?;
-        let items = self.of(&body).iter().filter_map(|device| self.shown(device, revision));
+        let items = self.of(&body).iter().filter_map(|device| self.to_response(device, revision));
         query.answer(items, Names::Exact, Totals::Unpaged)
     }
 

@@ -8,7 +8,7 @@ use quorate_authn::{
     profile::{INVALID_ATTEMPTS, RETRIES, WRONG_ANSWERS},
 };
 use quorate_crest::{Call, Error, Object};
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::net::IpAddr;
@@ -26,7 +26,7 @@ pub(super) fn read(call: &Call<'_>, id: &str, content: &Object) -> Result<Value,
     let places = addresses.into_iter().map(Some).chain([None]);
     let attempts = places.flat_map(|from| [Attempt::new(key.clone(), from), Attempt::second_factor(&key, from)]);
     let pause = attempts.filter_map(|attempt| attempt.pause(call.app)).max();
-    let told = |until: Option<Stamp>| Some(timestamp(until?.unix_millis().try_into().ok()?));
+    let told = |until: Option<Timestamp>| Some(timestamp(until?.unix_millis().try_into().ok()?));
     Ok(json!({
         "lockedUntil": told(locked_until(body.get(INVALID_ATTEMPTS), sessions::now(call.app))),
         "pausedUntil": told(pause.map(|pause| call.app.views().log_time() + pause)),

@@ -21,10 +21,10 @@ use quorate_app::{
 };
 use quorate_crest::{
     Error, Item, Object,
-    scan::{Place, Rows},
+    scan::{FieldLocation, Rows},
 };
 use quorate_crypto::passwords::is_secret;
-use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
@@ -169,7 +169,7 @@ fn is_hidden(name: &str) -> bool {
 
 /// Returns a stored user as the API shows it, without the password hash. Every response with a user must use this
 /// function.
-pub fn shown(key: &DocumentKey, revision: Seq, body: &Object) -> Item {
+pub fn shown(key: &DocumentKey, revision: LogPosition, body: &Object) -> Item {
     let mut content: Object =
         body.iter().filter(|(name, _)| !is_hidden(name)).map(|(name, value)| (name.clone(), value.clone())).collect();
     for member in COMPUTED {
@@ -231,18 +231,18 @@ impl Rows for Profiles {
         true
     }
 
-    fn place<'m>(&self, member: &'m str) -> Place<'m> {
+    fn place<'m>(&self, member: &'m str) -> FieldLocation<'m> {
         if member == "_id" || self.is_id(member) {
-            return Place::Stored(user_profile::USERNAME.name);
+            return FieldLocation::Stored(user_profile::USERNAME.name);
         }
         if member == "_rev" || COMPUTED.iter().any(|name| name.eq_ignore_ascii_case(member)) {
-            return Place::Made;
+            return FieldLocation::Made;
         }
         // Letter case is ignored, because the search in the document ignores it too.
         if is_hidden(member) || HIDDEN.iter().any(|name| name.eq_ignore_ascii_case(member)) {
-            return Place::Nowhere;
+            return FieldLocation::Nowhere;
         }
-        Place::Stored(member)
+        FieldLocation::Stored(member)
     }
 
     fn member<'r>(&self, row: &'r Row, member: &str) -> Option<Cow<'r, Value>> {
@@ -283,8 +283,8 @@ mod tests {
             KBA: [{"answer": "x"}], "_lockout": "x", (user_profile::CREATED.name): ["20240108232723Z"]});
         let document = Document {
             body: Arc::from(body.to_string().into_bytes()),
-            revision: Seq(3),
-            fence: Seq(0),
+            revision: LogPosition(3),
+            generation: LogPosition(0),
             references: Vec::new(),
         };
         let mut rows = Ordered::default();
@@ -298,8 +298,8 @@ mod tests {
                     [PASSWORD, "roles", "kbaInfo", "_lockout", "_"].iter().any(|h| h.eq_ignore_ascii_case(&name));
                 let found = profiles.member(row, &name);
                 match profiles.place(&name) {
-                    Place::Nowhere => assert!((hidden || name.starts_with('_')) && found.is_none(), "{name}"),
-                    Place::Stored(stored) => {
+                    FieldLocation::Nowhere => assert!((hidden || name.starts_with('_')) && found.is_none(), "{name}"),
+                    FieldLocation::Stored(stored) => {
                         assert!(!hidden, "{name}");
                         let stored =
                             row.members().get(stored).map(|values| format!("{:?}", values.collect::<Vec<_>>()));
@@ -310,7 +310,7 @@ mod tests {
                         });
                         assert_eq!(stored, expected, "{name}");
                     }
-                    Place::Made => assert!(!hidden && found.is_some(), "{name}"),
+                    FieldLocation::Made => assert!(!hidden && found.is_some(), "{name}"),
                 }
             }
         }

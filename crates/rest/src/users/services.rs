@@ -28,7 +28,7 @@ use quorate_crest::{
     schema::{LeftOut, Schema},
     unchanged,
 };
-use quorate_raft::{DocumentKey, Kind, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition};
 use serde_json::{Value, json};
 
 /// Maximum number of services in one request.
@@ -94,7 +94,7 @@ fn into_body(service: &Service, schema: &Schema, body: &mut Object, said: Option
     }
 }
 
-fn shown(service: &Service, schema: &Schema, revision: Option<Seq>, said: &Object) -> Item {
+fn to_response(service: &Service, schema: &Schema, revision: Option<LogPosition>, said: &Object) -> Item {
     let mut content = schema.service(said);
     content.insert("_type".into(), service.marker());
     Item::new("", revision, content)
@@ -113,7 +113,7 @@ impl UserServices {
         let Stored { body, revision, .. } = find(call, &self.user).ok_or_else(not_found)?;
         let own = of_users().filter_map(|(service, schema)| {
             let said = of_body(service, schema, &body)?;
-            Some((service, shown(service, schema, Some(revision), &said)))
+            Some((service, to_response(service, schema, Some(revision), &said)))
         });
         Ok(own.collect())
     }
@@ -251,14 +251,14 @@ impl Resource for UserService {
             Ok(said)
         })
         .await?;
-        Ok(shown(self.service, schema, Some(revision), &said))
+        Ok(to_response(self.service, schema, Some(revision), &said))
     }
 
     async fn read(&self, call: &Call<'_>, _: &str) -> Result<Item, Error> {
         let schema = self.schema()?;
         let Stored { body, revision, .. } = find(call, &self.user).ok_or_else(not_found)?;
         let said = of_body(self.service, schema, &body).ok_or_else(Error::not_found)?;
-        Ok(shown(self.service, schema, Some(revision), &said))
+        Ok(to_response(self.service, schema, Some(revision), &said))
     }
 
     async fn update(&self, call: &Call<'_>, _: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -271,7 +271,7 @@ impl Resource for UserService {
             Ok(said)
         })
         .await?;
-        Ok(shown(self.service, schema, Some(revision), &said))
+        Ok(to_response(self.service, schema, Some(revision), &said))
     }
 
     async fn delete(&self, call: &Call<'_>, _: &str, when: &Match) -> Result<Item, Error> {
@@ -283,7 +283,7 @@ impl Resource for UserService {
             Ok((said, stored.revision))
         })
         .await?;
-        Ok(shown(self.service, schema, Some(revision), &said))
+        Ok(to_response(self.service, schema, Some(revision), &said))
     }
 
     async fn action(&self, call: &Call<'_>, _: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {

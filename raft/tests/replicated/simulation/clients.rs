@@ -10,7 +10,7 @@ use super::{
 use crate::support::words;
 use futures_util::FutureExt;
 use quorate_raft::{
-    Command, DocumentKey, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal, Span, Stamp, State,
+    Command, DocumentKey, DurationMs, Kind, Outcome, Proposal, ProposalId, RealmPath, Rejection, State, Timestamp,
     documents::{Precondition, WriteDocuments},
     grant_sets::NewToken,
     limits::SHARDS,
@@ -27,7 +27,7 @@ use std::{
 use tokio::time::{Instant, sleep, timeout};
 
 /// Lifetime that is longer than any simulation.
-const LONG: Span = Span::from_secs(7200);
+const LONG: DurationMs = DurationMs::from_secs(7200);
 const COUNTERS: u64 = 3;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -126,7 +126,7 @@ impl Clients {
         for _ in 0..rng.within(1..4) {
             let hint = rng.within(0..u64::from(SHARDS)) as u8;
             let mortal = rng.per_mille(150);
-            let ttl = if mortal { Span(rng.within(1..8000)) } else { LONG };
+            let ttl = if mortal { DurationMs(rng.within(1..8000)) } else { LONG };
             let (what, name) = match rng.within(0..4) {
                 0 => (What::Session, self.name('s')),
                 _ => (What::Token, self.name('a')),
@@ -155,7 +155,7 @@ impl Clients {
         let name = self.name('c');
         let hint = rng.within(0..u64::from(SHARDS)) as u8;
         let authorization = words::authorization(&name, &words::alpha(), "web", None, None);
-        let command = with_hint(words::code(&name, authorization, Span::from_secs(600)), hint);
+        let command = with_hint(words::code(&name, authorization, DurationMs::from_secs(600)), hint);
         if self.propose(rng, vec![command]).await.is_some() {
             self.book().codes.push(CodeItem { name, hint, ..CodeItem::default() });
         }
@@ -184,7 +184,7 @@ impl Clients {
         let Some(outcomes) = self.propose(rng, vec![with_hint(redeem, code.hint)]).await else { return };
         match outcomes.first() {
             Some(Outcome::Issued { .. }) => self.oracle.redeemed(&code.name, &name),
-            Some(Outcome::Refused(Refusal::Replayed)) => {
+            Some(Outcome::Rejected(Rejection::Replayed)) => {
                 self.oracle.count("codes replayed");
                 let mut book = self.book();
                 let Some(code) = book.codes.get_mut(place) else { return };
@@ -193,7 +193,7 @@ impl Clients {
                 drop(book);
                 self.oracle.replayed(&redeemers);
             }
-            Some(Outcome::Refused(Refusal::UnknownCode | Refusal::Expired)) if self.oracle.may_have_aged() => {}
+            Some(Outcome::Rejected(Rejection::UnknownCode | Rejection::Expired)) if self.oracle.may_have_aged() => {}
             other => self.oracle.violated(format!("{} for {name}: {other:?}", code.name)),
         }
     }
@@ -228,7 +228,7 @@ impl Clients {
         let Some(outcomes) = self.propose(rng, vec![command]).await else { return };
         match outcomes.first() {
             Some(Outcome::Done) => self.oracle.used(&name, &me),
-            Some(Outcome::Refused(Refusal::UnknownToken)) => self.oracle.count("transactions used before"),
+            Some(Outcome::Rejected(Rejection::UnknownToken)) => self.oracle.count("transactions used before"),
             other => self.oracle.violated(format!("{name} for {me}: {other:?}")),
         }
     }
@@ -251,7 +251,7 @@ impl Clients {
         let command = match what {
             What::Token => with_hint(words::revoke(&name, &words::alpha(), "web"), hint),
             What::Session => Command::DestroySession(DestroySession(words::hash(&name))),
-            What::Jti => words::blacklist(&name, Stamp(u64::MAX / 2)),
+            What::Jti => words::blacklist(&name, Timestamp(u64::MAX / 2)),
         };
         let Some(outcomes) = self.propose(rng, vec![command]).await else { return };
         match outcomes.first() {
@@ -260,7 +260,7 @@ impl Clients {
                 self.oracle.ended(&name);
             }
             // The item does not exist yet or has expired. This tells nothing about later.
-            Some(Outcome::Refused(Refusal::UnknownToken | Refusal::UnknownSession)) => {}
+            Some(Outcome::Rejected(Rejection::UnknownToken | Rejection::UnknownSession)) => {}
             other => self.oracle.violated(format!("revoking {name}: {other:?}")),
         }
     }
@@ -279,7 +279,7 @@ impl Clients {
         let Some(outcomes) = self.propose(rng, vec![write]).await else { return };
         match outcomes.first() {
             Some(Outcome::Written(_)) => self.oracle.counted(&document, true),
-            Some(Outcome::Refused(Refusal::Exists(_) | Refusal::Stale { .. })) => {
+            Some(Outcome::Rejected(Rejection::Exists(_) | Rejection::Stale { .. })) => {
                 self.oracle.count("writes that met another");
                 self.oracle.counted(&document, false);
             }
@@ -292,7 +292,7 @@ impl Clients {
         rng: &mut Rng,
         at: Option<u64>,
         document: &str,
-    ) -> Option<(u64, Option<(quorate_raft::Seq, u64)>)> {
+    ) -> Option<(u64, Option<(quorate_raft::LogPosition, u64)>)> {
         let least = self.oracle.least(document);
         let node = self.read_barrier(rng, at).await?;
         let found = node.actors.read(|state| {
@@ -360,7 +360,7 @@ impl Clients {
                 };
                 match self.propose_once(&node, leader.unwrap_or(node.life.id), proposals.clone()).await {
                     // This copy had no effect, and never will. The outcome of other copies is unknown.
-                    Ok((index, outcomes)) if outcomes.contains(&Outcome::Refused(Refusal::Untimely)) => {
+                    Ok((index, outcomes)) if outcomes.contains(&Outcome::Rejected(Rejection::Untimely)) => {
                         self.oracle.count("proposals untimely");
                         self.oracle.trace(|| format!("{labels:?} at {index}: not at this time"));
                         if maker.has_applied(index, Duration::from_millis(500)).await {

@@ -6,7 +6,7 @@
 
 use super::rng::Rng;
 use crate::support::{replica::Replica, words};
-use quorate_raft::{Batch, Command, Outcome, Proposal, ProposalId, Span, Stamp};
+use quorate_raft::{Batch, Command, DurationMs, Outcome, Proposal, ProposalId, Timestamp};
 use std::collections::BTreeMap;
 
 const GROUPS: u64 = 3;
@@ -14,7 +14,7 @@ const REALMS: u64 = 3;
 const SEEDS: u64 = 8;
 const STEPS: u64 = 2000;
 const STEP_MS: u64 = 10;
-const HOUR: Span = Span::from_secs(3600);
+const HOUR: DurationMs = DurationMs::from_secs(3600);
 
 /// Rule of a move that a run leaves out, to show that it is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -137,7 +137,7 @@ impl World {
 
     /// Sends a client's request.
     fn ask(&mut self, realm: u64, step: u64) {
-        let (id, deadline) = (ProposalId(self.rng.id()), Stamp(self.now) + Span::from_secs(60));
+        let (id, deadline) = (ProposalId(self.rng.id()), Timestamp(self.now) + DurationMs::from_secs(60));
         let proposal = |command: Command| Proposal { id, deadline, command };
         let known: Vec<_> = self.tokens.keys().filter(|(of, _)| *of == realm).map(|(_, name)| name.clone()).collect();
         let message = match (self.rng.within(0..8), self.rng.pick(&known).cloned()) {
@@ -183,7 +183,7 @@ impl World {
     }
 
     fn write(&mut self, group: u64, realm: u64, proposal: Proposal) -> Option<Outcome> {
-        let at = Stamp(self.now + group * 4000);
+        let at = Timestamp(self.now + group * 4000);
         self.served(group, realm, Without::StoppingWrites)?.apply(Batch { at, proposals: vec![proposal] }).pop()
     }
 

@@ -14,7 +14,8 @@ use openraft::{
     raft::linearizable_read::LinearizerOption,
 };
 use quorate_raft::{
-    ActorSet, Batch, Command, Committed, FormatLevel, Frozen, Outcome, Proposal, ProposalId, Span, Stamp, State,
+    ActorSet, Batch, Command, Committed, DurationMs, FormatLevel, Frozen, Outcome, Proposal, ProposalId, State,
+    Timestamp,
     state::PlainActors,
     store::{Applied, Disks, Machine, Snapshot, Snapshots, TypeConfig, Vote, open_on},
     time::{ClockEstimate, Comparison, Reading, Sample},
@@ -49,10 +50,11 @@ impl Watched {
 
 impl ActorSet for Watched {
     async fn apply(&self, batch: Vec<Committed<Command>>) -> Vec<Outcome> {
-        let known: Vec<_> = batch.iter().map(|committed| (committed.seq, committed.id, committed.at)).collect();
+        let known: Vec<_> =
+            batch.iter().map(|committed| (committed.log_position, committed.id, committed.at)).collect();
         let outcomes = self.plain.apply(batch).await;
-        for ((seq, id, at), outcome) in known.into_iter().zip(&outcomes) {
-            self.oracle.applied(self.id, seq, id, at, outcome);
+        for ((log_position, id, at), outcome) in known.into_iter().zip(&outcomes) {
+            self.oracle.applied(self.id, log_position, id, at, outcome);
         }
         outcomes
     }
@@ -89,13 +91,13 @@ pub struct Clock {
 }
 
 impl Clock {
-    pub fn now(&self) -> Stamp {
+    pub fn now(&self) -> Timestamp {
         let true_time = self.start.elapsed().as_millis() as i64 + BEGIN;
-        Stamp((true_time + self.off.load(Ordering::Relaxed)).unsigned_abs())
+        Timestamp((true_time + self.off.load(Ordering::Relaxed)).unsigned_abs())
     }
 
     pub fn read(&self) -> Reading {
-        Reading { wall: self.now(), steady: Span(self.start.elapsed().as_millis() as u64) }
+        Reading { wall: self.now(), steady: DurationMs(self.start.elapsed().as_millis() as u64) }
     }
 }
 
@@ -206,7 +208,7 @@ impl Node {
     }
 
     async fn tick(self: Arc<Self>) -> Result<(u64, Vec<Outcome>), Unsettled> {
-        let (id, deadline) = (ProposalId(u128::from(self.life.id)), Stamp::default());
+        let (id, deadline) = (ProposalId(u128::from(self.life.id)), Timestamp::default());
         self.propose(vec![Proposal { id, deadline, command: Command::Tick }]).await
     }
 
@@ -291,7 +293,7 @@ impl Node {
     }
 
     /// Returns the deadline for new proposals of this node.
-    pub fn deadline(&self) -> Stamp {
+    pub fn deadline(&self) -> Timestamp {
         self.clock_estimate.deadline(self.clock.read(), self.applied.borrow().at)
     }
 

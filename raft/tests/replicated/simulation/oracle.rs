@@ -15,7 +15,7 @@
 //! | a transaction is used once (G4)                                                     | `used`                 |
 //! | no write of an administrator is lost or applied twice (G4)                          | `counted`              |
 
-use quorate_raft::{Outcome, ProposalId, Refusal, Seq, Stamp};
+use quorate_raft::{LogPosition, Outcome, ProposalId, Rejection, Timestamp};
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt::Write as _,
@@ -83,10 +83,10 @@ struct Inner {
     /// Transactions, and the client that used each.
     used: BTreeMap<String, String>,
     counters: BTreeMap<String, Counter>,
-    log: BTreeMap<Seq, (ProposalId, Stamp, Outcome)>,
+    log: BTreeMap<LogPosition, (ProposalId, Timestamp, Outcome)>,
     first: BTreeMap<ProposalId, Outcome>,
     /// Log position and time of each node.
-    position: BTreeMap<u64, (u64, Stamp)>,
+    position: BTreeMap<u64, (u64, Timestamp)>,
     /// Highest index that a client may have seen, in an acknowledgement or a read.
     visible: u64,
     violation: Option<String>,
@@ -172,13 +172,13 @@ impl Oracle {
     }
 
     /// Records that a node starts from a snapshot with this index and log time.
-    pub fn restored(&self, node: u64, index: Option<u64>, at: Stamp) {
+    pub fn restored(&self, node: u64, index: Option<u64>, at: Timestamp) {
         self.inner().position.insert(node, (index.unwrap_or_default(), at));
     }
 
     /// Checks a proposal that a node has applied.
-    pub fn applied(&self, node: u64, seq: Seq, id: ProposalId, at: Stamp, outcome: &Outcome) {
-        let index = seq.0 >> 16;
+    pub fn applied(&self, node: u64, log_position: LogPosition, id: ProposalId, at: Timestamp, outcome: &Outcome) {
+        let index = log_position.0 >> 16;
         let mut wrong = None;
         {
             let mut inner = self.inner();
@@ -189,15 +189,15 @@ impl Oracle {
                 wrong = Some(format!("node {node} went back in time from {then:?} to {at:?} at entry {index}"));
             }
             let now = (id, at, outcome.clone());
-            match inner.log.get(&seq) {
+            match inner.log.get(&log_position) {
                 Some(known) if *known != now => {
-                    wrong = Some(format!("node {node} did {now:?} at {seq:?}, another had done {known:?}"));
+                    wrong = Some(format!("node {node} did {now:?} at {log_position:?}, another had done {known:?}"));
                 }
                 Some(_) => {}
                 None => {
-                    inner.log.insert(seq, now);
+                    inner.log.insert(log_position, now);
                     // `Untimely` is not the final outcome: an earlier or later copy may have one.
-                    if *outcome != Outcome::Refused(Refusal::Untimely) {
+                    if *outcome != Outcome::Rejected(Rejection::Untimely) {
                         inner.first.entry(id).or_insert_with(|| outcome.clone());
                     }
                 }
@@ -212,7 +212,10 @@ impl Oracle {
     pub fn acknowledged(&self, index: u64, id: ProposalId, outcome: &Outcome) {
         self.made_visible(index);
         let inner = self.inner();
-        let written = inner.log.range(Seq::new(index, 0)..=Seq::new(index, u16::MAX)).any(|(_, known)| known.0 == id);
+        let written = inner
+            .log
+            .range(LogPosition::new(index, 0)..=LogPosition::new(index, u16::MAX))
+            .any(|(_, known)| known.0 == id);
         let first = inner.first.get(&id).cloned();
         drop(inner);
         if !written {

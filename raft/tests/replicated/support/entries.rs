@@ -2,7 +2,7 @@
 
 use openraft::{entry::RaftEntry, testing::log_id};
 use quorate_raft::{
-    Batch, Command, DocumentKey, Kind, Precondition, Proposal, ProposalId, RealmPath, Span, Stamp, Write,
+    Batch, Command, DocumentKey, DurationMs, Kind, Precondition, Proposal, ProposalId, RealmPath, Timestamp, Write,
     documents::{Change, WriteDocuments},
     store::{Entry, LogId, TypeConfig},
 };
@@ -25,8 +25,8 @@ pub fn document(n: u64, size: usize) -> Command {
 /// Returns an entry with these commands.
 pub fn normal(term: u64, index: u64, commands: Vec<Command>) -> Entry {
     let proposals = (0..).zip(commands);
-    let at = Stamp(1000 * index);
+    let at = Timestamp(1000 * index);
     let proposal =
-        |(n, command)| Proposal { id: ProposalId(u128::from(index) << 64 | n), deadline: at + Span(1), command };
+        |(n, command)| Proposal { id: ProposalId(u128::from(index) << 64 | n), deadline: at + DurationMs(1), command };
     Entry::new_normal(id(term, index), Batch { at, proposals: proposals.map(proposal).collect() })
 }

@@ -2,8 +2,8 @@
 //! everything for each outcome.
 
 use quorate_raft::{
-    Batch, Command, Document, DocumentKey, Documents, GrantId, Kind, Outcome, Proposal, ProposalId, RealmPath, Refusal,
-    Seq, Session, Sessions, Span, Stamp, State, TokenHash, TokenId, Write,
+    Batch, Command, Document, DocumentKey, Documents, DurationMs, GrantId, Kind, LogPosition, Outcome, Proposal,
+    ProposalId, RealmPath, Rejection, Session, Sessions, State, Timestamp, TokenHash, TokenId, Write,
     documents::{Change, Precondition, RemoveRealm, WriteDocuments},
     grant_sets::{AccessToken, Authorization, Code, NewAccess, NewToken, RedeemCode, StoredCode},
     limits::{CODE_MARGIN_MS, PROPOSAL_WINDOW_MS},
@@ -14,21 +14,21 @@ use quorate_raft::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-const WINDOW: Span = Span(PROPOSAL_WINDOW_MS);
+const WINDOW: DurationMs = DurationMs(PROPOSAL_WINDOW_MS);
 
 /// Whether a proposal has no effect: from its deadline on, and if the deadline is more than a window away.
-fn untimely(proposal: &Proposal, now: Stamp) -> bool {
+fn untimely(proposal: &Proposal, now: Timestamp) -> bool {
     proposal.command != Command::Tick && (now >= proposal.deadline || proposal.deadline.0 - now.0 > WINDOW.0)
 }
 
 /// Model of codes and access tokens.
 #[derive(Default)]
 pub struct PlainGrants {
-    pub now: Stamp,
+    pub now: Timestamp,
     /// Tokens, with the time until which each is remembered if it was revoked before it expired.
-    tokens: BTreeMap<TokenHash, (AccessToken, Option<Stamp>)>,
+    tokens: BTreeMap<TokenHash, (AccessToken, Option<Timestamp>)>,
     codes: BTreeMap<TokenHash, StoredCode>,
-    revoked: BTreeMap<GrantId, Stamp>,
+    revoked: BTreeMap<GrantId, Timestamp>,
 }
 
 impl PlainGrants {
@@ -39,7 +39,7 @@ impl PlainGrants {
         self.codes.retain(|_, code| now < code.forget);
         self.revoked.retain(|_, until| now < *until);
         let decide = |proposal: &Proposal| match untimely(proposal, now) {
-            true => Outcome::Refused(Refusal::Untimely),
+            true => Outcome::Rejected(Rejection::Untimely),
             false => self.decide(&proposal.command),
         };
         batch.proposals.iter().map(decide).collect()
@@ -50,31 +50,31 @@ impl PlainGrants {
         match command {
             Command::IssueAccess(issue) => match self.tokens.get(&issue.access.hash) {
                 Some((token, _)) => Outcome::Issued { issued: token.issued, expires: token.expires },
-                None if self.revoked.contains_key(&issue.grant) => Outcome::Refused(Refusal::Replayed),
+                None if self.revoked.contains_key(&issue.grant) => Outcome::Rejected(Rejection::Replayed),
                 None => self.store(issue.grant, &issue.access),
             },
             Command::IssueCode(issue) => {
                 let known = self.codes.contains_key(&issue.hash);
                 if !known && self.revoked.contains_key(&issue.authorization.grant) {
-                    return Outcome::Refused(Refusal::Replayed);
+                    return Outcome::Rejected(Rejection::Replayed);
                 }
-                let ttl = Span(issue.ttl.0.min(600_000));
+                let ttl = DurationMs(issue.ttl.0.min(600_000));
                 let expires = self.now + ttl;
                 let fresh = StoredCode {
                     authorization: issue.authorization.clone(),
                     expires,
-                    forget: (expires + Span(CODE_MARGIN_MS)).max(self.now + WINDOW),
+                    forget: (expires + DurationMs(CODE_MARGIN_MS)).max(self.now + WINDOW),
                     state: Code::Live,
                 };
                 let stored = self.codes.entry(issue.hash).or_insert(fresh);
-                Outcome::Issued { issued: Stamp(stored.expires.0.saturating_sub(ttl.0)), expires: stored.expires }
+                Outcome::Issued { issued: Timestamp(stored.expires.0.saturating_sub(ttl.0)), expires: stored.expires }
             }
             Command::RedeemCode(redeem) => self.redeem(redeem),
             Command::RevokeAccess(revoke) => match self.tokens.get_mut(&revoke.hash) {
-                None => Outcome::Refused(Refusal::UnknownToken),
+                None => Outcome::Rejected(Rejection::UnknownToken),
                 Some((token, revoked)) => {
                     if token.template.client != revoke.client || token.template.realm != revoke.realm {
-                        return Outcome::Refused(Refusal::OtherClient);
+                        return Outcome::Rejected(Rejection::OtherClient);
                     }
                     if self.now < token.expires {
                         revoked.get_or_insert(forget);
@@ -92,7 +92,7 @@ impl PlainGrants {
 
     fn redeem(&mut self, redeem: &RedeemCode) -> Outcome {
         let Some(code) = self.codes.get(&redeem.code).cloned() else {
-            return Outcome::Refused(Refusal::UnknownCode);
+            return Outcome::Rejected(Rejection::UnknownCode);
         };
         let authorization: &Authorization = &code.authorization;
         let (hash, ttl) = match &redeem.new_token {
@@ -100,7 +100,7 @@ impl PlainGrants {
             NewToken::ClientBased { jti, ttl } => (*jti, *ttl),
         };
         if authorization.client != redeem.client || authorization.realm != redeem.realm {
-            return Outcome::Refused(Refusal::OtherClient);
+            return Outcome::Rejected(Rejection::OtherClient);
         }
         match code.state {
             Code::Spent { issued_token, issued, expires } if issued_token == hash => {
@@ -108,12 +108,12 @@ impl PlainGrants {
             }
             Code::Spent { expires, .. } => {
                 self.revoke_family(authorization.grant, expires);
-                return Outcome::Refused(Refusal::Replayed);
+                return Outcome::Rejected(Rejection::Replayed);
             }
-            Code::Invalidated => return Outcome::Refused(Refusal::Replayed),
-            Code::Live if self.now >= code.expires => return Outcome::Refused(Refusal::Expired),
+            Code::Invalidated => return Outcome::Rejected(Rejection::Replayed),
+            Code::Live if self.now >= code.expires => return Outcome::Rejected(Rejection::Expired),
             Code::Live if self.revoked.contains_key(&authorization.grant) => {
-                return Outcome::Refused(Refusal::Replayed);
+                return Outcome::Rejected(Rejection::Replayed);
             }
             Code::Live => {}
         }
@@ -121,21 +121,21 @@ impl PlainGrants {
             Some(uri) => **uri != *authorization.redirect_uri,
             None => authorization.redirect_uri_sent,
         };
-        let refusal = if redirect_is_wrong {
-            Some(Refusal::OtherRedirect)
+        let rejection = if redirect_is_wrong {
+            Some(Rejection::OtherRedirect)
         } else if redeem.verifier == authorization.challenge {
             None
         } else if redeem.verifier.is_none() {
-            return Outcome::Refused(Refusal::MissingVerifier);
+            return Outcome::Rejected(Rejection::MissingVerifier);
         } else {
-            Some(Refusal::WrongVerifier)
+            Some(Rejection::WrongVerifier)
         };
-        if let Some(refusal) = refusal {
+        if let Some(rejection) = rejection {
             self.codes.insert(redeem.code, StoredCode { state: Code::Invalidated, ..code });
-            return Outcome::Refused(refusal);
+            return Outcome::Rejected(rejection);
         }
         if self.tokens.contains_key(&hash) {
-            return Outcome::Refused(Refusal::Replayed);
+            return Outcome::Rejected(Rejection::Replayed);
         }
         let (issued, expires) = (self.now, self.now + ttl);
         let grant = authorization.grant;
@@ -156,14 +156,14 @@ impl PlainGrants {
         Outcome::Issued { issued, expires }
     }
 
-    fn revoke_family(&mut self, grant: GrantId, until: Stamp) {
+    fn revoke_family(&mut self, grant: GrantId, until: Timestamp) {
         let (now, forget) = (self.now, self.now + WINDOW);
         let family = self.tokens.values_mut().filter(|(token, _)| token.id.grant == grant && now < token.expires);
         family.for_each(|(_, revoked)| {
             revoked.get_or_insert(forget);
         });
         let known = self.revoked.entry(grant).or_default();
-        *known = until.max(now + Span(600_000)).max(*known);
+        *known = until.max(now + DurationMs(600_000)).max(*known);
     }
 
     pub fn assert_same(&self, state: &State) {
@@ -189,7 +189,7 @@ impl PlainGrants {
         let codes = state.grants.iter().flat_map(|shard| shard.codes().iter());
         let codes: BTreeMap<TokenHash, StoredCode> = codes.map(|(hash, code)| (*hash, (**code).clone())).collect();
         assert_eq!(codes, self.codes, "codes");
-        let revoked: BTreeMap<GrantId, Stamp> = state
+        let revoked: BTreeMap<GrantId, Timestamp> = state
             .grants
             .iter()
             .flat_map(|shard| shard.revoked().iter())
@@ -207,29 +207,29 @@ pub struct PlainDocuments {
 }
 
 impl PlainDocuments {
-    pub fn apply(&mut self, index: u64, now: Stamp, batch: &Batch) -> Vec<Outcome> {
+    pub fn apply(&mut self, index: u64, now: Timestamp, batch: &Batch) -> Vec<Outcome> {
         let proposals = (0u16..).zip(&batch.proposals);
         proposals
             .map(|(position, proposal)| {
                 if untimely(proposal, now) {
-                    return Outcome::Refused(Refusal::Untimely);
+                    return Outcome::Rejected(Rejection::Untimely);
                 }
                 if let Some(first) = self.outcomes.get(&proposal.id) {
                     return first.clone();
                 }
-                let seq = Seq::new(index, position);
+                let log_position = LogPosition::new(index, position);
                 // All or nothing: work on a copy, and keep it only if everything succeeded.
                 let mut copy = self.documents.clone();
                 let outcome = match &proposal.command {
                     Command::WriteDocuments(WriteDocuments(writes)) => writes
                         .iter()
-                        .try_for_each(|write| put_or_delete(&mut copy, seq, write))
-                        .map(|()| Outcome::Written(vec![seq; writes.len()])),
+                        .try_for_each(|write| put_or_delete(&mut copy, log_position, write))
+                        .map(|()| Outcome::Written(vec![log_position; writes.len()])),
                     Command::DeleteRealm(realm) => {
-                        delete_realm(&mut copy, realm, Precondition::Any).map(|()| Outcome::Written(vec![seq]))
+                        delete_realm(&mut copy, realm, Precondition::Any).map(|()| Outcome::Written(vec![log_position]))
                     }
                     Command::RemoveRealm(RemoveRealm { realm, when }) => {
-                        delete_realm(&mut copy, realm, *when).map(|()| Outcome::Written(vec![seq]))
+                        delete_realm(&mut copy, realm, *when).map(|()| Outcome::Written(vec![log_position]))
                     }
                     other => panic!("not about documents: {other:?}"),
                 };
@@ -238,7 +238,7 @@ impl PlainDocuments {
                         self.documents = copy;
                         outcome
                     }
-                    Err(refusal) => Outcome::Refused(refusal),
+                    Err(rejection) => Outcome::Rejected(rejection),
                 };
                 self.outcomes.insert(proposal.id, outcome.clone());
                 outcome
@@ -257,19 +257,23 @@ fn realm_key(path: &RealmPath) -> DocumentKey {
     DocumentKey { realm: RealmPath::root(), kind: Kind::Realm, id: Arc::from(path.as_str()) }
 }
 
-fn put_or_delete(all: &mut BTreeMap<DocumentKey, Document>, seq: Seq, write: &Write) -> Result<(), Refusal> {
+fn put_or_delete(
+    all: &mut BTreeMap<DocumentKey, Document>,
+    log_position: LogPosition,
+    write: &Write,
+) -> Result<(), Rejection> {
     let key = &write.key;
     let stored = all.get(key);
     match write.when {
         Precondition::Any => {}
-        Precondition::Absent if stored.is_some() => return Err(Refusal::Exists(key.clone())),
+        Precondition::Absent if stored.is_some() => return Err(Rejection::Exists(key.clone())),
         Precondition::Absent => {}
-        Precondition::Present if stored.is_none() => return Err(Refusal::Missing(key.clone())),
+        Precondition::Present if stored.is_none() => return Err(Rejection::Missing(key.clone())),
         Precondition::Present => {}
         Precondition::Revision(revision) => match stored {
-            None => return Err(Refusal::Missing(key.clone())),
+            None => return Err(Rejection::Missing(key.clone())),
             Some(document) if document.revision != revision => {
-                return Err(Refusal::Stale { key: key.clone(), found: document.revision });
+                return Err(Rejection::Stale { key: key.clone(), found: document.revision });
             }
             Some(_) => {}
         },
@@ -277,7 +281,7 @@ fn put_or_delete(all: &mut BTreeMap<DocumentKey, Document>, seq: Seq, write: &Wr
     match &write.change {
         Change::Put { body, references, new_generation } => {
             if key.realm != RealmPath::root() && !all.contains_key(&realm_key(&key.realm)) {
-                return Err(Refusal::Dangling(realm_key(&key.realm)));
+                return Err(Rejection::Dangling(realm_key(&key.realm)));
             }
             let twin = |(other, _): &(&DocumentKey, &Document)| {
                 other.kind == Kind::Realm
@@ -288,28 +292,29 @@ fn put_or_delete(all: &mut BTreeMap<DocumentKey, Document>, seq: Seq, write: &Wr
                 && stored.is_none()
                 && let Some((twin, _)) = all.iter().find(twin)
             {
-                return Err(Refusal::Exists(twin.clone()));
+                return Err(Rejection::Exists(twin.clone()));
             }
             for target in references {
                 if target != key && !all.contains_key(target) {
-                    return Err(Refusal::Dangling(target.clone()));
+                    return Err(Rejection::Dangling(target.clone()));
                 }
             }
-            let fence = stored.filter(|_| !new_generation).map_or(seq, |document| document.fence);
-            let document = Document { body: body.clone(), revision: seq, fence, references: references.clone() };
+            let generation = stored.filter(|_| !new_generation).map_or(log_position, |document| document.generation);
+            let document =
+                Document { body: body.clone(), revision: log_position, generation, references: references.clone() };
             all.insert(key.clone(), document);
         }
         Change::Keep => {}
         Change::Unpack => unreachable!("random logs unpack nothing"),
         Change::Delete => {
             if stored.is_none() {
-                return Err(Refusal::Missing(key.clone()));
+                return Err(Rejection::Missing(key.clone()));
             }
             if key.kind == Kind::Realm {
-                return Err(Refusal::Protected(key.clone()));
+                return Err(Rejection::Protected(key.clone()));
             }
             if let Some((by, _)) = all.iter().find(|(by, other)| *by != key && other.references.contains(key)) {
-                return Err(Refusal::Referenced { key: key.clone(), by: by.clone() });
+                return Err(Rejection::Referenced { key: key.clone(), by: by.clone() });
             }
             all.remove(key);
         }
@@ -321,15 +326,15 @@ fn delete_realm(
     all: &mut BTreeMap<DocumentKey, Document>,
     realm: &RealmPath,
     when: Precondition,
-) -> Result<(), Refusal> {
+) -> Result<(), Rejection> {
     let key = realm_key(realm);
     let Some(stored) = all.get(&key) else {
-        return Err(Refusal::Missing(key));
+        return Err(Rejection::Missing(key));
     };
     match when {
-        Precondition::Absent => return Err(Refusal::Exists(key)),
+        Precondition::Absent => return Err(Rejection::Exists(key)),
         Precondition::Revision(revision) if stored.revision != revision => {
-            return Err(Refusal::Stale { key, found: stored.revision });
+            return Err(Rejection::Stale { key, found: stored.revision });
         }
         Precondition::Any | Precondition::Present | Precondition::Revision(_) => {}
     }
@@ -337,7 +342,7 @@ fn delete_realm(
     let child =
         all.keys().find(|key| key.realm == RealmPath::root() && key.kind == Kind::Realm && key.id.starts_with(&below));
     if let Some(child) = child {
-        return Err(Refusal::Referenced { key, by: child.clone() });
+        return Err(Rejection::Referenced { key, by: child.clone() });
     }
     all.retain(|other, _| *other != key && other.realm != *realm);
     Ok(())
@@ -346,11 +351,11 @@ fn delete_realm(
 /// Model of sessions.
 #[derive(Default)]
 pub struct PlainSessions {
-    pub now: Stamp,
+    pub now: Timestamp,
     live: BTreeMap<TokenHash, Session>,
     /// Ended sessions, with the time until which each is remembered.
-    ended: BTreeMap<TokenHash, (Session, Stamp)>,
-    outcomes: BTreeMap<ProposalId, (Outcome, Stamp)>,
+    ended: BTreeMap<TokenHash, (Session, Timestamp)>,
+    outcomes: BTreeMap<ProposalId, (Outcome, Timestamp)>,
 }
 
 impl PlainSessions {
@@ -359,8 +364,8 @@ impl PlainSessions {
         let outcomes = batch.proposals.iter().map(|proposal| {
             self.let_go();
             match untimely(proposal, self.now) {
-                true => Outcome::Refused(Refusal::Untimely),
-                false => self.decide(proposal).unwrap_or_else(Outcome::Refused),
+                true => Outcome::Rejected(Rejection::Untimely),
+                false => self.decide(proposal).unwrap_or_else(Outcome::Rejected),
             }
         });
         outcomes.collect()
@@ -381,7 +386,7 @@ impl PlainSessions {
         }
     }
 
-    fn decide(&mut self, proposal: &Proposal) -> Result<Outcome, Refusal> {
+    fn decide(&mut self, proposal: &Proposal) -> Result<Outcome, Rejection> {
         let issued = |session: &Session| Outcome::Issued { issued: session.created, expires: session.expires() };
         if let Command::CreateSession(CreateSession { hash, .. }) | Command::StartSession(StartSession { hash, .. }) =
             &proposal.command
@@ -392,13 +397,13 @@ impl PlainSessions {
         match &proposal.command {
             Command::CreateSession(create) => Ok(self.begin(create.hash, &create.data)),
             Command::TouchSession(TouchSession(hash)) => {
-                let session = self.live.get_mut(hash).ok_or(Refusal::UnknownSession)?;
+                let session = self.live.get_mut(hash).ok_or(Rejection::UnknownSession)?;
                 session.used = self.now;
                 Ok(issued(session))
             }
             Command::DestroySession(DestroySession(hash)) => {
                 if !self.ended.contains_key(hash) && !self.end(*hash) {
-                    return Err(Refusal::UnknownSession);
+                    return Err(Rejection::UnknownSession);
                 }
                 Ok(Outcome::Done)
             }
@@ -406,7 +411,7 @@ impl PlainSessions {
                 if let Some((first, _)) = self.outcomes.get(&proposal.id) {
                     return Ok(first.clone());
                 }
-                let outcome = self.decide_once(&proposal.command).unwrap_or_else(Outcome::Refused);
+                let outcome = self.decide_once(&proposal.command).unwrap_or_else(Outcome::Rejected);
                 if !matches!((&proposal.command, &outcome), (Command::StartSession(_), Outcome::Issued { .. })) {
                     self.outcomes.insert(proposal.id, (outcome.clone(), self.now + WINDOW));
                 }
@@ -416,12 +421,12 @@ impl PlainSessions {
         }
     }
 
-    fn decide_once(&mut self, command: &Command) -> Result<Outcome, Refusal> {
+    fn decide_once(&mut self, command: &Command) -> Result<Outcome, Rejection> {
         match command {
             Command::StartSession(StartSession { hash, data, quota, replaces }) => {
                 let same = |session: &Session| session.data.subject == data.subject;
                 if replaces.is_some_and(|former| !self.live.get(&former).is_some_and(same)) {
-                    return Err(Refusal::UnknownSession);
+                    return Err(Rejection::UnknownSession);
                 }
                 let mut others: Vec<(TokenHash, Session)> =
                     self.live.iter().map(|(hash, session)| (*hash, session.clone())).collect();
@@ -434,7 +439,7 @@ impl PlainSessions {
                     };
                     others.sort_by_key(key);
                     if others.len() >= limit && *exceeded == Exceeded::DenyAccess {
-                        return Err(Refusal::Quota);
+                        return Err(Rejection::Quota);
                     }
                     let all = *exceeded == Exceeded::DestroyAll && others.len() >= limit;
                     while !others.is_empty() && (all || others.len() >= limit) {
@@ -446,7 +451,7 @@ impl PlainSessions {
                 Ok(self.begin(*hash, data))
             }
             Command::UpdateSession(UpdateSession { hash, changes }) => {
-                let session = self.live.get_mut(hash).ok_or(Refusal::UnknownSession)?;
+                let session = self.live.get_mut(hash).ok_or(Rejection::UnknownSession)?;
                 let mut data = (*session.data).clone();
                 for (name, value) in changes {
                     data.properties.remove(name);
@@ -485,7 +490,7 @@ impl PlainSessions {
         let live: BTreeMap<TokenHash, Session> =
             sessions.live().iter().map(|(hash, session)| (*hash, (**session).clone())).collect();
         assert_eq!(live, self.live);
-        let ended: BTreeMap<TokenHash, (Session, Stamp)> =
+        let ended: BTreeMap<TokenHash, (Session, Timestamp)> =
             sessions.ended().iter().map(|(hash, (session, forget))| (*hash, ((**session).clone(), *forget))).collect();
         assert_eq!(ended, self.ended);
         for user in ["demo", "other", "nobody"] {

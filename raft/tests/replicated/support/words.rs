@@ -1,7 +1,8 @@
 //! Short functions for commands. Everything that is not relevant for a test has a default value.
 
 use quorate_raft::{
-    Challenge, ClientId, Command, DocumentKey, GrantId, Kind, OwnerId, RealmPath, Seq, Span, Stamp, TokenHash,
+    Challenge, ClientId, Command, DocumentKey, DurationMs, GrantId, Kind, LogPosition, OwnerId, RealmPath, Timestamp,
+    TokenHash,
     attempts::{ClearFailures, Count, NoteFailure},
     blacklist::{BlacklistJti, Spend},
     documents::{Change, Precondition, Write},
@@ -56,9 +57,9 @@ pub fn template(realm: &RealmPath, client: &str, owner: &str) -> Arc<Template> {
     Arc::new(Template {
         realm: realm.clone(),
         client: ClientId::from(client),
-        client_fence: Seq::new(1, 0),
+        client_generation: LogPosition::new(1, 0),
         owner: OwnerId::from(owner),
-        owner_fence: (client != owner).then_some(Seq::new(2, 0)),
+        owner_generation: (client != owner).then_some(LogPosition::new(2, 0)),
         scope: vec!["read".into()],
         grant_type: "client_credentials".into(),
         issuer: "http://am.test/am/oauth2/alpha".into(),
@@ -67,16 +68,16 @@ pub fn template(realm: &RealmPath, client: &str, owner: &str) -> Arc<Template> {
     })
 }
 
-pub fn new_access(name: &str, realm: &RealmPath, client: &str, owner: &str, ttl: Span) -> NewAccess {
+pub fn new_access(name: &str, realm: &RealmPath, client: &str, owner: &str, ttl: DurationMs) -> NewAccess {
     NewAccess { hash: hash(name), template: template(realm, client, owner), auth_time: 0, audit_counter: 1, ttl }
 }
 
-pub fn issue(name: &str, realm: &RealmPath, client: &str, ttl: Span) -> Command {
+pub fn issue(name: &str, realm: &RealmPath, client: &str, ttl: DurationMs) -> Command {
     issue_of(name, name, realm, client, ttl)
 }
 
 /// Returns the command to issue one of several tokens of a grant.
-pub fn issue_of(grant: &str, name: &str, realm: &RealmPath, client: &str, ttl: Span) -> Command {
+pub fn issue_of(grant: &str, name: &str, realm: &RealmPath, client: &str, ttl: DurationMs) -> Command {
     let access = new_access(name, realm, client, client, ttl);
     Command::IssueAccess(IssueAccess { hint: HINT, grant: family(grant), access })
 }
@@ -92,9 +93,9 @@ pub fn authorization(
     Arc::new(Authorization {
         realm: realm.clone(),
         client: ClientId::from(client),
-        client_fence: Seq::new(1, 0),
+        client_generation: LogPosition::new(1, 0),
         owner: OwnerId::from("demo"),
-        owner_fence: Seq::new(2, 0),
+        owner_generation: LogPosition::new(2, 0),
         scope: vec!["read".into()],
         issuer: "http://am.test/am/oauth2/alpha".into(),
         grant: family(grant),
@@ -109,7 +110,7 @@ pub fn authorization(
     })
 }
 
-pub fn code(name: &str, authorization: Arc<Authorization>, ttl: Span) -> Command {
+pub fn code(name: &str, authorization: Arc<Authorization>, ttl: DurationMs) -> Command {
     Command::IssueCode(IssueCode { hint: HINT, hash: hash(name), authorization, ttl })
 }
 
@@ -133,7 +134,7 @@ pub fn redeem(
 }
 
 /// Returns the first refresh token of the handle `name`. Its successors are `name.1`, `name.2` …
-pub fn new_refresh(name: &str, ttl: Option<Span>) -> NewRefresh {
+pub fn new_refresh(name: &str, ttl: Option<DurationMs>) -> NewRefresh {
     NewRefresh { handle: hash(name), token: hash(&format!("{name}.0")), ttl }
 }
 
@@ -150,8 +151,8 @@ pub fn refresh(
     token: &str,
     realm: &RealmPath,
     client: &str,
-    next: Option<Option<Span>>,
-    grace: Span,
+    next: Option<Option<DurationMs>>,
+    grace: DurationMs,
     new_token: NewToken,
 ) -> Command {
     let (name, count) = token.split_once('.').expect("a refresh token is name.number");
@@ -174,7 +175,7 @@ pub fn start_grant(
     new_token: NewToken,
     refresh: Option<NewRefresh>,
 ) -> Command {
-    let memory = Span::from_secs(300);
+    let memory = DurationMs::from_secs(300);
     Command::StartGrant(StartGrant { hint: HINT, once: hash(once), memory, authorization, new_token, refresh })
 }
 
@@ -182,11 +183,11 @@ pub fn device(name: &str, step: DeviceStep) -> Command {
     Command::Device(Device { hint: HINT, hash: hash(name), step })
 }
 
-pub fn open_device(name: &str, user_code: &str, client: &str, interval: Span, ttl: Span) -> Command {
+pub fn open_device(name: &str, user_code: &str, client: &str, interval: DurationMs, ttl: DurationMs) -> Command {
     let request = DeviceRequest {
         realm: alpha(),
         client: ClientId::from(client),
-        client_fence: Seq::new(1, 0),
+        client_generation: LogPosition::new(1, 0),
         details: "{}".into(),
         interval,
         ttl,
@@ -199,20 +200,20 @@ pub fn revoke(name: &str, realm: &RealmPath, client: &str) -> Command {
     Command::RevokeAccess(RevokeAccess { hint: HINT, hash: hash(name), client, realm })
 }
 
-pub fn revoke_grant(name: &str, until: Stamp) -> Command {
+pub fn revoke_grant(name: &str, until: Timestamp) -> Command {
     Command::RevokeGrant(RevokeGrant { hint: HINT, grant: family(name), until })
 }
 
-pub fn blacklist(jti: &str, until: Stamp) -> Command {
+pub fn blacklist(jti: &str, until: Timestamp) -> Command {
     Command::BlacklistJti(BlacklistJti { jti: hash(jti), until })
 }
 
-pub fn spend(name: &str, until: Stamp) -> Command {
+pub fn spend(name: &str, until: Timestamp) -> Command {
     Command::Spend(Spend { hash: hash(name), until })
 }
 
 /// Makes the command that issues a token depend on something that is used once.
-pub fn once(name: &str, until: Stamp, issue: Command) -> Command {
+pub fn once(name: &str, until: Timestamp, issue: Command) -> Command {
     let Command::IssueAccess(issue) = issue else { panic!("{} issues no token", issue.label()) };
     Command::IssueOnce(Spend { hash: hash(name), until }, issue)
 }
@@ -221,7 +222,7 @@ pub fn user(realm: &RealmPath, name: &str) -> DocumentKey {
     DocumentKey::new(realm, Kind::User, name)
 }
 
-pub fn login(name: &str, realm: &RealmPath, user: &str, max_life: Span, max_idle: Span) -> Command {
+pub fn login(name: &str, realm: &RealmPath, user: &str, max_life: DurationMs, max_idle: DurationMs) -> Command {
     Command::CreateSession(CreateSession { hash: hash(name), data: session(realm, user, max_life, max_idle) })
 }
 
@@ -230,11 +231,11 @@ pub fn start(name: &str, data: Arc<SessionData>, quota: Option<Quota>, replaces:
     Command::StartSession(StartSession { hash: hash(name), data, quota, replaces: replaces.map(hash) })
 }
 
-pub fn session(realm: &RealmPath, user: &str, max_life: Span, max_idle: Span) -> Arc<SessionData> {
+pub fn session(realm: &RealmPath, user: &str, max_life: DurationMs, max_idle: DurationMs) -> Arc<SessionData> {
     Arc::new(SessionData {
         realm: realm.clone(),
         subject: self::user(realm, user),
-        fence: Seq::new(2, 0),
+        generation: LogPosition::new(2, 0),
         name: user.into(),
         universal_id: format!("id={user},ou=user,o=alpha,ou=services,ou=am-config").into(),
         auth_level: 0,
@@ -254,7 +255,7 @@ pub fn update(name: &str, changes: &[&str]) -> Command {
 }
 
 /// Returns the command to count a failure under one key.
-pub fn fail(key: &str, limit: u32, window: Span, pause: Span) -> Command {
+pub fn fail(key: &str, limit: u32, window: DurationMs, pause: DurationMs) -> Command {
     Command::NoteFailure(NoteFailure(vec![Count { key: hash(key), limit, window, pause }]))
 }
 
@@ -265,7 +266,7 @@ pub fn pass(key: &str, other: Option<&str>) -> Command {
 }
 
 /// Returns the command to open a transaction that a user has to confirm with the session called `by`.
-pub fn open(name: &str, user: &str, by: &str, what: &str, life: Span) -> Command {
+pub fn open(name: &str, user: &str, by: &str, what: &str, life: DurationMs) -> Command {
     let data = TransactionData {
         realm: alpha(),
         subject: self::user(&alpha(), user),
@@ -283,7 +284,7 @@ pub fn transact(name: &str, step: Step) -> Command {
 }
 
 /// Returns the command to suspend a journey whose state has this size.
-pub fn suspend(name: &str, bytes: usize, life: Span) -> Command {
+pub fn suspend(name: &str, bytes: usize, life: DurationMs) -> Command {
     Command::Suspend(Suspend { hash: hash(name), state: vec![7; bytes].into(), life })
 }
 

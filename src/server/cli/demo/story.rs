@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::nodes::{Nodes, random};
 use super::shop::{self, Shop};
-use super::talk::{Answer, Call, Kept, Talk, millis};
+use super::talk::{Call, DemoResponse, Kept, Talk, millis};
 use super::{Broken, READY_WITHIN};
 
 /// Nodes of the tree `Example`, which every realm has, and the two end nodes of all trees.
@@ -450,7 +450,7 @@ impl Story<'_> {
         ]))
     }
 
-    async fn introspect(&mut self, node: u64, token: &str, client: &str) -> Result<Answer, Broken> {
+    async fn introspect(&mut self, node: u64, token: &str, client: &str) -> Result<DemoResponse, Broken> {
         let secret = self.secret_of(client)?;
         let call = Call::new(Method::POST, self.oauth2(node, "introspect")?).form([
             ("token", &self.talk.kept(token)?),
@@ -510,7 +510,7 @@ impl Story<'_> {
         self.talk.must(&format!("node {node} knows client {id}"), matches!(answer.status, 200 | 201))
     }
 
-    async fn create(&mut self, node: u64, kind: &Kind, body: Value) -> Result<Answer, Broken> {
+    async fn create(&mut self, node: u64, kind: &Kind, body: Value) -> Result<DemoResponse, Broken> {
         let path = format!("json/{}?_action=create", kind.collection);
         let call = self.admin(Method::POST, node, &path, kind.version)?.json(body).brief();
         let answer = self.talk.send(call).await?;
@@ -523,7 +523,7 @@ impl Story<'_> {
         Ok(call.header(COOKIE, self.talk.kept("ADMIN_SSO")?).header(ACCEPT, version))
     }
 
-    fn holds(&mut self, answer: &Answer, member: &str, expected: Value) {
+    fn holds(&mut self, answer: &DemoResponse, member: &str, expected: Value) {
         let found = answer.member(member);
         let held = answer.status == 200 && found == expected;
         let what =
@@ -531,7 +531,7 @@ impl Story<'_> {
         self.talk.check(&what, held);
     }
 
-    fn active_on(&mut self, node: u64, answer: &Answer, token: &str, active: bool) {
+    fn active_on(&mut self, node: u64, answer: &DemoResponse, token: &str, active: bool) {
         let held = answer.status == 200 && answer.member("active") == json!(active);
         self.talk.check(&format!("node {node}: {token} is {}active", if active { "" } else { "not " }), held);
     }

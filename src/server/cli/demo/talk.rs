@@ -88,7 +88,7 @@ impl Call {
 
 /// HTTP response.
 #[derive(Debug)]
-pub(super) struct Answer {
+pub(super) struct DemoResponse {
     pub(super) status: u16,
     /// `Null` if the body is not JSON.
     pub(super) body: Value,
@@ -96,7 +96,7 @@ pub(super) struct Answer {
     took: Duration,
 }
 
-impl Answer {
+impl DemoResponse {
     /// Returns a string member of the JSON body.
     pub(super) fn text(&self, member: &str) -> Option<&str> {
         self.body.get(member).and_then(Value::as_str)
@@ -158,7 +158,7 @@ impl Talk {
     }
 
     /// Sends a request. In verbose mode, prints it and its response.
-    pub(super) async fn send(&mut self, call: Call) -> Result<Answer, Broken> {
+    pub(super) async fn send(&mut self, call: Call) -> Result<DemoResponse, Broken> {
         if self.verbose {
             line!("\n{}", self.curl(&call));
         }
@@ -175,12 +175,12 @@ impl Talk {
     }
 
     /// Sends a request without printing it.
-    pub(super) async fn quietly(&self, call: Call) -> Result<Answer, Broken> {
+    pub(super) async fn quietly(&self, call: Call) -> Result<DemoResponse, Broken> {
         self.once(&call, TIMEOUT).await
     }
 
     /// Returns the response and the number of failed attempts before it.
-    async fn ask(&self, call: &Call) -> Result<(Answer, u32), Broken> {
+    async fn ask(&self, call: &Call) -> Result<(DemoResponse, u32), Broken> {
         let began = Instant::now();
         let mut in_vain = 0;
         loop {
@@ -198,17 +198,17 @@ impl Talk {
     }
 
     /// Sends a GET request without printing it, for polling.
-    pub(super) async fn probe(&self, url: &str) -> Result<Answer, Broken> {
+    pub(super) async fn probe(&self, url: &str) -> Result<DemoResponse, Broken> {
         self.once(&Call::new(Method::GET, url.to_owned()), PROBE_TIMEOUT).await
     }
 
-    async fn once(&self, call: &Call, timeout: Duration) -> Result<Answer, Broken> {
+    async fn once(&self, call: &Call, timeout: Duration) -> Result<DemoResponse, Broken> {
         let began = Instant::now();
         let response = self.client.send(call.method.clone(), &call.url, &call.headers, &call.body, timeout).await;
         let response = response.map_err(|cause| Broken::Request { request: call.url.clone(), cause })?;
         let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok()).map(str::to_owned);
         let body = serde_json::from_slice(response.body()).unwrap_or_default();
-        Ok(Answer { status: response.status().as_u16(), body, location, took: began.elapsed() })
+        Ok(DemoResponse { status: response.status().as_u16(), body, location, took: began.elapsed() })
     }
 
     /// Formats a request as a curl command, with line continuations as in AM's documentation.
@@ -260,7 +260,7 @@ impl Talk {
             .fold(text.to_owned(), |text, (name, value)| text.replace(value.as_str(), &format!("${name}")))
     }
 
-    fn show(&self, answer: &Answer, in_vain: u32, brief: bool) {
+    fn show(&self, answer: &DemoResponse, in_vain: u32, brief: bool) {
         let mut timing = format!("{} in {}", answer.status, millis(answer.took));
         if in_vain > 0 {
             timing.push_str(&format!(", after {in_vain} tries that found no leader"));
@@ -407,7 +407,7 @@ mod tests {
 
     #[test]
     fn a_code_is_found_in_a_redirect() {
-        let answer = Answer {
+        let answer = DemoResponse {
             status: 302,
             body: Value::Null,
             location: Some("https://rp/cb?code=a%2Bb&iss=x".into()),

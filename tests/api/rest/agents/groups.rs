@@ -5,7 +5,7 @@ use crate::support::{Response, TestServer};
 use proptest::prelude::*;
 use quorate_app::{identity::caller, testing::lookup_session};
 use quorate_oauth2::settings::client::Client;
-use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -25,14 +25,18 @@ fn inherited(value: Value) -> Value {
     json!({"inherited": true, "value": value})
 }
 
-/// Returns what the OAuth 2.0 endpoints see: scopes, status and fence of the client.
-fn effective(server: &TestServer, id: &str) -> (Vec<String>, bool, Seq) {
+/// Returns what the OAuth 2.0 endpoints see: scopes, status and generation of the client.
+fn effective(server: &TestServer, id: &str) -> (Vec<String>, bool, LogPosition) {
     let key = DocumentKey::new(&RealmPath::from("/alpha"), Kind::OAuth2Client, id);
     let entry = server.app.views().entry(&key).expect("stored");
-    let (client, fence) = Client::of(server.app.views(), &key.realm, &entry);
+    let (client, generation) = Client::of(server.app.views(), &key.realm, &entry);
     let account_state = caller::account_state(server.app.views(), &key, &entry);
-    assert_eq!((client.active, fence), (account_state.active, account_state.fence), "two readers, one answer");
-    (client.scopes.iter().map(ToString::to_string).collect(), account_state.active, fence)
+    assert_eq!(
+        (client.active, generation),
+        (account_state.active, account_state.generation),
+        "two readers, one answer"
+    );
+    (client.scopes.iter().map(ToString::to_string).collect(), account_state.active, generation)
 }
 
 #[actix_web::test]
@@ -256,8 +260,8 @@ async fn walk(steps: Vec<Step>) {
     client(&server, "c", json!({"coreOAuth2ClientConfig": start.body()})).await;
     // Group, whether the status is inherited, whether the scopes are inherited, own values.
     let mut own = (None::<usize>, false, false, start.clone());
-    let mut issued: BTreeSet<Seq> = BTreeSet::new();
-    let mut dead: BTreeSet<Seq> = BTreeSet::new();
+    let mut issued: BTreeSet<LogPosition> = BTreeSet::new();
+    let mut dead: BTreeSet<LogPosition> = BTreeSet::new();
     for step in steps {
         match step.clone() {
             Step::Group { which, active, scope } => {
@@ -291,19 +295,19 @@ async fn walk(steps: Vec<Step>) {
                 dead.extend(&issued);
             }
         }
-        let (scopes, active, fence) = effective(&server, "c");
+        let (scopes, active, generation) = effective(&server, "c");
         let (group, status, inherits_scopes, values) = &own;
         let from = |inherits: bool| group.filter(|_| inherits).map_or(values, |group| &groups[group]);
         assert_eq!((active, scopes), (from(*status).active, vec![from(*inherits_scopes).scope.clone()]), "{step:?}");
-        // Everything issued under a fence is valid exactly while the client is active under this fence.
+        // Everything issued under a generation is valid exactly while the client is active under this generation.
         for old in &issued {
-            if !(active && *old == fence) {
+            if !(active && *old == generation) {
                 dead.insert(*old);
             }
         }
-        assert!(!(active && dead.contains(&fence)), "{step:?}: what was dead lives again");
+        assert!(!(active && dead.contains(&generation)), "{step:?}: what was dead lives again");
         if active {
-            issued.insert(fence);
+            issued.insert(generation);
         }
     }
 }

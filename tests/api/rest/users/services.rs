@@ -4,7 +4,7 @@ use quorate_app::{
     testing::lookup_session,
 };
 use quorate_crest::Object;
-use quorate_raft::{DocumentKey, Kind, RealmPath, Span};
+use quorate_raft::{DocumentKey, DurationMs, Kind, RealmPath};
 use serde_json::{Value, json};
 
 const OF_DEMO: &str = "/realms/root/users/demo/services";
@@ -18,7 +18,7 @@ async fn setup() -> (TestServer, String) {
     (server, demo)
 }
 
-fn new(server: &TestServer, max_life: Option<Span>) -> New {
+fn new(server: &TestServer, max_life: Option<DurationMs>) -> New {
     let root = RealmPath::root();
     let entry = server.app.document(&root, Kind::User, "demo").expect("a user");
     New {
@@ -38,7 +38,7 @@ fn new(server: &TestServer, max_life: Option<Span>) -> New {
 /// Returns maximum lifetime and idle time, in minutes, of a new session for which a node requests 45 minutes.
 async fn limits(server: &TestServer) -> (u64, u64) {
     let token =
-        sessions::start(&server.app, new(server, Some(Span::from_secs(45 * 60)))).await.expect("starts").reveal();
+        sessions::start(&server.app, new(server, Some(DurationMs::from_secs(45 * 60)))).await.expect("starts").reveal();
     let caller = lookup_session(&server.app, &token).expect("lives");
     let data = &caller.session.data;
     (data.max_life.0 / 60_000, data.max_idle.0 / 60_000)

@@ -215,7 +215,7 @@ async fn realms_use_only_servers_that_the_configuration_allows() {
     let public = Server { host: "ldap.example.com".into(), port: 389 };
     let settings = DirectorySettings::default();
     assert_eq!(settings.reach(&public, Security::Plain), None);
-    assert_eq!(settings.reach(&public, Security::StartTls), Some(Reach::Public));
+    assert_eq!(settings.reach(&public, Security::StartTls), Some(EgressPolicy::Public));
 }
 
 #[actix_web::test]

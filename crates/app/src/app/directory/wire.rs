@@ -10,7 +10,7 @@ use super::{Security, Server, ServerFailure, ber};
 use crate::app::web_client::open;
 use bytes::BytesMut;
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, StdStream};
-use quorate_base::text::reach::Reach;
+use quorate_base::text::egress::EgressPolicy;
 use rustls_pki_types::ServerName;
 use std::{io, time::Duration};
 use tokio::{
@@ -33,7 +33,7 @@ const START_TLS: &[u8] = b"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.
 pub(super) async fn connect(
     server: &Server,
     security: Security,
-    reach: Option<Reach>,
+    reach: Option<EgressPolicy>,
     tls: &TlsConnector,
 ) -> Result<Ldap, ServerFailure> {
     let host = server.host.trim_matches(['[', ']']);

@@ -36,8 +36,8 @@ pub struct Content<'c> {
     pub is_html: bool,
 }
 
-/// Letter, ready to be sent. Deliberately without `Debug`.
-pub struct Letter {
+/// Mail message, ready to be sent. Deliberately without `Debug`.
+pub struct MailMessage {
     pub(super) envelope: Envelope,
     pub(super) message: Vec<u8>,
 }
@@ -68,7 +68,7 @@ pub fn is_sender(text: &str) -> bool {
     mailbox(text).is_some()
 }
 
-impl Letter {
+impl MailMessage {
     /// Returns the domain of the sender, with which this server introduces itself.
     pub(super) fn domain(&self) -> &str {
         self.envelope.from().map(Address::domain).filter(|domain| domain.is_ascii()).unwrap_or("localhost")
@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     fn written(from: &str, to: &str, subject: &str, text: &str) -> Result<String, Failure> {
-        let letter = Letter::write(Content { from, to, subject, text, is_html: false })?;
+        let letter = MailMessage::write(Content { from, to, subject, text, is_html: false })?;
         Ok(String::from_utf8(letter.message).expect("ASCII"))
     }
 

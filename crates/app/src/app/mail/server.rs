@@ -10,7 +10,7 @@ use lettre::transport::smtp::{
     client::AsyncSmtpConnection,
     extension::ClientId,
 };
-use quorate_base::text::reach::Reach;
+use quorate_base::text::egress::EgressPolicy;
 use rustls_pki_types::ServerName;
 use std::{io, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
@@ -73,7 +73,7 @@ impl Server {
     /// which this server introduces itself (RFC 5321 §4.1.1.1).
     pub(super) async fn connect(
         &self,
-        reach: Reach,
+        reach: EgressPolicy,
         tls: &TlsConnector,
         hello: &str,
     ) -> Result<AsyncSmtpConnection, Failure> {
@@ -105,7 +105,7 @@ impl Server {
 }
 
 /// Connects to the first address of a host that is within `reach` and accepts.
-async fn open(host: &str, port: u16, reach: Reach) -> Result<TcpStream, Failure> {
+async fn open(host: &str, port: u16, reach: EgressPolicy) -> Result<TcpStream, Failure> {
     let unreachable = |error: io::Error| Failure::Unreachable(error.to_string());
     let mut last = Failure::NotAllowed;
     for address in addresses(host, port, reach).await.map_err(unreachable)? {

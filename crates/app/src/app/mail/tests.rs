@@ -7,10 +7,10 @@ use super::{
 use crate::testing::{certificate, mailer_settings};
 use tokio::net::TcpSocket;
 
-fn letter() -> Letter {
+fn letter() -> MailMessage {
     let content =
         Content { from: "us@example.com", to: "you@example.com", subject: "Hello", text: "A\n.\nB", is_html: false };
-    Letter::write(content).expect("a letter")
+    MailMessage::write(content).expect("a letter")
 }
 
 fn server(port: u16, security: Security) -> Server {

@@ -14,14 +14,14 @@ use std::{
 };
 
 /// Accepted writes of a trial, in their order, and the documents before the first.
-pub struct TrialWrites {
+pub struct StagingWrites {
     base: Documents,
     accepted: Mutex<Vec<Write>>,
     /// Number of writes before the latest request.
     latest: AtomicUsize,
 }
 
-impl TrialWrites {
+impl StagingWrites {
     pub(super) fn on(base: Documents) -> Self {
         Self { base, accepted: Mutex::default(), latest: AtomicUsize::new(0) }
     }

@@ -6,7 +6,7 @@ use hyper_util::{
     client::legacy::connect::{Connected, Connection},
     rt::TokioIo,
 };
-use quorate_base::text::reach::Reach;
+use quorate_base::text::egress::EgressPolicy;
 use rustls_pki_types::ServerName;
 use std::{
     io,
@@ -34,7 +34,7 @@ pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 #[derive(Clone)]
 pub(super) struct Connector {
     pub(super) tls: TlsConnector,
-    pub(super) reach: Reach,
+    pub(super) reach: EgressPolicy,
     /// Error message for a host that has no address within `reach`.
     pub(super) blocked_message: &'static str,
     pub(super) connect_timeout: Duration,
@@ -83,7 +83,7 @@ impl Connector {
 ///
 /// # Errors
 /// If the name cannot be resolved, or no address accepts within 3 seconds; `blocked_message` if none is within `reach`.
-pub async fn open(host: &str, port: u16, reach: Reach, blocked_message: &str) -> io::Result<TcpStream> {
+pub async fn open(host: &str, port: u16, reach: EgressPolicy, blocked_message: &str) -> io::Result<TcpStream> {
     connect_first(addresses(host, port, reach).await?, CONNECT_TIMEOUT, blocked_message).await
 }
 
@@ -105,7 +105,7 @@ async fn connect_first(allowed: Vec<SocketAddr>, limit: Duration, blocked_messag
 ///
 /// # Errors
 /// If the name cannot be resolved.
-pub async fn addresses(host: &str, port: u16, reach: Reach) -> io::Result<Vec<SocketAddr>> {
+pub async fn addresses(host: &str, port: u16, reach: EgressPolicy) -> io::Result<Vec<SocketAddr>> {
     let reaches = |address: IpAddr| reach.allows(address) && (reach.allows_own_addresses() || !is_own(address));
     Ok(lookup_host((host, port)).await?.filter(|address| reaches(address.ip())).collect())
 }

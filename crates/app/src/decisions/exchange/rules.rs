@@ -1,11 +1,11 @@
 //! Rules as a JSON document, checked when it was written.
 
 use super::{Backend, Exchange};
-use quorate_policy::exchange::{Error, Terms, rules::Rules};
+use quorate_policy::exchange::{Error, Terms, rules::ExchangeRules};
 
 /// The compiled rules, or the reason why there are none.
 #[derive(Debug)]
-pub struct Document(pub Result<Rules, String>);
+pub struct Document(pub Result<ExchangeRules, String>);
 
 impl Backend for Document {
     const NAME: &'static str = "rules";

@@ -93,7 +93,7 @@ pub struct Forwarding {
 
 /// Returns the client certificate of a request; `None` if there is none.
 pub fn of(app: &AppState, http: &HttpRequest, forwarding: Option<&Forwarding>) -> Option<Certificate> {
-    if !app.guard().trusts(http.peer_addr()?.ip()) {
+    if !app.login_limits().trusts(http.peer_addr()?.ip()) {
         return http.conn_data::<Certificate>().cloned();
     }
     let Forwarding { header, format } = forwarding?;
@@ -112,14 +112,15 @@ pub fn of(app: &AppState, http: &HttpRequest, forwarding: Option<&Forwarding>) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{app::login_limits::Guard, testing};
+    use crate::{app::login_limits::LoginLimits, testing};
     use actix_web::test::TestRequest;
     use rcgen::generate_simple_self_signed;
 
     #[actix_web::test]
     async fn a_header_counts_if_one_trusted_proxy_wrote_it() {
         let trusted = ["10.0.0.0/8".parse().expect("a network")].to_vec();
-        let (app, _) = testing::app_with_limits(Guard { trusted_proxies: trusted, ..Guard::default() }).await;
+        let (app, _) =
+            testing::app_with_limits(LoginLimits { trusted_proxies: trusted, ..LoginLimits::default() }).await;
         let [own, other] =
             ["own", "other"].map(|name| generate_simple_self_signed([name.to_owned()]).expect("signs").cert);
         let (pem, base64) = (percent::encode(&own.pem()), STANDARD.encode(own.der()));

@@ -16,7 +16,7 @@
 
 use super::forwarded;
 use crate::{
-    app::{AppState, login_limits::Guard},
+    app::{AppState, login_limits::LoginLimits},
     audit::context::Client,
 };
 use actix_web::{
@@ -41,7 +41,7 @@ const MAX_AGENT_BYTES: usize = 256;
 
 /// Reads a list from its end as long as the addresses are trusted proxies. Returns the client and the number of trusted
 /// proxies between it and this server.
-fn follow(guard: &Guard, peer: Client, hops: impl Iterator<Item = Option<Client>>) -> (Client, usize) {
+fn follow(guard: &LoginLimits, peer: Client, hops: impl Iterator<Item = Option<Client>>) -> (Client, usize) {
     let (mut believed, mut proxies) = (peer, 1);
     for hop in hops {
         match hop {
@@ -57,7 +57,7 @@ fn follow(guard: &Guard, peer: Client, hops: impl Iterator<Item = Option<Client>
 }
 
 /// Runs [`follow`] on the header that has precedence.
-fn follow_headers(guard: &Guard, peer: Client, headers: &HeaderMap) -> (Client, usize) {
+fn follow_headers(guard: &LoginLimits, peer: Client, headers: &HeaderMap) -> (Client, usize) {
     match headers.contains_key(X_FORWARDED_FOR) {
         true => follow(guard, peer, x_forwarded_for(headers)),
         false => follow(guard, peer, forwarded_for(headers)),
@@ -89,7 +89,7 @@ pub struct Visitor {
 
 impl Visitor {
     /// Returns the sender of a request with these headers over a connection from `peer`.
-    pub fn of(guard: &Guard, peer: SocketAddr, headers: &HeaderMap) -> Self {
+    pub fn of(guard: &LoginLimits, peer: SocketAddr, headers: &HeaderMap) -> Self {
         let peer = Client::from(peer);
         let agent = headers.get(USER_AGENT).map(|agent| agent.as_bytes()).unwrap_or_default();
         let agent = agent.get(..MAX_AGENT_BYTES).unwrap_or(agent).into();
@@ -149,7 +149,7 @@ pub async fn scope<F: Future>(visitor: Option<Arc<Visitor>>, future: F) -> F::Ou
 pub fn arrived(request: &ServiceRequest) -> Option<Arc<Visitor>> {
     let peer = request.request().peer_addr()?;
     let app = request.app_data::<web::Data<AppState>>()?;
-    let guard = app.guard();
+    let guard = app.login_limits();
     let headers = request.headers();
     if [X_FORWARDED_FOR, FORWARDED, VIA].iter().any(|name| headers.contains_key(name)) {
         report(guard, peer.ip().to_canonical());
@@ -158,7 +158,7 @@ pub fn arrived(request: &ServiceRequest) -> Option<Arc<Visitor>> {
 }
 
 /// Counts a request with forwarding headers from an untrusted address, and logs the first one per address.
-fn report(guard: &Guard, peer: IpAddr) {
+fn report(guard: &LoginLimits, peer: IpAddr) {
     static REPORTED: Mutex<Vec<IpAddr>> = Mutex::new(Vec::new());
     if guard.trusts(peer) {
         return;
@@ -185,12 +185,12 @@ fn is_news(reported: &mut Vec<IpAddr>, address: IpAddr) -> bool {
 
 /// Returns the client address of a request; `None` without a connection.
 pub fn client(app: &AppState, request: &HttpRequest) -> Option<Client> {
-    Some(Visitor::of(app.guard(), request.peer_addr()?, request.headers()).client)
+    Some(Visitor::of(app.login_limits(), request.peer_addr()?, request.headers()).client)
 }
 
 /// Returns the number of trusted proxies that a request passed; `None` if it does not come from a trusted proxy.
 pub fn proxies(app: &AppState, request: &HttpRequest) -> Option<usize> {
-    let guard = app.guard();
+    let guard = app.login_limits();
     let peer = request.peer_addr().filter(|peer| guard.trusts(peer.ip()))?;
     let (_, proxies) = follow_headers(guard, peer.into(), request.headers());
     Some(proxies)

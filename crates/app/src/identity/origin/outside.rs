@@ -67,7 +67,7 @@ pub fn host(app: &AppState, request: &HttpRequest) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{app::login_limits::Guard, testing};
+    use crate::{app::login_limits::LoginLimits, testing};
     use actix_web::test::TestRequest;
     use std::net::SocketAddr;
 
@@ -77,7 +77,8 @@ mod tests {
     #[actix_web::test]
     async fn the_proxy_that_the_user_talked_to_counts() {
         let trusted = ["10.0.0.0/8".parse().expect("a network")].to_vec();
-        let (app, _) = testing::app_with_limits(Guard { trusted_proxies: trusted, ..Guard::default() }).await;
+        let (app, _) =
+            testing::app_with_limits(LoginLimits { trusted_proxies: trusted, ..LoginLimits::default() }).await;
         let rows: &[Row<'_>] = &[
             ("10.0.0.1", &[("X-Forwarded-Proto", "https")], true, "node"),
             (

@@ -28,7 +28,7 @@ impl TransactionId {
         if let Some(known) = request.extensions().get::<Self>() {
             return known.clone();
         }
-        let trusted = request.app_data::<Data<AppState>>().is_some_and(|app| app.front().trust_transaction_ids);
+        let trusted = request.app_data::<Data<AppState>>().is_some_and(|app| app.site().trust_transaction_ids);
         let sent = request.headers().get(&HEADER).and_then(|value| value.to_str().ok()).filter(|_| trusted);
         let id = match sent.filter(|id| is_id(id)) {
             Some(id) => Self(id.into()),

@@ -1,15 +1,15 @@
 //! Client-based sessions: the token contains the session itself, signed and then encrypted (AM's defaults `HS256` and
 //! `DIRECT`).
 //!
-//! | source         | requirement                                        | here                                          |
-//! |----------------|----------------------------------------------------|-----------------------------------------------|
-//! | AM             | `<id>.*<extension>.*<JWT>`, extension type `JWT`   | [`seal`], [`looks_like`]                      |
-//! | RFC 7516 §7.1  | compact serialization, `dir` and `A256GCM`         | [`encrypted_jwt`]                             |
-//! | RFC 7519 §11.2 | signed, then encrypted                             | [`seal`], [`open`]                            |
-//! | RFC 8725 §3.12 | no other token is accepted as a session            | `typ` in the claims; separate key             |
-//! | AM             | amAdmin always has a server-side session           | [`super::start`], [`crate::identity::caller`] |
-//! | G3             | logout and the fence of the subject end it at once | [`SessionLife`], [`crate::identity::caller`]  |
-//! | AM             | ending all sessions of a subject includes it       | [`ending_all`]                                |
+//! | source         | requirement                                             | here                                          |
+//! |----------------|---------------------------------------------------------|-----------------------------------------------|
+//! | AM             | `<id>.*<extension>.*<JWT>`, extension type `JWT`        | [`seal`], [`looks_like`]                      |
+//! | RFC 7516 §7.1  | compact serialization, `dir` and `A256GCM`              | [`encrypted_jwt`]                             |
+//! | RFC 7519 §11.2 | signed, then encrypted                                  | [`seal`], [`open`]                            |
+//! | RFC 8725 §3.12 | no other token is accepted as a session                 | `typ` in the claims; separate key             |
+//! | AM             | amAdmin always has a server-side session                | [`super::start`], [`crate::identity::caller`] |
+//! | G3             | logout and the generation of the subject end it at once | [`SessionLife`], [`crate::identity::caller`]  |
+//! | AM             | ending all sessions of a subject includes it            | [`ending_all`]                                |
 //!
 //! The signature uses the cluster's `HS256` key. The encryption key is derived from it, so both rotate together. A
 //! session that does not fit into a cookie is stored in the cluster instead.
@@ -26,7 +26,7 @@ use quorate_crypto::{
     secrets::{self, HandleKind},
 };
 use quorate_raft::{
-    Command, DocumentKey, Session, SessionData, Span, Stamp, TokenHash, blacklist::BlacklistJti,
+    Command, DocumentKey, DurationMs, Session, SessionData, Timestamp, TokenHash, blacklist::BlacklistJti,
     sessions::CreateSession,
 };
 use serde::{Deserialize, Serialize};
@@ -38,10 +38,10 @@ pub const MAX_BYTES: usize = 3800;
 
 /// Maximum lifetime of a client-based session. Longer sessions are stored in the cluster. This limits how long the end
 /// of all sessions of a user must be remembered.
-const MAX_LIFE: Span = Span::from_secs(400 * 24 * 60 * 60);
+const MAX_LIFE: DurationMs = DurationMs::from_secs(400 * 24 * 60 * 60);
 
 /// Time that the end of a session is remembered beyond its expiry. Allows for clock differences.
-const PURGE_DELAY: Span = Span::from_secs(300);
+const PURGE_DELAY: DurationMs = DurationMs::from_secs(300);
 
 /// Property that marks the stored copy of a session: see [`store_copy`].
 pub(super) const COPY: &str = "am.protected.clientBasedUntil";
@@ -72,7 +72,7 @@ pub fn looks_like(token: &str) -> bool {
 ///
 /// # Errors
 /// [`KeyError`] if this node has no usable keys.
-pub fn seal(app: &AppState, data: &SessionData, created: Stamp) -> Result<Option<String>, KeyError> {
+pub fn seal(app: &AppState, data: &SessionData, created: Timestamp) -> Result<Option<String>, KeyError> {
     let ring = app.ring()?;
     let key = keys::signing_key(&ring, Algorithm::HS256)?;
     let jti = URL_SAFE_NO_PAD.encode(host::random::<20>());
@@ -88,7 +88,7 @@ pub fn open(app: &AppState, token: &str) -> Option<(TokenHash, Arc<Session>)> {
     let ring = app.ring().ok()?;
     let jws = encrypted_jwt::decrypt(&ring, LABEL, jwe)?;
     let claims = Claims::deserialize(keys::verify(&ring, &jws)?).ok()?;
-    let created = Stamp(claims.created);
+    let created = Timestamp(claims.created);
     let session = Session { data: Arc::new(claims.data), created, used: created };
     (claims.typ == TYP).then(|| (secrets::hash(HandleKind::Session, &claims.jti), Arc::new(session)))
 }
@@ -97,9 +97,9 @@ pub fn open(app: &AppState, token: &str) -> Option<(TokenHash, Arc<Session>)> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SessionLife {
     /// Start, in log time.
-    pub created: Stamp,
+    pub created: Timestamp,
     /// End of its lifetime.
-    pub expires: Stamp,
+    pub expires: Timestamp,
     /// Blacklist key for ending all sessions of its subject.
     pub subject: TokenHash,
 }
@@ -112,15 +112,15 @@ impl SessionLife {
     }
 
     /// Returns the time until which an early end of the session must be remembered.
-    pub fn remembered_until(self) -> Stamp {
+    pub fn remembered_until(self) -> Timestamp {
         self.expires + PURGE_DELAY
     }
 
     /// Whether the session with this key has expired or was ended: alone, with all of its subject, or by another one.
     pub fn has_ended(self, app: &AppState, hash: &TokenHash) -> bool {
         let view = app.views().blacklist.pin();
-        let by_then = |until: &Stamp| self.created + MAX_LIFE <= *until;
-        let by_another = |until: &Stamp| by_then(until) && !view.contains_key(&derived("spared", hash, *until));
+        let by_then = |until: &Timestamp| self.created + MAX_LIFE <= *until;
+        let by_another = |until: &Timestamp| by_then(until) && !view.contains_key(&derived("spared", hash, *until));
         self.expires <= app.views().now()
             || view.contains_key(hash)
             || view.get(&self.subject).is_some_and(by_then)
@@ -129,7 +129,7 @@ impl SessionLife {
 }
 
 /// Returns the blacklist entry that ends all sessions of a subject that started at or before `mark`.
-pub fn ending_all(subject: &DocumentKey, mark: Stamp) -> BlacklistJti {
+pub fn ending_all(subject: &DocumentKey, mark: Timestamp) -> BlacklistJti {
     BlacklistJti { jti: all_of(subject), until: mark + MAX_LIFE }
 }
 
@@ -141,10 +141,10 @@ fn all_of(DocumentKey { realm, kind, id }: &DocumentKey) -> TokenHash {
 
 /// Returns the blacklist key for ending all sessions of a subject but one.
 fn others_of(subject: &TokenHash) -> TokenHash {
-    derived("others of", subject, Stamp(0))
+    derived("others of", subject, Timestamp(0))
 }
 
-fn derived(purpose: &str, key: &TokenHash, at: Stamp) -> TokenHash {
+fn derived(purpose: &str, key: &TokenHash, at: Timestamp) -> TokenHash {
     secrets::hash(HandleKind::Session, &format!(" {purpose} {} {}", URL_SAFE_NO_PAD.encode(key.0), at.0))
 }
 
@@ -159,7 +159,7 @@ pub(super) async fn end_others(app: &AppState, owner: &Caller) -> Result<(), Una
     {
         return Err(Unavailable::Unknown);
     }
-    let until = (app.views().log_time() + MAX_LIFE).max(former + Span(1));
+    let until = (app.views().log_time() + MAX_LIFE).max(former + DurationMs(1));
     let spared = BlacklistJti { jti: derived("spared", &owner.hash, until), until: life.remembered_until() };
     commit(app, Command::BlacklistJti(spared)).await?;
     set_mark(app, BlacklistJti { jti, until }, &owner.session.data.subject, Some(owner.hash)).await
@@ -174,7 +174,7 @@ pub async fn store_copy(app: &AppState, owner: &Caller) -> Result<(), Unavailabl
         return Ok(());
     }
     let life = SessionLife::of(&owner.session);
-    let left = Span(life.expires.0.saturating_sub(app.views().now().0));
+    let left = DurationMs(life.expires.0.saturating_sub(app.views().now().0));
     let mut data = SessionData { max_life: left, max_idle: left, ..SessionData::clone(&owner.session.data) };
     data.properties.insert(COPY.into(), life.remembered_until().0.to_string().into());
     commit(app, Command::CreateSession(CreateSession { hash: owner.hash, data: Arc::new(data) })).await?;
@@ -185,8 +185,8 @@ pub async fn store_copy(app: &AppState, owner: &Caller) -> Result<(), Unavailabl
 }
 
 /// Returns [`SessionLife::remembered_until`] if the stored session with this key is a copy.
-pub(super) fn original_until(app: &AppState, hash: &TokenHash) -> Option<Stamp> {
-    app.views().session(hash)?.data.properties.get(COPY)?.parse().ok().map(Stamp)
+pub(super) fn original_until(app: &AppState, hash: &TokenHash) -> Option<Timestamp> {
+    app.views().session(hash)?.data.properties.get(COPY)?.parse().ok().map(Timestamp)
 }
 
 /// Returns `<id>.*<extension>.*`. It is not used for lookups; it tells clients the type of the token.

@@ -31,7 +31,7 @@ const BALANCER: (&str, &str) = ("amlbcookie", "01");
 
 /// Returns the cookies that set a session token.
 pub fn grant(app: &AppState, request: &HttpRequest, token: &str) -> Vec<Cookie<'static>> {
-    let front = app.front();
+    let front = app.site();
     let mut cookies = cookie(app, request, &front.cookie_name, token);
     cookies.extend(cookie(app, request, BALANCER.0, BALANCER.1));
     cookies.extend(browser_state::changed(app, request));
@@ -40,7 +40,7 @@ pub fn grant(app: &AppState, request: &HttpRequest, token: &str) -> Vec<Cookie<'
 
 /// Whether cookies in the response to `request` have the attribute `Secure`.
 pub fn is_secure(app: &AppState, request: &HttpRequest) -> bool {
-    match app.front().cookie_secure {
+    match app.site().cookie_secure {
         CookieSecure::Always => true,
         CookieSecure::Never => false,
         CookieSecure::Auto => outside::is_secure(app, request),
@@ -50,7 +50,7 @@ pub fn is_secure(app: &AppState, request: &HttpRequest) -> bool {
 /// Returns the cookies that delete the session token. This includes a cookie for the host alone, which a browser may
 /// have from before `cookieDomains` was configured.
 pub fn withdraw(app: &AppState, request: &HttpRequest) -> Vec<Cookie<'static>> {
-    let name = &app.front().cookie_name;
+    let name = &app.site().cookie_name;
     let mut cookies = cookie(app, request, name, "");
     if cookies.iter().all(|cookie| cookie.domain().is_some()) {
         cookies.push(plain(app, request, name, ""));
@@ -96,7 +96,7 @@ pub fn amend(request: &HttpRequest, response: &mut HttpResponse) {
 fn plain(app: &AppState, request: &HttpRequest, name: &str, value: &str) -> Cookie<'static> {
     let mut cookie = Cookie::build(name.to_owned(), value.to_owned());
     cookie = cookie.path("/").http_only(true).secure(is_secure(app, request));
-    if let Some(same_site) = app.front().cookie_same_site {
+    if let Some(same_site) = app.site().cookie_same_site {
         cookie = cookie.same_site(same_site);
     }
     cookie.finish()
@@ -128,7 +128,7 @@ fn is_within(host: &str, domain: &str) -> bool {
 mod tests {
     use super::*;
     use crate::{
-        app::{login_limits::Guard, put, site::SiteSettings},
+        app::{login_limits::LoginLimits, put, site::SiteSettings},
         testing::{app_with, site_settings},
     };
     use actix_web::test::TestRequest;
@@ -137,7 +137,8 @@ mod tests {
 
     /// App that trusts the proxy at 10.0.0.1.
     async fn behind_proxy(cookie_secure: CookieSecure) -> AppState {
-        let guard = Guard { trusted_proxies: vec!["10.0.0.1/32".parse().expect("a network")], ..Guard::default() };
+        let guard =
+            LoginLimits { trusted_proxies: vec!["10.0.0.1/32".parse().expect("a network")], ..LoginLimits::default() };
         app_with(guard, SiteSettings { cookie_secure, ..site_settings() }).await.0
     }
 

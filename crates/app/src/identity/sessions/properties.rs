@@ -102,7 +102,7 @@ pub fn all(session: &Session) -> BTreeMap<String, String> {
 mod tests {
     use super::*;
     use crate::state::principal::universal_id;
-    use quorate_raft::{DocumentKey, Kind, RealmPath, Seq, SessionData, Span, Stamp};
+    use quorate_raft::{DocumentKey, DurationMs, Kind, LogPosition, RealmPath, SessionData, Timestamp};
     use std::sync::Arc;
 
     fn session(properties: &[(&str, &str)]) -> Session {
@@ -112,14 +112,14 @@ mod tests {
             universal_id: universal_id(&realm, &subject).into(),
             realm,
             subject,
-            fence: Seq(1),
+            generation: LogPosition(1),
             name: "Demo".into(),
             auth_level: 7,
-            max_life: Span(1),
-            max_idle: Span(1),
+            max_life: DurationMs(1),
+            max_idle: DurationMs(1),
             properties: properties.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
         };
-        Session { data: Arc::new(data), created: Stamp(0), used: Stamp(0) }
+        Session { data: Arc::new(data), created: Timestamp(0), used: Timestamp(0) }
     }
 
     /// Only properties that have a value.

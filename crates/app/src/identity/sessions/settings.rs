@@ -17,12 +17,12 @@ use crate::{
     app::AppState,
     state::{
         authentication::{General, Security},
-        layers::{AUTHENTICATION, Layers, SESSION, said},
+        layers::{AUTHENTICATION, Layers, SESSION, lookup},
         views::{Entry, Remembered},
     },
 };
 use quorate_raft::{
-    RealmPath, Span,
+    DurationMs, RealmPath,
     sessions::{Exceeded, Quota},
 };
 use serde_json::Value;
@@ -48,9 +48,9 @@ const MOST_LISTED: u64 = 10_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SessionSettings {
     /// Maximum lifetime of a session.
-    pub max_life: Span,
+    pub max_life: DurationMs,
     /// Idle timeout.
-    pub max_idle: Span,
+    pub max_idle: DurationMs,
     /// Maximum number of sessions per user; `None`: no limit.
     pub quota: Option<Quota>,
     /// Maximum number of sessions in the response to a query.
@@ -67,9 +67,9 @@ pub struct SessionSettings {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OwnLimits {
     /// Maximum lifetime of a session.
-    pub max_life: Option<Span>,
+    pub max_life: Option<DurationMs>,
     /// Idle timeout.
-    pub max_idle: Option<Span>,
+    pub max_idle: Option<DurationMs>,
     /// Maximum number of sessions, if quotas are enabled.
     pub quota: Option<u32>,
 }
@@ -86,12 +86,12 @@ impl OwnLimits {
 /// Settings in one document; `None` if a setting is missing.
 #[derive(Debug, Default)]
 struct PartialSettings {
-    max_life: Option<Span>,
-    max_idle: Option<Span>,
+    max_life: Option<DurationMs>,
+    max_idle: Option<DurationMs>,
     quota_on: Option<bool>,
     quota_limit: Option<u32>,
     exceeded: Option<Exceeded>,
-    touch_after: Option<Span>,
+    touch_after: Option<DurationMs>,
     listed: Option<u64>,
     shown: Option<BTreeSet<String>>,
     queried: Option<BTreeSet<String>>,
@@ -104,16 +104,16 @@ fn first<T>(layers: &Layers, what: impl Fn(&PartialSettings) -> Option<T>) -> Op
 
 /// Returns the minimum time between two recorded uses of a session. Separate from [`SessionSettings`] and cached,
 /// because every request needs it.
-pub fn touch_after(app: &AppState, realm: &RealmPath) -> Span {
+pub fn touch_after(app: &AppState, realm: &RealmPath) -> DurationMs {
     thread_local! {
-        static KNOWN: Remembered<Rc<RefCell<HashMap<RealmPath, Span>>>> = const { Remembered::new() };
+        static KNOWN: Remembered<Rc<RefCell<HashMap<RealmPath, DurationMs>>>> = const { Remembered::new() };
     }
     let known = KNOWN.with(|known| known.get(app.views(), Rc::default));
     if let Some(&span) = known.borrow().get(realm) {
         return span;
     }
     let said = first(&Layers::of(app.views(), realm, SESSION), |said| said.touch_after);
-    let span = said.unwrap_or(Span::from_secs(60));
+    let span = said.unwrap_or(DurationMs::from_secs(60));
     known.borrow_mut().insert(realm.clone(), span);
     span
 }
@@ -159,28 +159,28 @@ pub fn clears_site_data(app: &AppState, realm: &RealmPath) -> bool {
     Layers::of(app.views(), realm, AUTHENTICATION).get(&Security::add_clear_site_data_header())
 }
 
-const fn minutes(minutes: u64) -> Span {
-    Span::from_secs(minutes * 60)
+const fn minutes(minutes: u64) -> DurationMs {
+    DurationMs::from_secs(minutes * 60)
 }
 
 impl PartialSettings {
     fn read(body: &Value) -> Self {
-        let number = |group, name| said(body, group, name).and_then(whole);
+        let number = |group, name| lookup(body, group, name).and_then(whole);
         let lasting = |name| {
             let said = number("dynamic", name)?;
             Some(minutes(said.clamp(1, MOST_MINUTES)))
         };
-        let quotas = |name| said(body, "quotas", name).and_then(Value::as_str);
+        let quotas = |name| lookup(body, "quotas", name).and_then(Value::as_str);
         Self {
             max_life: lasting("maxSessionTime"),
             max_idle: lasting("maxIdleTime"),
             quota_on: quotas("iplanet-am-session-enable-session-constraint").map(|on| on.eq_ignore_ascii_case("ON")),
             quota_limit: number("dynamic", "quotaLimit").map(|limit| u32::try_from(limit.max(1)).unwrap_or(u32::MAX)),
             exceeded: quotas("behaviourWhenQuotaExhausted").and_then(exceeded),
-            touch_after: number("general", "latestAccessTimeUpdateFrequency").map(Span::from_secs),
+            touch_after: number("general", "latestAccessTimeUpdateFrequency").map(DurationMs::from_secs),
             listed: number("search", "maxSessionListSize"),
-            shown: texts(said(body, "", "sessionPropertyWhitelist")),
-            queried: texts(said(body, "", "whitelistedQueryProperties")),
+            shown: texts(lookup(body, "", "sessionPropertyWhitelist")),
+            queried: texts(lookup(body, "", "whitelistedQueryProperties")),
         }
     }
 }
@@ -225,9 +225,9 @@ mod tests {
         let root = RealmPath::root();
         let body = json!({"general": {"latestAccessTimeUpdateFrequency": 7}});
         store(&app, DocumentKey::new(&root, Kind::GlobalService, SESSION), body).await;
-        assert_eq!(touch_after(&app, &root), Span::from_secs(7));
+        assert_eq!(touch_after(&app, &root), DurationMs::from_secs(7));
         consensus.actors.install(State::default()).await;
-        assert_eq!(touch_after(&app, &root), Span::from_secs(60));
+        assert_eq!(touch_after(&app, &root), DurationMs::from_secs(60));
     }
 
     /// All defaults, then each layer over the one below.
@@ -248,7 +248,7 @@ mod tests {
         };
         assert_eq!(SessionSettings::of(&app, &root), defaults);
         assert_eq!(SessionSettings::of(&app, &alpha), defaults);
-        assert_eq!(touch_after(&app, &alpha), Span::from_secs(60));
+        assert_eq!(touch_after(&app, &alpha), DurationMs::from_secs(60));
 
         let global = |id: &str| DocumentKey::new(&root, Kind::GlobalService, id);
         let action = "org.forgerock.openam.session.service.DenyAccessAction";
@@ -271,7 +271,7 @@ mod tests {
         let said = SessionSettings::of(&app, &alpha);
         assert_eq!((said.max_life, said.max_idle), (minutes(10), minutes(5)));
         assert_eq!(said.quota, Some(Quota { limit: 1, exceeded: Exceeded::DenyAccess }));
-        assert_eq!((touch_after(&app, &alpha), said.listed), (Span::from_secs(7), 3));
+        assert_eq!((touch_after(&app, &alpha), said.listed), (DurationMs::from_secs(7), 3));
         assert_eq!(said.shown, ["a".to_owned(), "b".to_owned()].into());
         assert_eq!(cookie_domains(&app), ["example.com"]);
 

@@ -80,15 +80,18 @@ async fn what_is_explicit_wins_over_what_the_realm_says() {
     let token = started(&app, new(&app, &demo("demo"))).await;
     let caller = lookup_session(&app, &token).expect("live");
     let data = &caller.session.data;
-    assert_eq!((data.max_life, data.max_idle), (Span::from_secs(600), Span::from_secs(300)));
+    assert_eq!((data.max_life, data.max_idle), (DurationMs::from_secs(600), DurationMs::from_secs(300)));
     assert_eq!((caller.name(), caller.role, caller.kept), ("Demo", Role::User, SessionStorage::ByCluster));
     assert_eq!(property(&caller, "Host").as_deref(), Some("192.0.2.1"));
-    let explicit =
-        New { max_life: Some(Span::from_secs(60)), max_idle: Some(Span::from_secs(30)), ..new(&app, &demo("demo")) };
+    let explicit = New {
+        max_life: Some(DurationMs::from_secs(60)),
+        max_idle: Some(DurationMs::from_secs(30)),
+        ..new(&app, &demo("demo"))
+    };
     let caller = lookup_session(&app, &started(&app, explicit).await).expect("live");
     assert_eq!(
         (caller.session.data.max_life, caller.session.data.max_idle),
-        (Span::from_secs(60), Span::from_secs(30))
+        (DurationMs::from_secs(60), DurationMs::from_secs(30))
     );
 }
 
@@ -218,7 +221,7 @@ async fn all_sessions_of_a_user_end_at_once() {
     assert!(lives(&later));
     end_all(&app, &demo("demo")).await.expect("ends");
     assert_eq!((lives(&later), lives(&by_client), lives(&other)), (false, false, true));
-    let for_ever = New { max_life: Some(Span::from_secs(500 * 86_400)), ..new(&app, &demo("demo")) };
+    let for_ever = New { max_life: Some(DurationMs::from_secs(500 * 86_400)), ..new(&app, &demo("demo")) };
     let kept = lookup_session(&app, &started(&app, for_ever).await).map(|caller| caller.kept);
     assert_eq!(kept, Some(SessionStorage::ByCluster), "what lives too long is kept");
 }

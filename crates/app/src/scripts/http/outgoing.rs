@@ -11,7 +11,7 @@
 use super::{Failure, MAX_RESPONSE, Origin, Request, Response, text};
 use crate::app::web_client::{NoResponse, WebClient};
 use hyper::body::Bytes;
-use quorate_base::text::reach::{AllowedHost, Reach, name};
+use quorate_base::text::egress::{AllowedHost, EgressPolicy, name};
 use rustls::RootCertStore;
 use std::{
     sync::{Mutex, PoisonError},
@@ -48,7 +48,12 @@ impl Outgoing {
     pub fn new(settings: OutgoingSettings, roots: RootCertStore) -> Self {
         let advice = "the host has no public address: name it in `scripts.allowed_hosts` if scripts may call it";
         let client = |reach| WebClient::new(roots.clone(), reach, advice);
-        Self { settings, allowed: client(Reach::Anywhere), public: client(Reach::Public), warned: Mutex::default() }
+        Self {
+            settings,
+            allowed: client(EgressPolicy::Anywhere),
+            public: client(EgressPolicy::Public),
+            warned: Mutex::default(),
+        }
     }
 
     /// Returns the settings.

@@ -6,7 +6,7 @@ use serde_json::Value;
 type Object = serde_json::Map<String, Value>;
 
 /// Section and name of an attribute.
-pub type Place = (&'static str, &'static str);
+pub type AttributePath = (&'static str, &'static str);
 
 /// A named group of attributes.
 #[derive(Clone, Copy, Debug)]

@@ -1,7 +1,7 @@
 //! Declaration of a section of settings, from which its struct, its REST schema and its defaults derive (ADR 39).
 
 use super::{
-    attribute::{Attribute, Place, Section},
+    attribute::{Attribute, AttributePath, Section},
     types::AttributeType,
 };
 use serde_json::Value;
@@ -57,7 +57,7 @@ impl<T: AttributeType> Key<T> {
     }
 
     /// Returns section and wire name.
-    pub const fn place(&self) -> Place {
+    pub const fn place(&self) -> AttributePath {
         (self.section, self.attribute.name)
     }
 

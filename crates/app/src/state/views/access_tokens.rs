@@ -87,15 +87,15 @@ impl AccessTokens {
 mod tests {
     use super::*;
     use quorate_crypto::secrets::sha256;
-    use quorate_raft::{GrantId, Seq, Stamp, TokenId, grant_sets::Template};
+    use quorate_raft::{GrantId, LogPosition, Timestamp, TokenId, grant_sets::Template};
 
     fn tokens(count: u64) -> Vec<Arc<AccessToken>> {
         let template = Arc::new(Template {
             realm: "/".into(),
             client: "app".into(),
-            client_fence: Seq(1),
+            client_generation: LogPosition(1),
             owner: "app".into(),
-            owner_fence: None,
+            owner_generation: None,
             scope: Vec::new(),
             grant_type: "client_credentials".into(),
             issuer: "https://a.example".into(),
@@ -104,7 +104,7 @@ mod tests {
         });
         let token = |n: u64| {
             let id = TokenId { grant: GrantId([7; 20]), hash: TokenHash(sha256(&n.to_be_bytes())) };
-            let (template, issued, expires) = (template.clone(), Stamp(1), Stamp(2));
+            let (template, issued, expires) = (template.clone(), Timestamp(1), Timestamp(2));
             Arc::new(AccessToken { id, template, issued, expires, auth_time: 0, audit_counter: n })
         };
         (0..count).map(token).collect()

@@ -155,11 +155,16 @@ impl Ordered {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use quorate_raft::{Document, Seq};
+    use quorate_raft::{Document, LogPosition};
     use std::collections::BTreeMap;
 
     fn entry(revision: u64) -> Arc<Entry> {
-        let document = Document { body: Arc::from(*b"{}"), revision: Seq(revision), fence: Seq(0), references: vec![] };
+        let document = Document {
+            body: Arc::from(*b"{}"),
+            revision: LogPosition(revision),
+            generation: LogPosition(0),
+            references: vec![],
+        };
         Arc::new(Entry::new(Arc::new(document)))
     }
 

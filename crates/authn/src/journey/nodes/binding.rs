@@ -25,7 +25,7 @@ use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use quorate_app::app::{AppState, WriteError};
 use quorate_base::host;
 use quorate_crypto::jose::{PublicKey, UnverifiedJwt, jwk::stored_fields};
-use quorate_raft::{DocumentKey, Stamp};
+use quorate_raft::{DocumentKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -98,7 +98,12 @@ impl PromptSettings {
     }
 
     /// Checks challenge, app and time.
-    fn check(&self, signed: &UnverifiedJwt<'_>, challenge: Option<&str>, now: Stamp) -> Result<(), RejectionReason> {
+    fn check(
+        &self,
+        signed: &UnverifiedJwt<'_>,
+        challenge: Option<&str>,
+        now: Timestamp,
+    ) -> Result<(), RejectionReason> {
         let now = now.unix_secs();
         let claims = signed.registered_claims();
         let validity = claims.validity().ok_or(RejectionReason::Claim)?;
@@ -164,7 +169,7 @@ enum Added {
 
 impl BoundDevice {
     /// Reads the key in the header of a JWS that it has signed.
-    fn of(signed: &UnverifiedJwt<'_>, (id, name): (&str, &str), now: Stamp) -> Result<Self, RejectionReason> {
+    fn of(signed: &UnverifiedJwt<'_>, (id, name): (&str, &str), now: Timestamp) -> Result<Self, RejectionReason> {
         let jwk = signed.header.get("jwk").ok_or(RejectionReason::Key)?;
         let key = PublicKey::parse(jwk).ok_or(RejectionReason::Key)?;
         let kid = key.kid.as_deref().filter(|kid| signed.kid().is_none_or(|named| named == *kid));
@@ -205,7 +210,7 @@ impl BoundDevice {
     }
 
     /// Notes that the app has signed something. Returns whether the user still has it.
-    async fn used(&self, app: &AppState, key: &DocumentKey, now: Stamp) -> Result<bool, WriteError> {
+    async fn used(&self, app: &AppState, key: &DocumentKey, now: Timestamp) -> Result<bool, WriteError> {
         let used = amend(app, key, |body| {
             let devices = body.get_mut(BOUND_DEVICES).and_then(Value::as_array_mut).into_iter().flatten();
             let Some(device) = devices.into_iter().find(|known| device_id(known) == Some(&self.id)) else {

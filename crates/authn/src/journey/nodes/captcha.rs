@@ -83,7 +83,7 @@ impl Captcha {
     /// Whether the other service confirms `response`.
     async fn verify(&self, visit: &NodeContext<'_, '_>, response: &str) -> Result<bool, NodeError> {
         let app = visit.context.app;
-        if !self.captcha_uri.starts_with("https://") && !app.front().compat.backchannel_to_loopback {
+        if !self.captcha_uri.starts_with("https://") && !app.site().compat.backchannel_to_loopback {
             return Err(NodeError::of("captchaUri has to begin with https://"));
         }
         let least: f64 =

@@ -147,7 +147,7 @@ impl Node for SetCustomCookie {
         let fits = is_token(&self.name)
             && self.value.bytes().all(is_cookie_octet)
             && attributes.clone().all(|text| is_attribute(text));
-        let ours = &visit.context.app.front().cookie_name;
+        let ours = &visit.context.app.site().cookie_name;
         if !fits || self.name == *ours {
             return Err(NodeError::of("such a cookie cannot be set"));
         }

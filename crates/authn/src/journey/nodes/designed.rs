@@ -21,7 +21,7 @@ use quorate_app::{
     scripts::model::{Author, NOBODY, Script},
     state::views::Entry,
 };
-use quorate_raft::{DocumentKey, Kind, RealmPath, Seq};
+use quorate_raft::{DocumentKey, Kind, LogPosition, RealmPath};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::{collections::BTreeMap, sync::Arc};
@@ -88,7 +88,7 @@ pub fn find(app: &AppState, node_type: &str) -> Option<Arc<NodeType>> {
 }
 
 /// Returns the documents of all types: id, revision and content.
-pub fn all(app: &AppState) -> Vec<(String, Seq, Map<String, Value>)> {
+pub fn all(app: &AppState) -> Vec<(String, LogPosition, Map<String, Value>)> {
     let rows = app.rows(&RealmPath::root(), Kind::Settings);
     let own = rows.since(FOLDER).map_while(|row| Some((row.id.strip_prefix(FOLDER)?, &row.entry)));
     let stored = |entry: &Entry| entry.json().as_object().cloned().unwrap_or_default();

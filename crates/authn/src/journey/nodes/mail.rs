@@ -24,7 +24,7 @@ use crate::{
     },
 };
 use quorate_app::{
-    app::mail::{Content, Failure, Letter, Login, Security, Server},
+    app::mail::{Content, Failure, Login, MailMessage, Security, Server},
     scripts::identities,
     state::{principal::universal_id, user_profile, views::Object},
 };
@@ -153,7 +153,7 @@ impl Node for OneTimePasswordSmtpSender {
         };
         let to = to.ok_or_else(|| NodeError::of("the user has no address"))?;
         let reader = visit.context.request;
-        let letter = Letter::write(Content {
+        let letter = MailMessage::write(Content {
             from: &self.from_email_address,
             to: &to,
             subject: reader.localized(&self.email_subject, "Your one-time password"),

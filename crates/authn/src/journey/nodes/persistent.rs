@@ -39,7 +39,7 @@ impl Cookie {
     /// cookies.
     fn name(&self, visit: &NodeContext<'_, '_>) -> Result<&str, NodeError> {
         let name = &self.persistent_cookie_name;
-        let is_usable = is_token(name) && *name != visit.context.app.front().cookie_name && name != "amlbcookie";
+        let is_usable = is_token(name) && *name != visit.context.app.site().cookie_name && name != "amlbcookie";
         is_usable.then_some(name.as_str()).ok_or_else(|| NodeError::of("such a cookie cannot be used"))
     }
 

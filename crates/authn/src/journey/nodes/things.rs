@@ -27,7 +27,7 @@ use quorate_crypto::{
     },
     thumbprint::Thumbprint,
 };
-use quorate_raft::{Kind, RealmPath, Span, Stamp};
+use quorate_raft::{DurationMs, Kind, RealmPath, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -116,7 +116,7 @@ impl JwtRequirements {
     }
 
     /// Checks audience and times. Returns when nobody accepts the JWT any more.
-    fn check(&self, visit: &NodeContext<'_, '_>, claims: &RegisteredClaims<'_>) -> Result<Stamp, RejectionReason> {
+    fn check(&self, visit: &NodeContext<'_, '_>, claims: &RegisteredClaims<'_>) -> Result<Timestamp, RejectionReason> {
         let now = visit.context.now.unix_secs();
         let validity = claims.validity().ok_or(RejectionReason::Times)?;
         let issued = claims.iat.seconds().value().ok_or(RejectionReason::Times)?;
@@ -127,7 +127,7 @@ impl JwtRequirements {
         if !self.is_for(visit, claims.aud) {
             return Err(RejectionReason::Audience);
         }
-        Ok(visit.context.now + Span::from_secs((end + SKEW).saturating_sub(now)))
+        Ok(visit.context.now + DurationMs::from_secs((end + SKEW).saturating_sub(now)))
     }
 
     /// Makes the thing the one that has authenticated, with the key that it has proved to have.

@@ -34,7 +34,7 @@ use quorate_app::{
     },
 };
 use quorate_crypto::passwords::{MIN_PASSWORD, NewPasswordError, is_long_enough, is_secret};
-use quorate_raft::{DocumentKey, Precondition, Refusal};
+use quorate_raft::{DocumentKey, Precondition, Rejection};
 use serde_json::{Map, Value, json};
 
 /// Largest size of the members that are no attributes, bytes of JSON.
@@ -372,7 +372,7 @@ pub async fn create(context: &JourneyContext<'_>, draft: &ObjectChanges) -> Resu
     match context.app.write(writes).await {
         Ok(_) => Ok(Written::Done { key, ends: false }),
         // Somebody else was faster.
-        Err(WriteError::Refused(Refusal::Exists(_))) => refused(NAME_TAKEN),
+        Err(WriteError::Refused(Rejection::Exists(_))) => refused(NAME_TAKEN),
         Err(error) => Err(error.into()),
     }
 }

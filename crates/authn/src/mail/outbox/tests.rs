@@ -27,7 +27,7 @@ async fn posted(overrides: ReplyOverrides, text: &str) -> (AppState, MockSmtpSer
 
 /// Runs a round of the leader as if `seconds` had passed.
 async fn round(app: &AppState, seconds: u64) {
-    retry(app, app.views().now() + Span::from_secs(seconds)).await;
+    retry(app, app.views().now() + DurationMs::from_secs(seconds)).await;
 }
 
 #[actix_web::test]

@@ -26,7 +26,7 @@ use quorate_app::{
     identity::{caller::Caller, origin},
 };
 use quorate_authn::journey::unattended::UserChannel;
-use quorate_raft::{Kind, OwnerId, Stamp, grant_sets::Authorization};
+use quorate_raft::{Kind, OwnerId, Timestamp, grant_sets::Authorization};
 use std::sync::Arc;
 
 /// Request that waits for a user who is signed in.
@@ -44,7 +44,8 @@ impl<'a> Approval<'a> {
         let session = &caller.session.data;
         let mut all = BackchannelRequest::pending(app, &session.subject);
         all.retain(|request| {
-            let is_own = session.subject.kind == Kind::User && request.contents.user_fence == Some(session.fence);
+            let is_own =
+                session.subject.kind == Kind::User && request.contents.user_generation == Some(session.generation);
             is_own && !request.has_reached(app, Milestone::Approved)
         });
         all.sort_by_key(|request| request.record.opened);
@@ -83,7 +84,7 @@ pub(super) struct Approver<'a> {
     /// Authentication level.
     pub level: i32,
     /// Time of the authentication.
-    pub at: Stamp,
+    pub at: Timestamp,
     /// Session; `None` if the server has run the journey.
     pub session: Option<&'a Caller>,
 }
@@ -92,7 +93,9 @@ impl Approver<'_> {
     /// Allows as much of the request as the policies do. Returns false if it no longer waits.
     pub async fn allow(&self, app: &AppState, http: &HttpRequest, request: &BackchannelRequest) -> Result<bool> {
         let (realm, id, contents) = (request.realm(), request.client_id(), &request.contents);
-        let (Some(client), Some(owner_fence)) = (request.client(app), contents.user_fence) else { return Ok(false) };
+        let (Some(client), Some(owner_generation)) = (request.client(app), contents.user_generation) else {
+            return Ok(false);
+        };
         let provider = Provider::of(app, realm);
         let settings = provider.settings(&client);
         let (asker, approval, login) = match self.session {
@@ -117,15 +120,15 @@ impl Approver<'_> {
         details.authorized =
             scope_policy::decide_details(app, http, realm, id, &settings, actions, asker).await?.allowed;
         details.exchanged = Exchanged::addressed(contents.audience.clone()).map(Box::new);
-        let client_fence = request.record.request.client_fence;
+        let client_generation = request.record.request.client_generation;
         let authorization = Authorization {
             details: details.to_text()?,
             acr: contents.acr.as_deref().map(Into::into),
             ..without_redirect(
                 realm,
                 contents.issuer.clone(),
-                (id.into(), client_fence),
-                (OwnerId::from(self.name), owner_fence),
+                (id.into(), client_generation),
+                (OwnerId::from(self.name), owner_generation),
                 scope,
                 (self.level, self.at.unix_secs()),
             )

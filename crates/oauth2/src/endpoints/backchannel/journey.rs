@@ -102,8 +102,11 @@ fn load(app: &AppState, request: &BackchannelRequest, n: usize) -> Option<Journe
 async fn store(app: &AppState, request: &BackchannelRequest, n: usize, journey: &Journey) -> Result<()> {
     let state = aead::encrypt(&app.ring()?, LABEL, &serde_json::to_vec(journey).unwrap_or_default())?;
     let suspend = Suspend { hash: key(request, n), state: state.into_bytes().into(), life: request.record.request.ttl };
-    if let Outcome::Refused(refusal) = app.propose(Command::Suspend(suspend)).await? {
-        tracing::warn!(refusal = refusal.label(), "a backchannel journey is not stored: a new leader would repeat it");
+    if let Outcome::Rejected(rejection) = app.propose(Command::Suspend(suspend)).await? {
+        tracing::warn!(
+            rejection = rejection.label(),
+            "a backchannel journey is not stored: a new leader would repeat it"
+        );
     }
     Ok(())
 }

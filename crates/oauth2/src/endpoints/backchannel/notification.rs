@@ -40,7 +40,7 @@ pub async fn deliver(job: &Job, request: &BackchannelRequest) -> Result<()> {
     let (Some(token), Some(id)) = (&contents.notification_token, &contents.auth_req_id) else { return Ok(()) };
     let state = job.wait_while(|| request.is_pending(app)).await?;
     let Some(client) = AuthenticatedClient::of_backchannel(app, request) else { return Ok(()) };
-    let url = client.client.backchannel.endpoint.clone().filter(|url| app.front().may_call(url));
+    let url = client.client.backchannel.endpoint.clone().filter(|url| app.site().may_call(url));
     let Some(url) = url.filter(|_| !request.has_reached(app, Milestone::Notified)) else { return Ok(()) };
     let mut body =
         if contents.mode == DeliveryMode::Push { result(job, state, request, client).await? } else { json!({}) };

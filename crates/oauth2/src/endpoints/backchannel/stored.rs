@@ -21,7 +21,7 @@ use quorate_crypto::{
     secrets::{self, HandleKind, Minted},
 };
 use quorate_raft::{
-    Command, DocumentKey, Outcome, RealmPath, Refusal, Seq, Span, TokenHash,
+    Command, DocumentKey, DurationMs, LogPosition, Outcome, RealmPath, Rejection, TokenHash,
     blacklist::BlacklistJti,
     grant_sets::{
         Authorization,
@@ -51,8 +51,9 @@ const LABEL: &str = "backchannel requests";
 pub struct Contents {
     /// Id of the user.
     pub user: String,
-    /// Fence of the user's document; `None` if there is no such active user.
-    pub user_fence: Option<Seq>,
+    /// Generation of the user's document; `None` if there is no such active user.
+    #[serde(rename = "user_fence")]
+    pub user_generation: Option<LogPosition>,
     /// Requested scope.
     pub scope: Vec<Arc<str>>,
     /// Requested authorization details (RFC 9396).
@@ -78,7 +79,9 @@ pub struct Contents {
 impl Contents {
     /// Returns the journey that the server runs by itself.
     pub fn unattended(&self) -> Option<&(UserChannel, String)> {
-        self.journey.as_ref().filter(|(reaches, _)| *reaches != UserChannel::InBrowser && self.user_fence.is_some())
+        self.journey
+            .as_ref()
+            .filter(|(reaches, _)| *reaches != UserChannel::InBrowser && self.user_generation.is_some())
     }
 }
 
@@ -139,12 +142,12 @@ impl BackchannelRequest {
         realm: &RealmPath,
         client: &AuthenticatedClient,
         mut contents: Contents,
-        (ttl, interval): (Span, Span),
+        (ttl, interval): (DurationMs, DurationMs),
     ) -> Result<String> {
         let is_notified = contents.mode != DeliveryMode::Poll;
         let prefix = if is_notified || contents.unattended().is_some() { Devices::WITH_WORK } else { "" };
-        let (realm, client, client_fence) = (realm.clone(), client.id.clone(), client.fence);
-        let mut request = DeviceRequest { realm, client, client_fence, details: "".into(), interval, ttl };
+        let (realm, client, client_generation) = (realm.clone(), client.id.clone(), client.generation);
+        let mut request = DeviceRequest { realm, client, client_generation, details: "".into(), interval, ttl };
         for _ in 0..TRIES {
             let Some(slot) = free_slot(app, &request, &contents.user) else { break };
             let minted = Minted::new(HandleKind::Backchannel, device_request::hint(&slot));
@@ -155,8 +158,8 @@ impl BackchannelRequest {
             let step = DeviceStep::Open(slot, Arc::new(request.clone()));
             match app.propose(Command::Device(Device { hint, hash, step })).await? {
                 Outcome::Issued { .. } => return Ok(id),
-                Outcome::Refused(Refusal::Replayed) => {}
-                Outcome::Refused(refusal) => return Err(refusal.into()),
+                Outcome::Rejected(Rejection::Replayed) => {}
+                Outcome::Rejected(rejection) => return Err(rejection.into()),
                 Outcome::Done | Outcome::Written(_) => return Err(unexpected()),
             }
         }
@@ -195,8 +198,8 @@ impl BackchannelRequest {
 
     /// Returns the client, unless its tokens were ended after the request (G3).
     pub fn client(&self, app: &AppState) -> Option<Arc<Client>> {
-        let (client, fence) = Client::find(app, self.realm(), self.client_id())?;
-        (fence == self.record.request.client_fence).then_some(client)
+        let (client, generation) = Client::find(app, self.realm(), self.client_id())?;
+        (generation == self.record.request.client_generation).then_some(client)
     }
 
     /// Returns a name for forms and scripts. Nobody gets tokens for it.
@@ -219,9 +222,10 @@ impl BackchannelRequest {
     /// # Errors
     /// Without a decision.
     pub async fn reach(&self, app: &AppState, milestone: Milestone) -> Result<()> {
-        let entry = BlacklistJti { jti: self.entry(milestone), until: self.record.expires + Span(PROPOSAL_WINDOW_MS) };
+        let entry =
+            BlacklistJti { jti: self.entry(milestone), until: self.record.expires + DurationMs(PROPOSAL_WINDOW_MS) };
         match app.propose(Command::BlacklistJti(entry)).await? {
-            Outcome::Refused(refusal) => Err(refusal.into()),
+            Outcome::Rejected(rejection) => Err(rejection.into()),
             Outcome::Done | Outcome::Issued { .. } | Outcome::Written(_) => Ok(()),
         }
     }

@@ -3,7 +3,7 @@ use crate::exchange::tests::wanted;
 use serde_json::json;
 
 fn audiences(rules: &Value, resources: &[&str], audiences: &[&str]) -> Vec<String> {
-    let rules = Rules::compile(&json!({ "resources": rules })).unwrap();
+    let rules = ExchangeRules::compile(&json!({ "resources": rules })).unwrap();
     rules.matching(&wanted(resources, audiences)).map(|rule| rule.audience.clone()).collect()
 }
 
@@ -76,7 +76,7 @@ fn wrong_documents_are_refused_by_name() {
         (json!({"resources": [{"audience": "a", "patterns": "*"}]}), "resources[0]: Member 'patterns'"),
         (json!({"resources": [{"audience": "a", "patterns": [""]}]}), "resources[0]: Member 'patterns'"),
     ] {
-        let error = Rules::compile(&wrong).unwrap_err().to_string();
+        let error = ExchangeRules::compile(&wrong).unwrap_err().to_string();
         assert!(error.contains(named), "{wrong}: {error}");
     }
 }
@@ -95,7 +95,7 @@ fn patterns_wider_than_they_look_are_reported() {
         ("invoices:*", None),
     ] {
         let document = json!({"resources": [{"audience": "a", "patterns": [pattern]}]});
-        let rules = Rules::compile(&document).unwrap();
+        let rules = ExchangeRules::compile(&document).unwrap();
         let warning = rules.warnings().first();
         assert_eq!(warning.is_some(), expected.is_some(), "{pattern}");
         assert!(warning.is_none_or(|text| text.contains(pattern) && text.contains(expected.unwrap())), "{warning:?}");

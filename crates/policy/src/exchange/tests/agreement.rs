@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     circumstances::{Circumstances, Environment},
     decide::{Request, decide_by_policy},
-    exchange::{attributes::Names, opa::Input, rules::Rules},
+    exchange::{attributes::Names, opa::Input, rules::ExchangeRules},
     subject::Subject,
     tests::{anything, index},
 };
@@ -114,7 +114,7 @@ proptest! {
     #[test]
     fn all_back_ends_agree(rules in rules(), requests in prop::collection::vec(requests(), 4)) {
         let document = json!({ "resources": rules });
-        let own = Rules::compile(&document).unwrap();
+        let own = ExchangeRules::compile(&document).unwrap();
         let program = RegoProgram { module: MODULE.into(), data: document.to_string(), rule: "match".into() }.source();
         let mut programs = RegoPrograms::default();
         let mut rego = |input: &Value| -> Value {
@@ -162,7 +162,7 @@ fn agrees_with_open_policy_agent() {
         opa.args(["eval", "--format", "raw", "data.forgerock.exchange.match", "--data"]).arg(&module);
         let output = opa.arg("--data").arg(data).arg("--input").arg(input).output().unwrap();
         let told = merged(opa::Api::V0.matching(200, &output.stdout));
-        let expected = Terms::merge(Rules::compile(&document).unwrap().matching(&wanted));
+        let expected = Terms::merge(ExchangeRules::compile(&document).unwrap().matching(&wanted));
         assert_eq!(told, expected, "{rules:?} {wanted:?} {}", String::from_utf8_lossy(&output.stderr));
     }
 }

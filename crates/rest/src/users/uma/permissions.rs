@@ -17,10 +17,10 @@ type Grants = BTreeMap<String, Scopes>;
 
 /// Returns the user's policy for a resource, if there is one.
 pub(super) fn policy(resource: &ProtectedResource, user: &str) -> Option<Item> {
-    resource.has_policy_of(user).then(|| shown(resource, user))
+    resource.has_policy_of(user).then(|| to_response(resource, user))
 }
 
-fn shown(resource: &ProtectedResource, user: &str) -> Item {
+fn to_response(resource: &ProtectedResource, user: &str) -> Item {
     let permissions =
         resource.shares_by(user).map(|it| json!({"subject": it.with, "scopes": Vec::from_iter(it.scopes.keys())}));
     let content = json!({
@@ -77,7 +77,7 @@ fn replace(sharer: &Sharer<'_>, resource: &mut ProtectedResource, grants: &Grant
     resource.shares.retain(|share| share.by != sharer.user || grants.contains_key(&share.with));
     grants.iter().try_for_each(|(with, scopes)| sharer.set(resource, with, scopes))?;
     resource.keeps_policy |= sharer.user == resource.owner;
-    Ok(shown(resource, &sharer.user))
+    Ok(to_response(resource, &sharer.user))
 }
 
 impl Resource for UmaPolicies {

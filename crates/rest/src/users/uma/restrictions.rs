@@ -33,7 +33,7 @@ const IGNORED: [&str; 9] = [
     "lastModifiedDate",
 ];
 
-fn shown(sharer: &Sharer<'_>, resource: &ProtectedResource, share: &Share) -> Item {
+fn to_response(sharer: &Sharer<'_>, resource: &ProtectedResource, share: &Share) -> Item {
     let policy = policy_of(sharer.store.realm, resource, share);
     let mut content = policy.to_json();
     content["subject"] = json!({"type": "Uma", "claimValue": share.with});
@@ -47,7 +47,7 @@ fn unknown(name: &str) -> Error {
 fn named(sharer: &Sharer<'_>, resource: &ProtectedResource, name: &str) -> Result<(Share, Item), Error> {
     let is_it = |share: &&Share| sharer.controls(&resource.owner, share) && name_of(resource, share) == name;
     let share = resource.shares.iter().find(is_it).ok_or_else(|| unknown(name))?;
-    Ok((share.clone(), shown(sharer, resource, share)))
+    Ok((share.clone(), to_response(sharer, resource, share)))
 }
 
 /// Returns the resource whose id is in the name of a policy.
@@ -123,7 +123,7 @@ impl Resource for SharePolicies {
         let sharer = self.0.sharer(call)?;
         let policies = |resource: ProtectedResource| {
             let shares = resource.shares.iter().filter(|share| sharer.controls(&resource.owner, share));
-            shares.map(|share| shown(&sharer, &resource, share)).collect::<Vec<_>>()
+            shares.map(|share| to_response(&sharer, &resource, share)).collect::<Vec<_>>()
         };
         search(query, sharer.visible().flat_map(policies))
     }

@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 
 pub(super) struct Sets(pub PathUser);
 
-fn shown(sharer: &Sharer<'_>, resource: &ProtectedResource, own: &[Label]) -> Item {
+fn to_response(sharer: &Sharer<'_>, resource: &ProtectedResource, own: &[Label]) -> Item {
     let mut labels: Vec<_> =
         own.iter().filter(|label| label.resources.contains(&resource.id)).map(|it| it.id.clone()).collect();
     let description = &resource.description;
@@ -56,7 +56,7 @@ impl Resource for Sets {
 
     async fn read(&self, call: &Call<'_>, id: &str) -> Result<Item, Error> {
         let sharer = self.0.sharer(call)?;
-        Ok(shown(&sharer, &sharer.find(id).ok_or_else(|| no_resource(id))?, &labels::of_user(&sharer).0))
+        Ok(to_response(&sharer, &sharer.find(id).ok_or_else(|| no_resource(id))?, &labels::of_user(&sharer).0))
     }
 
     async fn update(&self, call: &Call<'_>, id: &str, content: &Object, when: &Match) -> Result<Item, Error> {
@@ -65,12 +65,12 @@ impl Resource for Sets {
         let wanted = content.get("labels").and_then(|labels| BTreeSet::<String>::deserialize(labels).ok());
         let wanted = wanted.ok_or_else(|| Error::bad_request("Send the ids of labels as the array 'labels'"))?;
         let assign = |own: &mut Vec<Label>| {
-            unchanged(when, &shown(&sharer, &resource, own))?;
+            unchanged(when, &to_response(&sharer, &resource, own))?;
             for label in own.iter_mut() {
                 label.resources.remove(id);
                 label.resources.extend(wanted.contains(&label.id).then(|| id.to_owned()));
             }
-            Ok(shown(&sharer, &resource, own))
+            Ok(to_response(&sharer, &resource, own))
         };
         labels::change(&sharer, assign).await
     }
@@ -78,7 +78,7 @@ impl Resource for Sets {
     async fn query(&self, call: &Call<'_>, query: &Query) -> Result<Listing, Error> {
         let sharer = self.0.sharer(call)?;
         let (own, _) = labels::of_user(&sharer);
-        search(query, sharer.visible().map(|resource| shown(&sharer, &resource, &own)))
+        search(query, sharer.visible().map(|resource| to_response(&sharer, &resource, &own)))
     }
 
     async fn action(&self, call: &Call<'_>, id: Option<&str>, name: &str, _: &Object) -> Result<Returned, Error> {

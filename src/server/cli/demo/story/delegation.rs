@@ -4,7 +4,7 @@ use super::{Application, POLICIES, REDIRECT_URI, Story, USERS, in_realm, set};
 use crate::server::cli::demo::{
     Broken,
     nodes::random,
-    talk::{Answer, Call, Kept},
+    talk::{Call, DemoResponse, Kept},
 };
 use hyper::Method;
 use quorate_oauth2::settings::grant_type::GrantType;
@@ -93,7 +93,7 @@ impl Story<'_> {
         Ok(())
     }
 
-    async fn exchange(&mut self, node: u64) -> Result<Answer, Broken> {
+    async fn exchange(&mut self, node: u64) -> Result<DemoResponse, Broken> {
         let exchange = Call::new(Method::POST, self.oauth2(node, "access_token")?).form([
             ("grant_type", EXCHANGE),
             ("subject_token", &self.talk.kept("ALICE_TOKEN")?),
@@ -107,7 +107,7 @@ impl Story<'_> {
     }
 
     /// Looks at the token with which the service acts.
-    async fn acting(&mut self, node: u64) -> Result<Answer, Broken> {
+    async fn acting(&mut self, node: u64) -> Result<DemoResponse, Broken> {
         let introspect = Call::new(Method::POST, self.oauth2(node, "introspect")?).form([
             ("token", &self.talk.kept("ACTING_TOKEN")?),
             ("client_id", SERVICE),

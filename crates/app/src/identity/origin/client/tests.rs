@@ -9,9 +9,9 @@ use quorate_base::text::network::Network;
 const XFF: &str = "X-Forwarded-For";
 const RFC: &str = "Forwarded";
 
-fn guard(trusted: &[&str]) -> Guard {
+fn guard(trusted: &[&str]) -> LoginLimits {
     let trusted: Vec<Network> = trusted.iter().map(|network| network.parse().expect("a network")).collect();
-    Guard { trusted_proxies: trusted, ..Guard::default() }
+    LoginLimits { trusted_proxies: trusted, ..LoginLimits::default() }
 }
 
 fn headers(lines: &[(&str, &[u8])]) -> HeaderMap {
@@ -22,7 +22,7 @@ fn headers(lines: &[(&str, &[u8])]) -> HeaderMap {
     request.to_http_request().headers().clone()
 }
 
-fn visitor(guard: &Guard, peer: &str, lines: &[(&str, &[u8])]) -> Visitor {
+fn visitor(guard: &LoginLimits, peer: &str, lines: &[(&str, &[u8])]) -> Visitor {
     Visitor::of(guard, SocketAddr::new(peer.parse().expect("an address"), 50_000), &headers(lines))
 }
 

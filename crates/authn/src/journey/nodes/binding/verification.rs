@@ -22,7 +22,7 @@ use quorate_crypto::{
     jose::{PublicKey, UnverifiedJwt},
     secrets::{HandleKind, hash},
 };
-use quorate_raft::{DocumentKey, Kind, Span};
+use quorate_raft::{DocumentKey, DurationMs, Kind};
 use serde::Deserialize;
 use std::sync::Arc;
 
@@ -166,7 +166,7 @@ impl DeviceSigningVerifier {
         let is_short = end <= (now.unix_secs() + MAX_LIFETIME) as f64;
         let message = whole.rsplit_once('.').map_or(whole, |(message, _)| message);
         let used = hash(HandleKind::ForeignJwt, &format!("binding {message}"));
-        Ok(is_short && visit.context.app.use_up(used, now + Span::from_secs(2 * MAX_LIFETIME)).await?)
+        Ok(is_short && visit.context.app.use_up(used, now + DurationMs::from_secs(2 * MAX_LIFETIME)).await?)
     }
 
     async fn verify(&self, visit: &mut NodeContext<'_, '_>, whole: &str) -> Result<Step, NodeError> {

@@ -16,7 +16,7 @@ use crate::{
 };
 use quorate_app::{app::AppState, scripts::contexts::EMPTY};
 use quorate_crypto::keys::aead;
-use quorate_raft::{Span, Stamp};
+use quorate_raft::{DurationMs, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
@@ -28,7 +28,7 @@ pub const NOT_SIGNED_IN: &str = "The other provider did not confirm who you are.
 pub const POSTED: &str = "form_post_entry";
 
 /// Time for which a posted answer can be used.
-const POSTED_LIFE: Span = Span::from_secs(300);
+const POSTED_LIFE: DurationMs = DurationMs::from_secs(300);
 
 const LABEL: &str = "answer of a provider 1";
 
@@ -44,7 +44,7 @@ pub enum Progress {
 
 #[derive(Serialize, Deserialize)]
 struct Posted {
-    until: Stamp,
+    until: Timestamp,
     answer: ProviderResponse,
 }
 

@@ -151,7 +151,7 @@ impl Script<'_> {
 /// Returns the texts that a script may read, but not write into the log.
 fn confidential<'v>(visit: &'v NodeContext<'_, '_>) -> Vec<&'v str> {
     let request = visit.context.request;
-    let cookie = &visit.context.app.front().cookie_name;
+    let cookie = &visit.context.app.site().cookie_name;
     let session = request.cookies.iter().filter(|(name, _)| name == cookie).map(|(_, value)| value.as_str());
     let authorization = request.headers.get("Authorization").and_then(|value| value.to_str().ok());
     let is_password = |name: &Value| name.as_str().is_some_and(|name| name.contains("Password"));

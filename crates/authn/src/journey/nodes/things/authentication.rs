@@ -20,7 +20,7 @@ use quorate_crypto::{
     secrets::{HandleKind, hash},
     thumbprint::Thumbprint,
 };
-use quorate_raft::Stamp;
+use quorate_raft::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -60,7 +60,7 @@ struct Signer {
     claims: Map<String, Value>,
     key: Thumbprint,
     /// When nobody accepts the JWT any more.
-    until: Stamp,
+    until: Timestamp,
 }
 
 impl IotAuthentication {

@@ -45,7 +45,7 @@ use quorate_crypto::{
     jose::{PublicKey, RegisteredClaims, UnverifiedJwt},
     thumbprint::Thumbprint,
 };
-use quorate_raft::{DocumentKey, Precondition, Refusal};
+use quorate_raft::{DocumentKey, Precondition, Rejection};
 use regex::Regex;
 use rustls_pki_types::CertificateDer;
 use serde::Deserialize;
@@ -285,7 +285,7 @@ impl IotRegistration {
         match app.write(writes).await {
             Ok(_) => Ok(Ok(())),
             // Somebody else was faster.
-            Err(WriteError::Refused(Refusal::Exists(_))) => Ok(Err(RejectionReason::NoThing)),
+            Err(WriteError::Refused(Rejection::Exists(_))) => Ok(Err(RejectionReason::NoThing)),
             Err(error) => Err(error.into()),
         }
     }

@@ -10,7 +10,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use quorate_app::app::{AppState, WriteError};
 use quorate_base::host;
 use quorate_crypto::{keys::Algorithm, webauthn::Credential};
-use quorate_raft::{DocumentKey, Stamp};
+use quorate_raft::{DocumentKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -69,7 +69,7 @@ pub fn stored(body: &Value) -> Vec<Device> {
 
 impl Device {
     /// Creates a device for a new credential.
-    pub fn new(credential: Credential, name: Option<String>, now: Stamp) -> Self {
+    pub fn new(credential: Credential, name: Option<String>, now: Timestamp) -> Self {
         Self {
             id: Uuid::from_u128(host::random_id()).to_string(),
             device_name: name.filter(|name| !name.is_empty()).unwrap_or_else(|| UNNAMED.to_owned()),
@@ -117,7 +117,7 @@ impl Device {
         app: &AppState,
         key: &DocumentKey,
         counter: u32,
-        now: Stamp,
+        now: Timestamp,
     ) -> Result<Option<Counted>, WriteError> {
         let used = amend(app, key, |body| {
             let devices = body.get_mut(WEBAUTHN_DEVICES).and_then(Value::as_array_mut).into_iter().flatten();

@@ -10,7 +10,7 @@ use url::Url;
 
 /// Addresses that a client may connect to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Reach {
+pub enum EgressPolicy {
     /// All.
     #[default]
     Anywhere,
@@ -65,7 +65,7 @@ const fn v6(address: Ipv6Addr, prefix: u8) -> Network {
     Network::new(IpAddr::V6(address), prefix)
 }
 
-impl Reach {
+impl EgressPolicy {
     /// Whether `address` may be connected to.
     pub fn allows(self, address: IpAddr) -> bool {
         match self {
@@ -188,11 +188,12 @@ mod tests {
             ("2620:fe::fe", true, true),
         ] {
             let parsed = address.parse().expect("an address");
-            let reached = [Reach::Anywhere, Reach::Outside, Reach::Public].map(|reach| reach.allows(parsed));
+            let reached =
+                [EgressPolicy::Anywhere, EgressPolicy::Outside, EgressPolicy::Public].map(|reach| reach.allows(parsed));
             assert_eq!(reached, [true, outside, public], "{address}");
-            assert_eq!(Reach::Routable.allows(parsed), outside, "{address}");
+            assert_eq!(EgressPolicy::Routable.allows(parsed), outside, "{address}");
         }
-        let all = [Reach::Anywhere, Reach::Routable, Reach::Outside, Reach::Public];
-        assert_eq!(all.map(Reach::allows_own_addresses), [true, true, false, false]);
+        let all = [EgressPolicy::Anywhere, EgressPolicy::Routable, EgressPolicy::Outside, EgressPolicy::Public];
+        assert_eq!(all.map(EgressPolicy::allows_own_addresses), [true, true, false, false]);
     }
 }
