@@ -1,5 +1,7 @@
 //! Black-box tests of the command line and the configuration.
 
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+
 mod backup;
 mod certs;
 mod config;
