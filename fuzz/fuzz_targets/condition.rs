@@ -3,7 +3,14 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_policy::{PolicySetIndex, circumstances::{Circumstances, Environment}, condition::{Condition, TTL_MAX}, decide::{self, Request}, model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet}, subject::{Session, Subject, UniversalId}};
+use quorate_policy::{
+    PolicySetIndex,
+    circumstances::{Circumstances, Environment},
+    condition::{Condition, TTL_MAX},
+    decide::{self, Request},
+    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet},
+    subject::{Session, Subject, UniversalId},
+};
 use serde_json::{Value, json};
 use std::sync::Arc;
 

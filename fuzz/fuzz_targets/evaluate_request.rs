@@ -2,7 +2,15 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_policy::{PolicySetIndex, circumstances::Circumstances, decide::{self, Request}, evaluate::{Evaluate, EvaluateTree, Presented}, model::{Audit, PolicyContext, PolicyDraft, PolicyName, PolicySet}, subject::Subject, tree};
+use quorate_policy::{
+    PolicySetIndex,
+    circumstances::Circumstances,
+    decide::{self, Request},
+    evaluate::{Evaluate, EvaluateTree, Presented},
+    model::{Audit, PolicyContext, PolicyDraft, PolicyName, PolicySet},
+    subject::Subject,
+    tree,
+};
 use serde_json::{Value, json};
 use std::sync::{Arc, LazyLock};
 
@@ -47,7 +55,7 @@ fuzz_target!(|input: &[u8]| {
             let distinct: std::collections::HashSet<_> = resources.iter().collect();
             assert_eq!(rows.len(), distinct.len(), "a row for each resource");
             for row in rows {
-                assert!(row.to_json(true)["resource"].as_str() == Some(&row.resource));
+                assert!(serde_json::json!(row.row(true))["resource"].as_str() == Some(&row.resource));
             }
         }
     }

@@ -2,7 +2,10 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_crypto::{keys::Algorithm, webauthn::{Expected, attestation::Object, authenticator::Data, cose, register}};
+use quorate_crypto::{
+    keys::Algorithm,
+    webauthn::{Expected, attestation::Object, authenticator::Data, cose, register},
+};
 
 const CLIENT_DATA: &str = r#"{"type":"webauthn.create","challenge":"AAAA","origin":"https://example.org"}"#;
 

@@ -3,7 +3,15 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_policy::{PolicySetIndex, circumstances::{Circumstances, Environment}, decide::{self, Request}, explain, model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet}, subject::Subject, tree};
+use quorate_policy::{
+    PolicySetIndex,
+    circumstances::{Circumstances, Environment},
+    decide::{self, Request},
+    explain,
+    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet},
+    subject::Subject,
+    tree,
+};
 use serde_json::{Value, json};
 use std::sync::Arc;
 

@@ -3,7 +3,14 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate_policy::{PolicySetIndex, circumstances::{Circumstances, Environment}, decide::{self, Request}, model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet}, resource::{Comparator, Pattern, Resource}, subject::Subject};
+use quorate_policy::{
+    PolicySetIndex,
+    circumstances::{Circumstances, Environment},
+    decide::{self, Request},
+    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet},
+    resource::{Comparator, Pattern, Resource},
+    subject::Subject,
+};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -40,8 +47,7 @@ fuzz_target!(|input: &str| {
         let set = PolicySet::create(&set, |_| true, Audit::created("fuzz", 0)).expect("a set");
         let body = json!({"name": "p", "applicationName": "w", "resources": [pattern], "actionValues": {"GRANT": true},
             "subject": {"type": "NOT", "subject": {"type": "NONE"}}});
-        let context =
-            PolicyContext { realm: "/", creating: true, policy_set: Some(&set), resource_type: None };
+        let context = PolicyContext { realm: "/", creating: true, policy_set: Some(&set), resource_type: None };
         let Ok(draft) = PolicyDraft::parse(Some(&body), PolicyName::Post { url: None }) else {
             continue;
         };
@@ -53,8 +59,11 @@ fuzz_target!(|input: &str| {
         index.upsert(Arc::new(policy));
         let (environment, resources) = (Environment::new(), [resource.to_owned()]);
         let subject = Subject::claims(json!({"sub": name}).as_object().cloned().expect("an object"));
-        let request =
-            Request { resources: &resources, subject: &subject, circumstances: Circumstances::new("/", &environment, 0) };
+        let request = Request {
+            resources: &resources,
+            subject: &subject,
+            circumstances: Circumstances::new("/", &environment, 0),
+        };
         let granted = decide::decide(&index, &request).expect("a resource that was read")[0].allows("GRANT");
         let fits = match read.names_principal() {
             true => read.for_principal(name).is_some_and(|named| named.matches(&asked)),

@@ -10,7 +10,12 @@
 //! measured, since that is part of its answer.
 
 use cedar_policy::{Authorizer, Context, Entities, RestrictedExpression};
-use quorate_policy::{PolicySetIndex, decide::{self, Circumstances, Environment}, model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet}, subject::Subject};
+use quorate_policy::{
+    PolicySetIndex,
+    decide::{self, Circumstances, Environment},
+    model::{Audit, Policy, PolicyContext, PolicyDraft, PolicyName, PolicySet},
+    subject::Subject,
+};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fmt::Write, sync::Arc};
 
