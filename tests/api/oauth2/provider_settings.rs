@@ -177,3 +177,15 @@ async fn the_form_for_a_device_may_come_before_the_login() {
     provide(&server, json!({"deviceCodeConfig": {"realmAllowUnauthorisedAccessToUserCodeForm": false}})).await;
     assert!(!is_page("").await);
 }
+
+#[actix_web::test]
+async fn every_certificate_header_format_can_be_configured() {
+    let server = TestServer::new().await;
+    for (format, accepted) in
+        [("URLENCODED_PEM", true), ("BASE64_ENCODED_CERT", true), ("X_FORWARDED_CLIENT_CERT", true), ("DER", false)]
+    {
+        let body = json!({"advancedOAuth2Config": {"tlsClientCertificateHeaderFormat": format}});
+        let response = server.admin_send("PUT", "/realms/root/realm-config/services/oauth-oidc", body).await;
+        assert_eq!(matches!(response.status, 200 | 201), accepted, "{format}: {}", response.status);
+    }
+}

@@ -190,8 +190,7 @@ settings_group! {
             => "tlsClientCertificateTrustedHeader", "Trusted TLS Client Certificate Header";
         /// Encoding of the certificate in that header.
         tls_client_certificate_header_format: CertificateFormat = "URLENCODED_PEM"
-            => "tlsClientCertificateHeaderFormat", "TLS Client Certificate Header Format",
-            one_of(&[CertificateFormat::UrlEncodedPem.name(), CertificateFormat::Base64.name()]);
+            => "tlsClientCertificateHeaderFormat", "TLS Client Certificate Header Format";
         /// Allows access tokens to be bound to client certificates (RFC 8705).
         tls_certificate_bound_access_tokens_enabled: bool = true
             => "tlsCertificateBoundAccessTokensEnabled", "Support TLS Certificate-Bound Access Tokens";
